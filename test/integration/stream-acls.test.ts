@@ -3,9 +3,9 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { startCluster } from '../../packages/testkit/src/index.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const HOUR_MS = 3_600_000
-const PATIENT = { timeoutMs: 120_000 }
 
 it('an aggregate closes its windows and reports late records, and names the ACLs that it lacks', async () => {
   await using cluster = await startCluster({ secure: true })
@@ -43,7 +43,7 @@ it('an aggregate closes its windows and reports late records, and names the ACLs
     add: (count) => count + 1,
     to: 'sums',
   })
-  const sums = await cluster.waitForRecords('sums', 2, PATIENT)
+  const sums = await cluster.waitForRecords('sums', 2, { timeoutMs: WAIT_MS })
   expect(sums.map(({ value }) => JSON.parse(value).value)).toEqual([2, 1])
   for (const text of [
     'only logs the offsets of late records',
@@ -51,4 +51,4 @@ it('an aggregate closes its windows and reports late records, and names the ACLs
     'allow this client to describe its group',
   ])
     expect(warnings).toContainEqual(expect.stringContaining(text))
-}, 180_000)
+})
