@@ -45,10 +45,11 @@ export const KNOWN_KAFKAJS_SEEDS: readonly number[] = [1, 5, 16, 21, 23, 3_000_0
 /** The same for applications with state. 4, 15 and 50 have timers, 20 has windows with `by`, and 35 a join and a reset. */
 export const KNOWN_STATE_SEEDS: readonly number[] = [4, 15, 20, 35, 50]
 
-/** For the long check: two backfills through a retry topic, and the seeds that find the planted bugs, which must pass without them. */
+/** For the long check: two backfills, a slow worker clock, and the seeds that find the planted bugs, which must pass without them. */
 export const PIPELINE_SEEDS: ReadonlySet<number> = new Set([
   8,
   140,
+  196633309,
   ...pipelineMutants.map(({ foundBy }) => Number(foundBy.split(' ').at(-1))),
 ])
 

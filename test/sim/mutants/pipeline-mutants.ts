@@ -89,8 +89,8 @@ export const pipelineMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/streams/src/core/reference-clock.ts',
-        find: 'return Math.max(earliestMs, Math.min(this.latestMs, this.monoMs + this.#recordOffsetMs))',
-        replace: 'return this.workerMs',
+        find: 'if (this.#brokerOffsetMs === undefined) return null',
+        replace: 'return this.#brokerOffsetMs === undefined ? null : this.workerMs',
       },
     ],
   },

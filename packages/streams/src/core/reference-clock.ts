@@ -6,6 +6,8 @@ import { CLOCK_TOLERANCE_MS } from './producer-clock.ts'
 
 const SAMPLE_INTERVAL_MS = 60_000
 const TIMESTAMP_SKEW_MS_MAX = 600_000
+/** A producer's clock may be this fast without proving another clock slow. */
+const PRODUCER_SKEW_MS_MAX = 10_000
 const RETRY_MS = 1000
 /** After this many failed samples in a row, event time no longer waits for one. */
 const FAILURES_MAX = 3
@@ -30,11 +32,11 @@ export class ReferenceClock {
     return Math.max(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? -Infinity))
   }
 
-  /** The median of the three clocks, for the watermark of idle partitions; null until the broker's is known. */
+  /** For the watermark of idle partitions: the earlier clock, unless a record proves it slow. Null until the broker's is known. */
   get nowMs(): number | null {
     if (this.#brokerOffsetMs === undefined) return null
     const earliestMs = Math.min(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? Infinity))
-    return Math.max(earliestMs, Math.min(this.latestMs, this.monoMs + this.#recordOffsetMs))
+    return this.monoMs + this.#recordOffsetMs > earliestMs + PRODUCER_SKEW_MS_MAX ? this.latestMs : earliestMs
   }
 
   /** The time for output records. If the worker's is far off, brokers would reject them, or retention would delete them early. */
@@ -60,8 +62,11 @@ export class ReferenceClock {
     this.monoMs = monoMs
   }
 
+  /** A timestamp is a lower bound on the present, unless it is ahead of both clocks. */
   onRecord(timestampMs: number): void {
-    this.#recordOffsetMs = timestampMs - this.monoMs
+    const offsetMs = timestampMs - this.monoMs
+    if (offsetMs > this.#recordOffsetMs && timestampMs <= this.latestMs + CLOCK_TOLERANCE_MS)
+      this.#recordOffsetMs = offsetMs
   }
 
   /**

@@ -194,6 +194,7 @@ export class EventTime implements TimeHost {
     this.#newestByTopic.clear()
     for (const { topic, watermark } of commits.all) {
       if (watermark === undefined) continue
+      this.reference.onRecord(watermark.newestMs + watermark.delayMs)
       if (watermark.newestMs > (this.#newestByTopic.get(topic)?.newestMs ?? -Infinity))
         this.#newestByTopic.set(topic, watermark)
       for (const group of watermark.writers)

@@ -19,15 +19,16 @@ it.each([
   { brokerMs: 20_000, recordMs: null, nowMs: 20_000 },
   { brokerMs: 80_000, recordMs: null, nowMs: 50_000 },
   { brokerMs: 20_000, recordMs: 10_000, nowMs: 20_000 },
-  { brokerMs: 20_000, recordMs: 49_000, nowMs: 49_000 },
-  { brokerMs: 20_000, recordMs: 99_000, nowMs: 50_000 },
-  { brokerMs: 80_000, recordMs: 99_000, nowMs: 80_000 },
+  { brokerMs: 20_000, recordMs: 30_000, nowMs: 20_000 },
+  { brokerMs: 20_000, recordMs: 30_001, nowMs: 50_000 },
+  { brokerMs: 80_000, recordMs: 80_500, nowMs: 80_000 },
+  { brokerMs: 80_000, recordMs: 80_501, nowMs: 50_000 },
   { brokerMs: null, recordMs: 99_000, nowMs: 50_000 },
   { brokerMs: null, recordMs: 10_000, nowMs: 50_000 },
-])('runs on from the median of the three clocks: %j', ({ brokerMs, recordMs, nowMs }) => {
+])('follows the earlier clock, unless a record proves it slow: %j', ({ brokerMs, recordMs, nowMs }) => {
   const clock = started()
   clock.onSample(brokerMs, 100)
-  if (recordMs !== null) clock.onRecord(recordMs)
+  if (recordMs !== null) for (const timestampMs of [recordMs, 0]) clock.onRecord(timestampMs)
   pass(clock, 7)
   expect([clock.nowMs, clock.latestMs]).toEqual([nowMs + 7, Math.max(50_000, brokerMs ?? 0) + 7])
 })
