@@ -35,6 +35,8 @@ catalog:
   aws4fetch: 1.0.20
   bullmq: 6.9.0
   commander: 15.1.0
+  csv-parse: 7.0.3
+  csv-stringify: 6.9.0
   diff: 10.0.1
   dot-properties: 1.1.2
   fast-check: 4.10.2
