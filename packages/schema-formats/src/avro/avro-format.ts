@@ -9,6 +9,7 @@ import { resolveAvro } from './avro-resolution.ts'
 export { describeMismatch } from './avro-incompatibilities.ts'
 export { collectAvroNames, parseAvro } from './avro-parser.ts'
 export { type Resolution, resolveAvro } from './avro-resolution.ts'
+export { compareLogicalTypes } from './logical-type-change.ts'
 export { branchName, describeType, isNamed, formatShortList } from './avro-type.ts'
 export type {
   AvroCollection,

@@ -5,7 +5,7 @@ import { selectsReaderBranch, type Mismatch, type Resolution } from './avro-reso
 import { branchName, describeType, isNamed, formatShortList } from './avro-type.ts'
 
 /** What error messages call the reader's and the writer's schema. */
-interface SchemaLabels {
+export interface SchemaLabels {
   readonly reader: string
   readonly writer: string
 }
