@@ -1,8 +1,16 @@
 /** Creates serdes that keep their schemas in a registry. Schema ids are cached per client session, not here. */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
 import { isSimulating } from '@millrace/base'
-import { ConfigError, json, registeredSerde, requireBetween } from '@millrace/client'
-import type { Cluster, JsonOptions, SchemaInput, SchemaOutput, Serde, StandardSchema } from '@millrace/client'
+import { ConfigError, json, registeredSerde, requireBetween, SerdeWarnings } from '@millrace/client'
+import type {
+  Cluster,
+  JsonOptions,
+  SchemaInput,
+  SchemaOutput,
+  Serde,
+  StandardSchema,
+  Warn,
+} from '@millrace/client'
 import { avroCodec } from './avro/avro-codec.ts'
 import type { AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro/avro-inference.ts'
 import { HttpTransport } from './http-transport.ts'
@@ -72,7 +80,7 @@ export class SchemaRegistry {
     schema: Schema,
     options: AvroOptions<References> & SubjectOptions = {},
   ): Serde<AvroOutput<Schema, References>, AvroInput<Schema, References>> {
-    return this.#createSerde(codecFormat(avroCodec(schema, options)), options)
+    return this.#createSerde(options, (warn) => codecFormat(avroCodec(schema, options, warn)))
   }
 
   /** Creates a Protobuf serde from a message schema generated for `@bufbuild/protobuf`. @throws ConfigError */
@@ -80,7 +88,7 @@ export class SchemaRegistry {
     schema: Schema,
     options: SubjectOptions = {},
   ): Serde<MessageShape<Schema>, MessageInitShape<Schema>> {
-    return this.#createSerde(codecFormat(protobufCodec(schema)), options)
+    return this.#createSerde(options, (warn) => codecFormat(protobufCodec(schema, warn)))
   }
 
   /** Creates a JSON serde that validates like `json(schema)`. The validator must export a JSON Schema. @throws ConfigError */
@@ -95,17 +103,25 @@ export class SchemaRegistry {
       '~standard' in Object(schema)
         ? (schema as StandardSchema)
         : standardSchemaOf(schema, options.references)
-    const reading = json(standard, options)
-    const writing = standard['~writer'] === undefined ? reading : json(standard['~writer'])
-    return this.#createSerde(
-      validatorFormat(reading, writing, jsonSchemaOf(standard, options), createKeyStripper(standard)),
-      options,
-    )
+    return this.#createSerde(options, (_warn) => {
+      const reading = json(standard, options)
+      const writing = standard['~writer'] === undefined ? reading : json(standard['~writer'])
+      return validatorFormat(reading, writing, jsonSchemaOf(standard, options), createKeyStripper(standard))
+    })
   }
 
-  #createSerde<Out, In>(format: SerdeFormat<Out, In>, given: SubjectOptions): Serde<Out, In> {
+  #createSerde<Out, In>(
+    given: SubjectOptions,
+    createFormat: (warn: Warn) => SerdeFormat<Out, In>,
+  ): Serde<Out, In> {
+    const warnings = new SerdeWarnings()
+    const format = createFormat(warnings.warn)
     const options = resolveSubjectOptions(given, this.#defaults)
-    return registeredSerde(new SchemaRegistration(format, options, (cluster) => this.#sessionOf(cluster)))
+    const sessionOf = (cluster: Cluster): RegistrySession => {
+      warnings.reportTo(cluster.warnings)
+      return this.#sessionOf(cluster)
+    }
+    return registeredSerde(new SchemaRegistration(format, options, sessionOf))
   }
 
   #sessionOf(cluster: Cluster): RegistrySession {

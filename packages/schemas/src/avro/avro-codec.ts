@@ -1,4 +1,4 @@
-import { ConfigError } from '@millrace/client'
+import { ConfigError, type Warn, warnProcess } from '@millrace/client'
 import { ExactNumber, InvalidSchemaError, type JsonValue, printJson } from '@millrace/schema-formats'
 import { avroFormat, collectAvroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
@@ -10,6 +10,7 @@ import type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } fro
 export function avroCodec<const S extends AvroSchema, const R extends readonly AvroSchema[] = []>(
   schema: S,
   options: AvroOptions<R> = {},
+  _warn: Warn = warnProcess,
 ): PayloadCodec<AvroOutput<S, R>, AvroInput<S, R>> {
   try {
     const [text, ...references] = [schema, ...(options.references ?? [])].flatMap(toSchemaTexts)

@@ -9,7 +9,7 @@ import {
   ScalarType,
   toBinary,
 } from '@bufbuild/protobuf'
-import { ConfigError } from '@millrace/client'
+import { ConfigError, type Warn, warnProcess } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import {
   checkWireFormat,
@@ -33,6 +33,7 @@ const localSchemas = new WeakMap<DescFile, LocalSchema>()
 /** @throws ConfigError */
 export function protobufCodec<Desc extends DescMessage>(
   message: Desc,
+  _warn: Warn = warnProcess,
 ): PayloadCodec<MessageShape<Desc>, MessageInitShape<Desc>> {
   if ((message as Partial<DescMessage> | undefined)?.kind !== 'message')
     throw new ConfigError(

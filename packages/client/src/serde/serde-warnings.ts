@@ -1,0 +1,36 @@
+/** A serde's warnings. A serde belongs to no client, so its warnings go to the clients that use it. */
+import { Warnings } from '../observe/warnings.ts'
+
+/** Reports a problem that makes no call fail. A repeated message is dropped, so a message must not quote a value. */
+export type Warn = (message: string) => void
+
+const MESSAGES_MAX = 100
+
+const processWarnings = new Warnings(null)
+
+/** Warns through `process.emitWarning`, for a serde that no client is known to use. */
+export const warnProcess: Warn = (message) => processWarnings.warn(`serde:${message}`, message)
+
+/** Sends each of a serde's warnings once to the log of every client that uses the serde. */
+export class SerdeWarnings {
+  readonly #messages = new Set<string>()
+  readonly #known = new WeakSet<Warnings>()
+  /** The references are weak, because a serde usually outlives its clients. */
+  readonly #clients = new Set<WeakRef<Warnings>>()
+
+  /** A warning that comes before the first client is kept for that client. Only the first 100 messages are reported. */
+  readonly warn: Warn = (message) => {
+    if (this.#messages.has(message) || this.#messages.size >= MESSAGES_MAX) return
+    this.#messages.add(message)
+    for (const client of this.#clients) client.deref()?.warn(`serde:${message}`, message)
+  }
+
+  /** Reports the earlier and all later warnings to this client. */
+  reportTo(client: Warnings): void {
+    if (this.#known.has(client)) return
+    this.#known.add(client)
+    for (const other of this.#clients) if (other.deref() === undefined) this.#clients.delete(other)
+    this.#clients.add(new WeakRef(client))
+    for (const message of this.#messages) client.warn(`serde:${message}`, message)
+  }
+}
