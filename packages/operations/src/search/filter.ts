@@ -9,7 +9,7 @@
  *
  * Anything in double quotes is plain text. A decoded key or value is matched by its JSON. Pure.
  */
-import { parseExactJson } from './exact-json.ts'
+import { parseExactJson } from '@millrace/base'
 import { type JsonCondition, parseJsonCondition } from './json-condition.ts'
 import type { RawRecord } from './record-decoding.ts'
 

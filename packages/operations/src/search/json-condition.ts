@@ -1,5 +1,5 @@
 /** Parses tests such as `$.to.city = BOS`: a path into a JSON value, and a comparison. Pure. */
-import { stringifyExactJson, parseExactJson } from './exact-json.ts'
+import { parseExactJson, stringifyExactJson } from '@millrace/base'
 
 export type JsonCondition = (value: unknown) => boolean
 
