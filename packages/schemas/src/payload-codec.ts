@@ -1,5 +1,6 @@
 /** What serdes and tools need from a format. A payload is all bytes after the schema id, including message indexes. */
 import type { SchemaSource, SchemaType } from '@millrace/registry'
+import type { SchemaShapes } from './value-shape.ts'
 
 /** A schema defined in the application's code. It may not be registered yet. */
 export interface LocalSchema {
@@ -33,6 +34,8 @@ export interface FormatTools {
   jsonEncoder(writer: SchemaSource, message?: string): (json: string) => Uint8Array
   /** Returns the full name of the Protobuf message that the payload's message indexes select. */
   messageNameOf?(writer: SchemaSource, bytes: Buffer, start: number): string
+  /** Describes the JSON of `jsonDecoder` and `jsonEncoder`. Parses the schema only when a shape is first needed. */
+  shapes(writer: SchemaSource): SchemaShapes
   prettyPrint(text: string): string
   /**
    * Generates a TypeScript module that exports the type `name` and, for the serde, the constant `${name}Schema`.

@@ -9,6 +9,7 @@ import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { isOwnerUnknown } from './registry-calls.ts'
 import { isNotFound } from './registry-error.ts'
 import { requireNoWriterRules } from './rule-set.ts'
+import type { ValueShape } from './value-shape.ts'
 import { lacksRegistry, type MissingSchema, type WriterSchema, WriterSchemas } from './writer-schemas.ts'
 
 type KeyOrValue = 'key' | 'value'
@@ -21,9 +22,28 @@ export interface RecordParts {
 }
 
 /** A key or value as one line of JSON, or the reason why it could not be decoded. */
-export type DecodedPart =
-  | { readonly json: string; readonly schemaId: SchemaId; readonly schemaType: SchemaType }
-  | { readonly json: null; readonly problem: string }
+export type DecodedPart = DecodedJson | { readonly json: null; readonly problem: string }
+
+/** A copy for another thread or for a browser has the three plain fields, and no `shape`. */
+class DecodedJson {
+  readonly json: string
+  readonly schemaId: SchemaId
+  readonly schemaType: SchemaType
+  readonly #writer: WriterSchema
+  readonly #frame: FramedPayload
+
+  constructor(writer: WriterSchema, frame: FramedPayload) {
+    this.json = writer.decode(frame.bytes, frame.start)
+    this.schemaId = frame.id
+    this.schemaType = writer.schemaType
+    this.#writer = writer
+    this.#frame = frame
+  }
+
+  get shape(): ValueShape {
+    return this.#writer.shapes.ofPayload(this.#frame.bytes, this.#frame.start)
+  }
+}
 
 /** Decodes a record's key or value, or returns null if it has no schema. Never throws. */
 export type RecordDecoder = (record: RecordParts, part: KeyOrValue) => DecodedPart | null
@@ -31,6 +51,7 @@ export type RecordDecoder = (record: RecordParts, part: KeyOrValue) => DecodedPa
 export interface PartEncoder {
   readonly schemaId: SchemaId
   readonly schemaType: SchemaType
+  readonly shape: ValueShape
   /** Returns the bytes to store. If the value is invalid, throws an error that names the field. */
   encode(json: string): Uint8Array
 }
@@ -123,16 +144,16 @@ export class RecordSchemas {
       throw error
     }
     const { id: schemaId, schemaType, version } = stored
-    const payloadOf = (await loadFormatTools(schemaType)).jsonEncoder(
-      await this.#api.fetchSource(stored, { signal }),
-      message,
-    )
+    const tools = await loadFormatTools(schemaType)
+    const source = await this.#api.fetchSource(stored, { signal })
+    const payloadOf = tools.jsonEncoder(source, message)
     const prefix = encodeIdPrefix(schemaId)
     return {
       subject,
       version,
       schemaId,
       schemaType,
+      shape: tools.shapes(source).ofMessage(message),
       encode(json) {
         requireNoWriterRules(schemaId, stored.ruleSet)
         return Buffer.concat([prefix, payloadOf(json)])
@@ -170,7 +191,12 @@ export class RecordSchemas {
       requireNoWriterRules(frame.id, writer.ruleSet)
       return Buffer.concat([prefix, payloadOf(json).subarray(indexBytes)])
     }
-    return { schemaId: frame.id, schemaType, encode }
+    return {
+      schemaId: frame.id,
+      schemaType,
+      shape: writer.shapes.ofPayload(frame.bytes, frame.start),
+      encode,
+    }
   }
 
   async #findSchemas(
@@ -201,11 +227,7 @@ function decodePart(record: RecordParts, part: KeyOrValue, found: SchemasById): 
       ? null
       : { json: null, problem: writer.problem }
   try {
-    return {
-      json: writer.decode(frame.bytes, frame.start),
-      schemaId: frame.id,
-      schemaType: writer.schemaType,
-    }
+    return new DecodedJson(writer, frame)
   } catch (error) {
     return { json: null, problem: `the ${part} does not fit schema ${frame.id}: ${messageOf(error)}` }
   }

@@ -17,3 +17,4 @@ export type { DecodedPart, PartEncoder, RecordDecoder, RecordEncoder } from './r
 export { lacksRegistry } from './writer-schemas.ts'
 export { localSchemasOf } from './schema-registration.ts'
 export { flattenImports } from './flatten-imports.ts'
+export type { FieldShape, ValueShape } from './value-shape.ts'

@@ -15,12 +15,14 @@ import type { PayloadDecoder } from './payload-codec.ts'
 import type { RegistryApi } from './registry-api.ts'
 import { REGISTRY_NOT_OFFERED } from './registry-calls.ts'
 import { isNotFound, RegistryError } from './registry-error.ts'
+import type { SchemaShapes } from './value-shape.ts'
 
 export interface WriterSchema {
   readonly schemaType: SchemaType
   readonly source: SchemaSource
   readonly ruleSet: unknown
   readonly decode: PayloadDecoder<string>
+  readonly shapes: SchemaShapes
 }
 
 export interface MissingSchema {
@@ -161,11 +163,13 @@ export class WriterSchemas {
       const stored = await this.#api.schema(id, { acceptsDoubt: true, signal })
       const { schemaType, ruleSet } = stored
       const source = await this.#api.fetchSource(stored, { signal })
+      const tools = await loadFormatTools(schemaType)
       return this.#cacheSchema(id, {
         schemaType,
         source,
         ruleSet,
-        decode: (await loadFormatTools(schemaType)).jsonDecoder(source),
+        decode: tools.jsonDecoder(source),
+        shapes: tools.shapes(source),
       })
     } catch (error) {
       signal?.throwIfAborted()

@@ -3,6 +3,7 @@ import { parseAvro } from '@millrace/schema-formats/avro'
 import type { FormatTools } from '../payload-codec.ts'
 import { payloadDecoder, payloadEncoder } from './avro-payload.ts'
 import { avroTypescript } from './avro-typescript.ts'
+import { avroShapes } from './avro-value-shape.ts'
 import { jsonToRaw } from './json-input.ts'
 import { rawToJson } from './json-output.ts'
 
@@ -23,5 +24,6 @@ export const avroTools: FormatTools = {
   prettyPrint: (text) =>
     printJson(parseJson(text, { number: (written) => new ExactNumber(written) }), { indent: 2 }),
 
+  shapes: avroShapes,
   typescript: avroTypescript,
 }

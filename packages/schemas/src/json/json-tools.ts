@@ -7,6 +7,7 @@ import { clipText, buildSchemaGraph } from '@millrace/schema-formats/json'
 import type { FormatTools } from '../payload-codec.ts'
 import { jsonTypescript } from './json-typescript.ts'
 import { JsonValidator } from './json-validator.ts'
+import { jsonShapes } from './json-value-shape.ts'
 
 const VALIDATE_MS_MAX = 1000
 /** Limit on the sum of all lines' indentation levels. A schema that exceeds it is printed on one line. */
@@ -37,6 +38,7 @@ export const jsonTools: FormatTools = {
     return printJson(schema, { indent: totalIndentation(schema, 0) > INDENTS_MAX ? 0 : 2 })
   },
 
+  shapes: jsonShapes,
   typescript: jsonTypescript,
 }
 

@@ -37,8 +37,8 @@ export function jsonDecoder(writer: SchemaSource): PayloadDecoder<string> {
   }
 }
 
-export function jsonEncoder(writer: SchemaSource, name?: string): (json: string) => Uint8Array {
-  const loaded = loadProto(writer)
+/** Returns the message with this name, or by default the schema's first message. */
+export function findMessage(loaded: ReturnType<typeof loadProto>, name?: string): DescMessage {
   const { messages, proto } = loaded.desc
   const candidates =
     name === undefined
@@ -53,6 +53,12 @@ export function jsonEncoder(writer: SchemaSource, name?: string): (json: string)
         : `the schema has no message ${name}; it has ${names.join(', ')}`,
     )
   }
+  return message
+}
+
+export function jsonEncoder(writer: SchemaSource, name?: string): (json: string) => Uint8Array {
+  const loaded = loadProto(writer)
+  const message = findMessage(loaded, name)
   const indexes = new MessageIndexes(loaded.desc).indexesToWrite(message)
   let opaque: FileRegistry | undefined
   return (text) => {
