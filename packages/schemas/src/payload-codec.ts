@@ -1,4 +1,5 @@
 /** What serdes and tools need from a format. A payload is all bytes after the schema id, including message indexes. */
+import type { Warn } from '@millrace/client'
 import type { SchemaSource, SchemaType } from '@millrace/registry'
 import type { SchemaShapes } from './value-shape.ts'
 
@@ -30,8 +31,9 @@ export interface FormatTools {
   /**
    * Returns a function that validates JSON text and encodes it as a payload.
    * @param message for Protobuf, the name of the message type to encode. Default: the schema's first message.
+   * @param warn gets each doubt about an accepted value once, such as a number that is rounded to a float
    */
-  jsonEncoder(writer: SchemaSource, message?: string): (json: string) => Uint8Array
+  jsonEncoder(writer: SchemaSource, message?: string, warn?: Warn): (json: string) => Uint8Array
   /** Returns the full name of the Protobuf message that the payload's message indexes select. */
   messageNameOf?(writer: SchemaSource, bytes: Buffer, start: number): string
   /** Describes the JSON of `jsonDecoder` and `jsonEncoder`. Parses the schema only when a shape is first needed. */

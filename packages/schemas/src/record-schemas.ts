@@ -1,7 +1,7 @@
 /** Shows any record as JSON, and encodes JSON for a topic. For the command line and the dashboard. */
 import { messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import { abortable, schemaHeaderOf } from '@millrace/client'
+import { abortable, schemaHeaderOf, type Warn } from '@millrace/client'
 import type { SchemaType } from '@millrace/registry'
 import { loadFormatTools } from './format-tools.ts'
 import { type FramedPayload, parseFrame, encodeIdPrefix, type SchemaId } from './framing.ts'
@@ -75,6 +75,8 @@ interface EncoderOptions {
 interface RecordSchemasOptions {
   /** Called when a record can't be decoded, or when a subject is assumed absent because `_schemas` is unreadable. */
   readonly onProblem?: (problem: string) => void
+  /** Called once for each doubt about a field that an encoder accepts. If it throws, the value is rejected. */
+  readonly onWarning?: Warn
   readonly nowMs?: () => number
 }
 
@@ -87,14 +89,16 @@ export class RecordSchemas {
   readonly #api: RegistryApi
   readonly #writerSchemas: WriterSchemas
   readonly #onProblem: RecordSchemasOptions['onProblem']
+  readonly #onWarning: Warn | undefined
   /** Lookups run one at a time, so that the batches of many partitions don't all ask for the same schema. */
   #lastLookup: Promise<unknown> = Promise.resolve()
 
-  constructor(api: RegistryApi, { onProblem, nowMs }: RecordSchemasOptions = {}) {
+  constructor(api: RegistryApi, { onProblem, onWarning, nowMs }: RecordSchemasOptions = {}) {
     this.#api = api
     const { clock } = nodeClientEnv()
     this.#writerSchemas = new WriterSchemas(api, nowMs ?? (() => clock.monoMs()))
     this.#onProblem = onProblem
+    this.#onWarning = onWarning
   }
 
   /**
@@ -146,7 +150,7 @@ export class RecordSchemas {
     const { id: schemaId, schemaType, version } = stored
     const tools = await loadFormatTools(schemaType)
     const source = await this.#api.fetchSource(stored, { signal })
-    const payloadOf = tools.jsonEncoder(source, message)
+    const payloadOf = tools.jsonEncoder(source, message, this.#onWarning)
     const prefix = encodeIdPrefix(schemaId)
     return {
       subject,
@@ -182,7 +186,8 @@ export class RecordSchemas {
     }
     const { schemaType, source } = writer
     const tools = await loadFormatTools(schemaType)
-    const payloadOf = tools.jsonEncoder(source, tools.messageNameOf?.(source, frame.bytes, frame.start))
+    const message = tools.messageNameOf?.(source, frame.bytes, frame.start)
+    const payloadOf = tools.jsonEncoder(source, message, this.#onWarning)
     const prefix = Buffer.from(frame.bytes.subarray(0, frame.start))
     // If a record has its schema id in a header, Protobuf's message indexes are in that header too. The encoder puts the indexes
     // at the start of the new payload, so strip them off in that case.

@@ -37,7 +37,10 @@ export async function resolveEncoders(
   using connection = new RegistryConnection(options)
   try {
     const problems: string[] = []
-    const schemas = new RecordSchemas(await connection.api(), { onProblem: (doubt) => problems.push(doubt) })
+    const schemas = new RecordSchemas(await connection.api(), {
+      onProblem: (doubt) => problems.push(doubt),
+      onWarning: (warning) => output.warn(warning),
+    })
     const resolveOriginalEncoder = async (part: 'key' | 'value'): Promise<PartEncoder | null> =>
       original === undefined
         ? null

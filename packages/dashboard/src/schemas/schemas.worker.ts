@@ -40,7 +40,12 @@ function createJobHandlers({ clientId, addressCount }: SchemaJobRequest): Schema
     // Only the total timeout is set here. The parent thread enforces the timeout of each request.
     { timeoutMs: REGISTRY_LIMITS.timeoutMs },
   )
-  const schemas = new RecordSchemas(api)
+  // A person can correct a doubtful value at once, so reject it instead of storing it with a warning.
+  const schemas = new RecordSchemas(api, {
+    onWarning: (warning) => {
+      throw new Error(warning)
+    },
+  })
   return {
     async decode({ topic, records }) {
       const decoded = await createSliceDecoder(schemas).decode(topic, records)
