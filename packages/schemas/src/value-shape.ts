@@ -7,6 +7,7 @@
 
 export type ValueShape =
   | { readonly kind: ScalarKind }
+  /** `isSinglePrecision` is absent for JSON Schema, whose numbers have any precision. */
   | { readonly kind: 'float'; readonly isSinglePrecision?: boolean }
   | { readonly kind: 'enum'; readonly symbols: readonly string[] }
   | { readonly kind: 'array'; readonly items: ValueShape }
@@ -33,6 +34,8 @@ interface RecordShape {
   readonly fields: ReadonlyMap<string, FieldShape>
   /** The shape of the fields that the schema does not name. Null if it forbids them. */
   readonly otherFields: ValueShape | null
+  /** For Protobuf: an omitted field without `implicitJson` is unset, which JSON input may also write as null. */
+  readonly omitsNull?: true
 }
 
 interface UnionShape {

@@ -3,8 +3,7 @@ import { asBuffer, messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
 import { type Cluster, mayNameSchema, SCHEMA_HEADERS, schemaHeaderOf } from '@millrace/client'
 import { HttpError } from '@millrace/http'
-import type { RecordBytes, SliceDecoder } from '@millrace/operations/search'
-import type { DecodedFields } from '@millrace/operations/search-types'
+import type { DecodedRecord, RecordBytes, SliceDecoder } from '@millrace/operations/search'
 import type { RegistryHttpOptions, RegistryTransport } from '@millrace/schemas/tools'
 import {
   RECORD_PARTS,
@@ -53,9 +52,13 @@ export class SchemaClient implements SliceDecoder {
   }
 
   /** Never throws. A failure is returned as each affected field's `problem`, and the field is shown as bytes. */
-  async decode(topic: string, records: readonly RecordBytes[]): Promise<readonly DecodedFields[]> {
+  async decode(
+    topic: string,
+    records: readonly RecordBytes[],
+    filter: string,
+  ): Promise<readonly DecodedRecord[]> {
     try {
-      return await this.#runInWorker('decode', { topic, records: records.map(copyForWorker) })
+      return await this.#runInWorker('decode', { topic, records: records.map(copyForWorker), filter })
     } catch (error) {
       const failed = { json: null, problem: messageOf(error) }
       return records.map((record) =>

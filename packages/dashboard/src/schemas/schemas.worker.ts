@@ -47,9 +47,10 @@ function createJobHandlers({ clientId, addressCount }: SchemaJobRequest): Schema
     },
   })
   return {
-    async decode({ topic, records }) {
-      const decoded = await createSliceDecoder(schemas).decode(topic, records)
-      return decoded.map(({ key, value }) => ({
+    async decode({ topic, records, filter }) {
+      const decoded = await createSliceDecoder(schemas).decode(topic, records, filter)
+      return decoded.map(({ key, value, ...rest }) => ({
+        ...rest,
         ...(key && { key: limitFieldSize(key) }),
         ...(value && { value: limitFieldSize(value) }),
       }))

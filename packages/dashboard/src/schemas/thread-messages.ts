@@ -1,6 +1,5 @@
 /** The messages between a `SchemaThread` and its worker. Jobs go to the worker, and its requests to the registry come back. */
-import type { RecordBytes } from '@millrace/operations/search'
-import type { DecodedFields } from '@millrace/operations/search-types'
+import type { DecodedRecord, RecordBytes } from '@millrace/operations/search'
 import type { RegistryTransport } from '@millrace/schemas/tools'
 import type { RecordPart, SchemaDetails, SchemaQuery } from '../shared/schema-view.ts'
 
@@ -20,7 +19,8 @@ export interface SchemaJobs {
   decode(input: {
     readonly topic: string
     readonly records: readonly RecordBytes[]
-  }): Promise<readonly DecodedFields[]>
+    readonly filter: string
+  }): Promise<readonly DecodedRecord[]>
   encode(input: EncodingJob): Promise<Uint8Array | { readonly refusal: string }>
   details(input: SchemaQuery): Promise<SchemaDetails>
 }

@@ -7,13 +7,13 @@
  *   $.to.city = BOS         a field of a JSON value; also != < <= > >= and ~ for "contains"
  *   $.items[0]  $.items[*]  records that have this field
  *
- * Anything in double quotes is plain text. A decoded key or value is matched by its JSON. Pure.
+ * Anything in double quotes is plain text. A decoded key or value is matched by its JSON, and a field is compared by its
+ * type in the schema. Pure.
  */
-import { parseExactJson } from '@millrace/base'
-import { type JsonCondition, parseJsonCondition } from './json-condition.ts'
+import { type JsonCondition, jsonConditionOf } from './json-condition.ts'
 import type { RawRecord } from './record-decoding.ts'
 
-type FilterableRecord = Pick<RawRecord, 'key' | 'value' | 'headers' | 'decoded'>
+type FilterableRecord = Pick<RawRecord, 'key' | 'value' | 'headers' | 'decoded' | 'meetsCondition'>
 
 export type Filter = (record: FilterableRecord) => boolean
 
@@ -27,7 +27,8 @@ export function parseFilter(typed: string): Filter | null {
   if (key !== undefined) return createKeyFilter(key)
   const [, header, value] = /^header:\s*([^=]+?)\s*(?:=\s*(.*))?$/s.exec(text) ?? []
   if (header !== undefined) return createHeaderFilter(header, value)
-  return /^\$[.[]/.test(text) ? createJsonFilter(parseJsonCondition(text)) : createTextFilter(text)
+  const condition = jsonConditionOf(text)
+  return condition === null ? createTextFilter(text) : createJsonFilter(condition)
 }
 
 function createTextFilter(text: string): Filter {
@@ -62,13 +63,5 @@ function createHeaderFilter(name: string, text: string | undefined): Filter {
 }
 
 function createJsonFilter(test: JsonCondition): Filter {
-  return ({ value, decoded }) => {
-    if (value === null) return false
-    try {
-      return test(parseExactJson(decoded?.value?.json ?? value.toString()))
-    } catch {
-      // A value that is not JSON matches no JSON path.
-      return false
-    }
-  }
+  return ({ value, meetsCondition }) => meetsCondition ?? (value !== null && test(value.toString()))
 }

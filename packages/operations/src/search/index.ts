@@ -2,6 +2,7 @@ export { parseFilter } from './filter.ts'
 export { findRecords } from './find.ts'
 export { FilterError } from './json-condition.ts'
 export {
+  type DecodedRecord,
   decodeRawRecord,
   decodeInSlices,
   type RawRecord,

@@ -1,22 +1,31 @@
 /** Parses tests such as `$.to.city = BOS`: a path into a JSON value, and a comparison. Pure. */
-import { parseExactJson, stringifyExactJson } from '@millrace/base'
+import type { ValueShape } from '@millrace/schemas/tools'
+import {
+  NumberText,
+  type PathSegment,
+  parseValue,
+  type TypedValue,
+  valuesAt,
+  WILDCARD,
+} from './typed-value.ts'
+import { Literal, textOf } from './value-order.ts'
 
-export type JsonCondition = (value: unknown) => boolean
+/** Text that is not JSON matches no condition. */
+export type JsonCondition = (json: string, shape?: ValueShape) => boolean
 
 export class FilterError extends Error {
   override readonly name = 'FilterError'
 }
-
-const WILDCARD = Symbol('[*]')
-type PathSegment = string | number | typeof WILDCARD
 
 const PATH_SEGMENT = /^(?:\.([\p{L}\p{N}_$-]+)|\[(\d+)\]|\[(\*)\]|\[(?:'([^']*)'|"([^"]*)")\])/u
 const COMPARISON = /^\s*(==|=|!=|<=|>=|<|>|~)\s*(.+)$/s
 /** Detects a second condition, which would otherwise be read as part of the first one's value. */
 const SECOND_CONDITION = /^[^'"].*(?:\sand\s|\sor\s|&&|\|\|) ?\$[.[]/is
 
-/** @throws FilterError */
-export function parseJsonCondition(text: string): JsonCondition {
+/** @returns null for the other forms of filter @throws FilterError */
+export function jsonConditionOf(filter: string): JsonCondition | null {
+  const text = filter.trim()
+  if (!/^\$[.[]/.test(text)) return null
   const steps: PathSegment[] = []
   let rest = text.slice(1)
   for (let match = PATH_SEGMENT.exec(rest); match !== null; match = PATH_SEGMENT.exec(rest)) {
@@ -24,7 +33,7 @@ export function parseJsonCondition(text: string): JsonCondition {
     steps.push(name ?? single ?? double ?? (every === undefined ? Number(index) : WILDCARD))
     rest = rest.slice(all.length)
   }
-  if (steps.length > 0 && rest.trim() === '') return (value) => valuesAt(value, steps).length > 0
+  if (steps.length > 0 && rest.trim() === '') return anyAt(steps, ({ isUnset }) => isUnset !== true)
   const [, operator, wanted] = COMPARISON.exec(rest) ?? []
   if (steps.length === 0 || operator === undefined || wanted === undefined)
     throw new FilterError(
@@ -34,63 +43,50 @@ export function parseJsonCondition(text: string): JsonCondition {
     throw new FilterError(
       'A filter takes one test, without “and” or “or”. To search for this text, put it in quotes',
     )
-  const compare = createComparison(operator, parseLiteral(wanted.trim()))
-  return (value) => valuesAt(value, steps).some(compare)
+  return anyAt(steps, createComparison(operator, parseLiteral(wanted.trim())))
 }
 
-function valuesAt(value: unknown, steps: readonly PathSegment[]): unknown[] {
-  let found = [value]
-  for (const step of steps) {
-    found = found.flatMap((from) => {
-      if (typeof from !== 'object' || from === null) return []
-      if (step === WILDCARD) return Object.values(from)
-      return Object.hasOwn(from, step) ? [(from as Record<Exclude<PathSegment, symbol>, unknown>)[step]] : []
-    })
+function anyAt(path: readonly PathSegment[], test: (found: TypedValue) => boolean): JsonCondition {
+  return (json, shape) => {
+    try {
+      return valuesAt({ value: parseValue(json), shape }, path).some(test)
+    } catch (error) {
+      // The text is not JSON, or is nested too deeply to print.
+      if (error instanceof SyntaxError || error instanceof RangeError) return false
+      throw error
+    }
   }
-  return found
 }
 
 /** Parses a literal as JSON. Anything else is taken as text, without its single quotes. */
-function parseLiteral(text: string): unknown {
+function parseLiteral(text: string): Literal {
   const quoted = /^'(.*)'$/s.exec(text)?.[1]
-  if (quoted !== undefined) return quoted
+  if (quoted !== undefined) return new Literal(quoted)
   try {
-    return parseExactJson(text)
+    const value = parseValue(text)
+    // A number keeps its spelling, so that 12.30 also finds the string "12.30".
+    return new Literal(typeof value === 'number' ? new NumberText(text) : value)
   } catch {
-    return text
+    return new Literal(text)
   }
 }
 
-function createComparison(operator: string, wanted: unknown): JsonCondition {
-  const text = stringifyValue(wanted)
-  const order = (value: unknown): number => {
-    if (isNumeric(wanted))
-      return isNumeric(value) ? (value < wanted ? -1 : value > wanted ? 1 : 0) : Number.NaN
-    return typeof value === 'string' ? (value < text ? -1 : value > text ? 1 : 0) : Number.NaN
-  }
-  const isEqual = (value: unknown): boolean => order(value) === 0 || stringifyValue(value) === text
+function createComparison(operator: string, wanted: Literal): (found: TypedValue) => boolean {
   switch (operator) {
     case '<':
-      return (value) => order(value) < 0
+      return (found) => wanted.order(found) < 0
     case '<=':
-      return (value) => order(value) <= 0
+      return (found) => wanted.order(found) <= 0
     case '>':
-      return (value) => order(value) > 0
+      return (found) => wanted.order(found) > 0
     case '>=':
-      return (value) => order(value) >= 0
+      return (found) => wanted.order(found) >= 0
     case '~':
-      return (value) => stringifyValue(value).toLowerCase().includes(text.toLowerCase())
+      return ({ value, isUnset }) =>
+        isUnset !== true && textOf(value).toLowerCase().includes(wanted.text.toLowerCase())
     case '!=':
-      return (value) => !isEqual(value)
+      return (found) => !wanted.isEqualTo(found)
     default:
-      return isEqual
+      return (found) => wanted.isEqualTo(found)
   }
-}
-
-function stringifyValue(value: unknown): string {
-  return typeof value === 'string' ? value : stringifyExactJson(value)
-}
-
-function isNumeric(value: unknown): value is number | bigint {
-  return typeof value === 'number' || typeof value === 'bigint'
 }

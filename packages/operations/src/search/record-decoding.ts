@@ -1,6 +1,7 @@
 /** Adds the decoded JSON to records, in slices that are small enough to handle in one turn of the event loop. */
 import { mayNameSchema } from '@millrace/client'
 import type { RecordSchemas } from '@millrace/schemas/tools'
+import { jsonConditionOf } from './json-condition.ts'
 import type { DecodedFields } from './search-types.ts'
 
 const SLICE_RECORDS = 500
@@ -17,6 +18,12 @@ export interface RawRecord {
   readonly value: Buffer | null
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
   readonly decoded?: DecodedFields
+  readonly meetsCondition?: boolean
+}
+
+export interface DecodedRecord extends DecodedFields {
+  /** Whether the decoded value meets the filter's JSON condition. Only the thread that decodes knows the value's types. */
+  readonly meetsCondition?: boolean
 }
 
 export interface RecordBytes {
@@ -27,20 +34,24 @@ export interface RecordBytes {
 
 export interface SliceDecoder {
   /** Decodes records from the start of `records` until a size or time limit is reached. Always decodes at least one. */
-  decode(topic: string, records: readonly RecordBytes[]): Promise<readonly DecodedFields[]>
+  decode(topic: string, records: readonly RecordBytes[], filter: string): Promise<readonly DecodedRecord[]>
 }
 
 /** Decodes on the calling thread. */
 export function createSliceDecoder(schemas: RecordSchemas, signal?: AbortSignal): SliceDecoder {
   return {
-    async decode(topic, records) {
+    async decode(topic, records, filter) {
+      const condition = jsonConditionOf(filter)
       const decode = await schemas.prepare(topic, records, signal)
       const endMs = performance.now() + SLICE_MS
-      const decoded: DecodedFields[] = []
+      const decoded: DecodedRecord[] = []
       let characters = 0
       for (const record of records) {
         const [key, value] = [decode(record, 'key'), decode(record, 'value')]
-        decoded.push({ ...(key && { key }), ...(value && { value }) })
+        const tested = condition &&
+          value &&
+          value.json !== null && { meetsCondition: condition(value.json, value.shape) }
+        decoded.push({ ...(key && { key }), ...(value && { value }), ...tested })
         characters += (key?.json?.length ?? 0) + (value?.json?.length ?? 0)
         if (characters > SLICE_CHARACTERS || performance.now() > endMs) break
       }
@@ -54,6 +65,7 @@ export async function* decodeInSlices(
   decoder: SliceDecoder | null,
   topic: string,
   records: Iterable<RawRecord>,
+  filter = '',
 ): AsyncGenerator<readonly RawRecord[]> {
   for (const slice of splitIntoSlices(records)) {
     if (
@@ -64,7 +76,7 @@ export async function* decodeInSlices(
       continue
     }
     while (slice.length > 0) {
-      const decoded = await decoder.decode(topic, slice)
+      const decoded = await decoder.decode(topic, slice, filter)
       yield slice.splice(0, decoded.length).map((record, index) => withDecoded(record, decoded[index]!))
     }
   }
@@ -92,8 +104,17 @@ function* splitIntoSlices(records: Iterable<RawRecord>): Generator<RawRecord[]> 
   if (slice.length > 0) yield slice
 }
 
-function withDecoded(record: RawRecord, decoded: DecodedFields): RawRecord {
+function withDecoded(record: RawRecord, { meetsCondition, ...decoded }: DecodedRecord): RawRecord {
   if (decoded.key === undefined && decoded.value === undefined) return record
   const { partition, offset, timestamp, key, value, headers } = record
-  return { partition, offset, timestamp, key, value, headers, decoded }
+  return {
+    partition,
+    offset,
+    timestamp,
+    key,
+    value,
+    headers,
+    decoded,
+    ...(meetsCondition !== undefined && { meetsCondition }),
+  }
 }

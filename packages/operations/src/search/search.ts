@@ -262,7 +262,8 @@ export class Search<Match extends RecordPosition> {
   }
 
   async *#decodeBatch(batch: Iterable<RawRecord>): AsyncGenerator<readonly RawRecord[]> {
-    for await (const slice of decodeInSlices(this.#clients.schemas, this.#request.topic, batch)) {
+    const { topic, filter } = this.#request
+    for await (const slice of decodeInSlices(this.#clients.schemas, topic, batch, filter)) {
       if (this.#signal.aborted) return
       yield slice
       await this.#maybeYield()

@@ -40,7 +40,7 @@ export function protobufShapes(writer: SchemaSource): SchemaShapes {
       }
       return [field.jsonName, lazyField(() => fieldShapeOf(field), rest)] as const
     })
-    return { kind: 'record', fields: new Map(fields), otherFields: null }
+    return { kind: 'record', fields: new Map(fields), otherFields: null, omitsNull: true }
   })
   const fieldShapeOf = (field: DescField): ValueShape => {
     const element = field.message
