@@ -5,7 +5,7 @@ import {
   FieldDescriptorProto_Type as Type,
   FileDescriptorSetSchema,
 } from '@bufbuild/protobuf/wkt'
-import type { Serde } from '@millrace/client'
+import type { json, Serde } from '@millrace/client'
 import type { SchemaRegistry } from '@millrace/schemas'
 import avsc from 'avsc'
 import { z } from 'zod'
@@ -104,6 +104,20 @@ export function formatsOf(registry: SchemaRegistry): Format[] {
       order: (id) => orderOf(id, Number),
       bare: (stored) => ZOD.parse(JSON.parse(stored.toString('utf8', PREFIX_BYTES))),
     },
+  ]
+}
+
+/** The JSON serdes that `formatsOf` lacks. Computed doubles have up to 17 digits, so they look like numbers that need a check. */
+export function otherJsonFormatsOf(
+  registry: SchemaRegistry,
+  plain: typeof json,
+): Pick<Format, 'name' | 'serde' | 'order'>[] {
+  const order = (id: number): object => orderOf(id, Number)
+  return [
+    { name: 'JSON Schema', serde: registry.json(JSON.stringify(z.toJSONSchema(ZOD))), order },
+    { name: 'json()', serde: plain(), order },
+    { name: 'json(zod)', serde: plain(ZOD), order },
+    { name: 'json(), computed double', serde: plain(), order: (id) => ({ ...order(id), tax: id / 7 }) },
   ]
 }
 
