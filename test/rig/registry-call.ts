@@ -3,7 +3,6 @@ import { once } from 'node:events'
 import { type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { WAIT_MS } from './time-limits.ts'
 
 export interface RegistryAccess {
   /** As PEM. */
@@ -12,11 +11,8 @@ export interface RegistryAccess {
   readonly auth?: string
 }
 
-const TIMED_OUT = '"error_code":50002'
-
 /**
- * Posts the body, or gets the URL if there is none. Tries again if the registry ran out of time, because a first call
- * starts a thread and loads a format's library, which a busy machine can stretch beyond the registry's limit.
+ * Posts the body, or gets the URL if there is none.
  * @returns the parsed answer @throws Error that starts with the status, unless that is 200
  */
 export async function registryCall(
@@ -24,19 +20,6 @@ export async function registryCall(
   access: RegistryAccess = {},
   body?: object,
 ): Promise<unknown> {
-  for (const deadlineMs = performance.now() + WAIT_MS; ;) {
-    const { status, answer } = await exchange(url, access, body)
-    if (status === 200) return JSON.parse(answer)
-    if (performance.now() > deadlineMs || !answer.includes(TIMED_OUT)) throw new Error(`${status}: ${answer}`)
-    console.warn(`Trying ${url} again after ${answer}`)
-  }
-}
-
-async function exchange(
-  url: string,
-  access: RegistryAccess,
-  body: object | undefined,
-): Promise<{ status: number | undefined; answer: string }> {
   const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
     ...access,
     agent: false,
@@ -44,7 +27,9 @@ async function exchange(
     headers: { 'content-type': 'application/json' },
   })
   const [response] = (await once(request.end(JSON.stringify(body)), 'response')) as [IncomingMessage]
-  return { status: response.statusCode, answer: await text(response) }
+  const answer = await text(response)
+  if (response.statusCode !== 200) throw new Error(`${response.statusCode}: ${answer}`)
+  return JSON.parse(answer)
 }
 
 const SCHEMAS = {

@@ -61,6 +61,7 @@ dashboard.session.idle.ms: {"type":"int","min":1000,"max":2147483647,"unit":"ms"
 dashboard.session.max.ms: {"type":"int","min":1000,"max":2147483647,"unit":"ms","valid":"1000 … 2147483647"}
 schema.registry.listeners: {"type":"list"}
 schema.registry.takeover: {"type":"boolean"}
+schema.providers.avro.validate.defaults: {"type":"boolean"}
 ssl.keystore.location: {"type":"string","scope":"listener"}
 ssl.keystore.type: {"type":"string","scope":"listener"}
 ssl.keystore.password: {"type":"password","scope":"listener"}

@@ -425,5 +425,7 @@ export interface Job<Input, Output> {
   readonly pool: 'codec' | 'maintenance' | 'schemas'
   /** `file:` URL of a module that has the function as its default export. */
   readonly module: string
+  /** Replaces the time limit of the `schemas` pool. */
+  readonly timeoutMs?: number
   readonly run: (input: Input) => Output | Promise<Output>
 }

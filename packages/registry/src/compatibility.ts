@@ -1,7 +1,12 @@
 /** Chooses the versions and directions that a compatibility level checks. The schema formats do the comparison. */
 import { authorize } from './access.ts'
 import { respond, type DecisionSteps, type DecisionContext } from './decision.ts'
-import { type PostedSchema, parsePostedSchema, findMatchingVersion } from './posted-schema.ts'
+import {
+  type PostedSchema,
+  parsePostedSchema,
+  findMatchingVersion,
+  requireValidDefaults,
+} from './posted-schema.ts'
 import { RegistryError } from './registry-error.ts'
 import type { RegistryImage, StoredVersion } from './registry-image.ts'
 import type { Request } from './request.ts'
@@ -17,6 +22,7 @@ export function* handleCompatibility(request: Request, context: DecisionContext)
   const versions = isNamed ? requestedVersion(request, image) : image.versions(subject)
   const posted = yield* parsePostedSchema(request, context)
   const isKnown = (yield* findMatchingVersion(image, posted, versions)) !== undefined
+  if (!isKnown) yield* requireValidDefaults(context, posted)
   const messages = isKnown ? [] : yield* findIncompatibilities(image, subject, posted, versions)
   return respond({ is_compatible: messages.length === 0, ...(request.hasFlag('verbose') && { messages }) })
 }

@@ -25,6 +25,10 @@ export interface DecisionContext {
   readonly image: RegistryImage
   /** The config `schema.registry.takeover`: whether to use `_schemas` although another registry has written to it. */
   readonly takesOver: boolean
+  /** The config `schema.providers.avro.validate.defaults`. */
+  readonly validatesDefaults: boolean
+  /** How many ids the cluster has set aside in total, because it may have given them out and then lost them. */
+  readonly idsSkipped: number
   readonly rights: CallerPermissions
   /** The length limit of a response that lists schemas. A request that exceeds it is rejected. */
   readonly listLengthMax: number
@@ -44,6 +48,10 @@ export interface Decision {
 export type FormatTask = { readonly type: SchemaType } & (
   | { readonly task: 'canonical'; readonly source: SchemaSource; readonly normalize: boolean }
   | { readonly task: 'serialized' | 'inlined'; readonly source: SchemaSource }
+  /** Lists the invalid defaults. */
+  | { readonly task: 'defaults'; readonly source: SchemaSource }
+  /** Only starts the job thread, and loads the format's libraries. */
+  | { readonly task: 'load' }
   | {
       readonly task: 'compare'
       readonly older: SchemaSource
@@ -53,7 +61,7 @@ export type FormatTask = { readonly type: SchemaType } & (
     }
 )
 
-/** `texts` holds either the formatted schema or, for a comparison, one message per incompatibility. */
+/** `texts` holds either the formatted schema or, for a check, one message per problem. */
 export type FormatResult = { readonly texts: readonly string[] } | { readonly invalid: string }
 
 interface FormatRequest {

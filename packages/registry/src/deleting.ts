@@ -71,7 +71,7 @@ function hardDeleteRecords(image: RegistryImage, versions: readonly StoredVersio
     version,
     value: null,
   }))
-  return [{ type: 'LAST_ID', id: image.lastId }, ...tombstones.reverse()]
+  return [{ type: 'LAST_ID', id: image.lastId, skipped: image.idsSkipped }, ...tombstones.reverse()]
 }
 
 /** A subject's settings are deleted with its last version. */

@@ -48,6 +48,23 @@ export function* parsePostedSchema(request: Request, context: DecisionContext): 
   return { content: { ...given, schema: checkSchemaLength(result.texts[0]!) }, normalize }
 }
 
+/** Rejects a new Avro schema that has an invalid default. A schema that any subject already has stays usable. */
+export function* requireValidDefaults(
+  { image, validatesDefaults }: DecisionContext,
+  { content }: PostedSchema,
+): DecisionSteps<void> {
+  if (
+    !validatesDefaults ||
+    content.schemaType !== 'AVRO' ||
+    findIdenticalSchema(image, content) !== undefined
+  )
+    return
+  const { source, key } = resolveSource(image, content)
+  const result = yield { key: `defaults ${key}`, task: { task: 'defaults', type: 'AVRO', source } }
+  const problems = 'texts' in result ? result.texts.join(' ') : result.invalid
+  if (problems !== '') throw invalidSchemaError(problems)
+}
+
 /** The stored schema with exactly this content, in any subject. */
 export function findIdenticalSchema(image: RegistryImage, content: SchemaContent): StoredSchema | undefined {
   const attributesKey = ({ schemaType, references, metadata, ruleSet }: SchemaContent): string =>

@@ -1,7 +1,7 @@
 /**
  * Handles schema registration, which adds a version to a subject.
  *
- * Invariants: a new schema gets an id above all earlier ids. A known schema keeps its id. An import overwrites nothing.
+ * Invariants: a new schema gets an id above all earlier ids, even lost ones. A known schema keeps its id. An import overwrites nothing.
  */
 import { requireReadable, authorize } from './access.ts'
 import { findIncompatibilities } from './compatibility.ts'
@@ -12,6 +12,7 @@ import {
   parsePostedSchema,
   findIdenticalSchema,
   findMatchingVersion,
+  requireValidDefaults,
 } from './posted-schema.ts'
 import { toVersionResponse, formatSchemaText } from './reading.ts'
 import { RegistryError } from './registry-error.ts'
@@ -50,7 +51,7 @@ export function* handleRegister(request: Request, context: DecisionContext): Dec
   if (id === undefined && (version ?? next) !== next) throw invalidSchemaError(`the next version is ${next}`)
   const schema =
     id === undefined
-      ? yield* prepareNextSchema(image, subject, posted)
+      ? yield* prepareNextSchema(context, subject, posted)
       : yield* importSchema(request, context, posted, id)
   const added = { subject, version: version ?? next, schema, isDeleted: false }
   if (Math.max(schema.id, added.version) > INT32_MAX)
@@ -58,7 +59,10 @@ export function* handleRegister(request: Request, context: DecisionContext): Dec
   const taken = image.version(subject, added.version, true)?.schema.id ?? schema.id
   if (taken !== schema.id)
     throw notPermittedError(`Version ${added.version} of ${subject} already has the schema with id ${taken}.`)
-  return respond(yield* registrationResponse(added, request, context), [versionRecord(added)])
+  const records = [versionRecord(added)]
+  if (id === undefined && schema.id > image.lastId && context.idsSkipped !== image.idsSkipped)
+    records.unshift({ type: 'LAST_ID', id: schema.id - 1, skipped: context.idsSkipped })
+  return respond(yield* registrationResponse(added, request, context), records)
 }
 
 export function versionRecord({
@@ -92,10 +96,12 @@ function* registrationResponse(
 
 /** Checks compatibility. A schema without metadata or rules inherits those of the subject's latest version. */
 function* prepareNextSchema(
-  image: RegistryImage,
+  context: DecisionContext,
   subject: string,
   posted: PostedSchema,
 ): DecisionSteps<StoredSchema> {
+  const { image } = context
+  yield* requireValidDefaults(context, posted)
   const versions = image.versions(subject)
   const problems = yield* findIncompatibilities(image, subject, posted, versions)
   if (problems.length > 0) {
@@ -105,7 +111,16 @@ function* prepareNextSchema(
   const latest = versions.at(-1)?.schema
   const { metadata = latest?.metadata, ruleSet = latest?.ruleSet } = posted.content
   const content = { ...posted.content, metadata, ruleSet }
-  return findIdenticalSchema(image, content) ?? newSchema(image, content, image.lastId + 1)
+  return findIdenticalSchema(image, content) ?? newSchema(image, content, lastUsedId(context) + 1)
+}
+
+/**
+ * The highest id that may have been given out. It exceeds the log's last id if the cluster has lost the end of the log, as in a
+ * restore. At most half of the remaining ids are skipped, so that a registry with imported ids near 2^31 keeps working.
+ */
+function lastUsedId({ image, idsSkipped }: DecisionContext): number {
+  const pending = Math.max(0, idsSkipped - image.idsSkipped)
+  return image.lastId + Math.min(pending, Math.floor((INT32_MAX - image.lastId) / 2))
 }
 
 /** An import may give one schema several ids, because the source registry may have treated their texts as different. */

@@ -17,6 +17,8 @@ const ERROR_CODES = {
   INCOMPATIBLE: 409,
   /** Used only between brokers: a write was forwarded to a broker that is not the registry's writer. */
   NOT_THE_WRITER: 421,
+  /** Used only between brokers: the writer's job thread is starting, so the forwarding broker must try again. */
+  THREAD_STARTING: 42101,
   UNPROCESSABLE: 422,
   INVALID_SCHEMA: 42201,
   INVALID_VERSION: 42202,

@@ -31,6 +31,8 @@ const KEY_LENGTH_MAX = 16_383
 export class RegistryImage {
   /** The highest id that was ever given out. */
   lastId = 0
+  /** How many of the ids that the cluster has set aside are included in `lastId`. */
+  idsSkipped = 0
   /** Incremented for each replayed record. */
   revision = 0
   /** An estimate of the heap that this image takes. */
@@ -72,6 +74,7 @@ export class RegistryImage {
         break
       case 'LAST_ID':
         this.lastId = Math.max(this.lastId, record.id)
+        this.idsSkipped = record.skipped
         break
       case 'FOREIGN_NOOP':
         this.isForeign = true

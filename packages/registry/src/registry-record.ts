@@ -35,9 +35,9 @@ export type RegistryRecord =
   | { readonly type: 'DELETE_SUBJECT'; readonly subject: string; readonly version: number | null }
   /**
    * Records the highest schema id, so that it is not reused after a hard deletion. Stored as a NOOP, which other
-   * registries skip.
+   * registries skip. `skipped` says how many of the ids that the cluster has set aside are included in `id`.
    */
-  | { readonly type: 'LAST_ID'; readonly id: number }
+  | { readonly type: 'LAST_ID'; readonly id: number; readonly skipped: number }
 
 export type DecodedRecord =
   | RegistryRecord
@@ -59,7 +59,10 @@ const LAST_ID_SUBJECT = '__millrace_last_id'
 /** Key fields are written in the same order as Confluent's, because compaction compares keys as bytes. */
 export function encodeRecord(record: RegistryRecord): EncodedRecord {
   if (record.type === 'LAST_ID')
-    return toEncodedRecord({ keytype: 'NOOP', subject: LAST_ID_SUBJECT, magic: 0 }, { id: record.id })
+    return toEncodedRecord(
+      { keytype: 'NOOP', subject: LAST_ID_SUBJECT, magic: 0 },
+      { id: record.id, skipped: record.skipped || undefined },
+    )
   const { type: keytype, subject } = record
   if (record.type === 'SCHEMA') {
     const { version, value } = record
@@ -86,7 +89,11 @@ export function decodeRecord(keyText: string | null, valueText: string | null): 
     case 'NOOP':
       if (subject !== LAST_ID_SUBJECT) return { type: 'FOREIGN_NOOP' }
       return isPositiveInt(value?.['id'])
-        ? { type: 'LAST_ID', id: value['id'] }
+        ? {
+            type: 'LAST_ID',
+            id: value['id'],
+            skipped: isPositiveInt(value['skipped']) ? value['skipped'] : 0,
+          }
         : skippedRecord('it has no id')
     case 'CONFIG':
     case 'MODE':

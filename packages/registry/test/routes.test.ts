@@ -42,7 +42,7 @@ describe('registering', () => {
   test('a new version needs the same few tasks in a long subject', () => {
     r.call('PUT /config', { compatibility: 'none' })
     for (let i = 0; i < 100; i++) r.register('a', `v${i}`)
-    expect(r.tasks).toBeLessThan(200)
+    expect(r.tasks).toBeLessThan(300)
   })
 
   test('metadata and rules are kept, inherited, and not needed for a look-up', () => {
@@ -244,4 +244,34 @@ test('a reference that is repeated is looked up once', () => {
   const references = Array.from({ length: 1000 }, (_, i) => ({ name: `n${i}`, subject: 'base', version: -1 }))
   expect(r.register('top', 't', { references })).toBe(2)
   expect(sorts.mock.calls.length).toBeLessThan(10)
+})
+
+test('ids that may have been lost are skipped once, also after compaction', () => {
+  const registry = new TestRegistry()
+  expect(registry.register('a', 'x')).toBe(1)
+  registry.idsSkipped = 1000
+  expect([registry.register('b', 'x'), registry.register('c', 'y'), registry.register('d', 'z')]).toEqual([
+    1, 1002, 1003,
+  ])
+  registry.call('DELETE /subjects/d')
+  registry.call('DELETE /subjects/d?permanent=true')
+  const compacted = Object.assign(registry.compacted(), { idsSkipped: 1000 })
+  expect(compacted.register('e', 'v')).toBe(1004)
+  compacted.idsSkipped = 1500
+  expect(compacted.register('f', 'w')).toBe(1505)
+})
+
+test('only a new schema is rejected for an invalid default', () => {
+  const registry = Object.assign(new TestRegistry(), { validatesDefaults: false })
+  expect(registry.register('old', 'bad-default')).toBe(1)
+  registry.validatesDefaults = true
+  expect(registry.register('new', 'x bad-default')).toBe(42201)
+  expect(registry.code('POST /compatibility/subjects/old/versions', { schema: 'x bad-default' })).toBe(42201)
+  expect([registry.register('old', ' bad-default'), registry.register('other', 'bad-default')]).toEqual([
+    1, 1,
+  ])
+  expect(registry.call('POST /subjects/old', { schema: 'bad-default' }).id).toBe(1)
+  expect(registry.register('user', 'y', using('old'))).toBe(2)
+  registry.call('PUT /mode/imported', { mode: 'IMPORT' })
+  expect(registry.register('imported', 'z bad-default', { id: 7 })).toBe(7)
 })

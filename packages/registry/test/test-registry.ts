@@ -12,6 +12,9 @@ import type { EncodedRecord, FormatResult, FormatTask, CallerPermissions } from 
 const wordsOf = (text: string) => text.trim().split(/\s+/)
 
 function format(task: FormatTask): FormatResult {
+  if (task.task === 'load') return { texts: [] }
+  if (task.task === 'defaults')
+    return { texts: wordsOf(task.source.text).filter((word) => word === 'bad-default') }
   if (task.task === 'serialized' || task.task === 'inlined')
     return { texts: [[...task.source.imports, task.source].map(({ text }) => text).join('|')] }
   if (task.task === 'canonical') {
@@ -33,6 +36,8 @@ export class TestRegistry {
   /** Such as `Describe orders`; null allows everything. */
   granted: string[] | null = null
   tasks = 0
+  validatesDefaults = true
+  idsSkipped = 0
 
   append(records: readonly EncodedRecord[]): this {
     this.log.push(...records)
@@ -58,6 +63,8 @@ export class TestRegistry {
       const deciding = routeCall({ method, path, body: text }).decide({
         image: this.image,
         takesOver: true,
+        validatesDefaults: this.validatesDefaults,
+        idsSkipped: this.idsSkipped,
         rights,
         listLengthMax: 10_000,
       })

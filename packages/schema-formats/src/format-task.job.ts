@@ -25,8 +25,13 @@ export const formatTask: Job<FormatTask, FormatResult> = {
 
 function executeTask(format: SchemaFormat, task: FormatTask): string[] {
   if (task.task === 'canonical') return [format.canonical(task.source, task.normalize)]
-  if (task.task !== 'compare') return [format[task.task]?.(task.source) ?? task.source.text]
-  const found = format.compare(task)
+  if (task.task === 'load') return []
+  if (task.task !== 'compare' && task.task !== 'defaults')
+    return [format[task.task]?.(task.source) ?? task.source.text]
+  const found =
+    task.task === 'compare'
+      ? format.compare(task)
+      : format.checkDefaults(task.source).filter(({ rule }) => rule === 'INVALID_DEFAULT')
   const shown = found
     .slice(0, MESSAGES_MAX)
     .map((each) => formatIncompatibility(each).slice(0, MESSAGE_LENGTH_MAX))

@@ -1,6 +1,6 @@
 /** This entry point loads no third-party library. Each schema format has its own entry point. */
 export { InvalidSchemaError, formatIncompatibility } from './schema-format.ts'
-export type { SchemaFormat } from './schema-format.ts'
+export type { Misreading, SchemaFormat } from './schema-format.ts'
 export { ExactNumber, isJsonObject, ownValue, parseJson, printJson, setOwnValue } from './json-text.ts'
 export type { JsonObject, JsonValue } from './json-text.ts'
 export { loadFormat } from './load-format.ts'

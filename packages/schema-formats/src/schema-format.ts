@@ -9,6 +9,10 @@ export interface SchemaFormat {
    */
   canonical(source: SchemaSource, normalize: boolean): string
   compare(change: SchemaChange): Incompatibility[]
+  /** Finds what the reader would get wrong in a change that `compare` accepts. Registries don't apply these rules. */
+  findMisreadings(change: Omit<SchemaChange, 'policy'>): Iterable<Misreading>
+  /** Finds the defaults that are invalid, or don't mean what they seem to. */
+  checkDefaults(source: SchemaSource): Misreading[]
   /** Returns the names of the references that a schema needs, excluding built-in files. */
   importsOf(text: string): string[]
   /** Returns the schema as served for the query parameter `format=serialized`, if the language has such a form. */
@@ -33,6 +37,16 @@ export interface Incompatibility {
   readonly problem: string
   /** How to make the new schema compatible, as a sentence without a full stop. */
   readonly remedy: string
+}
+
+/** A way in which a value changes between a writer and a reader. The rule's name is Millrace's own. */
+export interface Misreading extends Incompatibility {
+  /**
+   * - `wrong`: every reader gets wrong values, or fails.
+   * - `unsafe`: that happens for some values, or with some libraries.
+   * - `doubtful`: only the application knows whether the values keep their meaning.
+   */
+  readonly severity: 'wrong' | 'unsafe' | 'doubtful'
 }
 
 export class InvalidSchemaError extends Error {

@@ -39,7 +39,13 @@ export const schemaMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario registry-compacted',
     title: 'compaction frees the id of a schema that was deleted for good',
-    edits: [{ file: DELETING, find: "{ type: 'LAST_ID', id: image.lastId }, ", replace: '' }],
+    edits: [
+      {
+        file: DELETING,
+        find: "{ type: 'LAST_ID', id: image.lastId, skipped: image.idsSkipped }, ",
+        replace: '',
+      },
+    ],
   },
   {
     id: 'registry-misses-tombstones',

@@ -31,12 +31,15 @@ export class PooledJobs implements JobRunner {
     this.#options = options
   }
 
-  async run<Input, Output>(job: Pick<Job<Input, Output>, 'pool' | 'module'>, input: Input): Promise<Output> {
+  async run<Input, Output>(
+    job: Pick<Job<Input, Output>, 'pool' | 'module' | 'timeoutMs'>,
+    input: Input,
+  ): Promise<Output> {
     // Some runtimes scan every message between threads. There, sending a batch to a worker is far slower than validating it.
     const isCheaperHere = job.pool === 'codec' && platform.scansThreadMessages
     if (isCheaperHere || this.#options.threads[job.pool] === 0) return runInline(job.module, input)
     const pool = await this.#getOrCreatePool(job.pool)
-    const signal = job.pool === 'schemas' ? AbortSignal.timeout(SCHEMA_JOB_MS_MAX) : null
+    const signal = job.pool === 'schemas' ? AbortSignal.timeout(job.timeoutMs ?? SCHEMA_JOB_MS_MAX) : null
     return (await pool.run(input, { filename: job.module, signal })) as Output
   }
 

@@ -7,6 +7,7 @@
  * Invariants: a change is acknowledged only when it is committed. No error is based on a possibly stale image.
  */
 import { type Env, messageOf, type NodeId } from '@millrace/base'
+import { skippedSchemaIds } from '@millrace/metadata'
 import { BrokerChannel, type DialNode, Permissions, type Requester } from '@millrace/net'
 import { clusterAction, type AclAction, topicAction } from '@millrace/protocol'
 import {
@@ -27,7 +28,7 @@ import type {
   RoutedCall,
 } from '@millrace/registry'
 import type { BrokerConfig } from '../config.ts'
-import { CallDeadline } from './call-deadline.ts'
+import { BACKOFF, CallDeadline, STILL_STARTING } from './call-deadline.ts'
 import { DecisionScheduler } from './decision-scheduler.ts'
 import { FormatJobs } from './format-jobs.ts'
 import type {
@@ -144,7 +145,12 @@ export class RegistryDriver {
     const [bytes, hugeBefore] = [estimateParsedBytes(call.body), this.#hugeResponses]
     this.#callBytes += bytes
     const timeoutMs = this.#deadlines.size < WAITING_CALLS_MAX ? CALL_TIMEOUT_MS : FALLBACK_AFTER_MS
-    const outcome = await this.#runWithDeadline(timeoutMs, async (deadline) => {
+    const deadline = new CallDeadline(
+      this.#options.env,
+      timeoutMs,
+      call.isForwarded ? FALLBACK_AFTER_MS : undefined,
+    )
+    const outcome = await this.#runWithDeadline(deadline, async () => {
       const running = { call, routed: routeCall(call), deadline, results: new Map<string, FormatResult>() }
       for (;;) {
         const attempt = await this.#tryHandleCall(running)
@@ -163,9 +169,8 @@ export class RegistryDriver {
 
   /** @returns null if the registry can't be read now */
   async idsOf(subject: string): Promise<SubjectIds | null> {
-    const retryReason = await this.#runWithDeadline(FALLBACK_AFTER_MS, (deadline) =>
-      deadline.wait(this.#reader.catchUp()),
-    )
+    const deadline = new CallDeadline(this.#options.env, FALLBACK_AFTER_MS)
+    const retryReason = await this.#runWithDeadline(deadline, () => deadline.wait(this.#reader.catchUp()))
     if (retryReason !== null) return null
     const schemas = this.#reader.image.versions(subject).map(({ schema }) => schema)
     return { ids: schemas.map(({ id }) => id), guids: schemas.map(({ guid }) => guid) }
@@ -178,15 +183,14 @@ export class RegistryDriver {
   }
 
   async #runWithDeadline<Result>(
-    timeoutMs: number,
-    work: (deadline: CallDeadline) => Promise<Result>,
+    deadline: CallDeadline,
+    work: () => Promise<Result>,
   ): Promise<Result | RegistryError> {
-    const deadline = new CallDeadline(this.#options.env, timeoutMs)
     this.#deadlines.add(deadline)
     try {
       if (this.#isClosed) deadline.cancel()
       deadline.throwIfExpired()
-      return await work(deadline)
+      return await work()
     } catch (error) {
       if (error instanceof RegistryError) return error
       throw error
@@ -262,6 +266,8 @@ export class RegistryDriver {
       const listLengthMax = Math.min(LIST_LENGTH_MAX, this.#heapBytes * HEAP_SHARES.calls)
       const steps = routed.decide({
         ...this.#ownership,
+        validatesDefaults: this.#options.config.validatesAvroDefaults,
+        idsSkipped: skippedSchemaIds(this.#options.image()),
         rights: this.#authorizerFor(call.requester),
         listLengthMax,
       })
@@ -320,6 +326,7 @@ export class RegistryDriver {
     const request = { method: call.method, path: call.path, body: Buffer.from(call.body), isForwarded: true }
     deadline.throwIfExpired()
     deadline.obstacle = `broker ${leader} has not confirmed the change, but may still make it`
+    const sentAfterMs = deadline.elapsedMs
     const sending = this.#channel
       .request(leader, 'SchemaRegistry', request, { timeoutMs: CALL_TIMEOUT_MS })
       .catch(messageOf)
@@ -332,8 +339,11 @@ export class RegistryDriver {
     }
     if (typeof response === 'string')
       return handleUnknownOutcome(call, `the leader of _schemas is broker ${leader}: ${response}`)
-    if (response.status === 421) return `broker ${leader} no longer leads _schemas`
-    return { status: response.status, body: response.body.toString() }
+    const body = response.body.toString()
+    if (response.status !== 421) return { status: response.status, body }
+    if (!body.includes(STILL_STARTING)) return `broker ${leader} no longer leads _schemas`
+    deadline.excuse(deadline.elapsedMs - sentAfterMs + BACKOFF.maxMs)
+    return `on broker ${leader}, ${STILL_STARTING}`
   }
 
   #authorizerFor(requester: Requester): CallerPermissions {

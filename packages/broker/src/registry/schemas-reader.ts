@@ -116,7 +116,7 @@ export class SchemasReader {
     if (this.position === null || this.position.topicId === topicId) return
     this.#options.env.log.warn(
       {},
-      'the topic _schemas was deleted: all schemas are gone, and their ids will be given out again',
+      'the topic _schemas was deleted: all schemas are gone, and their records cannot be decoded',
     )
     this.#current = this.#emptyCopy(null)
   }

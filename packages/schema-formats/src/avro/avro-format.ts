@@ -1,10 +1,12 @@
 /** The registry's Avro format. Also exports the parser and schema resolution for the clients' Avro codec. */
-import type { SchemaFormat } from '../schema-format.ts'
+import type { SchemaChange, SchemaFormat } from '../schema-format.ts'
 import { checkFormattedSize } from '../source-limits.ts'
+import { checkOwnDefaults } from './avro-defaults.ts'
 import { listIncompatibilities } from './avro-incompatibilities.ts'
+import { findAvroMisreadings } from './avro-misreadings.ts'
 import { collectAvroNames, parseAvro } from './avro-parser.ts'
 import { printAvro } from './avro-printer.ts'
-import { resolveAvro } from './avro-resolution.ts'
+import { type Resolution, resolveAvro } from './avro-resolution.ts'
 
 export { describeMismatch } from './avro-incompatibilities.ts'
 export { collectAvroNames, parseAvro } from './avro-parser.ts'
@@ -31,12 +33,18 @@ export const avroFormat: SchemaFormat = {
     return text
   },
 
-  compare({ older, newer, direction }) {
-    const [reader, writer] = direction === 'BACKWARD' ? [newer, older] : [older, newer]
-    return listIncompatibilities(resolveAvro(parseAvro(reader).root, parseAvro(writer).root), direction)
-  },
+  compare: (change) => listIncompatibilities(resolveChange(change), change.direction),
+
+  findMisreadings: (change) => findAvroMisreadings(resolveChange(change), change.direction),
+
+  checkDefaults: (source) => checkOwnDefaults(parseAvro(source)),
 
   inlined: (source) => printAvro(parseAvro(source).root, () => false, false),
 
   importsOf: (text) => collectAvroNames(text).needed,
+}
+
+function resolveChange({ older, newer, direction }: Omit<SchemaChange, 'policy'>): Resolution {
+  const [reader, writer] = direction === 'BACKWARD' ? [newer, older] : [older, newer]
+  return resolveAvro(parseAvro(reader).root, parseAvro(writer).root)
 }

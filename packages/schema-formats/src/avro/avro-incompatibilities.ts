@@ -16,13 +16,11 @@ const PATH_LENGTH_MAX = 1000
 /** A named type is reported once, at its shortest path. */
 export function listIncompatibilities(root: Resolution, direction: Direction): Incompatibility[] {
   const isBackward = direction === 'BACKWARD'
-  const [older, newer] = ['the old schema', 'the new schema']
-  const sides = isBackward ? { reader: newer, writer: older } : { reader: older, writer: newer }
+  const sides = labelsOf(direction)
   const found: Incompatibility[] = []
-  const paths = new Map([[root, '']])
-  for (const [pair, inherited] of paths) {
-    if (pair.isCompatible) continue
-    const path = inherited || (isNamed(pair.reader) ? pair.reader.name : '')
+  const failedParts = (pair: Resolution): Resolution['parts'] =>
+    pair.isCompatible ? [] : pair.parts.slice(0, selectsReaderBranch(pair) ? 1 : undefined)
+  for (const [pair, path] of walkResolution(root, failedParts)) {
     for (const mismatch of pair.mismatches) {
       found.push({
         rule: mismatch.rule,
@@ -32,7 +30,25 @@ export function listIncompatibilities(root: Resolution, direction: Direction): I
       })
       if (found.length === INCOMPATIBILITIES_MAX) return found
     }
-    for (const { resolution, fields } of selectsReaderBranch(pair) ? pair.parts.slice(0, 1) : pair.parts) {
+  }
+  return found
+}
+
+export function labelsOf(direction: Direction): SchemaLabels {
+  const [older, newer] = ['the old schema', 'the new schema']
+  return direction === 'BACKWARD' ? { reader: newer, writer: older } : { reader: older, writer: newer }
+}
+
+/** Visits each pair once, with its shortest path. The path is empty at an unnamed root. */
+export function* walkResolution(
+  root: Resolution,
+  partsOf: (pair: Resolution) => Resolution['parts'],
+): Generator<[pair: Resolution, path: string]> {
+  const paths = new Map([[root, '']])
+  for (const [pair, inherited] of paths) {
+    const path = inherited || (isNamed(pair.reader) ? pair.reader.name : '')
+    yield [pair, path]
+    for (const { resolution, fields } of partsOf(pair)) {
       const step = fields
         ? `.${fields.reader.name}`
         : 'items' in pair.reader && 'items' in pair.writer
@@ -42,7 +58,6 @@ export function listIncompatibilities(root: Resolution, direction: Direction): I
         paths.set(resolution, path.length > PATH_LENGTH_MAX ? `…${step}` : path + step)
     }
   }
-  return found
 }
 
 export function describeMismatch(

@@ -2,6 +2,7 @@
 import type { Incompatibility, SchemaChange, SchemaFormat } from '../schema-format.ts'
 import { checkFormattedSize } from '../source-limits.ts'
 import { checkInclusion } from './inclusion.ts'
+import { checkJsonDefaults, findJsonMisreadings } from './json-misreadings.ts'
 import { clipText } from './plain-value.ts'
 import { SchemaDocuments } from './schema-documents.ts'
 import { buildSchemaGraph } from './schema-graph.ts'
@@ -22,6 +23,11 @@ export const jsonFormat: SchemaFormat = {
     return text
   },
   compare,
+  findMisreadings({ older, newer, direction }) {
+    const [writer, reader] = direction === 'BACKWARD' ? [older, newer] : [newer, older]
+    return findJsonMisreadings(buildSchemaGraph(writer), buildSchemaGraph(reader), direction)
+  },
+  checkDefaults: (source) => checkJsonDefaults(buildSchemaGraph(source)),
   importsOf: (text) => [...(new SchemaDocuments({ text, imports: [] }).dependencies().get('') ?? [])],
 }
 

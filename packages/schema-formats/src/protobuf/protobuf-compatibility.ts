@@ -26,7 +26,15 @@ const COMPATIBLE_SCALARS = [
   [ScalarType.FIXED64, ScalarType.SFIXED64],
 ]
 
-export function compareFiles(older: DescFile, newer: DescFile, direction: Direction): Incompatibility[] {
+export type MessagePair = readonly [writer: DescMessage, reader: DescMessage]
+
+interface FileComparison {
+  readonly incompatibilities: Incompatibility[]
+  /** Each message of the writer that the reader has too, including imported ones. */
+  readonly pairs: Iterable<MessagePair>
+}
+
+export function compareFiles(older: DescFile, newer: DescFile, direction: Direction): FileComparison {
   return new CompatibilityCheck(direction).run(older, newer)
 }
 
@@ -35,13 +43,13 @@ class CompatibilityCheck {
   readonly #budget = new WorkBudget(STEPS_MAX)
   readonly #incompatibilities: Incompatibility[] = []
   /** A worklist of message pairs to compare. It replaces recursion, so a long chain of types can't overflow the stack. */
-  readonly #pairs = new Map<string, [writer: DescMessage, reader: DescMessage]>()
+  readonly #pairs = new Map<string, MessagePair>()
 
   constructor(direction: Direction) {
     this.#isBackward = direction === 'BACKWARD'
   }
 
-  run(older: DescFile, newer: DescFile): Incompatibility[] {
+  run(older: DescFile, newer: DescFile): FileComparison {
     const [before, after] = [older, newer].map(({ proto }) =>
       proto.package === '' ? 'no package' : `the package ${proto.package}`,
     )
@@ -55,7 +63,7 @@ class CompatibilityCheck {
     if (this.#isBackward) this.#matchMessages(older.messages, newer.messages)
     else this.#matchMessages(newer.messages, older.messages)
     for (const [writer, reader] of this.#pairs.values()) this.#compareMessages(writer, reader)
-    return this.#incompatibilities
+    return { incompatibilities: this.#incompatibilities, pairs: this.#pairs.values() }
   }
 
   #matchMessages(writers: readonly DescMessage[], readers: readonly DescMessage[]): void {
@@ -88,14 +96,20 @@ class CompatibilityCheck {
   #compareMessages(writer: DescMessage, reader: DescMessage): void {
     this.#budget.spend(1 + writer.fields.length + reader.fields.length)
     const [written, read] = [fieldsByNumber(writer), fieldsByNumber(reader)]
-    const oneofs = new Map(reader.oneofs.map((oneof) => [oneof.name, oneof]))
+    // A oneof may be removed as a whole. It still exists if the reader has its name, or any of its fields.
+    const names = new Set(reader.oneofs.map(({ name }) => name))
+    const kept = new Set(
+      writer.oneofs.filter(
+        ({ name, fields }) => names.has(name) || fields.some(({ number }) => read.has(number)),
+      ),
+    )
     for (const field of writer.fields) {
       const other = read.get(field.number)
       if (other !== undefined) this.#compareFields(field, other)
       else if (isRequired(field))
         this.#reportRequiredField('REQUIRED_FIELD_REMOVED', field, !this.#isBackward)
-      const oneof = field.oneof && oneofs.get(field.oneof.name)
-      if (oneof !== undefined && other?.oneof !== oneof) this.#reportOneofRemoval(field, oneof)
+      else if (field.oneof !== undefined && kept.has(field.oneof))
+        this.#reportOneofRemoval(field, field.oneof)
     }
     for (const field of reader.fields)
       if (isRequired(field) && !isRequired(written.get(field.number)))
@@ -130,7 +144,7 @@ class CompatibilityCheck {
       'ONEOF_FIELD_REMOVED',
       pathOf(field),
       problem,
-      `keep the field ${this.#isBackward ? 'in' : 'outside'} the oneof`,
+      this.#isBackward ? 'keep the field' : 'add the field outside the oneof',
     )
   }
 
@@ -187,7 +201,7 @@ function kindOf(field: DescField): string {
   return 'delimitedEncoding' in field && field.delimitedEncoding ? 'group' : value
 }
 
-function formatFieldType(field: DescField): string {
+export function formatFieldType(field: DescField): string {
   const name =
     field.scalar === undefined
       ? (field.message ?? field.enum).typeName
@@ -196,11 +210,11 @@ function formatFieldType(field: DescField): string {
   return `${field.fieldKind === 'list' ? 'repeated ' : ''}${kindOf(field) === 'group' ? 'group ' : ''}${name}`
 }
 
-function isRequired(field: DescField | undefined): boolean {
+export function isRequired(field: DescField | undefined): boolean {
   return field?.presence === Presence.LEGACY_REQUIRED
 }
 
-function fieldsByNumber(message: DescMessage): Map<number, DescField> {
+export function fieldsByNumber(message: DescMessage): Map<number, DescField> {
   return new Map(message.fields.map((field) => [field.number, field]))
 }
 
@@ -208,6 +222,6 @@ function nameWithinPackage({ typeName, file }: DescMessage): string {
   return file.proto.package === '' ? typeName : typeName.slice(file.proto.package.length + 1)
 }
 
-function pathOf({ parent, name }: DescField | DescOneof): string {
+export function pathOf({ parent, name }: DescField | DescOneof): string {
   return `${nameWithinPackage(parent)}.${name}`
 }

@@ -7,6 +7,7 @@ import { isBase64Descriptor, loadProto, readProto } from './proto-loader.ts'
 import { printProto } from './proto-printer.ts'
 import { checkProtocRules } from './proto-rules.ts'
 import { compareFiles } from './protobuf-compatibility.ts'
+import { findProtobufMisreadings } from './protobuf-misreadings.ts'
 
 export { loadProto }
 export { checkWireFormat, findMatchingMessages, haveSameWireTypes } from './wire-check.ts'
@@ -20,7 +21,14 @@ export const protobufFormat: Omit<Required<SchemaFormat>, 'inlined'> = {
     return isBase64Descriptor(source.text) ? protobufFormat.canonical({ ...source, text }, normalize) : text
   },
   compare: ({ older, newer, direction }) =>
-    compareFiles(loadProto(older).desc, loadProto(newer).desc, direction),
+    compareFiles(loadProto(older).desc, loadProto(newer).desc, direction).incompatibilities,
+  findMisreadings: ({ older, newer, direction }) =>
+    findProtobufMisreadings(
+      compareFiles(loadProto(older).desc, loadProto(newer).desc, direction).pairs,
+      direction,
+    ),
+  // A default that doesn't fit its field is a syntax error.
+  checkDefaults: () => [],
   importsOf(text) {
     const { dependency, optionDependency } = readProto(text).file.proto
     return [...new Set([...dependency, ...optionDependency])].filter((name) => !isBuiltInProto(name))
