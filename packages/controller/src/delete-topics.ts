@@ -4,6 +4,7 @@
  * As in Kafka, a topic that the request lists more than once, by name or id, is not deleted.
  */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
+import { SCHEMAS_TOPIC, skippedSchemaIds, skippedSchemaIdsRecord, skipSchemaIds } from '@millrace/metadata'
 import type { MetadataImage, MetadataRecord, TopicImage } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Rejection, createRejection } from './decision.ts'
@@ -50,6 +51,8 @@ export function handleDeleteTopics(request: Request, { image }: DecisionContext)
     else {
       const forbidden = checkTopicDeletable(topic.name)
       if (forbidden === null) records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
+      if (topic.name === SCHEMAS_TOPIC)
+        records.push(skippedSchemaIdsRecord(skipSchemaIds(skippedSchemaIds(image), 'deletion')))
       responses.push(
         forbidden === null
           ? { name: topic.name, topicId: topic.id, errorCode: ErrorCode.NONE }

@@ -15,6 +15,10 @@ import {
   type MetadataRecord,
   type PartitionImage,
   type TopicImage,
+  SCHEMAS_TOPIC,
+  skippedSchemaIds,
+  skippedSchemaIdsRecord,
+  skipSchemaIds,
 } from '@millrace/metadata'
 import type { DecisionContext, UncleanElection } from './decision.ts'
 import { mayLoseAckedRecords } from './flush-policies.ts'
@@ -87,8 +91,17 @@ export class PartitionChanges {
       const loss = log && { logEndOffset: log.end.endOffset, lostOffsets: countLostOffsets(log, logs) }
       const election = { topic: topic.name, partition: partitionId, leader, leaderEpoch, ...loss }
       this.#uncleanElections.push(isEmptyElection ? { ...election, hasLostAllDisks: true } : election)
+      if (topic.name === SCHEMAS_TOPIC) this.#skipSchemaIds(isEmptyElection)
     }
     return partition
+  }
+
+  #skipSchemaIds(hasLostAll: boolean): void {
+    const skipped = skipSchemaIds(
+      skippedSchemaIds(this.#context.image),
+      hasLostAll ? 'deletion' : 'uncleanElection',
+    )
+    this.#records.push(skippedSchemaIdsRecord(skipped))
   }
 
   reportedLogsOf(located: LocatedPartition): PartitionLogs {

@@ -10,6 +10,8 @@ import {
   MetadataImage,
   quotaKey,
   RESTORE_EPOCHS_SKIPPED,
+  skippedSchemaIds,
+  skippedSchemaIdsRecord,
   validateRestore,
   targetReplicationFactor,
   type TopicImage,
@@ -52,6 +54,8 @@ export function buildRestoreRecords(
     ...records.flat(),
     ...configRecords(backup, image),
     ...securityRecords(backup, image),
+    // The broker has already raised the count in `backup`, because only it can see the earlier restores in the bucket.
+    skippedSchemaIdsRecord(skippedSchemaIds(backup)),
     metadataRecord('ProducerIdsRecord', { brokerId: context.config.nodeId, brokerEpoch: -1, nextProducerId }),
   ]
 }

@@ -6,6 +6,7 @@ import { backoffMs, ObjectStoreError, randomUuid, sumField, usesPathStyle } from
 import {
   imageRecords,
   MetadataImage,
+  skippedSchemaIdsRecord,
   validateRestore,
   targetReplicationFactor,
   type TopicImage,
@@ -17,6 +18,7 @@ import { backupStatus, type Checkpoint, chooseBackup, recoveredEndOffset } from 
 import { BackupRound, type BackupDependencies } from './backup-round.ts'
 import { BackupError } from './remote-state.ts'
 import { countExpiredOffsets, infiniteRetentionRecord, restoredRetentions } from './restored-retention.ts'
+import { reserveSchemaIds } from './restored-schema-ids.ts'
 import type { RemoteStoreMaintenance } from './remote-store-maintenance.ts'
 
 type Request = RequestOf<'Backup'>
@@ -144,6 +146,7 @@ export class BackupHandler {
       return this.#statusWithContents(backup, retentions, expired)
     }
     const overrides = isRetentionOff ? [...retentions.keys()].map(infiniteRetentionRecord) : []
+    overrides.push(skippedSchemaIdsRecord(await reserveSchemaIds(store, [backup.image, image])))
     const old = backup.image.remoteStore!
     // Use a new store id, so that nothing is ever written under the old cluster's prefix.
     const storeId = randomUuid(context.env.entropy)

@@ -3,7 +3,7 @@ import type { Output } from '../terminal/output.ts'
 
 const SCHEMAS_TOPIC = '_schemas'
 const POLICY = 'cleanup.policy'
-const LOSS_WARNING = `${SCHEMAS_TOPIC} holds all schemas. Once its records are gone, schema ids are reused, and old records of other topics are read with the WRONG schemas.`
+const LOSS_WARNING = `${SCHEMAS_TOPIC} holds all schemas. Once its records are gone, the records of other topics can no longer be decoded.`
 
 export function maybeWarnOfDeletion(topics: readonly string[], output: Output): void {
   if (topics.includes(SCHEMAS_TOPIC)) output.warn(LOSS_WARNING)

@@ -126,7 +126,7 @@ test.each([false, true])(
   },
 )
 
-test('it warns when its topic is deleted, and stores nothing in one with retention', async () => {
+test('it warns when its topic is deleted, reuses no id, and stores nothing in one with retention', async () => {
   const log = keptLog()
   await using server = await startEmbeddedServer({ settings: LISTENER, log })
   const url = server.schemaRegistryUrl
@@ -137,6 +137,8 @@ test('it warns when its topic is deleted, and stores nothing in one with retenti
   expect(await ask(url, 'GET /schemas/ids/1')).toMatchObject({ error_code: 40403 })
   expect(log.text()).toContain('_schemas was deleted')
   expect((await ask(url, 'POST /subjects/a/versions', fixed(1))).message).toContain('cleanup.policy')
+  await admin.deleteTopics(['_schemas'])
+  expect(await ask(url, 'POST /subjects/a/versions', fixed(2))).toMatchObject({ id: 1_000_001 })
 })
 
 test("it serves programs under any name, but no other site's page", async () => {
