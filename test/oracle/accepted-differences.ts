@@ -112,13 +112,6 @@ export const acceptedClusterDifferences: ReadonlyMap<string, AcceptedDifference>
     },
   ],
   [
-    'all live: describing: the volume of a log directory',
-    {
-      reason: 'the size of the volume is not known to a shard, and −1 says so (KIP-827)',
-      millrace: [{ isKnown: false }],
-    },
-  ],
-  [
     'all live: epochs: fetches at a follower',
     {
       reason: NO_FOLLOWER_FETCH,

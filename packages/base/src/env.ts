@@ -356,6 +356,8 @@ export interface Disk {
   /** Names in a directory, sorted. */
   list(path: string): DirEntry[]
   freeBytes(path: string): number
+  /** The size of the volume that has `path`. Undefined for a disk that has no size, such as a simulated one. */
+  readonly totalBytes?: ((path: string) => number) | undefined
   /** Undefined if no file can be sent by a `FileSink`. */
   readonly pages?: PageCache | undefined
 }

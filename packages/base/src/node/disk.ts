@@ -274,6 +274,12 @@ class NodeDisk implements Disk {
     })
   }
 
+  readonly totalBytes = (path: string): number =>
+    withDiskError(path, 'query the volume of', () => {
+      const { blocks, bsize } = fs.statfsSync(path)
+      return blocks * bsize
+    })
+
   #pinFile(id: FileId): () => void {
     const state = this.#stateOf(id, 'read')
     state.syncsInFlight++

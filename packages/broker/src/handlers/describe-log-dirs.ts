@@ -1,11 +1,11 @@
 /**
- * DescribeLogDirs v1–4 (KIP-113): the replicas in the data directory, with their sizes. Partitions without a replica here are
- * left out.
+ * DescribeLogDirs v1–4 (KIP-113, KIP-827): the replicas in the data directory with their sizes, and the size of its volume.
+ * Partitions without a replica here are left out.
  *
  * As in Kafka, a replica's lag is measured against the high watermark that it knows. The native protocol adds two things: each
  * follower's lag as the leader sees it, and how far each replica is compacted.
  */
-import { getOrInsert } from '@millrace/base'
+import { DiskError, type Env, getOrInsert } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
@@ -19,6 +19,7 @@ type DirectoryTopic = Directory['topics'][number]
 type DirectoryPartition = DirectoryTopic['partitions'][number]
 
 interface Dependencies {
+  readonly env: Pick<Env, 'disk' | 'log'>
   readonly config: Pick<ShardConfig, 'dataDirectory'>
   readonly topics: TopicTable
   /** Returns null if the partition's topic is not compacted. */
@@ -30,8 +31,35 @@ export function describeLogDirsHandler(
 ): Handler<'DescribeLogDirs', RequestContext> {
   const { config } = dependencies
   return ({ topics: requested }) => ({
-    results: [{ logDir: config.dataDirectory, topics: describeLocalTopics(dependencies, requested) }],
+    results: [
+      {
+        logDir: config.dataDirectory,
+        topics: describeLocalTopics(dependencies, requested),
+        ...describeVolume(dependencies),
+      },
+    ],
   })
+}
+
+/** Omitted sizes are sent as −1, which means unknown. */
+function describeVolume({
+  env: { disk, log },
+  config,
+}: Dependencies): Pick<Directory, 'totalBytes' | 'usableBytes'> {
+  if (disk.totalBytes === undefined) return {}
+  // Elastic file systems, such as Amazon EFS, report more bytes than an int64 field here can hold.
+  const limit = (bytes: number): number => Math.min(bytes, Number.MAX_SAFE_INTEGER)
+  try {
+    return {
+      totalBytes: limit(disk.totalBytes(config.dataDirectory)),
+      usableBytes: limit(disk.freeBytes(config.dataDirectory)),
+    }
+  } catch (error) {
+    // The replicas' sizes are still of use. The logs report a failing disk themselves.
+    if (!(error instanceof DiskError)) throw error
+    log.debug({ error }, "the volume's size is unknown")
+    return {}
+  }
 }
 
 function describeLocalTopics(dependencies: Dependencies, requested: RequestedTopics): DirectoryTopic[] {

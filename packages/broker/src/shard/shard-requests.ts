@@ -145,6 +145,7 @@ export class ShardRequests {
       this.#context
     const controller = this.#newControllerChannel()
     return localHandlers({
+      env,
       clock: env.clock,
       topics,
       pool,

@@ -1,3 +1,4 @@
+import { statfsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { batchOf, ShardFixture } from '../support/shard-fixture.ts'
 
@@ -19,6 +20,15 @@ describe('DescribeLogDirs', () => {
         [1, batch.length],
       ],
     })
+  })
+
+  it('has the size of the volume, and its usable space', async () => {
+    await using fixture = await ShardFixture.open({ topics: { a: 1 } })
+    const [{ totalBytes, usableBytes }] = (await fixture.send('DescribeLogDirs', { topics: [] })).results
+    const { blocks, bsize } = statfsSync(fixture.broker.directory)
+    expect(totalBytes).toBe(blocks * bsize)
+    expect(usableBytes).toBeGreaterThan(0)
+    expect(usableBytes).toBeLessThan(totalBytes)
   })
 
   it('leaves out what was not asked for, and what is not here', async () => {

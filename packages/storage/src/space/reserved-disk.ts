@@ -69,6 +69,7 @@ export function withSpaceReserve(
     rmdir: (path) => disk.rmdir(path),
     list: (path) => disk.list(path),
     freeBytes: (path) => disk.freeBytes(path),
+    totalBytes: disk.totalBytes,
     pages: disk.pages,
   }
 }

@@ -91,6 +91,10 @@ export class MachineDisk implements Disk {
     return this.#real.freeBytes(path)
   }
 
+  get totalBytes(): Disk['totalBytes'] {
+    return this.#real.totalBytes
+  }
+
   end(): void {
     this.#hasEnded = true
     for (const file of this.#open) this.#real.close(file)
