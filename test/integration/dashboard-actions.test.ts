@@ -428,8 +428,9 @@ async function everyAction(node: RunningServer, topic: string) {
   await writer.send(topic, { value: 'a' })
   const origin = Object.entries({ group: topic, topic, partition: '0', offset: '0' })
   const headers = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
-  const letter = { value: 'a', headers, timestamp: Date.now() }
-  await writer.sendMany(`dlq.${topic}`, [letter, letter, letter])
+  const timestamp = Date.now()
+  const letters = ['a', 'b', 'c'].map((value) => ({ value, headers, timestamp }))
+  await writer.sendMany(`dlq.${topic}`, letters)
   await client.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 1 }])
   const { topicId } = kept!
   const bodies = {
@@ -443,7 +444,7 @@ async function everyAction(node: RunningServer, topic: string) {
     'edit-letter': {
       group: topic,
       at: { partition: 0, offset: 1 },
-      timestamp: letter.timestamp,
+      timestamp,
       changes: { value: 'b' },
     },
     discard: { group: topic, at: null, until: [{ partition: 0, offset: 3 }] },

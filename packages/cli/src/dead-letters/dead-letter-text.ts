@@ -79,12 +79,17 @@ export function formatRedrivePlan({
   to,
   letters,
   redriven,
+  duplicates,
   sources,
   errors,
 }: RedrivePlan): string {
   const targets = [...new Set(sources.map(({ target }) => target))].join(', ')
   const readers = to === 'source' ? 'where every group reads them again' : `which only group ${group} reads`
   const again = redriven === 0 ? '' : `\n${formatCount(redriven)} of them were redriven before`
+  const repeats =
+    duplicates === undefined
+      ? ''
+      : `\n${plural(duplicates, 'duplicate')} will be marked as redriven, but not sent`
   const head = `${plural(letters, 'dead letter')} from ${topic} to ${escapeControls(targets)}, ${readers}`
   const shown = errors.slice(0, PLAN_ERRORS_MAX)
   const rows = shown.map(errorRow)
@@ -93,7 +98,7 @@ export function formatRedrivePlan({
     if (listed < source.letters)
       rows.push([formatCount(source.letters - listed), source.topic, '(other errors)'])
   }
-  return `${escapeMultiline(head + again)}\n${formatTable(ERROR_COLUMNS, rows)}`
+  return `${escapeMultiline(head + again + repeats)}\n${formatTable(ERROR_COLUMNS, rows)}`
 }
 
 export function formatDiscardPlan({ group, topic, letters, errors }: DiscardPlan): string {

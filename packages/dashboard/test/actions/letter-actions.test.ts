@@ -18,8 +18,10 @@ afterAll(async () => {
   await server.close()
 })
 
+let nextOffset = 0
+
 async function addLetter(group: string): Promise<void> {
-  const origin = Object.entries({ group, topic: 'orders', partition: '0', offset: '0' })
+  const origin = Object.entries({ group, topic: 'orders', partition: '0', offset: String(nextOffset++) })
   const failure = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
   const headers = [{ key: 'raw', value: BYTES }, ...failure]
   await clients.producer.send(`dlq.${group}`, { key: BYTES, value: BYTES, headers, timestamp })

@@ -4,6 +4,7 @@ import { createRedriveProgressTopic } from './create-topics.ts'
 import type { LetterSelection } from './dead-letter-types.ts'
 import type { StoredRecord } from './dead-letter-operation.ts'
 import { DeadLetterScan } from './dead-letter-scan.ts'
+import type { LetterPosition } from './duplicate-letters.ts'
 import type { OffsetRange } from './offset-set.ts'
 import { PROGRESS_OFFSETS_MAX } from './redrive-progress.ts'
 import type { ProgressRecord } from './redrive-progress.ts'
@@ -27,6 +28,8 @@ export class DeadLetterRound {
   readonly holes: number[] = []
   /** The writes in flight. These promises never reject. */
   readonly writes: Promise<void>[] = []
+  /** The duplicates of the round's dead letters, which may be anywhere in the partition. */
+  readonly #duplicateOffsets: number[] = []
   records = 0
   bytes = 0
 
@@ -45,14 +48,26 @@ export class DeadLetterRound {
   }
 
   advancePast({ offset, timestamp }: StoredRecord): void {
-    this.last = { offset, timestamp }
+    this.#raiseLast({ offset, timestamp })
     this.end = offset + 1
     this.records++
   }
 
-  /** The round's offset ranges, without the offsets in `holes`. */
+  /** Call once the dead letter that these duplicate has been sent or discarded. */
+  completeDuplicates(duplicates: readonly LetterPosition[]): void {
+    for (const duplicate of duplicates) {
+      this.#duplicateOffsets.push(duplicate.offset)
+      this.#raiseLast(duplicate)
+    }
+  }
+
+  #raiseLast(position: LetterPosition): void {
+    if (position.offset > (this.last?.offset ?? -1)) this.last = position
+  }
+
+  /** The round's offset ranges, without the offsets in `holes`, and the offsets of the completed duplicates. */
   completedRanges(): OffsetRange[] {
-    const ranges: OffsetRange[] = []
+    const ranges = this.#duplicateOffsets.map((offset): OffsetRange => [offset, offset + 1])
     let start = this.start
     for (const hole of [...this.holes.toSorted((one, other) => one - other), this.end]) {
       for (; start < hole; start += PROGRESS_OFFSETS_MAX)

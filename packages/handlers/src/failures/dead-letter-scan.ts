@@ -18,6 +18,9 @@ export interface ScanRange {
   readonly range: OffsetRange
 }
 
+/** How far from `at` its duplicates are searched for, so that the time for one dead letter does not grow with the topic. */
+const NEARBY_OFFSETS = 20_000
+
 export class DeadLetterScan {
   readonly call: DeadLetterOperation
   readonly snapshot: DeadLetterSnapshot
@@ -54,19 +57,28 @@ export class DeadLetterScan {
     return new DeadLetterScan(call, snapshot, selection)
   }
 
-  async *results(): AsyncGenerator<ScanResult[], void> {
-    for (const { partition, range } of this.scanRanges)
+  async *results(ranges = this.scanRanges): AsyncGenerator<ScanResult[], void> {
+    for (const { partition, range } of ranges)
       for await (const records of this.call.read(this.call.topic, partition, range))
         yield records.map((record) => this.classifyRecord(record))
   }
 
+  /** The partition's dead letters that this selection would include without `filter` and `until`; with `at`, the nearby ones. */
+  async *sendableLetters(partition: number): AsyncGenerator<DeadLetter[], void> {
+    const { at } = this.#selection
+    let [start, end] = this.snapshot.ranges[partition]!
+    if (at !== undefined)
+      [start, end] = [Math.max(start, at.offset - NEARBY_OFFSETS), Math.min(end, at.offset + NEARBY_OFFSETS)]
+    const range = this.#trimDone(partition, [start, end])
+    for await (const records of this.call.read(this.call.topic, partition, range))
+      yield records
+        .map((record) => this.#classifyUnfiltered(record))
+        .filter((each) => typeof each !== 'string')
+  }
+
   classifyRecord(record: StoredRecord): ScanResult {
-    const { filter, includeRedriven, includeDiscarded } = this.#selection
-    const progress = this.snapshot.progress.get(record.partition)
-    const isDiscarded = progress?.discarded.has(record.offset) ?? false
-    const isRedriven = !isDiscarded && (progress?.done.has(record.offset) ?? false)
-    if ((isRedriven && includeRedriven !== true) || (isDiscarded && includeDiscarded !== true)) return 'done'
-    const deadLetter = parseDeadLetter(record, this.call.group, { isRedriven, isDiscarded })
+    const { filter } = this.#selection
+    const deadLetter = this.#classifyUnfiltered(record)
     if (typeof deadLetter === 'string' || filter === undefined) return deadLetter
     const isMatch: unknown = filter(deadLetter)
     // An async filter returns a promise, which is truthy and would select every dead letter.
@@ -75,18 +87,32 @@ export class DeadLetterScan {
     return isMatch ? deadLetter : 'left'
   }
 
+  #classifyUnfiltered(record: StoredRecord): ScanResult {
+    const { includeRedriven, includeDiscarded } = this.#selection
+    const progress = this.snapshot.progress.get(record.partition)
+    const isDiscarded = progress?.discarded.has(record.offset) ?? false
+    const isRedriven = !isDiscarded && (progress?.done.has(record.offset) ?? false)
+    if ((isRedriven && includeRedriven !== true) || (isDiscarded && includeDiscarded !== true)) return 'done'
+    return parseDeadLetter(record, this.call.group, { isRedriven, isDiscarded })
+  }
+
   #narrowRange(partition: number, [start, end]: OffsetRange): OffsetRange {
-    const { at, after, until, includeRedriven, includeDiscarded } = this.#selection
+    const { at, after, until } = this.#selection
     if (at !== undefined) [start, end] = at.partition === partition ? [at.offset, at.offset + 1] : [0, 0]
     if (after !== undefined && partition <= after.partition)
       start = partition < after.partition ? end : Math.max(start, after.offset + 1)
     if (until !== undefined)
       end = Math.min(end, until.find((location) => location.partition === partition)?.offset ?? 0)
+    return this.#trimDone(partition, [start, end])
+  }
+
+  #trimDone(partition: number, range: OffsetRange): OffsetRange {
+    const { includeRedriven, includeDiscarded } = this.#selection
     const done =
       includeRedriven === true || includeDiscarded === true
         ? undefined
         : this.snapshot.progress.get(partition)?.done
-    return done?.trim([start, end]) ?? [start, end]
+    return done?.trim(range) ?? range
   }
 }
 

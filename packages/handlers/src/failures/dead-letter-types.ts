@@ -36,7 +36,7 @@ export interface DeadLettersOptions {
 export interface LetterSelection extends CallOptions {
   /** Only the dead letters for which this returns true. It must not be async. */
   readonly filter?: ((letter: DeadLetter) => boolean) | undefined
-  /** Only this dead letter. The rest of the topic is not read. */
+  /** Only this dead letter. A redrive or discard also covers its duplicates within 20,000 offsets. */
   readonly at?: LetterPlace | undefined
   /** Includes dead letters that were already redriven, so that a redrive sends them again. Default false. */
   readonly includeRedriven?: boolean | undefined
@@ -128,6 +128,8 @@ export interface RedrivePlan {
   readonly otherErrors: number
   /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
   readonly unreadable: number
+  /** Dead letters that repeat a message in `letters`, and would count as redriven with it. Absent if there are none. */
+  readonly duplicates?: number
   /** Dead letters that would be skipped, and are not counted in `letters`. Absent if there are none. */
   readonly held?: HeldLetters
   /** The end offsets that the plan covers. Pass them to `redrive` to exclude dead letters that arrive later. */

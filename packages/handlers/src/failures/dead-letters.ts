@@ -126,7 +126,8 @@ export class DeadLetters {
 
   /**
    * Sends dead letters back to be handled again. They keep their original bytes, and their order within each partition. Progress
-   * is recorded in the topic `retry.<group>.redriven`, so later redrives skip these dead letters, with or without a filter.
+   * is recorded in the topic `retry.<group>.redriven`, so later redrives skip these dead letters, with or without a filter. A
+   * message that has several waiting dead letters, as after a consumer's crash, is sent once.
    *
    * After an error or an abort, call `redrive` again to send the rest. Dead letters may be sent twice after a crash, or if two
    * processes redrive at the same time.
@@ -144,7 +145,7 @@ export class DeadLetters {
   async planDiscard(options: DiscardOptions = {}): Promise<DiscardPlan> {
     const selection = validateOptions('planDiscard', options, DISCARD_OPTION_NAMES)
     const plan = await this.#runOperation(options, async (call) =>
-      planRedrive(await DeadLetterScan.start(call, selection), selection),
+      planRedrive(await DeadLetterScan.start(call, selection), selection, 'discard'),
     )
     const { group, topic, letters, errors, otherErrors, unreadable, until } = plan
     return { group, topic, letters, errors, otherErrors, unreadable, until }

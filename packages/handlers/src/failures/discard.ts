@@ -9,6 +9,7 @@ import type { DeadLetterOperation } from './dead-letter-operation.ts'
 import { prepareProgressTopic, DeadLetterRound, writeProgress } from './dead-letter-round.ts'
 import { DeadLetterScan } from './dead-letter-scan.ts'
 import type { ScanRange } from './dead-letter-scan.ts'
+import { DuplicateLetters } from './duplicate-letters.ts'
 
 /** @returns the number of dead letters that were discarded */
 export async function discard(call: DeadLetterOperation, options: DiscardOptions): Promise<number> {
@@ -34,6 +35,7 @@ async function discardRange(
   includeUnreadable: boolean,
 ): Promise<number> {
   const { call } = scan
+  const duplicateLetters = await DuplicateLetters.find(scan, partition)
   let round = new DeadLetterRound(partition, range[0])
   let discardedCount = 0
   const endRound = async (): Promise<void> => {
@@ -48,8 +50,13 @@ async function discardRange(
     for (const record of records) {
       if (round.isFull) await endRound()
       const verdict = scan.classifyRecord(record)
-      if (typeof verdict !== 'string') discardedCount++
-      else if (verdict === 'left' || verdict === 'done' || (verdict === 'unreadable' && !includeUnreadable))
+      if (typeof verdict !== 'string') {
+        // Discard the duplicates too, or a redrive would still send the message.
+        const duplicates = duplicateLetters.claim(verdict)
+        round.completeDuplicates(duplicates ?? [])
+        round.records += duplicates?.length ?? 0
+        if (duplicates !== null) discardedCount += 1 + duplicates.length
+      } else if (verdict === 'left' || verdict === 'done' || (verdict === 'unreadable' && !includeUnreadable))
         round.holes.push(record.offset)
       round.advancePast(record)
     }

@@ -20,7 +20,7 @@ export interface ProgressRecord {
   readonly partition: number
   /** The offsets that later redrives skip: their records were redriven or discarded, or this group can't redrive them. */
   readonly ranges: readonly OffsetRange[]
-  /** The last record that the redrive read. Used to detect that the log was truncated or recreated since. */
+  /** The last record that the redrive read or covered. Used to detect that the log was truncated or recreated since. */
   readonly last: { readonly offset: number; readonly timestamp: number }
   /**
    * Set if the dead letters in `ranges` were discarded instead of redriven. Earlier releases ignore this field, and treat those

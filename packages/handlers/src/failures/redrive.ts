@@ -19,6 +19,7 @@ import { applyEdit } from './dead-letter-edit.ts'
 import { prepareProgressTopic, DeadLetterRound, writeProgress } from './dead-letter-round.ts'
 import { DeadLetterScan } from './dead-letter-scan.ts'
 import type { ScanRange } from './dead-letter-scan.ts'
+import { DuplicateLetters, type LetterPosition } from './duplicate-letters.ts'
 import type { OffsetRange } from './offset-set.ts'
 import type { ProgressRecord } from './redrive-progress.ts'
 import { SourceGuard } from './source-guard.ts'
@@ -102,6 +103,7 @@ class Redrive {
   async #sendRange({ partition, range }: ScanRange): Promise<void> {
     await this.#endRound()
     this.#round = new DeadLetterRound(partition, range[0])
+    const duplicateLetters = await DuplicateLetters.find(this.#scan, partition)
     // Extend the round to the end of what was read, because transaction markers may follow the last record.
     const onEnd = (offset: number): void => void (this.#round.end = Math.max(this.#round.end, offset))
     for await (const records of this.#call.read(this.#call.topic, partition, range, onEnd)) {
@@ -110,20 +112,22 @@ class Redrive {
         this.#requireRunning()
         const classified = this.#scan.classifyRecord(record)
         const verdict = typeof classified === 'string' || this.#guard.admit(classified) ? classified : 'left'
-        if (typeof verdict === 'string') {
-          if (verdict === 'left') this.#round.holes.push(record.offset)
+        const duplicates = typeof verdict === 'string' ? null : duplicateLetters.claim(verdict)
+        if (typeof verdict === 'string' || duplicates === null) {
+          // A duplicate is completed only together with the dead letter that is sent in its place.
+          if (verdict === 'left' || typeof verdict !== 'string') this.#round.holes.push(record.offset)
           if (verdict === 'unreadable') this.#unreadable++
           this.#round.advancePast(record)
           continue
         }
-        const waiting = this.#send(verdict)
+        const waiting = this.#send(verdict, duplicates)
         if (waiting !== null) await waiting
       }
     }
   }
 
   /** @returns a promise to await before sending the next dead letter, or null if there is no need to wait */
-  #send(deadLetter: DeadLetter): Promise<void> | null {
+  #send(deadLetter: DeadLetter, duplicates: readonly LetterPosition[]): Promise<void> | null {
     const { origin } = deadLetter.failure
     const isToSource = this.#options.to === 'source'
     const target = isToSource ? origin.topic : retryTopic(this.#call.group, 0)
@@ -136,6 +140,10 @@ class Redrive {
     const bytes = sizeOf(copy)
     const write = (): void => {
       const round = this.#round
+      const onSent = (): void => {
+        this.#sent++
+        round.completeDuplicates(duplicates)
+      }
       const onFailure = (error: unknown): void => {
         round.holes.push(deadLetter.offset)
         this.#failure ??= { error }
@@ -143,10 +151,9 @@ class Redrive {
       const partition = isToSource
         ? sourcePartition(deadLetter, this.#partitionCounts.get(target)!)
         : origin.partition
-      round.writes.push(
-        this.#writer.write(target, { ...copy, partition }).then(() => void this.#sent++, onFailure),
-      )
+      round.writes.push(this.#writer.write(target, { ...copy, partition }).then(onSent, onFailure))
       round.bytes += bytes
+      round.records += duplicates.length
       round.advancePast(deadLetter)
     }
     const isReady = this.#partitionCounts.has(target)

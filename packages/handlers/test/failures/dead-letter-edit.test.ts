@@ -7,7 +7,7 @@ const BYTES = Buffer.from([0xff, 0, 0x0d])
 test('only the group gets the edit, with the origin and the bytes of the other fields', async () => {
   const rig = await LetterRig.start()
   const headers = [{ key: 'trace', value: BYTES }]
-  rig.add([0, 1].map(() => ({ key: BYTES, value: 'old', headers })))
+  rig.add(['older', 'old'].map((value) => ({ key: BYTES, value, headers })))
   const forged = [{ key: '__dlq.errors.topic', value: Buffer.from('trips') }]
   await rig.redrive({
     edit: ({ offset }) => (offset === 0 ? { value: 'né' } : { key: null, headers: forged }),
@@ -22,7 +22,7 @@ test('only the group gets the edit, with the origin and the bytes of the other f
   ])
   expect([rig.values('orders'), rig.values('dlq.billing'), await rig.list()]).toEqual([
     [],
-    ['old', 'old'],
+    ['older', 'old'],
     [],
   ])
 })

@@ -16,7 +16,10 @@ const letter = (failure, more) => ({
 function withLetters(test) {
   return watched((rig) => {
     const { topicId } = rig.cluster.createTopic(DLQ.topic)
-    rig.put([letter(), letter(), letter()], DLQ)
+    rig.put(
+      [1, 2, 3].map((timestamp) => letter({ timestamp })),
+      DLQ,
+    )
     const note = (more) =>
       JSON.stringify({
         ...DLQ,

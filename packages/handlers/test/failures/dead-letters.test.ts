@@ -30,13 +30,13 @@ test('a list continues after a letter, across partitions', async () => {
   expect(places(await rig.list({ after: { partition: 1, offset: 0 } }))).toEqual(['1:1', '2:0', '2:1'])
 })
 
-test('one letter is read and redriven without a fetch of the earlier ones', async () => {
+test('one letter is read and redriven without a fetch of distant ones', async () => {
   const rig = await LetterRig.start()
-  rig.add(numbers(0, 1000))
-  const at = { partition: 0, offset: 950 }
+  rig.add(numbers(0, 21_000))
+  const at = { partition: 0, offset: 20_950 }
   expect(await rig.redrive({ at })).toEqual({ sent: 1 })
   const letter = await rig.until(rig.consumer.deadLetters().get(at))
-  expect([String(letter.value), letter.isRedriven]).toEqual(['950', true])
+  expect([String(letter.value), letter.isRedriven]).toEqual(['20950', true])
   const { topicId } = rig.cluster.topics.get('dlq.billing')!
   const fetched = rig.cluster
     .requests('Fetch')

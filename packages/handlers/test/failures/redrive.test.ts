@@ -66,9 +66,9 @@ describe('what a redrive sends', () => {
     const rig = await LetterRig.start(2)
     rig.add(['a'])
     rig.add(['b'], { partition: 1 })
-    const filter = (): boolean => {
-      rig.add(['late'])
-      rig.add(['late'], { partition: 1 })
+    const filter = ({ value }: { value: Buffer | null }): boolean => {
+      rig.add([`after ${String(value)}`])
+      rig.add([`after ${String(value)}`], { partition: 1 })
       return true
     }
     expect(await rig.redrive({ filter })).toEqual({ sent: 2 })
