@@ -1,4 +1,5 @@
 /** Follows a schema's references. */
+import { linkedSourceOf, type SchemaTree } from './linked-source.ts'
 import { RegistryError } from './registry-error.ts'
 import type { RegistryImage, StoredSchema } from './registry-image.ts'
 import type { SchemaContent } from './registry-record.ts'
@@ -11,11 +12,12 @@ export interface ResolvedSource {
 }
 
 /**
- * Resolves references transitively. If two share a name, the more direct reference wins.
+ * Resolves references transitively. If two Avro or Protobuf references share a name, the more direct one wins.
  * @throws RegistryError if a reference is missing, or there are too many
  */
 export function resolveSource(image: RegistryImage, content: SchemaContent): ResolvedSource {
   const named = collectReferences(image, content)
+  if (content.schemaType === 'JSON') return resolveJsonSource(image, content, named)
   const key = [...named.values()].map(({ guid }) => guid).join()
   const imports: SchemaSource['imports'][number][] = []
   const visit = ({ references }: SchemaContent): void => {
@@ -31,21 +33,50 @@ export function resolveSource(image: RegistryImage, content: SchemaContent): Res
   return { source: { text: content.schema, imports }, key }
 }
 
+function resolveJsonSource(
+  image: RegistryImage,
+  content: SchemaContent,
+  named: ReadonlyMap<string, StoredSchema>,
+): ResolvedSource {
+  const treeOf = ({ schema }: SchemaContent): { text: string; imports: SchemaTree['imports'][number][] } => ({
+    text: schema,
+    imports: [],
+  })
+  const trees = new Map([[content, treeOf(content)]])
+  const guids: string[] = []
+  let length = 0
+  for (const [{ schema, references }, { imports }] of trees) {
+    checkSize(trees.size - 1, (length += schema.length))
+    for (const { name, subject, version } of references) {
+      // A mirrored schema may lack the version. It then uses another schema's reference of the same name.
+      const used = image.version(subject, version, true)?.schema ?? named.get(name)
+      if (used?.schemaType !== 'JSON') continue
+      if (!trees.has(used)) trees.set(used, treeOf(used))
+      guids.push(used.guid)
+      imports.push({ name, schema: trees.get(used)! })
+    }
+  }
+  return { source: linkedSourceOf(trees.get(content)!), key: guids.join() }
+}
+
+function checkSize(count: number, length: number): void {
+  const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
+  if (count > importsMax || length > sourceLengthMax)
+    throw invalidSchemaError(
+      `with all its references it has more than ${importsMax} schemas or ${sourceLengthMax} characters`,
+    )
+}
+
 export function invalidSchemaError(problem: string): RegistryError {
   return new RegistryError('INVALID_SCHEMA', `Invalid schema: ${problem}`)
 }
 
 function collectReferences(image: RegistryImage, content: SchemaContent): Map<string, StoredSchema> {
-  const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
   const named = new Map<string, StoredSchema>()
   const queue = [content]
   let length = 0
   for (const { schema, references } of queue) {
-    length += schema.length
-    if (named.size > importsMax || length > sourceLengthMax)
-      throw invalidSchemaError(
-        `with all its references it has more than ${importsMax} schemas or ${sourceLengthMax} characters`,
-      )
+    checkSize(named.size, (length += schema.length))
     for (const { name, subject, version } of references) {
       if (named.has(name)) continue
       const found = image.version(subject, version, true)?.schema

@@ -14,6 +14,17 @@ export interface SchemaSource {
   readonly text: string
   /** All directly or indirectly referenced schemas, each listed once and after its dependencies. */
   readonly imports: readonly { readonly name: string; readonly text: string }[]
+  /** For a JSON Schema whose imports have references too: which import each reference of each document means. */
+  readonly links?: readonly SchemaLink[] | undefined
+}
+
+export interface SchemaLink {
+  /** The name of the import that has the reference; empty for the schema itself. */
+  readonly from: string
+  /** The reference's name. */
+  readonly name: string
+  /** The name of the referenced import. */
+  readonly to: string
 }
 
 /** `LENIENT` lets a JSON Schema add an optional property to an open object, and remove one from a closed object. */

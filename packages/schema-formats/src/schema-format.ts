@@ -8,6 +8,8 @@ export interface SchemaFormat {
    * @param normalize also sorts elements whose order has no meaning
    */
   canonical(source: SchemaSource, normalize: boolean): string
+  /** Returns texts that are equal for equal schemas, whatever the names of their references. Unused imports don't count. */
+  identity(source: SchemaSource): unknown[]
   compare(change: SchemaChange): Incompatibility[]
   /** Finds what the reader would get wrong in a change that `compare` accepts. Registries don't apply these rules. */
   findMisreadings(change: Omit<SchemaChange, 'policy'>): Iterable<Misreading>

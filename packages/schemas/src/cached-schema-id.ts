@@ -1,10 +1,12 @@
 /** Looks up and caches one client's id for a local schema in one subject. */
 import type { SchemaWait } from '@millrace/client'
 import type { LocalSchema } from './payload-codec.ts'
-import type { RegistryApi } from './registry-api.ts'
-import { isNotFound, RegistryError } from './registry-error.ts'
+import type { RegistryApi, SchemaVersion } from './registry-api.ts'
+import { nullIfNotFound, RegistryError } from './registry-error.ts'
 import type { RegistrySession } from './registry-session.ts'
 import { requireNoWriterRules } from './rule-set.ts'
+import { SCHEMA_FORMATS } from './schema-formats.ts'
+import { registerImports, storedSchemaOf, SubjectPlanner } from './subject-planner.ts'
 
 export interface SubjectSchema {
   readonly subject: string
@@ -86,17 +88,20 @@ export class CachedSchemaId {
     const options = { normalize, signal }
     // Fail before registering if the latest version has write rules. Our new version could lack the tags that tell other
     // producers which fields to encrypt.
-    const latest = await api.version(subject, 'latest', { signal }).catch((error: unknown) => {
-      if (isNotFound(error)) return null
-      throw error
-    })
+    const latest = await nullIfNotFound(api.version(subject, 'latest', { signal }))
     if (latest !== null) requireNoWriterRules(latest.id, latest.ruleSet)
-    const stored = await api
-      .resolveImports(schema, { ...options, register: autoRegister })
-      .catch(rethrowWithImportHint)
-    const { id, ruleSet } = await (autoRegister
-      ? api.registerWithDetails(subject, stored, options)
-      : api.lookUp(subject, stored, options))
+    const planner = new SubjectPlanner(api, (type) => SCHEMA_FORMATS[type], signal)
+    const planned = await planner.plan(subject, schema, normalize).catch(rethrowWithImportHint)
+    const register = async (): Promise<Pick<SchemaVersion, 'id' | 'ruleSet'>> => {
+      const stored = await registerImports(api, planned, options).catch(rethrowWithImportHint)
+      return await api.registerWithDetails(subject, stored, options)
+    }
+    const lookUp = (): Promise<SchemaVersion> => {
+      const stored = storedSchemaOf(planned)
+      if (stored === null) throw new RegistryError('an import of the schema is not registered', 404, 40_403)
+      return api.lookUp(subject, stored, options)
+    }
+    const { id, ruleSet } = planned.registered ?? (await (autoRegister ? register() : lookUp()))
     requireNoWriterRules(id, ruleSet)
     return id
   }

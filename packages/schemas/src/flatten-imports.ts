@@ -1,9 +1,10 @@
-import type { SchemaSource } from '@millrace/registry'
+import { linkedSourceOf, type SchemaSource } from '@millrace/registry'
 import { InvalidSchemaError } from '@millrace/schema-formats'
 import type { LocalSchema } from './payload-codec.ts'
 
 /** Lists all transitive imports of a local schema, dependencies first. */
 export function flattenImports(root: Pick<LocalSchema, 'text' | 'imports'>): SchemaSource {
+  if (root.imports[0]?.schema.type === 'JSON') return linkedSourceOf(root)
   const texts = new Map<string, string>()
   const visit = ({ imports }: typeof root): void => {
     for (const { name, schema } of imports) {

@@ -7,7 +7,7 @@ import type { SchemaShapes } from './value-shape.ts'
 export interface LocalSchema {
   readonly type: SchemaType
   readonly text: string
-  /** The directly referenced schemas. Each is registered with its name as the subject. */
+  /** The directly referenced schemas. `SubjectPlanner` finds their subjects. */
   readonly imports: readonly { readonly name: string; readonly schema: LocalSchema }[]
 }
 

@@ -1,17 +1,15 @@
 /** A typed client for Confluent's Schema Registry API, over HTTP or a cluster's connections. It caches nothing. */
 import { nodeClientEnv } from '@millrace/base/node'
 import type { CallOptions } from '@millrace/client'
-import { SCHEMA_LIMITS } from '@millrace/registry'
 import type { SchemaReference, SchemaSource, SchemaType } from '@millrace/registry'
 import type { SchemaId } from './framing.ts'
 import { HttpTransport } from './http-transport.ts'
 import type { RegistryHttpOptions } from './http-transport.ts'
-import type { LocalSchema } from './payload-codec.ts'
 import { RegistryCalls } from './registry-calls.ts'
 import type { RegistryCallOptions, RegistryLimits } from './registry-calls.ts'
-import { RegistryError } from './registry-error.ts'
 import { clusterTransport } from './registry-transport.ts'
 import type { RegistryCluster } from './registry-transport.ts'
+import { StoredSources } from './stored-sources.ts'
 
 export interface StoredSchema {
   readonly schemaType: SchemaType
@@ -184,53 +182,23 @@ export class RegistryApi extends RegistryCalls {
       : this.call('PUT', path, { mode }, options))
   }
 
-  /** Fetches a schema's transitive references, even soft-deleted ones. Each is fetched once, so cycles terminate. */
-  async fetchSource(
-    root: Pick<StoredSchema, 'schema' | 'references'>,
-    options: CallOptions = {},
-  ): Promise<SchemaSource> {
-    const { importsMax, sourceLengthMax } = SCHEMA_LIMITS
-    const imports: SchemaSource['imports'][number][] = []
-    const names = new Set<string>()
-    let length = 0
-    const visit = async ({ schema, references }: typeof root): Promise<void> => {
-      length += schema.length
-      if (length > sourceLengthMax || names.size > importsMax) {
-        const text = `a schema may have ${importsMax} references, and ${sourceLengthMax} characters with them: this one has more`
-        throw new RegistryError(text, 422, 42_209)
-      }
-      for (const { name, subject, version } of references) {
-        if (names.has(name)) continue
-        names.add(name)
-        const used = await this.version(subject, version, { ...options, deleted: true })
-        await visit(used)
-        imports.push({ name, text: used.schema })
-      }
-    }
-    await visit(root)
-    return { text: root.schema, imports }
+  /** Lists a page of all subjects' versions. */
+  async listSchemas(offset: number, limit: number, options: CallOptions = {}): Promise<SchemaVersion[]> {
+    const page = await this.call<SchemaVersion[]>(
+      'GET',
+      `/schemas?offset=${offset}&limit=${limit}`,
+      undefined,
+      {
+        ...options,
+        fits: (list) => Array.isArray(list) && list.every(isSchema),
+      },
+    )
+    return page.map(withDefaults)
   }
 
-  /**
-   * Converts a local schema for use in a request, by looking up the registered version of each import.
-   * @param options if `register` is set, missing imports are registered; otherwise they throw as in `lookUp`
-   */
-  resolveImports(
-    root: LocalSchema,
-    options: OptionsWithFlags<'normalize'> & { readonly register: boolean },
-  ): Promise<StoredSchema> {
-    const versions = new Map<string, number>()
-    const visit = async ({ type, text, imports }: LocalSchema): Promise<StoredSchema> => {
-      for (const { name, schema } of imports) {
-        if (versions.has(name)) continue
-        const stored = await visit(schema)
-        if (options.register) await this.register(name, stored, options)
-        versions.set(name, (await this.lookUp(name, stored, options)).version)
-      }
-      const references = imports.map(({ name }) => ({ name, subject: name, version: versions.get(name)! }))
-      return { schemaType: type, schema: text, references }
-    }
-    return visit(root)
+  /** Fetches a schema's transitive references, even soft-deleted ones. */
+  fetchSource(root: StoredSchema, options: CallOptions = {}): Promise<SchemaSource> {
+    return new StoredSources(this, options).sourceOf(root)
   }
 
   async #getSchema<T extends StoredSchema>(path: string, options: CallOptions): Promise<T> {

@@ -26,6 +26,13 @@ export function isNotFound(error: unknown): error is RegistryError & { readonly 
   return error instanceof RegistryError && error.status === 404 && !error.retriable
 }
 
+export function nullIfNotFound<T>(request: Promise<T>): Promise<T | null> {
+  return request.catch((error: unknown) => {
+    if (isNotFound(error)) return null
+    throw error
+  })
+}
+
 /**
  * Whether the registry itself rejected the request. False for a response without an `error_code`, which is a proxy's error page.
  * Also false if the `error_code` is just 404, which means that the URL path is unknown.

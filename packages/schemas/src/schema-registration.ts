@@ -1,6 +1,6 @@
 /** Connects one `SchemaRegistry` serde to the clients that use it. It may serve any number of topics and clients. */
 import { getOrInsert } from '@millrace/base'
-import { ConfigError, registrationOf } from '@millrace/client'
+import { ConfigError } from '@millrace/client'
 import type {
   Cluster,
   SchemaReader,
@@ -97,19 +97,6 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
     }
     return new SchemaRegistration(format, this.#options, this.#sessionOf)
   }
-}
-
-/** Lists a typed topic's key and value schemas. Empty if `value` is not a topic, so any module export may be passed. */
-export function localSchemasOf(value: unknown): (SubjectSchema & Pick<SerdeSite, 'field'>)[] {
-  const topic = Object(value) as Record<string, unknown>
-  const { name } = topic
-  if (typeof name !== 'string') return []
-  return (['key', 'value'] as const).flatMap((field) => {
-    const registration = registrationOf(Object(topic[field]) as Serde<unknown>) as
-      | SchemaRegistration<unknown, unknown>
-      | undefined
-    return registration === undefined ? [] : { ...registration.schemaAt(name, field), field }
-  })
 }
 
 function getOrCreateMap<Owner extends object, Key, Value>(

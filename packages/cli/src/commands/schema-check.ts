@@ -29,7 +29,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args, options, output }) {
-    const proposals = await readProposedSchemas(args, options)
+    const proposals = await readProposedSchemas(args, options, output)
     const schemas = await withRegistry(options, (api) => checkSchemas(api, proposals))
     output.printResult({ schemas }, () => schemas.map(formatCheckResult).join('\n'))
     requireCompatible(schemas, null)

@@ -42,7 +42,7 @@ export default defineCommand<RegistryOptions & FileOptions>({
         sides.length === 1 && !VERSION.test(sides[0]!) ? ['latest', ...sides] : sides
       const read = async (side: string): Promise<[title: string, text: string]> => {
         if (!VERSION.test(side)) {
-          const schema = await readSchemaFile(side, options)
+          const schema = await readSchemaFile(side, options, output)
           return [side, await formatSchemaWithImports(schema.type, flattenImports(schema))]
         }
         const stored = await (side === 'latest'

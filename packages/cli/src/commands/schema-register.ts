@@ -1,8 +1,9 @@
+import { loadFormat } from '@millrace/schema-formats'
+import { nullIfNotFound, registerImports, SubjectPlanner } from '@millrace/schemas/tools'
 import { withRegistry } from '../connection/registry-connection.ts'
 import { addRegistryOptions, type RegistryOptions } from '../options/registry-options.ts'
 import { defineCommand } from '../program/command.ts'
 import { type ProposalOptions, readProposedSchemas } from '../schemas/proposals.ts'
-import { nullIfNotFound } from '../schemas/registry-reads.ts'
 import { checkSchemas, requireCompatible } from '../schemas/schema-check.ts'
 import { addProposalOptions } from '../schemas/schema-options.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
@@ -22,14 +23,17 @@ export default defineCommand<RegistryOptions & ProposalOptions>({
   },
 
   async run({ args, options, output }) {
-    const proposals = await readProposedSchemas(args, options)
+    const proposals = await readProposedSchemas(args, options, output)
     const schemas: RegistrationResult[] = []
     try {
       await withRegistry(options, async (api) => {
         requireCompatible(await checkSchemas(api, proposals), 'Nothing was registered.')
         for (const { subject, schema, normalize } of proposals) {
-          const stored = await api.resolveImports(schema, { register: true, normalize })
-          const before = await nullIfNotFound(api.lookUp(subject, stored, { normalize }))
+          // Each schema gets a new planner, which sees what the earlier ones have registered.
+          const planned = await new SubjectPlanner(api, loadFormat).plan(subject, schema, normalize)
+          const stored = await registerImports(api, planned, { normalize })
+          const before =
+            planned.registered ?? (await nullIfNotFound(api.lookUp(subject, stored, { normalize })))
           if (before === null) await api.register(subject, stored, { normalize })
           const { version, id } = before ?? (await api.lookUp(subject, stored, { normalize }))
           schemas.push({ subject, version, id, isNew: before === null })

@@ -5,7 +5,9 @@ import { messageOf } from '@millrace/base'
 import { type LocalSchema, localSchemasOf, flattenImports } from '@millrace/schemas/tools'
 import { usageError } from '../program/cli-error.ts'
 import { exitAfterCommand } from '../program/early-exit.ts'
-import { type FileOptions, isFile, readSchemaFile } from './schema-files.ts'
+import type { Output } from '../terminal/output.ts'
+import { isFile } from './import-finder.ts'
+import { type FileOptions, readSchemaFile } from './schema-files.ts'
 
 export interface ProposalOptions extends FileOptions {
   readonly subject?: string
@@ -28,6 +30,7 @@ const EXPORT_DEPTH_MAX = 12
 export async function readProposedSchemas(
   paths: readonly string[],
   options: ProposalOptions,
+  output: Output,
 ): Promise<ProposedSchema[]> {
   const named = options.topic === undefined ? options.subject : `${options.topic}-value`
   if (named !== undefined && (paths.length > 1 || MODULE_EXTENSION.test(paths[0]!)))
@@ -44,7 +47,7 @@ export async function readProposedSchemas(
       : [
           {
             subject: named ?? subjectFromFileName(file),
-            schema: await readSchemaFile(file, options),
+            schema: await readSchemaFile(file, options, output),
             normalize: false,
           },
         ]

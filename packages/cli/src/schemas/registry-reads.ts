@@ -1,17 +1,10 @@
 /** Schema registry lookups that several `schema` commands share. */
 import { mapConcurrent } from '@millrace/base'
-import { isNotFound, type RegistryApi } from '@millrace/schemas/tools'
+import { nullIfNotFound, type RegistryApi } from '@millrace/schemas/tools'
+
+export { nullIfNotFound }
 
 const READ_CONCURRENCY = 8
-
-export async function nullIfNotFound<Result>(call: Promise<Result>): Promise<Result | null> {
-  try {
-    return await call
-  } catch (error) {
-    if (isNotFound(error)) return null
-    throw error
-  }
-}
 
 export function readConcurrently<Item, Result>(
   items: readonly Item[],

@@ -3,10 +3,11 @@ import { hash } from 'node:crypto'
 import type { Direction, SchemaSource, SchemaType } from '@millrace/registry'
 import { loadFormat, formatIncompatibility } from '@millrace/schema-formats'
 import {
-  type LocalSchema,
+  type PlannedSchema,
   type RegistryApi,
   flattenImports,
-  type StoredSchema,
+  storedSchemaOf,
+  SubjectPlanner,
 } from '@millrace/schemas/tools'
 import { CliError } from '../program/cli-error.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
@@ -31,32 +32,29 @@ export async function checkSchemas(
   proposals: readonly ProposedSchema[],
 ): Promise<SchemaCheckResult[]> {
   const verdicts = new Map<string, SchemaCheckResult>()
-  const visited = new Map<LocalSchema, SchemaCheckResult>()
+  const visited = new Set<PlannedSchema>()
   const additions = new Map<string, ProposedSchema[]>()
   const checkAndRecord = async (
     proposal: ProposedSchema,
-    imports: readonly SchemaCheckResult[],
+    planned: PlannedSchema,
   ): Promise<SchemaCheckResult> => {
     const earlier = additions.get(proposal.subject) ?? []
-    const verdict = await checkSchema(api, proposal, imports, earlier)
+    const verdict = await checkSchema(api, proposal, planned, earlier)
     if (verdict.status === 'new' || verdict.status === 'compatible')
       additions.set(proposal.subject, [...earlier, proposal])
     return verdict
   }
-  const visit = async (proposal: ProposedSchema): Promise<SchemaCheckResult> => {
-    const { subject, schema } = proposal
-    const known = visited.get(schema)
-    if (known?.subject === subject) return known
-    const imports: SchemaCheckResult[] = []
-    for (const each of schema.imports)
-      imports.push(await visit({ ...proposal, subject: each.name, schema: each.schema }))
+  const visit = async (root: ProposedSchema, planned: PlannedSchema): Promise<void> => {
+    if (visited.has(planned)) return
+    visited.add(planned)
+    for (const each of planned.imports) await visit(root, each.planned)
+    const { subject, schema } = planned
     const key = `${subject}\n${hash('sha256', JSON.stringify(flattenImports(schema)))}`
-    const verdict = verdicts.get(key) ?? (await checkAndRecord(proposal, imports))
-    verdicts.set(key, verdict)
-    visited.set(schema, verdict)
-    return verdict
+    if (!verdicts.has(key)) verdicts.set(key, await checkAndRecord({ ...root, subject, schema }, planned))
   }
-  for (const proposal of proposals) await visit(proposal)
+  const planner = new SubjectPlanner(api, loadFormat)
+  for (const proposal of proposals)
+    await visit(proposal, await planner.plan(proposal.subject, proposal.schema, proposal.normalize))
   return [...verdicts.values()]
 }
 
@@ -64,7 +62,7 @@ export async function checkSchemas(
 async function checkSchema(
   api: RegistryApi,
   proposal: ProposedSchema,
-  imports: readonly SchemaCheckResult[],
+  planned: PlannedSchema,
   earlier: readonly ProposedSchema[],
 ): Promise<SchemaCheckResult> {
   const { subject, file, schema, normalize } = proposal
@@ -78,8 +76,9 @@ async function checkSchema(
   }
   // Look the schema up before listing the subject's versions. If the schema is an import that is already registered, the lookup
   // finds it without any permission on its subject, whereas listing would need one.
-  const stored = toStoredSchema(schema, imports)
-  const same = stored && (await nullIfNotFound(api.lookUp(subject, stored, { normalize })))
+  const stored = storedSchemaOf(planned)
+  const same =
+    planned.registered ?? (stored && (await nullIfNotFound(api.lookUp(subject, stored, { normalize }))))
   if (same !== null) return { ...fresh, status: 'unchanged', version: same.version }
   const versions = (await nullIfNotFound(api.versions(subject))) ?? []
   if (versions.length === 0) {
@@ -97,16 +96,6 @@ async function checkSchema(
   return isCompatible
     ? { ...compared, status: 'compatible' }
     : { ...compared, status: 'incompatible', reasons: messages }
-}
-
-/** Returns null if an import is not registered yet, in which case the registry could not parse the schema. */
-function toStoredSchema(
-  { type, text }: LocalSchema,
-  imports: readonly SchemaCheckResult[],
-): StoredSchema | null {
-  if (imports.some(({ status }) => status !== 'unchanged')) return null
-  const references = imports.map(({ subject, version }) => ({ name: subject, subject, version: version! }))
-  return { schemaType: type, schema: text, references }
 }
 
 async function compareLocally(

@@ -39,6 +39,11 @@ export const avroFormat: SchemaFormat = {
 
   checkDefaults: (source) => checkOwnDefaults(parseAvro(source)),
 
+  identity(source) {
+    const { root, imported } = parseAvro(source)
+    return [printAvro(root, (type) => imported.has(type), false), printAvro(root, () => false, false)]
+  },
+
   inlined: (source) => printAvro(parseAvro(source).root, () => false, false),
 
   importsOf: (text) => collectAvroNames(text).needed,

@@ -28,7 +28,26 @@ export const jsonFormat: SchemaFormat = {
     return findJsonMisreadings(buildSchemaGraph(writer), buildSchemaGraph(reader), direction)
   },
   checkDefaults: (source) => checkJsonDefaults(buildSchemaGraph(source)),
-  importsOf: (text) => [...(new SchemaDocuments({ text, imports: [] }).dependencies().get('') ?? [])],
+  identity(source) {
+    const uses = new SchemaDocuments(source).dependencies()
+    const texts = new Map(source.imports.map(({ name, text }) => [name, text])).set('', source.text)
+    // Equal documents get the same number, so it doesn't matter whether they are one import or two.
+    const numbersByContent = new Map<string, number>()
+    const numbers = new Map<string, number>()
+    const numberOf = (document: string): number => {
+      if (numbers.has(document)) return numbers.get(document)!
+      // The placeholder ends a cycle of references.
+      numbers.set(document, -1)
+      const used = Array.from(uses.get(document)?.values() ?? [], numberOf)
+      const content = `${canonicalTextOf(texts.get(document) ?? 'null', false)} ${used.join()}`
+      if (!numbersByContent.has(content)) numbersByContent.set(content, numbersByContent.size)
+      numbers.set(document, numbersByContent.get(content)!)
+      return numbers.get(document)!
+    }
+    numberOf('')
+    return [...numbersByContent.keys()]
+  },
+  importsOf: (text) => [...(new SchemaDocuments({ text, imports: [] }).dependencies().get('')?.keys() ?? [])],
 }
 
 function compare({ older, newer, direction, policy }: SchemaChange): Incompatibility[] {

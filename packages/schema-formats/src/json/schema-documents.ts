@@ -12,6 +12,8 @@ interface SchemaResource {
   /** The name of the import; empty for the schema itself. */
   readonly document: string
   readonly uri: string
+  /** Whether this is only a part of its document. */
+  readonly isNested: boolean
   readonly draft: Draft
   readonly schema: unknown
   readonly anchors: Map<string, PlainObject>
@@ -38,17 +40,37 @@ export class SchemaDocuments {
   readonly #main: SchemaResource
   /** Imports by their names, and all resources by their URIs. */
   readonly #resources = new Map<string, SchemaResource>()
+  /** Each document's own references, by their names and URIs. They are searched before the references of other documents. */
+  readonly #ownReferences = new Map<string, Map<string, SchemaResource>>()
   readonly #resourceBySchema = new Map<PlainObject, SchemaResource>()
   readonly #dynamicAnchorCounts = new Map<string, number>()
 
-  constructor({ text, imports }: SchemaSource) {
+  constructor({ text, imports, links }: SchemaSource) {
     checkSourceSize({ text, imports })
     this.#main = this.#addDocument('', text)
+    const documents = new Map([['', this.#main]])
     for (const each of imports) {
       const resource = this.#addDocument(each.name, each.text)
+      if (each.name !== '') documents.set(each.name, resource)
       const [address] = splitFragment(each.name)
       for (const key of [address, resolveUri(address, DEFAULT_BASE_URI), resolveUri(address, this.#main.uri)])
         this.#resources.set(key, resource)
+    }
+    const allLinks = links ?? imports.map(({ name }) => ({ from: '', name, to: name }))
+    for (const [from, own] of Map.groupBy(allLinks, (link) => link.from)) {
+      const base = documents.get(from)?.uri ?? DEFAULT_BASE_URI
+      const targets = own.flatMap(({ name, to }) =>
+        documents.has(to) ? { address: splitFragment(name)[0], resource: documents.get(to)! } : [],
+      )
+      // Later entries win: a name as it is written, then the URI that the name resolves to, then the target's `$id`.
+      const entries = [
+        ...targets
+          .filter(({ resource }) => resource.neighbours.get(resource.uri) === resource)
+          .map(({ resource }) => [resource.uri, resource] as const),
+        ...targets.map(({ address, resource }) => [resolveUri(address, base), resource] as const),
+        ...targets.map(({ address, resource }) => [address, resource] as const),
+      ]
+      this.#ownReferences.set(from, new Map(entries))
     }
   }
 
@@ -65,17 +87,17 @@ export class SchemaDocuments {
   }
 
   /**
-   * Maps each document's name (empty for the root schema) to the documents that it references. A missing document is named by the
-   * address in the `$ref`.
+   * Maps each document's name (empty for the root schema) to the documents that it references, by their addresses in its
+   * `$ref`s. A missing document is named by that address.
    */
-  dependencies(): Map<string, Set<string>> {
-    const uses = new Map<string, Set<string>>()
+  dependencies(): Map<string, Map<string, string>> {
+    const uses = new Map<string, Map<string, string>>()
     for (const [{ $ref }, owner] of this.#resourceBySchema) {
       if (typeof $ref !== 'string') continue
       const [address] = splitFragment($ref)
       const name = this.#findResource(address, owner)?.document ?? address
       if (name !== owner.document)
-        uses.set(owner.document, (uses.get(owner.document) ?? new Set<string>()).add(name))
+        uses.set(owner.document, (uses.get(owner.document) ?? new Map<string, string>()).set(address, name))
     }
     return uses
   }
@@ -122,7 +144,17 @@ export class SchemaDocuments {
   #findResource(address: string, owner: SchemaResource): SchemaResource | undefined {
     if (address === '') return owner
     const uri = resolveUri(address, owner.uri)
-    return owner.neighbours.get(uri) ?? this.#resources.get(uri) ?? this.#resources.get(address)
+    const own = this.#ownReferences.get(owner.document)
+    // Below a nested `$id`, an address means something else than the same name does for the whole document.
+    const named = owner.isNested ? undefined : own?.get(address)
+    return (
+      owner.neighbours.get(uri) ??
+      named ??
+      own?.get(uri) ??
+      this.#resources.get(uri) ??
+      own?.get(address) ??
+      this.#resources.get(address)
+    )
   }
 
   #addDocument(name: string, text: string): SchemaResource {
@@ -131,6 +163,7 @@ export class SchemaDocuments {
     const resource = {
       document: name,
       uri: resolveUri(name, DEFAULT_BASE_URI),
+      isNested: false,
       draft,
       schema,
       anchors: new Map(),
@@ -169,7 +202,14 @@ export class SchemaDocuments {
     if (address !== '') {
       const hasOwnDraft = schema !== outer.schema && '$schema' in schema
       const draft = hasOwnDraft ? detectAndCheckDraft(schema, `${address}#`) : outer.draft
-      owner = { ...outer, uri: resolveUri(address, outer.uri), draft, schema, anchors: new Map() }
+      owner = {
+        ...outer,
+        uri: resolveUri(address, outer.uri),
+        isNested: schema !== outer.schema,
+        draft,
+        schema,
+        anchors: new Map(),
+      }
       if (!owner.neighbours.has(owner.uri)) owner.neighbours.set(owner.uri, owner)
       if (!this.#resources.has(owner.uri)) this.#resources.set(owner.uri, owner)
     }

@@ -29,6 +29,15 @@ export const protobufFormat: Omit<Required<SchemaFormat>, 'inlined'> = {
     ),
   // A default that doesn't fit its field is a syntax error.
   checkDefaults: () => [],
+  identity(source) {
+    const texts = new Map(source.imports.map(({ name, text }) => [name, text]))
+    const used = new Map([['', source.text]])
+    for (const text of used.values())
+      for (const name of protobufFormat.importsOf(text).toSorted())
+        if (texts.has(name)) used.set(name, texts.get(name)!)
+    // The files are normalized, because a descriptor and its .proto text may differ in order and in how they name types.
+    return Array.from(used, ([name, text]) => [name, protobufFormat.canonical({ ...source, text }, true)])
+  },
   importsOf(text) {
     const { dependency, optionDependency } = readProto(text).file.proto
     return [...new Set([...dependency, ...optionDependency])].filter((name) => !isBuiltInProto(name))

@@ -24,15 +24,23 @@ export function jsonTypescript(source: SchemaSource, name: string): string {
   const references = source.imports.map(
     (each) => `    [${stringLiteral(each.name)}]: ${stringLiteral(each.text)},`,
   )
+  const links = (source.links ?? []).map(
+    (link) =>
+      `    { from: ${stringLiteral(link.from)}, name: ${stringLiteral(link.name)}, to: ${stringLiteral(link.to)} },`,
+  )
   return [
     ...new TypePrinter(name).printDeclarations(buildSchemaGraph(source)),
     `export const ${name}Schema: {`,
     `  readonly '~schema': string`,
     `  readonly '~references'?: { readonly [name: string]: string }`,
+    ...(links.length > 0
+      ? [`  readonly '~links'?: readonly { from: string; name: string; to: string }[]`]
+      : []),
     `  readonly '~type'?: ${name}`,
     '} = {',
     `  '~schema': ${stringLiteral(source.text)},`,
     ...(references.length > 0 ? [`  '~references': {`, ...references, '  },'] : []),
+    ...(links.length > 0 ? [`  '~links': [`, ...links, '  ],'] : []),
     '}',
     '',
   ].join('\n')

@@ -15,6 +15,8 @@ export interface JsonSchemaDocument<T> {
   readonly '~schema': string
   /** The texts of the schemas that it refers to, by name. */
   readonly '~references'?: Readonly<Record<string, string>>
+  /** Which of those schemas each reference means, if they refer to each other. */
+  readonly '~links'?: readonly { readonly from: string; readonly name: string; readonly to: string }[]
   /** Carries the TypeScript type for inference. Never set at runtime. */
   readonly '~type'?: T
 }
@@ -44,7 +46,11 @@ export function standardSchemaOf<T = unknown>(
       name,
       text: toSchemaText(schema),
     }))
-    return compile({ text: toSchemaText(document['~schema'] ?? jsonSchema), imports })
+    return compile({
+      text: toSchemaText(document['~schema'] ?? jsonSchema),
+      imports,
+      links: document['~links'],
+    })
   } catch (error) {
     throw new ConfigError(`the JSON Schema is not valid: ${messageOf(error)}`)
   }
@@ -99,9 +105,13 @@ function localSchemaOf(source: SchemaSource): LocalSchema {
       )
     if (!built.has(name)) {
       built.set(name, null)
-      const imports = [...(uses.get(name) ?? [])]
-        .filter((used) => texts.has(used))
-        .map((used) => ({ name: used, schema: build(used) }))
+      const used = [...(uses.get(name) ?? [])].filter(([, document]) => texts.has(document))
+      // An import is also registered alone, so its references must have the names that its own text uses.
+      const named = new Map(used.map(([address, document]) => [name === '' ? document : address, document]))
+      const imports = Array.from(named, ([reference, document]) => ({
+        name: reference,
+        schema: build(document),
+      }))
       built.set(name, { type: 'JSON', text: texts.get(name)!, imports })
     }
     return built.get(name)!

@@ -1,0 +1,17 @@
+import { registrationOf } from '@millrace/client'
+import type { Serde, SerdeSite } from '@millrace/client'
+import type { SubjectSchema } from './cached-schema-id.ts'
+import type { SchemaRegistration } from './schema-registration.ts'
+
+/** Lists a typed topic's key and value schemas. Empty if `value` is not a topic, so any module export may be passed. */
+export function localSchemasOf(value: unknown): (SubjectSchema & Pick<SerdeSite, 'field'>)[] {
+  const topic = Object(value) as Record<string, unknown>
+  const { name } = topic
+  if (typeof name !== 'string') return []
+  return (['key', 'value'] as const).flatMap((field) => {
+    const registration = registrationOf(Object(topic[field]) as Serde<unknown>) as
+      | SchemaRegistration<unknown, unknown>
+      | undefined
+    return registration === undefined ? [] : { ...registration.schemaAt(name, field), field }
+  })
+}
