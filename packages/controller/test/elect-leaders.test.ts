@@ -1,8 +1,10 @@
 import { NO_NODE } from '@millrace/base'
+import { skippedSchemaIds } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
+import { handleCreateTopics } from '../src/create-topics.ts'
 import { handleElectLeaders } from '../src/elect-leaders.ts'
-import { uuid } from './cluster.ts'
+import { createTopics, node, topic, uuid } from './cluster.ts'
 import { ReplicatedCluster } from './replicated-cluster.ts'
 
 const PREFERRED = 0
@@ -80,6 +82,18 @@ test('an unclean election is made where nobody leads, and told', () => {
   const { leaderEpoch } = cluster.partition()
   expect(cluster.partition()).toMatchObject({ leader: 3, isr: [3], leaderRecoveryState: 1 })
   expect(cluster.uncleanElections).toEqual([{ topic: 't', partition: 0, leader: 3, leaderEpoch }])
+})
+
+test('an unclean election in _schemas makes the registry skip ids', () => {
+  const cluster = new ReplicatedCluster()
+  const assignments = [{ partitionIndex: 0, brokerIds: [node(1), node(4)] }]
+  cluster.run(handleCreateTopics, createTopics([topic('_schemas', { assignments })]))
+  cluster.crash(4, 1)
+  cluster.restart(4)
+  expect(skippedSchemaIds(cluster.image)).toBe(0)
+  const topicPartitions = [{ topic: '_schemas', partitions: [0] }]
+  cluster.run(handleElectLeaders, { electionType: UNCLEAN, topicPartitions, timeoutMs: 1 })
+  expect(skippedSchemaIds(cluster.image)).toBe(100_000)
 })
 
 test('an unclean election prefers who may have records to new replicas and replaced disks', () => {

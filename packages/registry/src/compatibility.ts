@@ -10,6 +10,7 @@ import {
 import { RegistryError } from './registry-error.ts'
 import type { RegistryImage, StoredVersion } from './registry-image.ts'
 import type { Request } from './request.ts'
+import type { Direction } from './schema.ts'
 import { resolveSource } from './schema-source.ts'
 import { effectiveConfig } from './settings.ts'
 
@@ -37,14 +38,9 @@ export function* findIncompatibilities(
   const { compatibilityLevel: level, compatibilityPolicy } = effectiveConfig(image, subject)
   if (level === 'NONE') return []
   const policy = compatibilityPolicy === 'STRICT' ? 'STRICT' : 'LENIENT'
-  const directions = (['BACKWARD', 'FORWARD'] as const).filter(
-    (each) => level.startsWith(each) || level.startsWith('FULL'),
-  )
   const { schemaType: type } = content
   const newer = resolveSource(image, content)
-  for (const { version, schema } of level.endsWith('_TRANSITIVE')
-    ? versions.toReversed()
-    : versions.slice(-1)) {
+  for (const { version, schema } of coveredVersions(level, versions)) {
     const against = `[${level}, against version ${version}]`
     if (schema.schemaType !== type)
       return [
@@ -52,7 +48,7 @@ export function* findIncompatibilities(
       ]
     const older = resolveSource(image, schema).source
     const problems = new Set<string>()
-    for (const direction of directions) {
+    for (const direction of directionsOf(level)) {
       const key = `compare ${schema.guid} ${direction} ${policy} ${normalize} ${newer.key}`
       const result = yield {
         key,
@@ -64,6 +60,16 @@ export function* findIncompatibilities(
     if (problems.size > 0) return [...problems]
   }
   return []
+}
+
+export function directionsOf(compatibility: string): Direction[] {
+  return (['BACKWARD', 'FORWARD'] as const).filter((each) => compatibility.startsWith(each) || compatibility.startsWith('FULL'))
+}
+
+/** The versions that a compatibility level compares with, the newest first. */
+export function coveredVersions<Version>(compatibility: string, versions: readonly Version[]): Version[] {
+  if (compatibility === 'NONE') return []
+  return compatibility.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1)
 }
 
 /** The version to compare with. Empty for `latest` in an empty subject, so that a first schema is compatible. */

@@ -11,6 +11,7 @@ export type {
   RegistryCall,
   CallerPermissions,
 } from './decision.ts'
+export { coveredVersions, directionsOf } from './compatibility.ts'
 export { estimateParsedBytes, sortedJson } from './json-value.ts'
 export { failIfOwnerUnknown, requireOwnerOrHttp } from './ownership.ts'
 export { type RegistryResponse, RegistryError } from './registry-error.ts'

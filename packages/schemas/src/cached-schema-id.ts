@@ -1,5 +1,6 @@
 /** Looks up and caches one client's id for a local schema in one subject. */
 import type { SchemaWait } from '@millrace/client'
+import { reviewAutoRegistration } from './auto-register-review.ts'
 import type { LocalSchema } from './payload-codec.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { nullIfNotFound, RegistryError } from './registry-error.ts'
@@ -13,6 +14,8 @@ export interface SubjectSchema {
   readonly schema: LocalSchema
   readonly normalize: boolean
   readonly autoRegister: boolean
+  /** Serdes of older releases lack it. */
+  readonly allowMisreads?: boolean
 }
 
 /** How long sends fail with the registry's cached rejection before the lookup is tried again. */
@@ -69,6 +72,10 @@ export class CachedSchemaId {
       if (error.retriable) throw error
       return this.#withRegisterHint(error)
     })
+    // If the cluster was replaced, as in a restore, records that were already queued have carried the earlier id into it.
+    const earlier = this.#cached?.outcome
+    if (typeof earlier === 'number' && earlier !== outcome)
+      void this.#session.isSchemaDeleted(earlier, this.#subjectSchema.subject)
     this.#cached = { outcome, cacheKey: this.#session.cacheKey, atMs: this.#session.nowMs }
     this.#checkedAtMs = this.#cached.atMs
   }
@@ -93,8 +100,11 @@ export class CachedSchemaId {
     const planner = new SubjectPlanner(api, (type) => SCHEMA_FORMATS[type], signal)
     const planned = await planner.plan(subject, schema, normalize).catch(rethrowWithImportHint)
     const register = async (): Promise<Pick<SchemaVersion, 'id' | 'ruleSet'>> => {
+      const warnings = await reviewAutoRegistration(api, this.#subjectSchema, { planned, latest }, signal)
       const stored = await registerImports(api, planned, options).catch(rethrowWithImportHint)
-      return await api.registerWithDetails(subject, stored, options)
+      const registered = await api.registerWithDetails(subject, stored, options)
+      for (const text of warnings) this.#session.warn(text)
+      return registered
     }
     const lookUp = (): Promise<SchemaVersion> => {
       const stored = storedSchemaOf(planned)

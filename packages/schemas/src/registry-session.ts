@@ -87,6 +87,10 @@ export class RegistrySession {
     }
   }
 
+  warn(message: string): void {
+    this.#cluster.warnings.warn(`registry:${message}`, message)
+  }
+
   /** Checks, without retries, whether a schema in use was permanently deleted, and warns if so. Never rejects. */
   async isSchemaDeleted(id: number, subject: string): Promise<boolean> {
     const { env, warnings, closing } = this.#cluster
@@ -95,7 +99,7 @@ export class RegistrySession {
       return false
     } catch (error) {
       const isGone = error instanceof RegistryError && error.errorCode === 40_403
-      const text = `schema ${id} of ${subject} was deleted permanently while in use: new consumers can't decode its records`
+      const text = `schema ${id} of ${subject} was deleted permanently, or lost in a restore, while in use: new consumers can't decode its records`
       if (isGone) warnings.warn(`registry:gone:${id}`, text)
       else env.log.debug({ error, id }, 'a schema id could not be checked')
       return isGone

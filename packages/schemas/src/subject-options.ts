@@ -20,6 +20,8 @@ export interface SubjectOptions {
   readonly autoRegister?: boolean | undefined
   /** If true, schemas that differ only in insignificant ordering count as the same schema. Default false. */
   readonly normalize?: boolean | undefined
+  /** If true, a new version is registered even if records would be misread, as after `string` becomes `decimal`. Default false. */
+  readonly allowMisreads?: boolean | undefined
 }
 
 /** @throws ConfigError */
@@ -28,15 +30,16 @@ export function resolveSubjectOptions(given: SubjectOptions, defaults: SubjectOp
     subject = defaults.subject,
     autoRegister = defaults.autoRegister,
     normalize = defaults.normalize,
+    allowMisreads = defaults.allowMisreads,
   } = given
   if (typeof subject !== 'function' && ![undefined, 'topic', 'record', 'topic-record'].includes(subject))
     throw new ConfigError(
       "subject must be 'topic', 'record', 'topic-record', or a function such as () => 'my-subject'",
     )
-  for (const [name, value] of Object.entries({ autoRegister, normalize }))
+  for (const [name, value] of Object.entries({ autoRegister, normalize, allowMisreads }))
     if (value !== undefined && typeof value !== 'boolean')
       throw new ConfigError(`${name} must be true or false`)
-  return { subject, autoRegister, normalize }
+  return { subject, autoRegister, normalize, allowMisreads }
 }
 
 /** @throws ConfigError */

@@ -19,7 +19,7 @@ export default defineCommand<Options>({
 
   configure(command) {
     command.description(
-      'Check that schemas are compatible with the registered ones. It writes nothing. Exit code 1: incompatible or invalid; 2: nothing to check; 3: the registry could not be asked.',
+      'Check that schemas are compatible with the registered ones, and that no values would be misread. It writes nothing. Exit code 1: incompatible or invalid; 2: nothing to check; 3: the registry could not be asked.',
     )
     addProposalOptions(command).option(
       '--allow-new',
@@ -32,7 +32,7 @@ export default defineCommand<Options>({
     const proposals = await readProposedSchemas(args, options, output)
     const schemas = await withRegistry(options, (api) => checkSchemas(api, proposals))
     output.printResult({ schemas }, () => schemas.map(formatCheckResult).join('\n'))
-    requireCompatible(schemas, null)
+    requireCompatible(schemas, output, null)
     const known = new Set(schemas.flatMap(({ subject, status }) => (status === 'new' ? [] : subject)))
     if (options.allowNew === true || proposals.some(({ subject }) => known.has(subject))) return
     throw new CliError(

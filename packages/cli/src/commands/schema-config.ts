@@ -1,9 +1,10 @@
 import { Option } from 'commander'
+import { fetchCompatibilityRules } from '@millrace/schemas/tools'
 import { withRegistry } from '../connection/registry-connection.ts'
 import { addRegistryOptions, type RegistryOptions } from '../options/registry-options.ts'
 import { defineCommand } from '../program/command.ts'
 import { usageError } from '../program/cli-error.ts'
-import { nullIfNotFound, fetchCompatibilityRules, resolveSubject } from '../schemas/registry-reads.ts'
+import { nullIfNotFound, resolveSubject } from '../schemas/registry-reads.ts'
 import { parseNonEmptyName, SUBJECT_HELP, keywordParser } from '../schemas/schema-options.ts'
 import { formatTable } from '../terminal/table.ts'
 

@@ -27,7 +27,7 @@ export default defineCommand<RegistryOptions & ProposalOptions>({
     const schemas: RegistrationResult[] = []
     try {
       await withRegistry(options, async (api) => {
-        requireCompatible(await checkSchemas(api, proposals), 'Nothing was registered.')
+        requireCompatible(await checkSchemas(api, proposals), output, 'Nothing was registered.')
         for (const { subject, schema, normalize } of proposals) {
           // Each schema gets a new planner, which sees what the earlier ones have registered.
           const planned = await new SubjectPlanner(api, loadFormat).plan(subject, schema, normalize)

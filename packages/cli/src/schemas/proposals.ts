@@ -13,12 +13,14 @@ export interface ProposalOptions extends FileOptions {
   readonly subject?: string
   readonly topic?: string
   readonly normalize?: true
+  readonly allowMisreads?: true
 }
 
 export interface ProposedSchema {
   readonly subject: string
   readonly schema: LocalSchema
   readonly normalize: boolean
+  readonly allowMisreads?: boolean
   readonly file: string
 }
 
@@ -42,7 +44,7 @@ export async function readProposedSchemas(
   for (const file of paths) {
     if (!isFile(file))
       throw usageError(`there is no file ${file}`, 'Name files, and their subject with --subject or --topic.')
-    const found = MODULE_EXTENSION.test(file)
+    const found: Omit<ProposedSchema, 'file'>[] = MODULE_EXTENSION.test(file)
       ? await findExportedSchemas(file)
       : [
           {
@@ -51,12 +53,13 @@ export async function readProposedSchemas(
             normalize: false,
           },
         ]
-    for (const { subject, schema, normalize } of found)
+    for (const { subject, schema, normalize, allowMisreads = false } of found)
       proposals.set(`${subject}\n${JSON.stringify(flattenImports(schema))}`, {
         subject,
         schema,
         file,
         normalize: options.normalize ?? normalize,
+        allowMisreads: options.allowMisreads ?? allowMisreads,
       })
   }
   return [...proposals.values()]

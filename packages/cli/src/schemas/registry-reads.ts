@@ -19,19 +19,3 @@ export async function resolveSubject(api: RegistryApi, name: string): Promise<st
     if ((await nullIfNotFound(api.versions(subject, { deleted: true }))) !== null) return subject
   return name
 }
-
-/** Returns the subject's effective compatibility level and policy, or the global ones if `subject` is null. */
-export async function fetchCompatibilityRules(
-  api: RegistryApi,
-  subject: string | null,
-): Promise<{ compatibility: string; policy: 'STRICT' | 'LENIENT' }> {
-  // Fall back to the global config explicitly, because older registries ignore `defaultToGlobal`.
-  const config =
-    (await nullIfNotFound(api.config(subject, { defaultToGlobal: true, showPolicy: true }))) ??
-    (await api.config(null))
-  const usual = api.isOverHttp ? 'STRICT' : 'LENIENT'
-  return {
-    compatibility: config.compatibilityLevel ?? 'BACKWARD',
-    policy: (config.compatibilityPolicy ?? usual) === 'LENIENT' ? 'LENIENT' : 'STRICT',
-  }
-}

@@ -1,8 +1,13 @@
-/** Finds out whether a registry would accept schemas and their imports. It writes nothing. */
+/** Finds out whether a registry would accept schemas and their imports, and whether records would keep their values. It writes nothing. */
 import { hash } from 'node:crypto'
-import type { Direction, SchemaSource, SchemaType } from '@millrace/registry'
-import { loadFormat, formatIncompatibility } from '@millrace/schema-formats'
+import { coveredVersions, directionsOf } from '@millrace/registry'
+import { loadFormat, formatIncompatibility, type SchemaFormat } from '@millrace/schema-formats'
 import {
+  type EarlierVersion,
+  fetchCompatibilityRules,
+  fetchEarlierVersion,
+  nullIfNotFound,
+  reviewSchema,
   type PlannedSchema,
   type RegistryApi,
   flattenImports,
@@ -10,9 +15,9 @@ import {
   SubjectPlanner,
 } from '@millrace/schemas/tools'
 import { CliError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
 import type { ProposedSchema } from './proposals.ts'
-import { nullIfNotFound, fetchCompatibilityRules } from './registry-reads.ts'
 
 export interface SchemaCheckResult {
   readonly subject: string
@@ -24,7 +29,11 @@ export interface SchemaCheckResult {
   /** The compatibility level that was checked; null if there was no check. */
   readonly compatibility: string | null
   readonly reasons: readonly string[]
+  /** The ways in which values may be misread. They don't fail the check. */
+  readonly warnings: readonly string[]
 }
+
+const OVERRIDE_HINT = 'If no record is affected, add --allow-misreads.'
 
 /** In the results, each imported schema comes before the schemas that import it. */
 export async function checkSchemas(
@@ -73,63 +82,61 @@ async function checkSchema(
     version: null,
     compatibility: null,
     reasons: [],
+    warnings: [],
   }
   // Look the schema up before listing the subject's versions. If the schema is an import that is already registered, the lookup
   // finds it without any permission on its subject, whereas listing would need one.
   const stored = storedSchemaOf(planned)
   const same =
     planned.registered ?? (stored && (await nullIfNotFound(api.lookUp(subject, stored, { normalize }))))
-  if (same !== null) return { ...fresh, status: 'unchanged', version: same.version }
-  const versions = (await nullIfNotFound(api.versions(subject))) ?? []
-  if (versions.length === 0) {
-    const format = await loadFormat(schema.type)
-    format.canonical(flattenImports(schema), normalize)
-    if (earlier.length === 0) return fresh
+  const [format, newer] = [await loadFormat(schema.type), flattenImports(schema)]
+  if (same !== null) {
+    const warnings = reviewSchema(format, newer, 'NONE', []).map(({ message }) => message)
+    return { ...fresh, status: 'unchanged', version: same.version, warnings }
   }
-  const rules = await fetchCompatibilityRules(api, subject)
+  const versions = (await nullIfNotFound(api.versions(subject))) ?? []
+  format.canonical(newer, normalize)
+  const rules = versions.length + earlier.length > 0 ? await fetchCompatibilityRules(api, subject) : null
+  const level = rules?.compatibility ?? 'NONE'
+  const covered: EarlierVersion[] = []
+  for (const version of coveredVersions(level, [...versions, ...earlier]))
+    covered.push(
+      typeof version === 'number'
+        ? await fetchEarlierVersion(api, subject, version)
+        : { name: version.file, type: version.schema.type, source: flattenImports(version.schema) },
+    )
+  const findings = reviewSchema(format, newer, level, covered.filter(({ type }) => type === schema.type))
+  const failing = findings.filter(({ severity }) => severity !== 'doubtful' && proposal.allowMisreads !== true)
+  // The registry would answer an invalid default with an error, and without the other reasons.
   const { isCompatible, messages } =
-    stored === null || earlier.length > 0
-      ? await compareLocally(api, proposal, [...versions, ...earlier], rules)
+    rules === null || stored === null || earlier.length > 0 || failing.length > 0
+      ? compareLocally(format, proposal, covered, rules ?? { compatibility: level, policy: 'STRICT' })
       : await api.checkCompatibility(subject, stored, { normalize })
-  if (isCompatible && versions.length === 0) return fresh
-  const compared = { ...fresh, version: versions.at(-1) ?? null, compatibility: rules.compatibility }
-  return isCompatible
-    ? { ...compared, status: 'compatible' }
-    : { ...compared, status: 'incompatible', reasons: messages }
+  const warnings = findings.filter((each) => !failing.includes(each)).map(({ message }) => message)
+  const compared = { ...fresh, version: versions.at(-1) ?? null, compatibility: rules?.compatibility ?? null, warnings }
+  if (isCompatible && failing.length === 0)
+    return versions.length === 0 ? { ...fresh, warnings } : { ...compared, status: 'compatible' }
+  const isAvoidable = isCompatible && !failing.some(({ rule }) => rule === 'INVALID_DEFAULT')
+  const reasons = [...messages, ...failing.map(({ message }) => message)]
+  return { ...compared, status: 'incompatible', reasons: isAvoidable ? [...reasons, OVERRIDE_HINT] : reasons }
 }
 
-async function compareLocally(
-  api: RegistryApi,
-  { subject, schema }: ProposedSchema,
-  versions: readonly (number | ProposedSchema)[],
+function compareLocally(
+  format: SchemaFormat,
+  { schema }: ProposedSchema,
+  covered: readonly EarlierVersion[],
   { compatibility, policy }: Awaited<ReturnType<typeof fetchCompatibilityRules>>,
-): ReturnType<RegistryApi['checkCompatibility']> {
-  const [kind, transitive] = compatibility.split('_')
-  const directions: Direction[] = kind === 'BACKWARD' || kind === 'FORWARD' ? [kind] : ['BACKWARD', 'FORWARD']
-  const format = await loadFormat(schema.type)
+): Awaited<ReturnType<RegistryApi['checkCompatibility']>> {
   const newer = flattenImports(schema)
-  const compared = transitive === undefined ? versions.slice(-1) : versions.toReversed()
-  for (const version of kind === 'NONE' ? [] : compared) {
-    const { name, type, older } = await loadEarlierVersion(api, subject, version)
+  for (const { name, type, source: older } of covered) {
     if (type !== schema.type)
       return { isCompatible: false, messages: [`This schema is ${schema.type}, and ${name} is ${type}.`] }
-    const messages = directions
+    const messages = directionsOf(compatibility)
       .flatMap((direction) => format.compare({ older, newer, direction, policy }))
       .map((each) => `${formatIncompatibility(each)} [${compatibility}, against ${name}]`)
     if (messages.length > 0) return { isCompatible: false, messages }
   }
   return { isCompatible: true, messages: [] }
-}
-
-async function loadEarlierVersion(
-  api: RegistryApi,
-  subject: string,
-  version: number | ProposedSchema,
-): Promise<{ name: string; type: SchemaType; older: SchemaSource }> {
-  if (typeof version !== 'number')
-    return { name: version.file, type: version.schema.type, older: flattenImports(version.schema) }
-  const stored = await api.version(subject, version)
-  return { name: `version ${version}`, type: stored.schemaType, older: await api.fetchSource(stored) }
 }
 
 export function formatCheckResult({ subject, status, version, compatibility }: SchemaCheckResult): string {
@@ -140,17 +147,19 @@ export function formatCheckResult({ subject, status, version, compatibility }: S
       compatibility === 'NONE'
         ? 'changed, and the level NONE allows any change'
         : `compatible with version ${version} (${compatibility})`,
-    incompatible: `NOT compatible (${compatibility})`,
+    incompatible: compatibility === null ? 'NOT valid' : `NOT compatible (${compatibility})`,
   }
   return escapeControls(`${subject}: ${texts[status]}`)
 }
 
-/** @throws CliError that lists every incompatibility */
-export function requireCompatible(verdicts: readonly SchemaCheckResult[], hint: string | null): void {
+/** Prints the warnings. @throws CliError that lists every incompatibility */
+export function requireCompatible(verdicts: readonly SchemaCheckResult[], output: Output, hint: string | null): void {
+  for (const { subject, warnings } of verdicts) for (const text of warnings) output.warn(escapeControls(`${subject}: ${text}`))
   const lines = verdicts.flatMap(({ status, subject, file, compatibility, reasons }) =>
     status === 'incompatible'
       ? [
-          `${file} would break ${compatibility} compatibility of ${subject}`,
+          compatibility === null || compatibility === 'NONE'
+ ? `${file} has a bad default for ${subject}` : `${file} would break ${compatibility} compatibility of ${subject}`,
           ...reasons.map((reason) => `  ${reason}`),
         ]
       : [],

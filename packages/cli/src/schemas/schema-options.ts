@@ -59,5 +59,6 @@ export function addProposalOptions(command: Command): Command {
       parseNonEmptyName,
     )
     .option('--normalize', 'ignore differences in order that have no meaning')
+    .option('--allow-misreads', 'only warn if values would be misread, as after string becomes decimal')
   return addFileOptions(command)
 }
