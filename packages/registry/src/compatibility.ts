@@ -63,7 +63,9 @@ export function* findIncompatibilities(
 }
 
 export function directionsOf(compatibility: string): Direction[] {
-  return (['BACKWARD', 'FORWARD'] as const).filter((each) => compatibility.startsWith(each) || compatibility.startsWith('FULL'))
+  return (['BACKWARD', 'FORWARD'] as const).filter(
+    (each) => compatibility.startsWith(each) || compatibility.startsWith('FULL'),
+  )
 }
 
 /** The versions that a compatibility level compares with, the newest first. */

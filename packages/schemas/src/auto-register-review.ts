@@ -5,7 +5,12 @@ import { flattenImports } from './flatten-imports.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { nullIfNotFound, RegistryError } from './registry-error.ts'
 import { SCHEMA_FORMATS } from './schema-formats.ts'
-import { type EarlierVersion, fetchCompatibilityRules, fetchEarlierVersion, reviewSchema } from './schema-review.ts'
+import {
+  type EarlierVersion,
+  fetchCompatibilityRules,
+  fetchEarlierVersion,
+  reviewSchema,
+} from './schema-review.ts'
 import { type PlannedSchema, storedSchemaOf } from './subject-planner.ts'
 
 /**
@@ -26,13 +31,20 @@ export async function reviewAutoRegistration(
   if (latest !== null) {
     if (schema.imports.length === 0 && latest.schema === schema.text) return []
     const stored = storedSchemaOf(planned)
-    if (stored !== null && (await nullIfNotFound(api.lookUp(subject, stored, { normalize, signal })))) return []
+    if (stored !== null && (await nullIfNotFound(api.lookUp(subject, stored, { normalize, signal }))))
+      return []
     // Some registries show their config only to administrators. Registries default to BACKWARD.
-    compatibility = (await unlessRefused(fetchCompatibilityRules(api, subject, { signal })))?.compatibility ?? compatibility
-    const versions = compatibility.endsWith('_TRANSITIVE') ? await api.versions(subject, { signal }) : [latest.version]
+    compatibility =
+      (await unlessRefused(fetchCompatibilityRules(api, subject, { signal })))?.compatibility ?? compatibility
+    const versions = compatibility.endsWith('_TRANSITIVE')
+      ? await api.versions(subject, { signal })
+      : [latest.version]
     for (const version of coveredVersions(compatibility, versions)) {
       const found = await unlessRefused(fetchEarlierVersion(api, subject, version, { signal }))
-      if (found === null) warnings.push(`Version ${version} or one of its references can't be read, so its values were not checked.`)
+      if (found === null)
+        warnings.push(
+          `Version ${version} or one of its references can't be read, so its values were not checked.`,
+        )
       else if (found.type === schema.type) earlier.push(found)
     }
   }
@@ -42,7 +54,9 @@ export async function reviewAutoRegistration(
     throw new Error(
       `records of ${subject} would be misread, so the schema was not registered. ${wrong.join(' ')} If no record is affected, set the serde's option allowMisreads`,
     )
-  return [...warnings, ...findings.map(({ message }) => message)].map((text) => `records of ${subject} may be misread. ${text}`)
+  return [...warnings, ...findings.map(({ message }) => message)].map(
+    (text) => `records of ${subject} may be misread. ${text}`,
+  )
 }
 
 /** Returns null if the registry lacks or forbids what was asked for. Waiting for that would stall the sends. */
@@ -50,7 +64,8 @@ async function unlessRefused<Result>(call: Promise<Result>): Promise<Result | nu
   try {
     return await call
   } catch (error) {
-    if (error instanceof RegistryError && [400, 401, 403, 404, 405, 422, 501].includes(error.status)) return null
+    if (error instanceof RegistryError && [400, 401, 403, 404, 405, 422, 501].includes(error.status))
+      return null
     throw error
   }
 }

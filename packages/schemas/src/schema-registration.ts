@@ -54,7 +54,13 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
   schemaAt(topic: string, field: SerdeSite['field']): SubjectSchema {
     const { schema, recordName } = this.#format
     const { subject = 'topic', normalize = false, autoRegister = true, allowMisreads = false } = this.#options
-    return { subject: subjectOf(subject, { topic, field, recordName }), schema, normalize, autoRegister, allowMisreads }
+    return {
+      subject: subjectOf(subject, { topic, field, recordName }),
+      schema,
+      normalize,
+      autoRegister,
+      allowMisreads,
+    }
   }
 
   writerAt({ cluster, topic, field }: SerdeSite): SchemaWriter<Out, In> {

@@ -48,7 +48,15 @@ export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSc
 }
 
 const HTTP_OPTION_NAMES = ['auth', 'headers', 'tls'] as const
-const OPTION_NAMES = ['url', ...HTTP_OPTION_NAMES, 'requestTimeoutMs', 'subject', 'autoRegister', 'normalize', 'allowMisreads']
+const OPTION_NAMES = [
+  'url',
+  ...HTTP_OPTION_NAMES,
+  'requestTimeoutMs',
+  'subject',
+  'autoRegister',
+  'normalize',
+  'allowMisreads',
+]
 
 /**
  * Serdes for typed topics, in the format of Confluent's clients. It sends nothing until a client uses one of them, and needs

@@ -43,9 +43,18 @@ export async function fetchCompatibilityRules(
   }
 }
 
-export async function fetchEarlierVersion(api: RegistryApi, subject: string, version: number, options: CallOptions = {}): Promise<EarlierVersion> {
+export async function fetchEarlierVersion(
+  api: RegistryApi,
+  subject: string,
+  version: number,
+  options: CallOptions = {},
+): Promise<EarlierVersion> {
   const stored = await api.version(subject, version, options)
-  return { name: `version ${version}`, type: stored.schemaType, source: await api.fetchSource(stored, options) }
+  return {
+    name: `version ${version}`,
+    type: stored.schemaType,
+    source: await api.fetchSource(stored, options),
+  }
 }
 
 /**
@@ -69,16 +78,24 @@ export function reviewSchema(
       }
     } catch (error) {
       if (!(error instanceof InvalidSchemaError)) throw error
-      findings.set(suffix, { severity: 'doubtful', message: `The values could not be checked: ${error.message}.${suffix}` })
+      findings.set(suffix, {
+        severity: 'doubtful',
+        message: `The values could not be checked: ${error.message}.${suffix}`,
+      })
     }
   }
   for (const { name, source: older } of earlier)
     for (const direction of directionsOf(compatibility))
-      collect(() => format.findMisreadings({ older, newer, direction }), ` [${compatibility}, against ${name}]`)
+      collect(
+        () => format.findMisreadings({ older, newer, direction }),
+        ` [${compatibility}, against ${name}]`,
+      )
   collect(() => format.checkDefaults(newer), '')
   return SEVERITIES.flatMap((severity) => {
     const all = [...findings.values()].filter((each) => each.severity === severity)
     const more = all.length - FINDINGS_MAX
-    return more > 0 ? [...all.slice(0, FINDINGS_MAX), { severity, message: `There are ${more} more like these.` }] : all
+    return more > 0
+      ? [...all.slice(0, FINDINGS_MAX), { severity, message: `There are ${more} more like these.` }]
+      : all
   })
 }

@@ -18,6 +18,11 @@ export { lacksRegistry } from './writer-schemas.ts'
 export { localSchemasOf } from './local-schemas.ts'
 export { declaredNameOf } from './declared-name.ts'
 export { type PlannedSchema, registerImports, storedSchemaOf, SubjectPlanner } from './subject-planner.ts'
-export { type EarlierVersion, fetchCompatibilityRules, fetchEarlierVersion, reviewSchema } from './schema-review.ts'
+export {
+  type EarlierVersion,
+  fetchCompatibilityRules,
+  fetchEarlierVersion,
+  reviewSchema,
+} from './schema-review.ts'
 export { flattenImports } from './flatten-imports.ts'
 export type { FieldShape, ValueShape } from './value-shape.ts'

@@ -105,15 +105,27 @@ async function checkSchema(
         ? await fetchEarlierVersion(api, subject, version)
         : { name: version.file, type: version.schema.type, source: flattenImports(version.schema) },
     )
-  const findings = reviewSchema(format, newer, level, covered.filter(({ type }) => type === schema.type))
-  const failing = findings.filter(({ severity }) => severity !== 'doubtful' && proposal.allowMisreads !== true)
+  const findings = reviewSchema(
+    format,
+    newer,
+    level,
+    covered.filter(({ type }) => type === schema.type),
+  )
+  const failing = findings.filter(
+    ({ severity }) => severity !== 'doubtful' && proposal.allowMisreads !== true,
+  )
   // The registry would answer an invalid default with an error, and without the other reasons.
   const { isCompatible, messages } =
     rules === null || stored === null || earlier.length > 0 || failing.length > 0
       ? compareLocally(format, proposal, covered, rules ?? { compatibility: level, policy: 'STRICT' })
       : await api.checkCompatibility(subject, stored, { normalize })
   const warnings = findings.filter((each) => !failing.includes(each)).map(({ message }) => message)
-  const compared = { ...fresh, version: versions.at(-1) ?? null, compatibility: rules?.compatibility ?? null, warnings }
+  const compared = {
+    ...fresh,
+    version: versions.at(-1) ?? null,
+    compatibility: rules?.compatibility ?? null,
+    warnings,
+  }
   if (isCompatible && failing.length === 0)
     return versions.length === 0 ? { ...fresh, warnings } : { ...compared, status: 'compatible' }
   const isAvoidable = isCompatible && !failing.some(({ rule }) => rule === 'INVALID_DEFAULT')
@@ -153,13 +165,19 @@ export function formatCheckResult({ subject, status, version, compatibility }: S
 }
 
 /** Prints the warnings. @throws CliError that lists every incompatibility */
-export function requireCompatible(verdicts: readonly SchemaCheckResult[], output: Output, hint: string | null): void {
-  for (const { subject, warnings } of verdicts) for (const text of warnings) output.warn(escapeControls(`${subject}: ${text}`))
+export function requireCompatible(
+  verdicts: readonly SchemaCheckResult[],
+  output: Output,
+  hint: string | null,
+): void {
+  for (const { subject, warnings } of verdicts)
+    for (const text of warnings) output.warn(escapeControls(`${subject}: ${text}`))
   const lines = verdicts.flatMap(({ status, subject, file, compatibility, reasons }) =>
     status === 'incompatible'
       ? [
           compatibility === null || compatibility === 'NONE'
- ? `${file} has a bad default for ${subject}` : `${file} would break ${compatibility} compatibility of ${subject}`,
+            ? `${file} has a bad default for ${subject}`
+            : `${file} would break ${compatibility} compatibility of ${subject}`,
           ...reasons.map((reason) => `  ${reason}`),
         ]
       : [],

@@ -17,8 +17,12 @@ test('check and register fail for a misread amount, which the registry itself ac
   await succeeds(`schema register ${avsc('a', price('string'))}`)
   const path = avsc('a', price(DECIMAL))
   for (const command of ['check', 'register'])
-    expect(await fails(1, `schema ${command} ${path}`)).toMatch(/Order\.price: .*misread as decimal\(10, 2\)[^]*--allow-misreads/)
-  expect(await registryCall(`${url}/compatibility/subjects/a-value/versions`, {}, { schema: price(DECIMAL) })).toEqual({ is_compatible: true })
+    expect(await fails(1, `schema ${command} ${path}`)).toMatch(
+      /Order\.price: .*misread as decimal\(10, 2\)[^]*--allow-misreads/,
+    )
+  expect(
+    await registryCall(`${url}/compatibility/subjects/a-value/versions`, {}, { schema: price(DECIMAL) }),
+  ).toEqual({ is_compatible: true })
   expect(await cli(`schema register ${path} --allow-misreads`)).toMatchObject({
     code: 0,
     stdout: expect.stringContaining('version 2'),
@@ -36,7 +40,9 @@ test('the level decides the versions and the directions', async () => {
     expect(await cli(`schema check ${path}`)).toMatchObject({ code: 0, stderr: '' })
   }
   await succeeds('schema config b-value --compatibility forward-transitive')
-  expect(await fails(1, `schema check ${path}`)).toMatch(/M\.n: the new schema writes int64.*against version 1/)
+  expect(await fails(1, `schema check ${path}`)).toMatch(
+    /M\.n: the new schema writes int64.*against version 1/,
+  )
 })
 
 test('an annotation that may keep the meaning only warns', async () => {
@@ -53,23 +59,36 @@ test('a bad default fails in a first version, and only warns once it is stored',
   )
   const schema = price('string', { default: null })
   const path = avsc('d', schema)
-  expect(await fails(1, `schema check ${path} --allow-new`)).toContain('the default null is not a value of string')
+  expect(await fails(1, `schema check ${path} --allow-new`)).toContain(
+    'the default null is not a value of string',
+  )
   const versions = `${url}/subjects/d-value/versions`
   await expect(registryCall(versions, {}, { schema })).rejects.toThrow(/^422.*42201.*Order\.price/)
   await succeeds('schema config d-value --mode import')
   await registryCall(versions, {}, { schema, id: 100, version: 1 })
   await succeeds('schema config d-value --mode readwrite')
-  expect(await cli(`schema register ${path}`)).toMatchObject({ code: 0, stderr: expect.stringContaining('INVALID_DEFAULT') })
+  expect(await cli(`schema register ${path}`)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('INVALID_DEFAULT'),
+  })
   await succeeds(`schema register ${avsc('d', price('string', { default: '' }))}`)
 })
 
 test('a serde rejects a version that is certain to be misread, and warns of one that may be', async () => {
   const warnings: string[] = []
-  await using producer = new Producer({ bootstrap, log: { ...silentLog, warn: (_, text) => void warnings.push(text) } })
+  await using producer = new Producer({
+    bootstrap,
+    log: { ...silentLog, warn: (_, text) => void warnings.push(text) },
+  })
   const send = (type: unknown, allowMisreads = false): Promise<unknown> =>
-    producer.send(topic('e', { value: new SchemaRegistry().avro(price(type), { allowMisreads }) }), { value: { price: '12.30' } })
+    producer.send(topic('e', { value: new SchemaRegistry().avro(price(type), { allowMisreads }) }), {
+      value: { price: '12.30' },
+    })
   await send('string')
-  await expect(send(DECIMAL)).rejects.toMatchObject({ code: 'ENCODE', message: expect.stringMatching(/Order\.price.*allowMisreads/) })
+  await expect(send(DECIMAL)).rejects.toMatchObject({
+    code: 'ENCODE',
+    message: expect.stringMatching(/Order\.price.*allowMisreads/),
+  })
   expect(await registryCall(`${url}/subjects/e-value/versions`)).toEqual([1])
   await send(DECIMAL, true)
   // A version that is registered already is not checked again.

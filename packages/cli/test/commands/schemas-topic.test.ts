@@ -52,12 +52,12 @@ test.each([
   },
 )
 
-test('commands that lose the schemas warn that their ids will be reused', async () => {
+test('commands that lose the schemas warn that records become undecodable', async () => {
   expect((await cli('topic alter _schemas --set segment.ms=3600000')).stderr).toBe('')
   for (const line of [
     'topic alter _schemas --set cleanup.policy=compact,delete',
     'topic alter _schemas --unset cleanup.policy',
     'topic delete _schemas --yes --output json',
   ])
-    expect(await cli(line)).toMatchObject({ code: 0, stderr: expect.stringMatching(/warning.*reused/) })
+    expect(await cli(line)).toMatchObject({ code: 0, stderr: expect.stringMatching(/warning.*no longer be decoded/) })
 })
