@@ -7,8 +7,13 @@ import { integerParser, parsePartitionList, parseSeparator } from '../options/op
 import { addDecodingOptions, addRegistryOptions } from '../options/registry-options.ts'
 import type { RecordSchemaOptions } from '../options/registry-options.ts'
 import type { RawMessage } from '../records/raw-message.ts'
-import { MESSAGE_FORMATS, MessagePrinter, VALUE_FORMATS } from '../records/message-printer.ts'
-import type { MessageFormat, ValueFormat } from '../records/message-printer.ts'
+import {
+  createCsvPrinter,
+  MESSAGE_FORMATS,
+  MessagePrinter,
+  VALUE_FORMATS,
+} from '../records/message-printer.ts'
+import type { MessageFormat, Printer, ValueFormat } from '../records/message-printer.ts'
 import { RecordDecoding } from '../records/record-decoding.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
 
@@ -21,7 +26,8 @@ interface Options extends RecordSchemaOptions {
   readonly exitAtEnd?: true
   readonly isolationLevel: IsolationLevel
   readonly rack?: string
-  readonly format?: MessageFormat
+  readonly output: string
+  readonly format?: MessageFormat | 'csv'
   readonly keySeparator: string
   readonly valueFormat?: ValueFormat
 }
@@ -36,14 +42,18 @@ export default defineCommand<Options>({
     'millrace consume flights --from beginning --exit-at-end',
     'millrace consume flights --from -15m --format key-value',
     'millrace consume flights --max 10 --output json --value-format json | jq .value.price',
+    'millrace consume flights --exit-at-end --output csv > flights.csv',
   ],
 
   interruptible: true,
 
+  printsCsv: true,
+
   configure,
 
   async run({ args: [topic = ''], options, output, signal }) {
-    const format = output.format === 'json' ? 'json' : (options.format ?? 'value')
+    const format =
+      output.format === 'json' ? 'json' : options.output === 'csv' ? 'csv' : (options.format ?? 'value')
     if (options.group !== undefined && (options.partitions !== undefined || options.exitAtEnd === true))
       throw usageError(
         'a member of a group cannot choose its partitions or stop at their end',
@@ -54,12 +64,17 @@ export default defineCommand<Options>({
     if (options.valueFormat === 'json' && format !== 'json') {
       throw usageError('--value-format json is for JSON output', 'Add --output json.')
     }
-    const printer = new MessagePrinter({
-      format,
-      keySeparator: options.keySeparator,
-      valueFormat: options.valueFormat ?? 'string',
-      isTerminal: process.stdout.isTTY,
-    })
+    // A member of a group commits what it has handed to the printer, so nothing may wait there.
+    const canWait = options.group === undefined && options.exitAtEnd === true
+    const printer: Printer =
+      format === 'csv'
+        ? await createCsvPrinter(output, canWait)
+        : new MessagePrinter({
+            format,
+            keySeparator: options.keySeparator,
+            valueFormat: options.valueFormat ?? 'string',
+            isTerminal: process.stdout.isTTY,
+          })
     const { withConsumer } = await import('../connection/consumer-session.ts')
     const isForProgram = options.format !== undefined && !process.stdout.isTTY && options.decode !== true
     const wantsBytes = isForProgram && (format === 'value' || format === 'key-value')
@@ -78,7 +93,9 @@ export default defineCommand<Options>({
         isolationLevel: options.isolationLevel,
         rack: options.rack,
       })
+      if (printed === 0 && format === 'csv') await output.write(printer.takeOutput(true))
     } finally {
+      if (printed > 0 && format === 'csv') await output.write(printer.takeOutput(true))
       output.info(plural(printed, 'record'))
     }
   },
@@ -118,8 +135,8 @@ function configure(command: Command): void {
     .addOption(
       new Option(
         '--format <format>',
-        'how to print each record; --output json implies json (default: value)',
-      ).choices([...MESSAGE_FORMATS]),
+        'how to print each record; --output json or csv implies that format (default: value)',
+      ).choices([...MESSAGE_FORMATS, 'csv']),
     )
     .addOption(
       new Option(

@@ -6,15 +6,17 @@ import type { RecordSchemaOptions } from '../options/registry-options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import type { RawMessage } from '../records/raw-message.ts'
-import { MessagePrinter } from '../records/message-printer.ts'
+import { createCsvPrinter, MessagePrinter, type Printer } from '../records/message-printer.ts'
 import { RecordDecoding } from '../records/record-decoding.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
+import type { OutputFormat } from '../terminal/output.ts'
 import { ProgressBar } from '../terminal/progress-bar.ts'
 
 interface Options extends RecordSchemaOptions {
   readonly from?: StartPosition
   readonly partition?: number
   readonly max: number
+  readonly output: string
 }
 
 /** The upper limit for `--max`, because all matches are sorted in memory. */
@@ -27,6 +29,8 @@ export default defineCommand<Options>({
   ],
 
   interruptible: true,
+
+  printsCsv: true,
 
   configure,
 
@@ -42,13 +46,8 @@ export default defineCommand<Options>({
     } catch (error) {
       throw error instanceof FilterError ? usageError(error.message) : error
     }
-    const format = output.format === 'json' ? 'json' : 'full'
-    const printer = new MessagePrinter({
-      format,
-      keySeparator: '',
-      valueFormat: 'string',
-      isTerminal: process.stdout.isTTY,
-    })
+    const printer =
+      options.output === 'csv' ? await createCsvPrinter(output, true) : createPrinter(output.format)
     using decoding = new RecordDecoding(options, output)
     const schemas = await decoding.loadSchemas()
     using bar = new ProgressBar('searching', output.format === 'text')
@@ -89,14 +88,25 @@ export default defineCommand<Options>({
       )
     } finally {
       await written
+      bar.clear()
+      if (options.output === 'csv') await output.write(printer.takeOutput(true))
     }
     await decoding.throwIfRegistryFailed()
-    bar.clear()
     output.info(
       `${formatCount(matches)} found in ${plural(searched, 'record')}${hasReachedLimit ? '; raise --max to search on' : ''}`,
     )
   },
 })
+
+function createPrinter(outputFormat: OutputFormat): Printer {
+  const format = outputFormat === 'json' ? 'json' : 'full'
+  return new MessagePrinter({
+    format,
+    keySeparator: '',
+    valueFormat: 'string',
+    isTerminal: process.stdout.isTTY,
+  })
+}
 
 function configure(command: Command): void {
   command

@@ -4,9 +4,13 @@ import { defineCommand } from '../program/command.ts'
 import { integerParser, collectKeyValue, parseSeparator } from '../options/options.ts'
 import { addEncodingOptions, addRegistryOptions, type EncodingOptions } from '../options/registry-options.ts'
 import { addProducerOptions, type ProducerCommandOptions } from '../connection/producer-session.ts'
-import { resolveEncoders } from '../records/record-encoding.ts'
-import { type InputOptions, RECORD_BYTES_MAX, RecordInput } from '../records/record-input.ts'
-import { parseEncoding } from '../records/text-stream.ts'
+import { RegistryConnection } from '../connection/registry-connection.ts'
+import { addCsvOptions, givenCsvFlags } from '../csv/csv-options.ts'
+import { isSchemaRequested, openRecordSchemas, resolveEncoders } from '../records/record-encoding.ts'
+import { type InputOptions, RecordInput } from '../records/record-input.ts'
+import { RECORD_BYTES_MAX } from '../records/record-line.ts'
+import { BINARY, parseEncoding } from '../records/text-stream.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
 import { formatBytes } from '../terminal/units.ts'
 
 interface Options extends ProducerCommandOptions, InputOptions, EncodingOptions {}
@@ -18,6 +22,7 @@ export default defineCommand<Options>({
   examples: [
     "printf 'ada:42\\nbob:17\\n' | millrace produce scores --key-separator :",
     'millrace produce flights --file flights.ndjson --json --compression zstd',
+    'millrace produce orders --file orders.csv --csv --key-column id',
   ],
 
   interruptible: true,
@@ -25,7 +30,7 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('<topic>', 'topic to write to')
-      .option('--file <path>', 'read lines from this file (default: standard input)')
+      .option('--file <path>', 'read this file (default: standard input)')
       .option(
         '--key-separator <text>',
         'each line is KEY, this text, VALUE (default: the line is the value)',
@@ -35,8 +40,10 @@ export default defineCommand<Options>({
         '--json',
         'each line is an object with value, key, headers, partition, timestamp, as consume prints it',
       )
+      .option('--json-array', 'the input is a JSON array, and each element is a value')
+      .option('--csv', "the input is CSV; each row becomes an object, with the types of the topic's schema")
       .option('--headers <key=value>', 'header of every record; repeatable', collectKeyValue)
-      .option('--null <text>', 'this text, as key or value, stands for null')
+      .option('--null <text>', 'this text, as key, value or CSV cell, stands for null')
       .option(
         '--encoding <name>',
         'encoding of the input, such as windows-1252, or binary for raw bytes (default: UTF-8; UTF-16 is detected)',
@@ -44,6 +51,7 @@ export default defineCommand<Options>({
       )
       .option('--partition <number>', 'send everything to this partition', integerParser(0, 0x7fffffff))
     addProducerOptions(command)
+    addCsvOptions(command)
     addEncodingOptions(command)
     addRegistryOptions(command)
   },
@@ -52,25 +60,37 @@ export default defineCommand<Options>({
     if (/[/\\]/.test(topic)) {
       throw usageError(`${topic} is not a topic name`, 'Name the topic first, and a file with --file.')
     }
-    if (options.json === true && options.keySeparator !== undefined) {
-      throw usageError(
-        '--json and --key-separator exclude each other',
-        'With --json the key is a field of the object.',
-      )
-    }
-    if (options.keySeparator === '') throw usageError('--key-separator must not be empty')
+    checkFormatOptions(options)
     if (options.file === undefined && process.stdin.isTTY) {
       output.info('type one record per line; Ctrl-D ends')
     }
     const { withProducer } = await import('../connection/producer-session.ts')
-    const input = new RecordInput(options, (remark) => output.info(remark))
+    let bar = new ProgressBar('checking', output.format === 'text')
+    const printing = (method: 'info' | 'warn') => (remark: string) => {
+      bar.clear()
+      output[method](remark)
+    }
+    const input = new RecordInput(options, printing('info'), printing('warn'))
+    input.onProgress = (fraction) => bar.update(fraction, () => options.file ?? '')
+    using registry = new RegistryConnection(options)
+    let schemas: ReturnType<typeof openRecordSchemas> | undefined
     let startedMs = 0
     const result = await withProducer(options, RECORD_BYTES_MAX, async (producer) => {
-      input.setEncoders(await resolveEncoders(topic, options, { output, signal }))
+      input.setSchemas({
+        topic,
+        encoders: await resolveEncoders(topic, options, { output, signal }),
+        isSchemaRequested: isSchemaRequested(options),
+        loadSchemas: () => (schemas ??= openRecordSchemas(registry, options)),
+      })
       await input.validateFile(signal)
+      bar.clear()
+      bar = new ProgressBar('producing', output.format === 'text')
       startedMs = performance.now()
       return await producer.sendMany(topic, input.records(), { signal })
-    }).finally(() => input.close())
+    }).finally(() => {
+      bar.clear()
+      input.close()
+    })
     const elapsedMs = performance.now() - startedMs
     const partitions = Map.groupBy(result.ranges, ({ partition }) => partition)
     output.printResult(
@@ -89,3 +109,26 @@ export default defineCommand<Options>({
     )
   },
 })
+
+function checkFormatOptions(options: Options): void {
+  const { json, jsonArray, csv, keySeparator, encoding } = options
+  const format =
+    csv === true ? '--csv' : json === true ? '--json' : jsonArray === true ? '--json-array' : null
+  if (csv === true && (json ?? jsonArray) === true) throw usageError('--csv excludes --json and --json-array')
+  if (format !== null && keySeparator !== undefined) {
+    throw usageError(
+      `${format} and --key-separator exclude each other`,
+      format === '--json'
+        ? 'With --json the key is a field of the object.'
+        : 'Name the key with --key-column.',
+    )
+  }
+  if (keySeparator === '') throw usageError('--key-separator must not be empty')
+  const stray = givenCsvFlags(options).find((flag) => flag !== '--key-column' || format !== '--json-array')
+  if (stray !== undefined && csv !== true) throw usageError(`${stray} is for CSV`, 'Add --csv.')
+  if (encoding === BINARY && (isSchemaRequested(options) || (csv ?? jsonArray) === true))
+    throw usageError(
+      '--encoding binary stores lines as they are',
+      'Leave it out to read CSV or an array, or to encode with a schema.',
+    )
+}

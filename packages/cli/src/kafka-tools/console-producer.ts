@@ -4,8 +4,7 @@ import { type ProducerCommandOptions, withProducer } from '../connection/produce
 import { CliError } from '../program/cli-error.ts'
 import { interruptSignal } from '../program/interrupt.ts'
 import { readLineBatches } from '../records/line-reader.ts'
-import { RECORD_BYTES_MAX } from '../records/record-input.ts'
-import type { LineRecord } from '../records/record-line.ts'
+import { type LineRecord, RECORD_BYTES_MAX } from '../records/record-line.ts'
 import { AUTO, transcodeToUtf8 } from '../records/text-stream.ts'
 import { awaitBrokers, parseConnection, type KafkaTool } from './kafka-tool.ts'
 import { parseChoice, warnOfUnknownProperties, type ToolArguments } from './tool-arguments.ts'
@@ -79,9 +78,15 @@ function parseLine(line: Buffer, lineNumber: number, format: LineFormat): LineRe
   }
   const [head, rest] = isOn('parse.headers') ? split(line, 'headers.delimiter') : [null, line]
   const [key, value] = isOn('parse.key') ? split(rest, 'key.separator') : [null, rest]
-  const headers = (orNull(head)?.toString().split(format['headers.separator']) ?? []).map((pair) => {
-    const [name, content] = split(Buffer.from(pair), 'headers.key.separator')
-    return name === null ? ([pair, null] as const) : ([name.toString(), orNull(content)] as const)
+  const headers = splitBytes(orNull(head), format['headers.separator']).map((pair) => {
+    const [name, content] = split(pair, 'headers.key.separator')
+    return name === null ? ([pair.toString(), null] as const) : ([name.toString(), orNull(content)] as const)
   })
   return { key: orNull(key), value: orNull(value), headers }
+}
+
+/** Splits as Latin-1, which keeps bytes that are not UTF-8. */
+function splitBytes(bytes: Buffer | null, separator: string): Buffer[] {
+  const parts = bytes?.toString('latin1').split(Buffer.from(separator).toString('latin1')) ?? []
+  return parts.map((part) => Buffer.from(part, 'latin1'))
 }

@@ -21,6 +21,8 @@ export interface CommandSpec<Options> {
   readonly configure: (command: Command) => void
   /** Throws a `CliError` on failure. */
   readonly run: (invocation: Invocation<Options>) => Promise<void>
+  /** If set, `--output` also accepts `csv`, which the command finds in its options. */
+  readonly printsCsv?: true
   /** If set, Ctrl-C and SIGTERM abort `signal` instead of ending the process, so the command can finish its output. */
   readonly interruptible?: true
 }

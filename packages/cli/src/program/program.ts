@@ -78,26 +78,38 @@ class Program {
     if (entry === undefined) return
     const { default: spec } = await entry.load()
     spec.configure(command)
-    this.#addCommonOptions(command, spec.examples)
+    this.#addCommonOptions(command, spec.examples, spec.printsCsv)
     // commander would report an unknown subcommand as a surplus argument. Allow it here, and report it properly below.
     if (command.commands.length > 0) command.allowExcessArguments()
     command.action((...actionArgs: unknown[]) => {
       rejectUnknownSubcommand(command)
+      if (this.#root.getOptionValue('output') === 'csv') {
+        if (spec.printsCsv !== true)
+          throw usageError(`${this.reached} can't print CSV`, 'Use --output text or --output json.')
+        command.setOptionValue('output', 'csv')
+      }
       return runCommand(spec, actionArgs, this.#output)
     })
   }
 
-  #addCommonOptions(command: Command, examples: readonly string[]): void {
+  #addCommonOptions(command: Command, examples: readonly string[], printsCsv = false): void {
     const title = colorize('bold', examples.length === 1 ? 'Example:' : 'Examples:')
     command
       .optionsGroup('General options:')
-      .addOption(
-        new Option('--output <format>', 'how to print results').choices(['text', 'json']).default('text'),
-      )
+      .addOption(outputOption(printsCsv))
       .version(formatVersion(this.#output.format), '--version', 'print the version')
       .helpOption('-h, --help', 'print this help')
       .addHelpText('after', `\n${title}\n${examples.map((line) => `  ${line}`).join('\n')}`)
   }
+}
+
+/** The root command parses this option for all commands. So it accepts `csv` even where its help doesn't list that. */
+function outputOption(printsCsv: boolean): Option {
+  const option = new Option('--output <format>', 'how to print results').default('text')
+  const parse = option.choices(['text', 'json', ...(printsCsv ? ['csv'] : [])]).parseArg!
+  return option.argParser((format: string, previous: string) =>
+    format === 'csv' ? format : parse(format, previous),
+  )
 }
 
 const helpStyle: HelpConfiguration = {

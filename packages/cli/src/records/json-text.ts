@@ -1,7 +1,17 @@
 /**
  * Reads JSON without changing it: numbers keep their digits and objects their key order, which `JSON.parse` does not
- * guarantee. The input must be text that `JSON.parse` has accepted. Pure.
+ * guarantee. The input must be text that `isJson` or `JSON.parse` has accepted. Pure.
  */
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    // The caller only asks whether the text is valid.
+    return false
+  }
+}
 
 /** Yields the name and raw JSON text of each property. */
 export function* jsonObjectEntries(object: string): Generator<[name: string, text: string]> {

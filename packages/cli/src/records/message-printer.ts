@@ -1,5 +1,8 @@
 /** Formats messages for `consume`, and buffers them so that each batch is written as one chunk. */
+import { isUtf8 } from 'node:buffer'
+import type { Output } from '../terminal/output.ts'
 import { toEscapedJson, escapeMultiline, escapeControls } from '../terminal/plain-text.ts'
+import { decodedChecksum } from './decoded-checksum.ts'
 import { compactJson } from './json-text.ts'
 import type { RawMessage } from './raw-message.ts'
 import { type DecodedRecord, NOT_DECODED } from './record-decoding.ts'
@@ -36,7 +39,23 @@ const NULL = Buffer.from('null')
 
 type MessageAppender = (message: RawMessage, decoded: DecodedRecord, into: Buffer[]) => void
 
-export class MessagePrinter {
+export interface Printer {
+  add(message: RawMessage, decoded: DecodedRecord): void
+  /** @param isEnd whether no more messages will come, so that none may be held back */
+  takeOutput(isEnd?: boolean): Buffer | string
+}
+
+/** @param canWait whether the first messages may be held back until more of the columns are known */
+export async function createCsvPrinter(output: Output, canWait: boolean): Promise<Printer> {
+  const { CsvPrinter } = await import('../csv/csv-printer.ts')
+  return new CsvPrinter({
+    canWait,
+    isTerminal: process.stdout.isTTY,
+    warn: (message) => output.warn(message),
+  })
+}
+
+export class MessagePrinter implements Printer {
   readonly #append: MessageAppender
   #parts: Buffer[] = []
 
@@ -61,7 +80,10 @@ function createAppender({ format, keySeparator, valueFormat, isTerminal }: Print
   const shown = (bytes: Buffer | null, decoded: DecodedRecord['value']): Buffer => {
     if (bytes === null) return NULL
     if (decoded !== null && decoded.json !== null) return Buffer.from(escapeControls(decoded.json))
-    return isTerminal ? Buffer.from(escapeMultiline(bytes.toString())) : bytes
+    if (!isTerminal) return bytes
+    return Buffer.from(
+      isUtf8(bytes) ? escapeMultiline(bytes.toString()) : `base64:${bytes.toString('base64')}`,
+    )
   }
   switch (format) {
     case 'value':
@@ -73,9 +95,20 @@ function createAppender({ format, keySeparator, valueFormat, isTerminal }: Print
       return (message, decoded, into) => into.push(Buffer.from(formatFullLine(message, decoded)))
     case 'json': {
       const line = valueFormat === 'json' ? formatJsonValueLine : formatJsonLine
-      return (message, decoded, into) => into.push(Buffer.from(appendDecodedField(line(message), decoded)))
+      return (message, decoded, into) => {
+        into.push(Buffer.from(appendChecksums(appendDecodedField(line(message), decoded), message, decoded)))
+      }
     }
   }
+}
+
+function appendChecksums(object: string, message: RawMessage, decoded: DecodedRecord): string {
+  if (decoded.key === null && decoded.value === null) return object
+  const fields = (['key', 'value'] as const).flatMap((part) => {
+    const json = decoded[part]?.json ?? null
+    return json === null ? [] : `"${part}":"${decodedChecksum(message[part]!, json)}"`
+  })
+  return fields.length === 0 ? object : `${object.slice(0, -1)},"checksums":{${fields.join(',')}}}`
 }
 
 function formatFullLine(message: RawMessage, decoded: DecodedRecord): string {

@@ -1,7 +1,7 @@
 /** Encodes user input with a topic's schemas. */
 import { isUtf8 } from 'node:buffer'
 import { asBuffer, messageOf } from '@millrace/base'
-import type { PartEncoder, RecordEncoder } from '@millrace/schemas/tools'
+import type { PartEncoder, RecordEncoder, RecordSchemas } from '@millrace/schemas/tools'
 import { RegistryConnection, convertRegistryError } from '../connection/registry-connection.ts'
 import type { EncodingOptions } from '../options/registry-options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
@@ -18,6 +18,20 @@ export interface RecordEncoders {
 
 export const NO_ENCODERS: RecordEncoders = { key: null, value: null }
 
+export function isSchemaRequested({ subject, schemaVersion, message }: EncodingOptions): boolean {
+  return (subject ?? schemaVersion ?? message) !== undefined
+}
+
+/** Returns the schemas for reading input that is encoded already, or null if the input is stored as it is. */
+export async function openRecordSchemas(
+  connection: RegistryConnection,
+  { raw, encoding }: EncodingOptions & { readonly encoding?: string },
+): Promise<RecordSchemas | null> {
+  if (raw === true || encoding === 'binary') return null
+  const tools = await import('@millrace/schemas/tools')
+  return new tools.RecordSchemas(await connection.api())
+}
+
 /**
  * Finds the encoders for the topic's keys and values. If the registry is unavailable, this fails instead of falling back to plain
  * JSON, which would break the consumers of a topic that has a schema.
@@ -31,13 +45,13 @@ export async function resolveEncoders(
   original?: Pick<RawMessage, 'key' | 'value' | 'headers'>,
 ): Promise<RecordEncoders> {
   if (options.raw === true || options.encoding === 'binary') return NO_ENCODERS
-  const { RecordSchemas } = await import('@millrace/schemas/tools')
+  const tools = await import('@millrace/schemas/tools')
   const { subject, schemaVersion: version, message } = options
-  const isSchemaRequested = (subject ?? version ?? message) !== undefined
+  const isRequested = isSchemaRequested(options)
   using connection = new RegistryConnection(options)
   try {
     const problems: string[] = []
-    const schemas = new RecordSchemas(await connection.api(), {
+    const schemas = new tools.RecordSchemas(await connection.api(), {
       onProblem: (doubt) => problems.push(doubt),
       onWarning: (warning) => output.warn(warning),
     })
@@ -50,16 +64,16 @@ export async function resolveEncoders(
           })
     const own = {
       key: await resolveOriginalEncoder('key'),
-      value: isSchemaRequested ? null : await resolveOriginalEncoder('value'),
+      value: isRequested ? null : await resolveOriginalEncoder('value'),
     }
     const [key, value] = await Promise.all([
       own.key ?? schemas.encoderFor(topic, 'key', { signal }),
       own.value ?? schemas.encoderFor(topic, 'value', { subject, version, message, signal }),
     ])
     const [doubt] = problems
-    if (doubt !== undefined && isSchemaRequested) throw new CliError('REGISTRY_UNAVAILABLE', doubt)
+    if (doubt !== undefined && isRequested) throw new CliError('REGISTRY_UNAVAILABLE', doubt)
     if (doubt !== undefined) output.warn(`the input is stored as it is, because ${doubt}`)
-    if (value !== null || !isSchemaRequested) return { key, value }
+    if (value !== null || !isRequested) return { key, value }
   } catch (error) {
     const failure = await convertRegistryError(error, options)
     signal.throwIfAborted()
@@ -74,7 +88,7 @@ export async function resolveEncoders(
     }
     // A user who can't read a topic's subjects can't write to the topic either. Continue without encoders, so that the producer
     // fails with an error that names the missing ACL.
-    if (failure.code === 'REGISTRY_DENIED' && options.registry === undefined && !isSchemaRequested)
+    if (failure.code === 'REGISTRY_DENIED' && options.registry === undefined && !isRequested)
       return NO_ENCODERS
     const problem = `can't get the schema of ${topic}: ${failure.message}`
     throw new CliError(failure.code, problem, 'Add --raw to store the input as it is.')

@@ -1,38 +1,49 @@
 /**
- * The input of `produce`: lines of a file or of standard input as records. A file is checked to its end before its
- * first record is sent, so nothing is stored if any line is bad. A stream is sent line by line.
+ * The input of `produce`: a file or standard input as records. A file is checked to its end before its first record is sent, so
+ * nothing is stored if any line is bad. A stream is sent as it arrives.
  */
 import { isUtf8 } from 'node:buffer'
-import { createReadStream, statSync } from 'node:fs'
+import { createReadStream, fstatSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { withoutUtf8Mark } from '@millrace/base'
+import type { CsvOptions } from '../csv/csv-options.ts'
+import type { CsvReader } from '../csv/csv-reader.ts'
 import { CliError } from '../program/cli-error.ts'
-import { formatBytes } from '../terminal/units.ts'
+import { createElementParser } from './array-element.ts'
+import { formatHint, requireText } from './input-format.ts'
+import { type ArrayElement, JsonArraySplitter } from './json-array.ts'
 import { CARRIAGE_RETURN, readLineBatches, NEWLINE } from './line-reader.ts'
-import { NO_ENCODERS, type RecordEncoders, schemaNameOf } from './record-encoding.ts'
+import { createNotices, type Notices } from './notices.ts'
+import { NO_ENCODERS, schemaNameOf } from './record-encoding.ts'
 import {
   badLineError,
+  checkRecordSize,
   type LineParser,
   createLineParser,
   type LineRecord,
   invalidUtf8Error,
+  RECORD_BYTES_MAX,
 } from './record-line.ts'
+import { type RecoderOptions, RecordRecoder } from './record-recoder.ts'
+import { firstLines, readTextBlocks } from './text-blocks.ts'
 import { AUTO, BINARY, REPLACEMENT_CHARACTER, transcodeToUtf8 } from './text-stream.ts'
 
-export interface InputOptions {
+export interface InputOptions extends CsvOptions {
   readonly file?: string
   readonly keySeparator?: string
   readonly json?: true
+  readonly jsonArray?: true
+  readonly csv?: true
   readonly headers?: ReadonlyMap<string, string>
-  readonly null?: string
   readonly partition?: number
   readonly encoding?: string
 }
 
-/** The largest record that the producer is set up for. Topics accept less by default. */
-export const RECORD_BYTES_MAX = 32 * 1024 * 1024
 /** The limit on an input line, well above any record that a broker accepts by default. */
 const LINE_BYTES_MAX = 128 * 1024 * 1024
+const PEEK_BYTES_MAX = 1024
+
+type Batch = Iterable<LineRecord | Promise<LineRecord>>
 
 /** The state of one pass over the input. */
 interface ReadState {
@@ -43,54 +54,77 @@ interface ReadState {
 
 export class RecordInput {
   readonly #options: InputOptions
-  readonly #warn: (text: string) => void
+  readonly #notices: Notices
+  #encoders = NO_ENCODERS
   #parse: LineParser
+  #csv: CsvReader | null = null
   readonly #encoding: string
-  readonly #warned = new Set<string>()
   #stream: Readable | null = null
   #newline = NEWLINE
   #isValidatingFile = false
-  /** Size of the lines that have become records so far. */
+  /** Size of the input that has become records so far. For CSV, the size of those records. */
   bytes = 0
+  /** Called with the part of the input that the current pass has read, if its size is known. */
+  onProgress: (fraction: number) => void = () => {}
 
-  constructor(options: InputOptions, warn: (text: string) => void) {
+  constructor(options: InputOptions, info: (text: string) => void, warn = info) {
     this.#options = options
-    this.#warn = warn
+    this.#notices = createNotices(info, warn)
     this.#encoding = options.encoding ?? AUTO
-    this.#parse = this.#createParser(NO_ENCODERS)
+    this.#parse = this.#createParser()
   }
 
-  setEncoders(encoders: RecordEncoders): void {
-    this.#parse = this.#createParser(encoders)
+  setSchemas(schemas: Omit<RecoderOptions, 'notices'>): void {
+    this.#encoders = schemas.encoders
+    this.#parse = this.#createParser(new RecordRecoder({ ...schemas, notices: this.#notices }))
     for (const part of ['key', 'value'] as const) {
-      const encoder = encoders[part]
-      if (encoder !== null) this.#warn(`the schema for ${part}s is ${schemaNameOf(encoder)}`)
+      const encoder = this.#encoders[part]
+      if (encoder !== null)
+        this.#notices.info(`${part} schema`, `the schema for ${part}s is ${schemaNameOf(encoder)}`)
     }
   }
 
-  #createParser(encoders: RecordEncoders): LineParser {
-    const { keySeparator = null, json = false, null: nullText = null } = this.#options
+  #createParser(recoder?: RecordRecoder): LineParser {
+    const {
+      keySeparator = null,
+      json = false,
+      null: nullText = null,
+      jsonArray,
+      keyColumn = [],
+    } = this.#options
+    if (jsonArray === true && !json) return createElementParser(keyColumn, this.#encoders)
     return createLineParser({
-      encoders,
+      encoders: this.#encoders,
+      ...(recoder === undefined ? {} : { recoder }),
       keySeparator,
       json,
       nullText,
       onUnknownField: (name, lineNumber) =>
-        this.#warnOnce(name, `line ${lineNumber}: unknown field ${JSON.stringify(name)} is ignored`),
+        this.#notices.info(
+          `field ${name}`,
+          `line ${lineNumber}: unknown field ${JSON.stringify(name)} is ignored`,
+        ),
+      onUnencoded: (part, lineNumber) =>
+        this.#notices.warn(
+          `plain ${part}`,
+          `line ${lineNumber}: a ${part} that consume printed is copied without the topic's schema; --subject encodes it`,
+        ),
     })
   }
 
   /** Checks every line of a file. Does nothing for input that can be read only once. @throws CliError */
   async validateFile(signal: AbortSignal): Promise<void> {
-    const { file } = this.#options
+    const { file, csv } = this.#options
     if (file === undefined || !canBeReadTwice(file)) return
     this.#isValidatingFile = true
     try {
-      if (await hasCrLineEndings(file)) this.#newline = CARRIAGE_RETURN
-      for await (const batch of this.#readBatches()) {
-        // Parsing is lazy, so iterate over the batch to check its lines.
-        Array.from(batch)
-        signal.throwIfAborted()
+      if (csv === true) {
+        await (await this.#loadCsvReader()).check(() => this.#readBlocks(signal))
+      } else {
+        if (await hasCrLineEndings(file)) this.#newline = CARRIAGE_RETURN
+        // Parsing is lazy, so iterate over each batch to check its lines.
+        for await (const batch of this.#readBatches(signal))
+          for (const record of batch) if (record instanceof Promise) await record
       }
     } catch (failure) {
       const error = toInputError(failure, file, 0)
@@ -104,12 +138,16 @@ export class RecordInput {
   }
 
   async *records(): AsyncGenerator<LineRecord> {
-    const { headers, partition } = this.#options
+    const { headers, partition, csv } = this.#options
     const shared = partition === undefined ? {} : { partition }
     const commonHeaders = [...(headers ?? [])]
     for await (const batch of this.#readBatches()) {
-      for (const record of batch)
+      for (const parsed of batch) {
+        const record = parsed instanceof Promise ? await parsed : parsed
+        if (csv === true)
+          this.bytes += Buffer.byteLength(record.key ?? '') + Buffer.byteLength(record.value ?? '')
         yield { ...record, headers: [...(record.headers ?? []), ...commonHeaders], ...shared }
+      }
     }
   }
 
@@ -118,16 +156,25 @@ export class RecordInput {
     this.#stream?.destroy()
   }
 
-  async *#readBatches(): AsyncGenerator<Iterable<LineRecord>> {
-    const { file } = this.#options
+  async #loadCsvReader(): Promise<CsvReader> {
+    const { CsvReader } = await import('../csv/csv-reader.ts')
+    return (this.#csv ??= new CsvReader(this.#options, this.#encoders, this.#notices))
+  }
+
+  async *#readBatches(signal?: AbortSignal): AsyncGenerator<Batch> {
+    const { file, csv, json, jsonArray, keySeparator } = this.#options
     const pass: ReadState = { lineNumber: 0, convertedFrom: null }
     try {
-      this.#stream = file === undefined ? process.stdin : createReadStream(file)
-      const text = transcodeToUtf8(
-        this.#stream,
-        this.#encoding,
-        (encoding) => (pass.convertedFrom = encoding),
-      )
+      if (csv === true) {
+        const isLive = file === undefined || !canBeReadTwice(file)
+        return yield* (await this.#loadCsvReader()).read(this.#readBlocks(signal), isLive)
+      }
+      const { head, text } = await peek(this.#readText(pass, signal), json === true)
+      if (jsonArray === true || (json === true && /^\s*\[/.test(head.toString())))
+        return yield* this.#readArray(text, pass)
+      const isPlain = json !== true && keySeparator === undefined && this.#encoding !== BINARY
+      const hint = isPlain ? formatHint(head, file) : null
+      if (hint !== null) this.#notices.info('format', hint)
       for await (const group of readLineBatches(text, LINE_BYTES_MAX, this.#newline))
         yield this.#parseLines(group, pass)
     } catch (error) {
@@ -135,16 +182,80 @@ export class RecordInput {
     }
   }
 
-  *#parseLines(group: readonly Buffer[], pass: ReadState): Generator<LineRecord> {
+  #readBlocks(signal: AbortSignal | undefined): AsyncIterable<Buffer> {
+    const pass: ReadState = { lineNumber: 0, convertedFrom: null }
+    return readTextBlocks(this.#readText(pass, signal), RECORD_BYTES_MAX, (block, lineNumber) =>
+      this.#normalizeLines(block, { ...pass, lineNumber }),
+    )
+  }
+
+  #readText(pass: ReadState, signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
+    return transcodeToUtf8(
+      this.#readBytes(signal),
+      this.#encoding,
+      (encoding) => (pass.convertedFrom = encoding),
+    )
+  }
+
+  async *#readBytes(signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
+    const { file } = this.#options
+    const stats = file === undefined ? fstatSync(0) : statSync(file)
+    this.#stream = file === undefined ? process.stdin : createReadStream(file)
+    let bytes = 0
+    for await (const chunk of this.#stream as AsyncIterable<Buffer>) {
+      signal?.throwIfAborted()
+      if (bytes === 0 && this.#encoding !== BINARY && this.#needsText()) requireText(chunk)
+      bytes += chunk.length
+      if (stats.isFile() && stats.size > 0) this.onProgress(bytes / stats.size)
+      yield chunk
+    }
+  }
+
+  async *#readArray(text: AsyncIterable<Buffer>, pass: ReadState): AsyncGenerator<Batch> {
+    const splitter = new JsonArraySplitter()
+    for await (const chunk of text) yield this.#parseElements(splitter.push(chunk), pass)
+    splitter.end()
+  }
+
+  *#parseElements(elements: Iterable<ArrayElement>, pass: ReadState): Batch {
+    for (const { line, text } of elements) {
+      pass.lineNumber = line
+      const record = this.#parseRecord(this.#normalizeLines(text, pass), line)
+      if (record !== null) yield record
+    }
+  }
+
+  *#parseLines(group: readonly Buffer[], pass: ReadState): Batch {
     for (const line of group) {
       pass.lineNumber += 1
-      const text = this.#encoding === BINARY ? line : this.#normalizeLine(line, pass)
-      const record = this.#parse(text, pass.lineNumber)
-      if (record === null) continue
-      checkRecordSize(record, pass.lineNumber)
-      this.bytes += text.length
-      yield record
+      const record = this.#parseRecord(
+        this.#encoding === BINARY ? line : this.#normalizeLine(line, pass),
+        pass.lineNumber,
+      )
+      if (record !== null) yield record
     }
+  }
+
+  #parseRecord(text: Buffer, lineNumber: number): ReturnType<LineParser> {
+    const record = this.#parse(text, lineNumber)
+    if (record === null) return null
+    this.bytes += text.length
+    return record instanceof Promise
+      ? record.then((ready) => checkRecordSize(ready, lineNumber))
+      : checkRecordSize(record, lineNumber)
+  }
+
+  /** Like `normalizeLine` for several lines. A byte order mark after the first line stays, because it may be in a cell. */
+  #normalizeLines(text: Buffer, pass: ReadState): Buffer {
+    if (!isUtf8(text) || (pass.convertedFrom !== null && text.includes(REPLACEMENT_CHARACTER))) {
+      // One of the lines throws, with its number.
+      for (let [rest, lineNumber] = [text, pass.lineNumber]; rest.length > 0; lineNumber++) {
+        const line = firstLines(rest, 1)
+        this.#normalizeLine(line, { ...pass, lineNumber })
+        rest = rest.subarray(line.length)
+      }
+    }
+    return pass.lineNumber === 1 ? withoutUtf8Mark(text) : text
   }
 
   /** Strips the byte order mark from every line, because concatenated files have it in the middle too. */
@@ -154,17 +265,34 @@ export class RecordInput {
     }
     if (isUtf8(line)) return withoutUtf8Mark(line)
     const problem = invalidUtf8Error(line, lineNumber)
-    if (this.#isValidatingFile || this.#encoding !== AUTO || this.#options.json === true) throw problem
-    // Only warn about invalid UTF-8 here, because programs may pipe binary data on purpose.
-    this.#warnOnce('bytes', `${problem.message}; its bytes are stored as they are`)
+    if (this.#needsText()) throw problem
+    this.#notices.info('bytes', `${problem.message}; its bytes are stored as they are`)
     return line
   }
 
-  #warnOnce(what: string, text: string): void {
-    if (this.#warned.has(what)) return
-    this.#warned.add(what)
-    this.#warn(text)
+  /** False for plain lines from a stream, because programs may pipe binary data on purpose. */
+  #needsText(): boolean {
+    const { json, jsonArray, csv } = this.#options
+    return this.#isValidatingFile || this.#encoding !== AUTO || (json ?? jsonArray ?? csv) === true
   }
+}
+
+/** Returns the first chunk, and the whole text. @param skipsBlank whether to read on to a chunk that is not blank */
+async function peek(
+  chunks: AsyncGenerator<Buffer>,
+  skipsBlank: boolean,
+): Promise<{ head: Buffer; text: AsyncIterable<Buffer> }> {
+  let head: Buffer = Buffer.alloc(0)
+  do {
+    const next = await chunks.next()
+    if (next.done === true) break
+    head = Buffer.concat([head, next.value])
+  } while (skipsBlank && head.length < PEEK_BYTES_MAX && head.toString().trim() === '')
+  async function* text(): AsyncGenerator<Buffer> {
+    yield head
+    yield* chunks
+  }
+  return { head, text: text() }
 }
 
 /** False for a pipe. True for a missing file or a directory, so that reading it reports the error. */
@@ -181,14 +309,6 @@ async function hasCrLineEndings(path: string): Promise<boolean> {
     hasReturns ||= chunk.includes(CARRIAGE_RETURN)
   }
   return hasReturns
-}
-
-/** The producer would also reject an oversized record, but its error would seem to blame the topic's size limit. */
-function checkRecordSize({ key, value }: LineRecord, lineNumber: number): void {
-  const bytes = (key?.length ?? 0) + (value?.length ?? 0)
-  if (bytes <= RECORD_BYTES_MAX) return
-  const text = `line ${lineNumber}: a record of ${formatBytes(bytes)}; this command sends up to ${formatBytes(RECORD_BYTES_MAX)} in one`
-  throw new CliError('BAD_LINE', text, 'Is the input one record per line?')
 }
 
 function toInputError(error: unknown, file: string | undefined, lineNumber: number): unknown {

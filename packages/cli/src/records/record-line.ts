@@ -2,10 +2,16 @@
 import { isUtf8 } from 'node:buffer'
 import { looksLikeSeconds, nearestName, notUtf8 } from '@millrace/base'
 import { CliError } from '../program/cli-error.ts'
+import { formatBytes } from '../terminal/units.ts'
 import { compactJson, jsonArrayElements, jsonObjectEntries } from './json-text.ts'
 import { parseDateTime } from './date-time.ts'
 import { encodeFirstValid, encodeUserInput, NO_ENCODERS, type RecordEncoders } from './record-encoding.ts'
 import type { JsonBytes } from './record-format.ts'
+import type { EncodedPart, RecordRecoder } from './record-recoder.ts'
+
+/** The largest record that the producer is set up for. Topics accept less by default. */
+export const RECORD_BYTES_MAX = 32 * 1024 * 1024
+const PARTS = ['key', 'value'] as const
 
 export interface LineRecord {
   readonly key: Uint8Array | string | null
@@ -23,15 +29,20 @@ export interface LineFormat {
   /** Whether each line is a JSON object with `value`, and optionally `key`, `headers`, `partition` and `timestamp`. */
   readonly json: boolean
   readonly encoders?: RecordEncoders
+  readonly recoder?: RecordRecoder
+  readonly onUnencoded?: (part: keyof RecordEncoders, lineNumber: number) => void
   readonly onUnknownField?: (name: string, lineNumber: number) => void
 }
 
-/** Returns null for a blank line that should be skipped. @throws CliError with the line number */
-export type LineParser = (line: Buffer, lineNumber: number) => LineRecord | null
+/**
+ * Returns null for a blank line that should be skipped, and a promise if the line's schemas must be looked up.
+ * @throws CliError with the line number
+ */
+export type LineParser = (line: Buffer, lineNumber: number) => LineRecord | Promise<LineRecord> | null
 
 export function createLineParser(format: LineFormat): LineParser {
   if (format.json) return (line, lineNumber) => parseJsonRecord(line, lineNumber, format)
-  const { encoders = NO_ENCODERS } = format
+  const { encoders = NO_ENCODERS, recoder } = format
   const separator = format.keySeparator === null ? null : Buffer.from(format.keySeparator)
   const nullBytes = format.nullText === null ? null : Buffer.from(format.nullText)
   const encodePart = (part: keyof RecordEncoders, bytes: Buffer, lineNumber: number): Uint8Array | null => {
@@ -39,10 +50,24 @@ export function createLineParser(format: LineFormat): LineParser {
     const encoder = encoders[part]
     return encoder === null ? bytes : encodeUserInput(encoder, bytes, schemaErrorFactory(part, lineNumber))
   }
+  const toRecord = (key: Buffer | null, value: Buffer, lineNumber: number): ReturnType<LineParser> => {
+    const record = {
+      key: key && encodePart('key', key, lineNumber),
+      value: encodePart('value', value, lineNumber),
+    }
+    if (recoder === undefined || (key?.[0] !== 0 && value[0] !== 0)) return record
+    const encoded = PARTS.filter((part) => ({ key, value })[part]?.[0] === 0 && recoder.mustEncode(part))
+    return encoded.length === 0
+      ? record
+      : recoder.recode(
+          record,
+          encoded.map((part) => ({ part })),
+          lineNumber,
+        )
+  }
   if (separator === null) {
     const skipsBlank = encoders.value !== null && format.nullText !== ''
-    return (line, lineNumber) =>
-      skipsBlank && isBlank(line) ? null : { key: null, value: encodePart('value', line, lineNumber) }
+    return (line, lineNumber) => (skipsBlank && isBlank(line) ? null : toRecord(null, line, lineNumber))
   }
   return (line, lineNumber) => {
     if (isBlank(line)) return null
@@ -50,14 +75,14 @@ export function createLineParser(format: LineFormat): LineParser {
     if (at < 0) {
       throw badLineError(lineNumber, `has no key separator ${JSON.stringify(format.keySeparator)}`)
     }
-    return {
-      key: encodePart('key', line.subarray(0, at), lineNumber),
-      value: encodePart('value', line.subarray(at + separator.length), lineNumber),
-    }
+    return toRecord(line.subarray(0, at), line.subarray(at + separator.length), lineNumber)
   }
 }
 
-function schemaErrorFactory(part: string, lineNumber: number): (problem: string, hint: string) => CliError {
+export function schemaErrorFactory(
+  part: string,
+  lineNumber: number,
+): (problem: string, hint: string) => CliError {
   return (problem, hint) => badLineError(lineNumber, `has a ${part} that ${problem}`, hint)
 }
 
@@ -69,11 +94,7 @@ function isBlank(line: Buffer): boolean {
 /** The fields that `consume` and `log dump` print. The last three are accepted and ignored. */
 const FIELDS = ['value', 'key', 'headers', 'partition', 'timestamp', 'topic', 'offset', 'type'] as const
 
-function parseJsonRecord(
-  line: Buffer,
-  lineNumber: number,
-  { onUnknownField, encoders = NO_ENCODERS }: LineFormat,
-): LineRecord | null {
+function parseJsonRecord(line: Buffer, lineNumber: number, format: LineFormat): ReturnType<LineParser> {
   if (isBlank(line)) return null
   const text = decodeUtf8Line(line, lineNumber)
   const parsed = parseJsonLine(text, lineNumber)
@@ -90,43 +111,77 @@ function parseJsonRecord(
     rawJson.set(name, value)
   }
   for (const name of rawJson.keys()) {
-    if ((FIELDS as readonly string[]).includes(name) || name === 'decoded') continue
+    if ((FIELDS as readonly string[]).includes(name) || name === 'decoded' || name === 'checksums') continue
     const meant = nearestName(name, FIELDS)
     if (meant !== null && !rawJson.has(meant)) {
       throw badLineError(lineNumber, `has a field ${JSON.stringify(name)}: is it "${meant}"?`)
     }
-    onUnknownField?.(name, lineNumber)
+    format.onUnknownField?.(name, lineNumber)
   }
-  const { key = null, value, headers = [], partition, timestamp } = parsed as Record<string, unknown>
-  if (value === undefined) throw badLineError(lineNumber, 'is not an object with a "value"', VALUE_HINT)
+  const fields = parsed as Record<string, unknown>
+  const { key = null, value = null, headers = [], partition, timestamp } = fields
+  const decoded = objectFields(rawJson.get('decoded'))
+  if (!rawJson.has('value') && (!decoded.has('value') || format.recoder === undefined))
+    throw badLineError(lineNumber, 'is not an object with a "value"', VALUE_HINT)
   // `consume` prints -1 for a record without a timestamp.
   const hasTimestamp = timestamp !== undefined && timestamp !== -1
-  const pairs = parseHeaders(headers, rawJson.get('headers') ?? '[]', lineNumber)
-  const encodePart = (part: keyof RecordEncoders, given: unknown): LineRecord['value'] => {
-    const bytes = parseBytesField(given, rawJson.get(part) ?? '', part, lineNumber)
-    const encoder = encoders[part]
-    if (encoder === null || typeof bytes !== 'string') return bytes
-    // A record with its schema's id in a header is encoded already.
-    if (pairs.some(([name]) => name === `__${part}_schema_id`)) return bytes
-    if (typeof given !== 'string')
-      return encodeFirstValid(encoder, [bytes], schemaErrorFactory(part, lineNumber))
-    // A line with an `offset` field was printed by `consume`, so its strings already hold the record's raw bytes. Don't encode
-    // them again. The same goes for a string that starts with the magic byte 0.
-    if (rawJson.has('offset') || given.startsWith('\0')) return bytes
-    const forms = [...(/^\s*[[{]/.test(given) ? [given] : []), JSON.stringify(given)]
-    return encodeFirstValid(encoder, forms, schemaErrorFactory(part, lineNumber))
-  }
-  return {
-    key: encodePart('key', key),
-    value: encodePart('value', value),
-    headers: pairs,
+  const record = {
+    key: parseBytesField(key, rawJson.get('key') ?? '', 'key', lineNumber),
+    value: parseBytesField(value, rawJson.get('value') ?? '', 'value', lineNumber),
+    headers: parseHeaders(headers, rawJson.get('headers') ?? '[]', lineNumber),
     ...(partition === undefined ? {} : { partition: requireWholeNumber(partition, 'partition', lineNumber) }),
     ...(hasTimestamp ? { timestamp: parseTimestamp(timestamp, lineNumber) } : {}),
   }
+  const encoded: EncodedPart[] = []
+  for (const part of PARTS) {
+    const encodeInput = inputEncoding(record, part, fields, lineNumber, format)
+    const isRecoded =
+      decoded.has(part) || (record[part] !== null && format.recoder?.mustEncode(part) === true)
+    if (format.recoder === undefined || !isRecoded) {
+      if (encodeInput !== undefined) record[part] = encodeInput()
+      continue
+    }
+    const checksum = (fields['checksums'] as Record<string, unknown> | null | undefined)?.[part]
+    encoded.push({
+      part,
+      encodeInput,
+      decoded: decoded.get(part),
+      checksum: typeof checksum === 'string' ? checksum : undefined,
+      isMissing: !rawJson.has(part),
+      hasValue: rawJson.has('value'),
+    })
+  }
+  const topic = typeof fields['topic'] === 'string' ? fields['topic'] : undefined
+  return encoded.length === 0 ? record : format.recoder!.recode(record, encoded, lineNumber, topic)
+}
+
+function objectFields(json: string | undefined): Map<string, string> {
+  return new Map(json?.startsWith('{') === true ? jsonObjectEntries(json) : [])
+}
+
+/** Returns the function that encodes a key or value, unless it has no schema or already holds the bytes to store. */
+function inputEncoding(
+  record: LineRecord,
+  part: keyof RecordEncoders,
+  fields: Readonly<Record<string, unknown>>,
+  lineNumber: number,
+  { encoders = NO_ENCODERS, recoder, onUnencoded }: LineFormat,
+): (() => Uint8Array) | undefined {
+  const [encoder, text, isString] = [encoders[part], record[part], typeof fields[part] === 'string']
+  if (encoder === null || typeof text !== 'string' || text.startsWith('\0')) return undefined
+  // A record with its schema's id in a header is encoded already.
+  if (record.headers?.some(([name]) => name === `__${part}_schema_id`) === true) return undefined
+  // A line with an `offset` field was printed by `consume`, so its strings hold the record's raw bytes.
+  if (isString && 'offset' in fields) {
+    if (recoder?.mustEncode(part) !== true) onUnencoded?.(part, lineNumber)
+    return undefined
+  }
+  const forms = isString ? [...(/^\s*[[{]/.test(text) ? [text] : []), JSON.stringify(text)] : [text]
+  return () => encodeFirstValid(encoder, forms, schemaErrorFactory(part, lineNumber))
 }
 
 const VALUE_HINT =
-  'Each line has the fields of a record: {"key":"k","value":"v"}. Leave --json out to store lines as they are.'
+  'Each line has the fields of a record: {"key":"k","value":"v"}. Leave --json out to store lines as they are, and add --json-array for an array of values.'
 const LIST_HINT = "Write one record per line, for example with `jq -c '.[]' FILE`."
 const MULTILINE_HINT =
   "Write each record on one line: use `jq -c . FILE`, or `jq -c '.[]' FILE` for a list of records."
@@ -144,7 +199,7 @@ export function invalidUtf8Error(line: Buffer, lineNumber: number): CliError {
   )
 }
 
-function parseJsonLine(text: string, lineNumber: number): unknown {
+export function parseJsonLine(text: string, lineNumber: number): unknown {
   try {
     return JSON.parse(text) as unknown
   } catch (error) {
@@ -183,13 +238,13 @@ function parseBytesField(
 }
 
 /** Accepts both the standard and the URL-safe alphabet, with or without padding. */
-function isBase64(text: string): boolean {
+export function isBase64(text: string): boolean {
   const digits = text.replace(/=+$/, '')
   return /^[\w+/-]*$/.test(digits) && digits.length % 4 !== 1
 }
 
 /** Accepts `[{ key, value }]`, as printed by `consume`, or the shorthand `{ name: value }`. */
-function parseHeaders(
+export function parseHeaders(
   given: unknown,
   rawJson: string,
   lineNumber: number,
@@ -212,7 +267,7 @@ function parseHeaders(
 }
 
 /** Accepts epoch milliseconds, or a date and time in the format of `consume --from`. */
-function parseTimestamp(given: unknown, lineNumber: number): number {
+export function parseTimestamp(given: unknown, lineNumber: number): number {
   const moment = typeof given === 'string' ? parseDateTime(given) : null
   if (moment !== null && moment >= 0) return moment
   const timestamp = requireWholeNumber(given, 'timestamp', lineNumber)
@@ -227,6 +282,14 @@ function parseTimestamp(given: unknown, lineNumber: number): number {
 function requireWholeNumber(given: unknown, what: string, lineNumber: number): number {
   if (typeof given === 'number' && Number.isSafeInteger(given) && given >= 0) return given
   throw badLineError(lineNumber, `has a ${what} that is not a whole number`)
+}
+
+/** The producer would also reject an oversized record, but its error would seem to blame the topic's size limit. */
+export function checkRecordSize(record: LineRecord, lineNumber: number): LineRecord {
+  const bytes = (record.key?.length ?? 0) + (record.value?.length ?? 0)
+  if (bytes <= RECORD_BYTES_MAX) return record
+  const text = `line ${lineNumber}: a record of ${formatBytes(bytes)}; this command sends up to ${formatBytes(RECORD_BYTES_MAX)} in one`
+  throw new CliError('BAD_LINE', text, 'Is the input one record per line?')
 }
 
 export function badLineError(lineNumber: number, problem: string, hint: string | null = null): CliError {

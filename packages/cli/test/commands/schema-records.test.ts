@@ -42,7 +42,9 @@ test('a record with its id in a header gets no second one', async () => {
   await succeeds('topic create headed --partitions 1')
   const line = file('in', '{"value":{"cents":1},"headers":{"__value_schema_id":"x"}}')
   await succeeds(`produce headed --subject orders-value --json --file ${line}`)
-  expect(await succeeds('consume headed --max 1 --raw')).toBe('{"cents":1}\n')
+  expect(jsonLines(await succeeds('consume headed --max 1 --output json'))).toMatchObject([
+    { value: '\0\0\0\0\x02\x02', headers: [] },
+  ])
 })
 
 test('produce names the line and the field of a wrong value', async () => {

@@ -1,0 +1,218 @@
+/** Converts a cell to the JSON text that its field's type needs. Pure. */
+import type { ValueShape } from '@millrace/schemas/tools'
+import { compactJson, isJson } from '../records/json-text.ts'
+import { type DateStyle, readDate, readTime, readTimestamp } from './cell-date.ts'
+import { CellError } from './cell-error.ts'
+import {
+  type DecimalSeparator,
+  isShortenedInteger,
+  isUnsafeInteger,
+  readNumber,
+  withoutExponent,
+} from './cell-number.ts'
+import { type ColumnType, formatOption } from './csv-options.ts'
+import { TEXT_MARK } from './exported-cell.ts'
+
+/** How the cells of one column are read. */
+export interface CellStyle extends DateStyle {
+  /** The type for fields that the schema leaves open. With `exported`, each cell shows its own type. */
+  readonly type: ColumnType | 'exported'
+  readonly isTypeInferred: boolean
+  /** Null if neither the file nor an option tells the separator. */
+  readonly decimalSeparator: DecimalSeparator | null
+  /** Where the comma is the decimal separator, files have another delimiter. So 1.234 is a fraction in such a file. */
+  readonly isCommaDelimited: boolean
+  readonly isExported: boolean
+}
+
+export const ANY_SHAPE: ValueShape = { kind: 'any' }
+export const SHORTENED_PROBLEM = 'looks like a long number that a spreadsheet has rounded'
+export const SHORTENED_HINT =
+  'Format the column as text in the spreadsheet, and fill it again from its source.'
+
+const TRUE = /^(?:true|t|yes|y|on|1|wahr|ja|vrai|oui|verdadero)$/i
+const FALSE = /^(?:false|f|no|n|off|0|falsch|nein|faux|non|falso)$/i
+const CELL_HINT = (column: string): string =>
+  `Correct the cell. If such text means "no value", name it with --null. ${formatOption('--ignore-column', column)} leaves the column out.`
+const INFERRED_HINT = (column: string): string =>
+  `The type comes from the first rows. Add ${formatOption('--column-type', `${column}=string`)}, or use --file, which reads all rows first.`
+
+export function isNullable(shape: ValueShape): boolean {
+  return shape.kind === 'null' || (shape.kind === 'union' && shape.branches.some(isNullable))
+}
+
+/** Returns the other branch of a union with null, and any other shape as it is. */
+export function withoutNull(shape: ValueShape): ValueShape {
+  if (shape.kind !== 'union') return shape
+  const branches = shape.branches.filter(({ kind }) => kind !== 'null')
+  return branches.length === 1 ? withoutNull(branches[0]!) : shape
+}
+
+/** @param shape the result of `withoutNull` @throws CellError */
+export function cellToJson(cell: string, shape: ValueShape, style: CellStyle): string {
+  if (style.isExported && cell === 'null') return cell
+  if (style.isExported && cell.startsWith(TEXT_MARK)) {
+    const text = cell.slice(1)
+    const isNumeric = shape.kind === 'integer' || shape.kind === 'float' || shape.kind === 'boolean'
+    return isNumeric ? convert(text, shape, style) : JSON.stringify(text)
+  }
+  return convert(cell, shape, style)
+}
+
+function convert(cell: string, shape: ValueShape, style: CellStyle): string {
+  const text = cell.trim()
+  switch (shape.kind) {
+    case 'string':
+    case 'bytes':
+      return JSON.stringify(cell)
+    case 'any':
+      return convertUntyped(cell, style)
+    case 'union':
+      return convertUnion(cell, shape.branches, style)
+    case 'boolean':
+      if (TRUE.test(text) || FALSE.test(text)) return String(TRUE.test(text))
+      throw new CellError('is not true or false', CELL_HINT)
+    case 'integer':
+    case 'decimal':
+      return toExactNumber(text, shape.kind, style)
+    case 'float': {
+      const [, sign, name] = /^(?:\+|(-))?(nan|inf(?:inity)?)$/i.exec(text) ?? []
+      if (name === undefined) return toNumber(text, style, true)
+      return /nan/i.test(name) ? '"NaN"' : `"${sign ?? ''}Infinity"`
+    }
+    case 'date':
+    case 'time':
+    case 'timestamp':
+    case 'local-timestamp':
+      return toTemporal(text, shape.kind, style)
+    case 'enum':
+      return toSymbol(cell, shape.symbols, style)
+    case 'null':
+      throw new CellError('is not empty, but the field is always null', CELL_HINT)
+    case 'array':
+    case 'map':
+    case 'record':
+      return toJsonCell(text, shape.kind === 'array' ? '["a","b"]' : '{"a":1}')
+  }
+}
+
+function convertUntyped(cell: string, style: CellStyle): string {
+  const text = cell.trim()
+  switch (style.type) {
+    case 'exported':
+      if (/^(?:true|false)$/i.test(text)) return text.toLowerCase()
+      if (/^[[{]/.test(text)) return toJsonCell(text, '{"a":1}')
+      return isNumber(text) ? toNumber(text, style, false) : JSON.stringify(cell)
+    case 'json':
+      return toJsonCell(text, '{"a":1}')
+    case 'number': {
+      const number = toNumber(text, style, !style.isTypeInferred)
+      if (!style.isTypeInferred) return number
+      if (isUnsafeInteger(number)) throw new CellError('is too long for a column of numbers', INFERRED_HINT)
+      return number
+    }
+    case 'boolean':
+      if (style.isTypeInferred && !/^(?:true|false)$/i.test(text))
+        throw new CellError('is not true or false', INFERRED_HINT)
+      return convert(cell, { kind: 'boolean' }, style)
+    case 'string':
+      return JSON.stringify(cell)
+    case 'date':
+    case 'timestamp':
+      return toTemporal(text, style.type, style)
+  }
+}
+
+/** Takes a branch other than text only if the cell clearly has that type, so that 00123 stays text if it can. */
+function convertUnion(cell: string, branches: readonly ValueShape[], style: CellStyle): string {
+  if (style.isExported) return convertUntyped(cell, { ...style, type: 'exported' })
+  const text = cell.trim()
+  const hasText = branches.some(({ kind }) => kind === 'string')
+  const isClear = ({ kind }: ValueShape): boolean => {
+    if (kind === 'integer' || kind === 'float' || kind === 'decimal') return !hasText || isNumber(text)
+    if (kind === 'boolean') return /^(?:true|false)$/i.test(text)
+    if (kind === 'array') return text.startsWith('[')
+    if (kind === 'map' || kind === 'record') return text.startsWith('{')
+    return kind !== 'null' && kind !== 'string' && kind !== 'bytes'
+  }
+  let failure: CellError | null = null
+  for (const branch of branches.filter(isClear)) {
+    try {
+      return convert(cell, branch, style)
+    } catch (error) {
+      if (!(error instanceof CellError)) throw error
+      failure ??= error
+    }
+  }
+  if (failure === null || hasText) return JSON.stringify(cell)
+  if (branches.some(({ kind }) => kind === 'boolean') && (TRUE.test(text) || FALSE.test(text)))
+    return String(TRUE.test(text))
+  throw failure
+}
+
+function isNumber(text: string): boolean {
+  return (readNumber(text, '.', false) ?? readNumber(text, ',', false)) !== null
+}
+
+function toNumber(text: string, style: CellStyle, isDeclared: boolean): string {
+  const { decimalSeparator: separator } = style
+  const number = readNumber(text, separator ?? '.', isDeclared)
+  if (number !== null && separator !== null) return number
+  const other = readNumber(text, separator === ',' ? '.' : ',', isDeclared)
+  if (number === null && other === null)
+    throw new CellError('is not a number', isDeclared ? CELL_HINT : INFERRED_HINT)
+  if (separator !== null) {
+    throw new CellError(
+      `is not a number with the decimal separator "${separator}", which the other numbers have`,
+      'Write all numbers in the same way, or name their separator with --decimal-separator.',
+    )
+  }
+  if (number === null || other === null || number === other) return (number ?? other)!
+  if (style.isCommaDelimited && text.includes('.')) return number
+  throw new CellError(
+    `can mean ${number} or ${other}`,
+    `Add --decimal-separator . for ${number}, or --decimal-separator , for ${other}.`,
+  )
+}
+
+function toExactNumber(text: string, kind: 'integer' | 'decimal', style: CellStyle): string {
+  if (isShortenedInteger(text)) throw new CellError(SHORTENED_PROBLEM, SHORTENED_HINT)
+  const number = withoutExponent(toNumber(text, style, true))
+  if (kind === 'decimal') return `"${number}"`
+  const integer = number.replace(/\.0+$/, '')
+  if (!integer.includes('.')) return integer
+  throw new CellError(
+    'is not a whole number',
+    'Correct the cell. If it has a thousands separator, add --decimal-separator.',
+  )
+}
+
+function toTemporal(
+  text: string,
+  kind: 'date' | 'time' | 'timestamp' | 'local-timestamp',
+  style: CellStyle,
+): string {
+  // The encoder reads ISO 8601's years beyond 9999 itself.
+  if (/^[+-]\d{4,}-/.test(text)) return JSON.stringify(text)
+  if (kind === 'date') return `"${readDate(text, style)}"`
+  if (kind !== 'time') return `"${readTimestamp(text, style, kind === 'local-timestamp')}"`
+  return style.isExported && /^-?\d+$/.test(text) ? text : `"${readTime(text)}"`
+}
+
+function toSymbol(cell: string, symbols: readonly string[], { isExported }: CellStyle): string {
+  if (symbols.includes(cell)) return JSON.stringify(cell)
+  const text = cell.trim().toLowerCase()
+  const matches = symbols.filter((symbol) => symbol.toLowerCase() === text)
+  if (matches.length === 1) return JSON.stringify(matches[0])
+  // Protobuf prints a number that the enum has no name for.
+  if (isExported && /^-?\d+$/.test(text)) return text
+  throw new CellError(
+    `is not one of ${symbols.slice(0, 20).join(', ')}${symbols.length > 20 ? ', …' : ''}`,
+    CELL_HINT,
+  )
+}
+
+function toJsonCell(text: string, example: string): string {
+  if (isJson(text)) return compactJson(text)
+  throw new CellError('is not JSON', `Write the cell as JSON, such as ${example}.`)
+}

@@ -1,0 +1,86 @@
+/**
+ * Collects what the cells of a column show about its type, its decimal separator and its date order, in constant memory. Pure.
+ */
+import { type DateOrder, provenDateOrder } from './cell-date.ts'
+import { type DecimalSeparator, isShortenedInteger, isUnsafeInteger, readNumber } from './cell-number.ts'
+
+export interface LocatedCell {
+  readonly line: number
+  readonly cell: string
+}
+
+export class ColumnProfile {
+  readonly #isDeclared: boolean
+  #booleans = 0
+  #hasUnsafeInteger = false
+  #hasOtherFraction = false
+  /** The number of digits after the decimal separator: null before the first fraction, and -1 if it varies. */
+  #scale: number | null = null
+  #hasTrailingZero = false
+  #hasBothSeparators = false
+  #firstShortened: LocatedCell | null = null
+  numbers = 0
+  texts = 0
+  firstText: LocatedCell | null = null
+  /** The separator of the first cell that can be read with only one. */
+  decimalSeparator: DecimalSeparator | null = null
+  dateOrder: DateOrder | null = null
+
+  /** @param isDeclared whether a schema or an option gives the column's type */
+  constructor(isDeclared: boolean) {
+    this.#isDeclared = isDeclared
+  }
+
+  /** @param cell trimmed, and not empty */
+  add(cell: string, line: number): void {
+    const mayBeNumber = /^[-+−(.,\d]/.test(cell)
+    const withPoint = mayBeNumber ? readNumber(cell, '.', this.#isDeclared) : null
+    const withComma = mayBeNumber ? readNumber(cell, ',', this.#isDeclared) : null
+    const number = withPoint ?? withComma
+    if (number !== null) {
+      if (withPoint === null || withComma === null) {
+        const separator = withPoint === null ? ',' : '.'
+        this.#hasBothSeparators ||= separator !== (this.decimalSeparator ??= separator)
+      }
+      this.#addNumber(number, withPoint === withComma || withPoint === null || withComma === null, {
+        line,
+        cell,
+      })
+    } else if (/^(?:true|false)$/i.test(cell)) {
+      this.#booleans += 1
+    } else {
+      this.texts += 1
+      this.firstText ??= { line, cell }
+      if (mayBeNumber) this.dateOrder ??= provenDateOrder(cell)
+    }
+  }
+
+  /** The one type that keeps the meaning of all cells. */
+  get type(): 'number' | 'boolean' | 'string' {
+    if (this.texts > 0 || this.#booleans > 0 === this.numbers > 0) return 'string'
+    if (this.#booleans > 0) return 'boolean'
+    // Prices have a fixed number of decimals. Beside 1.9, the cell 1.10 may be a version.
+    const mayBeVersions = this.#hasTrailingZero && this.#scale === -1
+    return this.#hasUnsafeInteger || this.#hasBothSeparators || mayBeVersions ? 'string' : 'number'
+  }
+
+  /** A cell such as 1.23457E+18 in a column without fractions, which suggests ids that have lost digits. */
+  get shortenedInteger(): LocatedCell | null {
+    return this.#hasOtherFraction ? null : this.#firstShortened
+  }
+
+  #addNumber(number: string, isClear: boolean, located: LocatedCell): void {
+    this.numbers += 1
+    this.#hasUnsafeInteger ||= isUnsafeInteger(number)
+    const point = number.indexOf('.')
+    if (/e/i.test(number)) {
+      if (isShortenedInteger(number)) this.#firstShortened ??= located
+      else this.#hasOtherFraction = true
+    } else if (point >= 0 && isClear) {
+      const scale = number.length - point - 1
+      this.#hasOtherFraction = true
+      this.#hasTrailingZero ||= scale > 1 && number.endsWith('0')
+      this.#scale = (this.#scale ?? scale) === scale ? scale : -1
+    }
+  }
+}

@@ -1,0 +1,181 @@
+/** Finds the delimiter and the header from the start of a CSV file. Where the text leaves them open, it fails. Pure. */
+import { CliError } from '../program/cli-error.ts'
+import { badLineError } from '../records/record-line.ts'
+import { countLineBreaks, firstLines, skipLines } from '../records/text-blocks.ts'
+import { looksLikeDate } from './cell-date.ts'
+import { quoteCell } from './cell-error.ts'
+import { readNumber } from './cell-number.ts'
+import type { CsvOptions } from './csv-options.ts'
+import { type CsvDialect, type CsvRow, CsvRowParser, isFilled } from './csv-rows.ts'
+import { isExportedHeader } from './exported-cell.ts'
+
+export interface CsvLayout extends CsvDialect {
+  /** The trimmed column names. A column without a name has the empty string. */
+  readonly names: readonly string[]
+  /** The line of the header; 0 if the names come from `--columns`. */
+  readonly headerLine: number
+  /** The line at which parsing starts: that of the header, if there is one. */
+  readonly firstLine: number
+  /** The usual number of cells in a row. It differs from the header's if only the rows end with a delimiter. */
+  readonly rowWidth: number
+  /** The first row above the header that has text. */
+  readonly title: CsvRow | null
+}
+
+interface Candidate {
+  readonly delimiter: string
+  /** The first rows that are not empty. */
+  readonly rows: readonly CsvRow[]
+  readonly width: number
+  /** The number of rows that have `width` cells. */
+  readonly regularRows: number
+  readonly error: CliError | null
+}
+
+const DELIMITERS = [',', ';', '\t', '|']
+const SAMPLE_ROWS = 200
+const SAMPLE_BYTES = 64 * 1024
+const SAMPLE_LINES_MIN = 20
+const COLUMNS_MAX = 16_384
+
+/**
+ * @param head whole lines from the start of the file
+ * @param isFieldName whether the topic's schema has a field for a column of this name
+ * @returns null if the text has no rows
+ * @throws CliError
+ */
+export function detectLayout(
+  head: Buffer,
+  options: CsvOptions,
+  isFieldName: (name: string) => boolean,
+): CsvLayout | null {
+  const declared = /^"?sep=([^"\r\n])"?[,;\t]*(?:[\r\n]|$)/i.exec(head.toString('utf8', 0, 1024))?.[1]
+  const firstLine = options.headerLine ?? (declared === undefined ? 1 : 2)
+  const text = skipLines(head, firstLine - 1)
+  const sample = sampleOf(text)
+  if (options.headerLine === undefined && /^\s*(?:\{\s*"|\[\s*[[{])/.test(sample.toString()))
+    throw new CliError(
+      'BAD_LINE',
+      'the input looks like JSON, not CSV',
+      'Use --json-array for an array, and no option for JSON lines.',
+    )
+  const given = options.delimiter ?? declared
+  const table = chooseCandidate(
+    (given === undefined ? DELIMITERS : [given]).map((delimiter) =>
+      parseSample(sample, delimiter, firstLine),
+    ),
+  )
+  const { delimiter, rows, width: rowWidth } = table
+  if (rows.length === 0 && table.error !== null) throw table.error
+  if (rows.length === 0) return null
+  const dialect = { delimiter, keepsSpaces: options.keepSpaces === true, rowWidth }
+  if (options.columns !== undefined)
+    return {
+      ...dialect,
+      names: options.columns.map((name) => name.trim()),
+      headerLine: 0,
+      firstLine,
+      title: null,
+    }
+  const isFirst = options.headerLine !== undefined || isExportedHeader(rows[0]!.cells)
+  const { line, cells } = isFirst ? rows[0]! : findHeader(table, isFieldName)
+  if (cells.length > COLUMNS_MAX) throw badLineError(line, `has more than ${COLUMNS_MAX} columns`)
+  const title = line === rows[0]!.line ? null : rows[0]!
+  return { ...dialect, names: cells.map((name) => name.trim()), headerLine: line, firstLine: line, title }
+}
+
+/** Returns the first lines of the text. */
+export function sampleOf(text: Buffer): Buffer {
+  return firstLines(
+    text,
+    Math.max(SAMPLE_LINES_MIN, countLineBreaks(text.toString('latin1', 0, SAMPLE_BYTES)) + 1),
+  )
+}
+
+function parseSample(sample: Buffer, delimiter: string, firstLine: number): Candidate {
+  const parser = new CsvRowParser({ delimiter, keepsSpaces: false }, firstLine)
+  const rows = parser
+    .push(sample)
+    .filter(({ cells }) => cells.some(isFilled))
+    .slice(0, SAMPLE_ROWS)
+  if (rows.length === 0 && parser.error === null) parser.end()
+  let [width, regularRows] = [1, 0]
+  // The table is the group of rows with the most cells, because a short table can have fewer rows than its title.
+  for (const [length, group] of Map.groupBy(rows, ({ cells }) => cells.length))
+    if (length * group.length > width * regularRows) [width, regularRows] = [length, group.length]
+  return { delimiter, rows, width, regularRows, error: parser.error }
+}
+
+function chooseCandidate(candidates: readonly Candidate[]): Candidate {
+  const [best, second] = candidates
+    .filter(({ width }) => width > 1)
+    .toSorted((a, b) => b.regularRows - a.regularRows || b.width - a.width)
+  if (best === undefined) return candidates.find(({ rows }) => rows[0]?.cells.length !== 1) ?? candidates[0]!
+  // A list in each cell of one column, such as a|b|c, does not make its separator the delimiter of a file with a broken row.
+  const [ofFirstRow, other] = candidates.filter(({ rows }) => (rows[0]?.cells.length ?? 0) > 1)
+  if (
+    other === undefined &&
+    ofFirstRow !== undefined &&
+    ofFirstRow.error !== null &&
+    ofFirstRow.rows.length > 1
+  )
+    return ofFirstRow
+  if (second?.regularRows !== best.regularRows || second.width !== best.width) return best
+  const [a, b] = [best, second].map(({ delimiter }) => (delimiter === '\t' ? 'tab' : `'${delimiter}'`))
+  throw new CliError(
+    'BAD_LINE',
+    `both ${a} and ${b} can be the delimiter`,
+    `Add --delimiter ${a} or --delimiter ${b}.`,
+  )
+}
+
+function findHeader({ rows, width }: Candidate, isFieldName: (name: string) => boolean): CsvRow {
+  const filledCount = ({ cells }: CsvRow): number => cells.filter(isFilled).length
+  const usual = Math.max(...rows.filter(({ cells }) => cells.length === width).map(filledCount))
+  const isTitle = (row: CsvRow): boolean =>
+    filledCount(row) < usual && filledCount(row) <= Math.max(2, usual / 2)
+  const first = rows[0]!
+  const at = rows.findIndex((row) => !isTitle(row))
+  const matches = rows
+    .slice(0, at + 5)
+    .map(({ cells }) => cells.filter((cell) => isFieldName(cell.trim())).length)
+  if (Math.max(...matches) > 0) return rows[matches.indexOf(Math.max(...matches))]!
+  if (at > 0 && isHeaderBelowTitle(rows[at - 1]!, rows[at]!, rows[at + 1])) return rows[at]!
+  if (filledCount(first) === 1 && first.cells.length < width) {
+    throw badLineError(
+      first.line,
+      `has one cell, and line ${rows[at]!.line} has ${width}, so it is not clear where the header is`,
+      'Name its line with --header-line. If the file has only one column, add --delimiter tab.',
+    )
+  }
+  const value = dataCellOf(first, rows[1])
+  if (value === undefined) return first
+  throw badLineError(
+    first.line,
+    `has ${quoteCell(value)}, so it looks like data and not like a header`,
+    'Name the columns of a file without a header, as in --columns id,name, or name the header with --header-line.',
+  )
+}
+
+function isHeaderBelowTitle(title: CsvRow, header: CsvRow, next: CsvRow | undefined): boolean {
+  if (dataCellOf(header, next) !== undefined) return false
+  const isPadded = title.cells.length === header.cells.length && isFilled(title.cells[0]!)
+  const hasTypedColumn = next?.cells.some(
+    (cell, index) => kindOf(cell) !== 'text' && kindOf(header.cells[index] ?? '') === 'text',
+  )
+  return header.line > title.line + 1 || isPadded || hasTypedColumn === true
+}
+
+/** Returns a number or date that is of the same kind as the cell below it. Years are common as column names. */
+function dataCellOf({ cells }: CsvRow, next: CsvRow | undefined): string | undefined {
+  return cells.find((cell, index) => {
+    const kind = kindOf(cell)
+    if (kind === 'text' || (index > 0 && /^(?:19|20)\d\d$/.test(cell))) return false
+    return next === undefined || kind === kindOf(next.cells[index] ?? '')
+  })
+}
+
+function kindOf(cell: string): 'number' | 'date' | 'text' {
+  if ((readNumber(cell, '.', true) ?? readNumber(cell, ',', true)) !== null) return 'number'
+  return looksLikeDate(cell) ? 'date' : 'text'
+}

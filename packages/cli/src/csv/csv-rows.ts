@@ -1,0 +1,98 @@
+/** Splits CSV text into rows with their line numbers. `csv-parse` does the parsing. Pure. */
+import { CsvError, type Options, parse } from 'csv-parse/sync'
+import type { CliError } from '../program/cli-error.ts'
+import { badLineError, RECORD_BYTES_MAX } from '../records/record-line.ts'
+import { countLineBreaks, skipLines } from '../records/text-blocks.ts'
+import { formatBytes } from '../terminal/units.ts'
+
+export interface CsvRow {
+  /** The line on which the row starts, counted from 1. */
+  readonly line: number
+  readonly cells: readonly string[]
+}
+
+export interface CsvDialect {
+  readonly delimiter: string
+  readonly keepsSpaces: boolean
+}
+
+/** An unfinished row above this size is parsed again only when it has grown fourfold, which keeps the time linear. */
+const EAGER_BYTES_MAX = 16 * 1024
+const QUOTE_HINT = 'Put the whole cell in quotes, and double each quote in it: "5"" disk".'
+
+export class CsvRowParser {
+  readonly #options: Options
+  #line: number
+  /** The text from the start of a row whose quoted cell is still open. */
+  #pending: Buffer[] = []
+  #pendingBytes = 0
+  #retryBytes = 0
+  /** Set once the text is invalid. The rows before that place are still returned. */
+  error: CliError | null = null
+
+  constructor({ delimiter, keepsSpaces }: CsvDialect, firstLine: number) {
+    this.#line = firstLine
+    this.#options = {
+      delimiter,
+      record_delimiter: ['\r\n', '\n', '\r'],
+      relax_column_count: true,
+      trim: !keepsSpaces,
+      // This accepts 5" in a cell without quotes. Only together with `trim` does it still reject text after a closing quote.
+      relax_quotes: !keepsSpaces,
+    }
+  }
+
+  /** @param block whole lines */
+  push(block: Buffer): CsvRow[] {
+    this.#pending.push(block)
+    this.#pendingBytes += block.length
+    return this.#pendingBytes < this.#retryBytes ? [] : this.#parsePending(false)
+  }
+
+  end(): CsvRow[] {
+    return this.#parsePending(true)
+  }
+
+  #parsePending(isEnd: boolean): CsvRow[] {
+    const text = Buffer.concat(this.#pending)
+    this.#pending = []
+    this.#pendingBytes = this.#retryBytes = 0
+    try {
+      return this.#numberRows(parse(text, this.#options))
+    } catch (error) {
+      if (!(error instanceof CsvError)) throw error
+      const firstLine = this.#line
+      const count = Number(error['records'])
+      const rows = count === 0 ? [] : this.#numberRows(parse(text, { ...this.#options, to: count }))
+      const rest = skipLines(text, this.#line - firstLine)
+      if (error.code !== 'CSV_QUOTE_NOT_CLOSED') {
+        const problem = 'has a quote that is not closed, or text after a closing quote'
+        this.error = badLineError(
+          this.#line,
+          problem,
+          `${QUOTE_HINT} If the quotes are right, check --delimiter.`,
+        )
+      } else if (isEnd || rest.length > RECORD_BYTES_MAX) {
+        const limit = isEnd ? '' : ` within ${formatBytes(RECORD_BYTES_MAX)}`
+        this.error = badLineError(this.#line, `has a quote that is not closed${limit}`, QUOTE_HINT)
+      } else {
+        this.#pending = [rest]
+        this.#pendingBytes = rest.length
+        if (rest.length > EAGER_BYTES_MAX) this.#retryBytes = Math.min(4 * rest.length, RECORD_BYTES_MAX + 1)
+      }
+      return rows
+    }
+  }
+
+  #numberRows(records: string[][]): CsvRow[] {
+    return records.map((cells) => {
+      const line = this.#line++
+      for (const cell of cells) this.#line += countLineBreaks(cell)
+      return { line, cells }
+    })
+  }
+}
+
+export function isFilled(cell: string): boolean {
+  return cell !== '' && cell.trim() !== ''
+}

@@ -1,0 +1,89 @@
+/** Selects the rows of a CSV file that are records, and checks their length. Pure. */
+import { plural } from '@millrace/base'
+import type { Notices } from '../records/notices.ts'
+import { badLineError } from '../records/record-line.ts'
+import { quoteCell } from './cell-error.ts'
+import type { CsvLayout } from './csv-layout.ts'
+import type { CsvOptions } from './csv-options.ts'
+import { type CsvRow, CsvRowParser, isFilled } from './csv-rows.ts'
+import { isExportedHeader } from './exported-cell.ts'
+
+const TOTAL_LABEL =
+  /^(?:(?:grand |sub-?)?totals?|sum|summe|gesamt(?:summe|ergebnis)?|totale|totaal|somme|suma|итого|合计|合計)\s?:?$/i
+
+export class DataRows {
+  readonly #layout: CsvLayout
+  readonly #options: CsvOptions
+  readonly #notices: Notices
+  readonly #parser: CsvRowParser
+  /** The number of columns up to the last one with a name. */
+  readonly #namedWidth: number
+  readonly #detectsTotals: boolean
+  /** A row that is not a record if it turns out to be the last one. */
+  #held: CsvRow | null = null
+
+  constructor(layout: CsvLayout, options: CsvOptions, notices: Notices) {
+    this.#layout = layout
+    this.#options = options
+    this.#notices = notices
+    this.#parser = new CsvRowParser(layout, layout.firstLine)
+    this.#namedWidth = layout.names.findLastIndex(isFilled) + 1
+    this.#detectsTotals = options.skipLines === undefined && !isExportedHeader(layout.names)
+  }
+
+  /** @param block whole lines; null at the end of the text @throws CliError after the rows before the problem */
+  *read(block: Buffer | null): Generator<CsvRow> {
+    const { ranges = [], hasLastRow = false } = this.#options.skipLines ?? {}
+    for (const row of block === null ? this.#parser.end() : this.#parser.push(block)) {
+      const { line, cells } = row
+      if (line === this.#layout.headerLine || !cells.some(isFilled) || this.#isRepeatedHeader(row)) continue
+      if (ranges.some(([first, last]) => line >= first && line <= last)) continue
+      if (this.#held !== null) yield this.#checkWidth(this.#held)
+      this.#held = hasLastRow || (this.#detectsTotals && isTotal(cells)) ? row : null
+      if (this.#held === null) yield this.#checkWidth(row)
+    }
+    if (this.#parser.error !== null) throw this.#parser.error
+    if (block !== null || this.#held === null || hasLastRow) return
+    throw badLineError(
+      this.#held.line,
+      `starts with ${quoteCell(this.#held.cells.find(isFilled)!)}, so it looks like a row of totals`,
+      'Add --skip-lines last to leave it out, or --skip-lines none to store it.',
+    )
+  }
+
+  /** Files that were joined with `cat` repeat their header. */
+  #isRepeatedHeader({ line, cells }: CsvRow): boolean {
+    const { names } = this.#layout
+    if (this.#namedWidth < 2 || !names.every((name, index) => cells[index]?.trim() === name)) return false
+    this.#notices.warn('repeated header', `line ${line} repeats the header; such lines are skipped`)
+    return true
+  }
+
+  #checkWidth(row: CsvRow): CsvRow {
+    const { line, cells } = row
+    const { names, rowWidth, delimiter } = this.#layout
+    if (cells.length === names.length) return row
+    const problem = `has ${plural(cells.length, 'cell')}, but there ${names.length === 1 ? 'is' : 'are'} ${plural(names.length, 'column')}`
+    if (cells.length > names.length) {
+      if (cells.length === rowWidth && !cells.slice(names.length).some(isFilled)) return row
+      throw badLineError(
+        line,
+        problem,
+        `Put quotes around cells that contain ${JSON.stringify(delimiter)}, or check --delimiter and --header-line.`,
+      )
+    }
+    if (cells.length >= this.#namedWidth || this.#options.allowShortRows === true) return row
+    throw badLineError(
+      line,
+      `${problem}; it starts with ${quoteCell(cells[0]!)}`,
+      `Add --skip-lines ${line} if it is not a record, or --allow-short-rows if its last cells are empty.`,
+    )
+  }
+}
+
+/** A row of totals has a label, and otherwise no words. */
+function isTotal(cells: readonly string[]): boolean {
+  const at = cells.findIndex(isFilled)
+  if (cells.length === 1 || !TOTAL_LABEL.test(cells[at]!.trim())) return false
+  return cells.slice(at + 1).every((cell) => !/\p{L}{4}/u.test(cell))
+}

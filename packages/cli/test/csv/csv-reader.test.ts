@@ -1,0 +1,140 @@
+import { gzipSync } from 'node:zlib'
+import { describe, expect, test } from 'vitest'
+import { CsvReader } from '../../src/csv/csv-reader.ts'
+import { NO_ENCODERS } from '../../src/records/record-encoding.ts'
+import { readTextBlocks } from '../../src/records/text-blocks.ts'
+import { readCsv } from './read-csv.ts'
+
+const CLEAN = 'id,name,price\n1,Zoë €,1234.50\n2,"Bob, ""B""",0.99\n'
+const VALUES = ['{"id":1,"name":"Zoë €","price":1234.50}', '{"id":2,"name":"Bob, \\"B\\"","price":0.99}']
+const GERMAN = 'id;name;price\n1;Zoë €;1.234,50\n2;"Bob, ""B""";0,99\n'
+
+describe('a table without a schema', () => {
+  test.each<[string, string | Buffer, string?]>([
+    ['nothing special', CLEAN],
+    ['semicolons and decimal commas', GERMAN],
+    ['tabs', GERMAN.replaceAll(';', '\t')],
+    ['a sep= line', `sep=:\n${GERMAN.replaceAll(';', ':')}`],
+    ['thousands commas', CLEAN.replace('1234.50', '"1,234.50"')],
+    ['thousands spaces', GERMAN.replace('1.234', '1\u00a0234')],
+    ['a byte order mark', `\ufeff${CLEAN}`],
+    ['UTF-16', Buffer.from(`\ufeff${CLEAN}`, 'utf16le')],
+    ['Windows-1252', Buffer.from(CLEAN.replace('€', '\x80'), 'latin1'), '--encoding windows-1252'],
+    ['CRLF', CLEAN.replaceAll('\n', '\r\n')],
+    ['CR', CLEAN.replaceAll('\n', '\r')],
+    ['no last line break', CLEAN.trimEnd()],
+    ['a title', `Sales, 2024\n\n${CLEAN}`],
+    ['a padded title', `Sales;;\n;;\n${GERMAN}`],
+    ['more title rows than data rows', `${'Exported by,Ann\n'.repeat(3)}\n${CLEAN}`],
+    ['a title that is not CSV', `"Sales" of 2024\n${CLEAN}`, '--header-line 2'],
+    ['empty rows', `\n${CLEAN.replace('\n2', '\n\n,,\n  \n2')},,\n`],
+    ['empty columns', CLEAN.replaceAll(/^(.+)$/gm, ',$1,')],
+    ['a delimiter after each data row', CLEAN.replaceAll(/(\d)\n/g, '$1,\n')],
+    ['spaces', GERMAN.replaceAll(';', ' ; ')],
+    ['a repeated header', CLEAN.replace('\n2', '\n\ufeffid,name,price\n2')],
+    ['totals', `${CLEAN}Total,,1235.49\n`, '--skip-lines last'],
+    ['no header', CLEAN.slice(CLEAN.indexOf('\n')), '--columns id,name,price'],
+    ['a column twice', CLEAN.replaceAll(/^(\w+)(.+)$/gm, '$1$2,$1'), '--ignore-column 4'],
+  ])('with %s gives the records of the clean file', async (_form, content, flags) => {
+    expect((await readCsv(content, flags)).values).toEqual(VALUES)
+  })
+
+  test.each<[string, string | Buffer, RegExp]>([
+    ['Windows-1252', Buffer.from(CLEAN, 'latin1'), /line 2 is not UTF-8.*--encoding windows-1252/],
+    ['gzip', gzipSync(CLEAN), /gzip -dc/],
+    ['a workbook', 'PK\x03\x04\x14\0', /\.xlsx/],
+    ['JSON', '{"a":1,"b":2}\n', /looks like JSON/],
+    ['totals', `${CLEAN}Total,,1235.49\n\n`, /line 4 .*totals.*--skip-lines last/],
+    ['units', 'a,b\nkg,EUR\n1,2\n3,4\n', /line 2 .*units.*--skip-lines 2/],
+    ['no header', '1,Ann\n2,Bob\n', /line 1 .*looks like data.*--columns/],
+    ['a column twice', 'a,b,a\n1,2,3\n', /two columns for the field "a".*--ignore-column 3/],
+    ['a long row', 'a,b\n"x\r\ny",1\nSmith, Ann,2\nz,3\n', /line 4 has 3 cells/],
+    ['only long rows', 'id,name\n1,Smith, Ann\n', /line 2 has 3 cells/],
+    ['a short row', `${CLEAN}3,Ann\n`, /line 4 has 2 cells.*--allow-short-rows/],
+    ['commas in its only column', 'name\nSmith, Ann\nDoe, Bob\n', /not clear where the header is/],
+    ['an unclosed quote', 'a,b\n1,2\n3,"x\n4,5\n', /line 3 has a quote that is not closed/],
+    ['an unclosed quote before a quoted cell', 'a,b\n3,"x\n4,"y"\n', /line 2 has a quote/],
+    ['two possible delimiters', 'a,b;c\n1,2;3\n', /--delimiter/],
+    ['1.234', 'a;b\nx;1.234\n', /line 2 has "1.234" in column "b".*1.234 or 1234.*--decimal-separator/],
+    ['1,234', 'a,b\nx,"1,234"\n', /--decimal-separator/],
+    ['a rounded id', 'id,b\n1.23457E+18,x\n', /line 2 .*rounded.*--column-type id=number/],
+  ])('with %s is rejected with the cause', async (_form, content, message) => {
+    await expect(readCsv(content)).rejects.toThrow(message)
+  })
+
+  test.each([
+    ['00123|10115', '"00123"|"10115"'],
+    ['+491701234|12', '"+491701234"|"12"'],
+    ['1234567890123456789|7', '"1234567890123456789"|"7"'],
+    ['1.9|1.10', '"1.9"|"1.10"'],
+    ['1.10|2.25', '1.10|2.25'],
+    ['1.0|2.25|1e-7', '1.0|2.25|1e-7'],
+    ['1.234|2.500', '1.234|2.500'],
+    ['0.1234567890123456789|', '0.1234567890123456789|null'],
+    ['192.168.100.200|172.168.100.201', '"192.168.100.200"|"172.168.100.201"'],
+    ['12E5|13E5', '"12E5"|"13E5"'],
+    ['1|2|n/a', '"1"|"2"|"n/a"'],
+    ['TRUE|false', 'true|false'],
+    ['NO|yes', '"NO"|"yes"'],
+    ['01/02/2024|\'=1|5" disk', '"01/02/2024"|"\'=1"|"5\\" disk"'],
+    ['" a "|"b\r\nc"', '" a "|"b\\r\\nc"'],
+  ])('reads the column %j as one type', async (cells, json) => {
+    const { values } = await readCsv(`k,v\n${cells.replaceAll(/^|\|/g, '\nx,')}\n`)
+    expect(values.map((value) => value.slice('{"k":"x","v":'.length, -1)).join('|')).toBe(json)
+  })
+
+  test('takes the decimal separator from another column, or from the option', async () => {
+    expect((await readCsv('a;b\n1.234;0,5\n')).values).toEqual(['{"a":1234,"b":0.5}'])
+    expect((await readCsv('a;b\n1.234;x\n', '--decimal-separator .')).values).toEqual(['{"a":1.234,"b":"x"}'])
+  })
+
+  test('accepts years as column names, and a first column without a name', async () => {
+    expect((await readCsv(',2023,2024\nDE,1,2\n')).values).toEqual(['{"column1":"DE","2023":1,"2024":2}'])
+  })
+
+  test('takes types from all rows of a file, and says why a column is text', async () => {
+    const { values, remarks } = await readCsv(`n,pad\n${`1,${'x'.repeat(2000)}\n`.repeat(600)}n/a,y\n`)
+    expect(values[0]).toMatch(/^\{"n":"1"/)
+    expect(remarks).toContain('line 602 has "n/a"')
+  })
+
+  test('stores the key column as text, and keeps it in the value', async () => {
+    const { records } = await readCsv('Order ID,n\n007,NULL\n', '--key-column order_id --null NULL')
+    expect(records).toMatchObject([{ key: '007', value: '{"Order ID":"007","n":null}' }])
+  })
+})
+
+describe('a stream', () => {
+  async function* valuesOf(chunks: Iterable<Buffer>): AsyncGenerator<unknown> {
+    const reader = new CsvReader({}, NO_ENCODERS, { info() {}, warn() {} })
+    const blocks = readTextBlocks(ReadableStream.from(chunks), 2 ** 25, (block) => block)
+    for await (const batch of reader.read(blocks, false)) for (const { value } of batch) yield value
+  }
+  const HEAD = Buffer.from(`n,text\n${`1,${'x'.repeat(1000)}\n`.repeat(1100)}`)
+
+  test('gives the same rows wherever its chunks end', async () => {
+    const bytes = [...Buffer.from('2,"é\r\n""b"\r\n3,c\r4,d\n')].map((byte) => Buffer.of(byte))
+    expect((await Array.fromAsync(valuesOf([HEAD, ...bytes]))).slice(1100)).toEqual([
+      '{"n":2,"text":"é\\r\\n\\"b"}',
+      '{"n":3,"text":"c"}',
+      '{"n":4,"text":"d"}',
+    ])
+  })
+
+  test('is read no faster than its records are taken', async () => {
+    let chunks = 0
+    function* endless(): Generator<Buffer> {
+      for (yield HEAD; ; chunks++) yield Buffer.from('2,a\n')
+    }
+    let taken = 0
+    for await (const _ of valuesOf(endless())) if (++taken === 1110) break
+    expect(chunks).toBeLessThan(15)
+  })
+
+  test('fails at a cell that does not have the type of the first rows', async () => {
+    await expect(Array.fromAsync(valuesOf([HEAD, Buffer.from('007,a\n')]))).rejects.toMatchObject({
+      message: 'line 1102 has "007" in column "n", which is not a number',
+      hint: expect.stringContaining('--column-type n=string'),
+    })
+  })
+})
