@@ -2,7 +2,7 @@
  * Reads and prints the JSON of schemas. Unlike `JSON.parse`, it accepts a byte order mark and comments, limits the
  * nesting, names the line and column of an error, and rounds no number.
  */
-import { isSameNumber, readJson } from '@millrace/base'
+import { isSameNumber, type JsonPath, readJson } from '@millrace/base'
 import { SCHEMA_LIMITS } from '@millrace/registry'
 import { InvalidSchemaError } from './schema-format.ts'
 
@@ -33,6 +33,7 @@ export interface JsonParseOptions {
   readonly depthMax?: number
   /** Makes the value of a number from its text. Default: a `number` if it is exact, otherwise an `ExactNumber`. */
   readonly number?: (text: string) => number | ExactNumber
+  readonly onDuplicateKey?: (path: JsonPath) => void
 }
 
 export interface JsonPrintOptions {
@@ -45,9 +46,13 @@ const DEPTH_MAX = 4 * SCHEMA_LIMITS.depthMax
 
 /** If a key occurs twice, its last value counts. @throws InvalidSchemaError */
 export function parseJson(text: string, options: JsonParseOptions = {}): JsonValue {
-  const { depthMax = DEPTH_MAX, number = parseExactNumber } = options
+  const { depthMax = DEPTH_MAX, number = parseExactNumber, onDuplicateKey } = options
   try {
-    return readJson(text.startsWith('\uFEFF') ? text.slice(1) : text, { depthMax, number }) as JsonValue
+    return readJson(text.startsWith('\uFEFF') ? text.slice(1) : text, {
+      depthMax,
+      number,
+      ...(onDuplicateKey && { onDuplicateKey }),
+    }) as JsonValue
   } catch (error) {
     // The registry tells an invalid schema from its own failures by the error's class.
     throw error instanceof SyntaxError ? new InvalidSchemaError(error.message) : error

@@ -99,7 +99,7 @@ export class DefaultChecker {
 
   #fitsBytes(type: AvroType, text: string): boolean {
     if (/[\u0100-\uFFFF]/.test(text) || (type.kind === 'fixed' && text.length !== type.size)) return false
-    const verdict = checkDecimal(type, text)
+    const verdict = checkDecimalDefault(type, text)
     if (verdict !== null) this.#decimals.push(verdict)
     return true
   }
@@ -111,7 +111,7 @@ export function quoteDefault(value: JsonValue): string {
 }
 
 /** A decimal's default is its bytes, one per character. So "0.00" is valid, but is 8083374.56. */
-function checkDecimal(type: AvroType, text: string): Verdict | null {
+export function checkDecimalDefault(type: AvroType, text: string): Verdict | null {
   const decimal = decimalOf(type)
   if (decimal === null || !NUMBER_AS_TEXT.test(text)) return null
   const unscaled = BigInt(`0x${Buffer.from(text, 'latin1').toString('hex')}`)

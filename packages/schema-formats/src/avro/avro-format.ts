@@ -8,6 +8,7 @@ import { collectAvroNames, parseAvro } from './avro-parser.ts'
 import { printAvro } from './avro-printer.ts'
 import { type Resolution, resolveAvro } from './avro-resolution.ts'
 
+export { checkDecimalDefault } from './avro-defaults.ts'
 export { describeMismatch } from './avro-incompatibilities.ts'
 export { collectAvroNames, parseAvro } from './avro-parser.ts'
 export { type Resolution, resolveAvro } from './avro-resolution.ts'

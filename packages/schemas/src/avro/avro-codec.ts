@@ -10,7 +10,7 @@ import type { AvroDocument, AvroInput, AvroOptions, AvroOutput, AvroSchema } fro
 export function avroCodec<const S extends AvroSchema, const R extends readonly AvroSchema[] = []>(
   schema: S,
   options: AvroOptions<R> = {},
-  _warn: Warn = warnProcess,
+  warn: Warn = warnProcess,
 ): PayloadCodec<AvroOutput<S, R>, AvroInput<S, R>> {
   try {
     const [text, ...references] = [schema, ...(options.references ?? [])].flatMap(toSchemaTexts)
@@ -22,7 +22,7 @@ export function avroCodec<const S extends AvroSchema, const R extends readonly A
     return {
       schema: local,
       recordName: isNamed(root) ? root.fullName : null,
-      encode: payloadEncoder(root, 'program'),
+      encode: payloadEncoder(root, { warn }),
       decoderFor: (writer) => {
         const isOwn = writer.text === local.text && writer.imports.length === 0
         const decoder = isOwn

@@ -20,11 +20,10 @@ import type { PayloadDecoder } from '../payload-codec.ts'
 import { encodeDefault } from './avro-encoder.ts'
 import { avscPrimitive, avscRecordReader, AvscTap, type ValueReader, type Tap } from './avsc-types.ts'
 import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
-import { type Scalar, scalarReader, truncatedError } from './scalar-reader.ts'
+import { SCHEMA_LABELS, type Scalar, scalarReader, truncatedError } from './scalar-reader.ts'
+import { readString } from './string-reader.ts'
 import { ValueError } from './value-error.ts'
 import { isAmbiguousUnion, type RawBranch, type ValueStyle } from './value-style.ts'
-
-const SCHEMA_LABELS = { reader: "the reader's schema", writer: "the writer's schema" }
 
 /**
  * With the `raw` style, `reader` and `writer` must be the same type.
@@ -35,7 +34,8 @@ export function avroDecoder(reader: AvroType, writer: AvroType, style: ValueStyl
   const problem = findFatalMismatch(resolution, new Map(), 0)
   if (problem !== undefined) throw new ValueError(problem)
   const limits = new RecordLimits()
-  const read = new ReaderFactory(limits, style).readerFor(resolution)
+  const read = new ReaderFactory(limits, style, false).readerFor(resolution)
+  let readWithPaths: ValueReader | undefined
   return (bytes, start) => {
     const tap = new AvscTap(bytes, start)
     const end = bytes.length
@@ -44,7 +44,12 @@ export function avroDecoder(reader: AvroType, writer: AvroType, style: ValueStyl
     try {
       value = read(tap)
     } catch (error) {
-      throw tap.pos <= end ? error : truncatedError()
+      if (!(tap.pos <= end)) throw truncatedError()
+      // Read the record again to learn the field, so that valid records don't pay for tracking it.
+      limits.start(end - start)
+      readWithPaths ??= new ReaderFactory(limits, style, true).readerFor(resolution)
+      if (error instanceof ValueError) readWithPaths(new AvscTap(bytes, start))
+      throw error
     }
     const leftBytes = end - tap.pos
     if (leftBytes === 0) return value
@@ -55,11 +60,14 @@ export function avroDecoder(reader: AvroType, writer: AvroType, style: ValueStyl
 class ReaderFactory {
   readonly #limits: RecordLimits
   readonly #style: ValueStyle
+  /** Whether errors name their field. */
+  readonly #tracksPaths: boolean
   readonly #readers = new Map<Resolution, ValueReader>()
   readonly #skippers = new Map<AvroType, ValueReader>()
 
-  constructor(limits: RecordLimits, style: ValueStyle) {
+  constructor(limits: RecordLimits, style: ValueStyle, tracksPaths: boolean) {
     this.#limits = limits
+    this.#tracksPaths = tracksPaths
     this.#style = style
   }
 
@@ -111,7 +119,7 @@ class ReaderFactory {
         if (match === undefined) return { name, source: null, read: defaultReader(field) }
         const read = this.readerFor(match.resolution)
         const source = sources.get(match.fields!.writer)!
-        return { name, source, read: match.resolution.isCompatible ? read : withErrorPath(name, read) }
+        return { name, source, read: this.#tracksPaths ? withErrorPath(name, read) : read }
       })
       return avscRecordReader(fields, this.#fieldSkippers(writer))
     })
@@ -168,7 +176,7 @@ function mapReader(read: ValueReader, limits: RecordLimits): ValueReader {
     const map: Record<string, unknown> = {}
     for (let count = readBlockCount(tap, limits); count > 0; count = readBlockCount(tap, limits)) {
       if (count > tap.buf.length - tap.pos) throw truncatedError()
-      while (count-- > 0) setOwnValue(map, tap.readString(), read(tap))
+      while (count-- > 0) setOwnValue(map, readString(tap), read(tap))
     }
     limits.leave()
     return map

@@ -1,5 +1,6 @@
 /** Checks and converts values while avsc writes them. A record type is compiled when its first value arrives. */
-import { isBytes } from '@millrace/base'
+import { getOrInsert, isBytes } from '@millrace/base'
+import type { Warn } from '@millrace/client'
 import {
   type AvroEnum,
   type AvroField,
@@ -10,19 +11,21 @@ import {
   describeType,
   formatShortList,
 } from '@millrace/schema-formats/avro'
+import { describeFloat, roundingToFloat, roundingWarning } from '../float-rounding.ts'
+import { UnknownProperties } from '../unknown-properties.ts'
 import { avscEncoder, avscPrimitive, avscRecordWriter, type Tap, type ValueWriter } from './avsc-types.ts'
 import { rawDefaultValueOf } from './json-input.ts'
-import { logicalTypeOf } from './logical-type.ts'
+import { type LogicalType, logicalTypeOf } from './logical-type.ts'
 import { writeLong } from './long.ts'
 import { RecordLimits } from './record-limits.ts'
 import type { Scalar } from './scalar-reader.ts'
-import { builtInTypeOf, ValueError } from './value-error.ts'
+import { isOrdinaryObject, ValueError } from './value-error.ts'
 import {
   categoryOfType,
   categoryOfValue,
   isAmbiguousUnion,
   type RawBranch,
-  type ValueStyle,
+  TOP_LEVEL_FIELD,
 } from './value-style.ts'
 
 /** The size limit of the reusable buffer. A larger record is encoded twice, the first time to learn its size. */
@@ -40,12 +43,15 @@ const PRIMITIVE_CHECKS = {
   double: ['a number', (value) => typeof value === 'number'],
 } satisfies Record<string, [expected: string, isValid: (value: unknown) => boolean]>
 
+/** Values in the `program` style need a way to warn. Raw values were checked when they were made. */
+export type EncoderStyle = 'raw' | { readonly warn: Warn }
+
 export function avroEncoder(
   type: AvroType,
-  style: ValueStyle,
+  style: EncoderStyle,
 ): (value: unknown, prefix?: Uint8Array) => Buffer {
   const limits = new RecordLimits()
-  const write = new WriterFactory(limits, style).writerFor(type)
+  const write = new WriterFactory(limits, style).writerFor(type, TOP_LEVEL_FIELD)
   const encode = avscEncoder((tap, value) => {
     const start = tap.pos
     limits.start(Infinity)
@@ -72,38 +78,39 @@ export function encodeDefault(field: AvroField): Buffer {
   return avroEncoder(field.type, 'raw')(rawDefaultValueOf(field))
 }
 
+/** In the methods, `at` names the enclosing field, for warnings. */
 class WriterFactory {
   readonly #limits: RecordLimits
-  readonly #style: ValueStyle
-  readonly #writers = new Map<AvroType, ValueWriter>()
+  /** Null in the `raw` style. */
+  readonly #warn: Warn | null
+  readonly #namedWriters = new Map<AvroType, ValueWriter>()
   /** Writers in the `raw` style, used to encode field defaults. */
   readonly #rawWriters: WriterFactory
 
-  constructor(limits: RecordLimits, style: ValueStyle) {
+  constructor(limits: RecordLimits, style: EncoderStyle) {
     this.#limits = limits
-    this.#style = style
+    this.#warn = style === 'raw' ? null : style.warn
     this.#rawWriters = style === 'raw' ? this : new WriterFactory(limits, 'raw')
   }
 
-  writerFor(type: AvroType): ValueWriter {
-    if (!this.#writers.has(type)) this.#writers.set(type, this.#createWriter(type))
-    return this.#writers.get(type)!
+  writerFor(type: AvroType, at: string): ValueWriter {
+    if (type.kind === 'union') return this.#unionWriter(type, at)
+    if (type.kind === 'record') return getOrInsert(this.#namedWriters, type, () => this.#recordWriter(type))
+    if (type.kind === 'enum') return getOrInsert(this.#namedWriters, type, () => enumWriter(type))
+    if ('items' in type) return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items, at))
+    const writeRaw = scalarWriter(type)
+    if (this.#warn === null) return writeRaw
+    if (type.kind === 'float') return withFloatCheck(writeRaw, at, this.#warn)
+    const logical = logicalTypeOf(type)
+    const { fromValue } = logical
+    const write: ValueWriter = fromValue ? (tap, value) => writeRaw(tap, fromValue(value)) : writeRaw
+    return logical.doubtAbout ? withTimeCheck(write, logical, at, this.#warn) : write
   }
 
-  #createWriter(type: AvroType): ValueWriter {
-    if (type.kind === 'union') return this.#unionWriter(type)
-    if (type.kind === 'record') return this.#recordWriter(type)
-    if (type.kind === 'enum') return enumWriter(type)
-    if ('items' in type) return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items))
-    const write = scalarWriter(type)
-    const { fromValue } = logicalTypeOf(type)
-    return fromValue && this.#style === 'program' ? (tap, value) => write(tap, fromValue(value)) : write
-  }
-
-  #unionWriter(union: AvroUnion): ValueWriter {
-    const writes = union.branches.map((branch) => this.writerFor(branch))
+  #unionWriter(union: AvroUnion, at: string): ValueWriter {
+    const writes = union.branches.map((branch) => this.writerFor(branch, at))
     const branchOf =
-      this.#style === 'raw' ? (value: unknown) => value as RawBranch : createBranchSelector(union)
+      this.#warn === null ? (value: unknown) => value as RawBranch : createBranchSelector(union)
     return (tap, given) => {
       const { index, value } = branchOf(given)
       tap.writeLong(index)
@@ -112,25 +119,40 @@ class WriterFactory {
   }
 
   #recordWriter(record: AvroRecord): ValueWriter {
+    const { name, fields } = record
+    const known = fields.map((field) => ({ name: field.name, otherNames: field.aliases }))
+    const unknown = this.#warn && new UnknownProperties(name, known, this.#warn)
     let write: ValueWriter | undefined
     return (tap, value) => {
-      if (builtInTypeOf(value) !== 'Object') throw ValueError.mismatch(describeType(record), value)
+      if (!isOrdinaryObject(value)) throw ValueError.mismatch(describeType(record), value)
+      const misspelling = unknown?.findMisspelling(value)
+      if (misspelling !== undefined) {
+        const problem = `${name} has no such field; did you mean ${misspelling.meant}?`
+        throw ValueError.prependPath(misspelling.key, new ValueError(problem))
+      }
       write ??= avscRecordWriter(
-        record.fields.map((field) => ({ name: field.name, write: this.#fieldWriter(field) })),
+        fields.map((field) => ({
+          name: field.name,
+          write: this.#fieldWriter(field, `${name}.${field.name}`),
+        })),
       )
-      this.#limits.enter(record.fields.length)
+      this.#limits.enter(fields.length)
       write(tap, value)
       this.#limits.leave()
     }
   }
 
-  #fieldWriter(field: AvroField): ValueWriter {
-    const write = this.writerFor(field.type)
+  #fieldWriter(field: AvroField, at: string): ValueWriter {
+    const write = this.writerFor(field.type, at)
+    let writeDefault: ValueWriter | undefined
     let fallback: unknown
     return (tap, value) => {
       try {
         if (value !== undefined || field.default === undefined) write(tap, value)
-        else this.#rawWriters.writerFor(field.type)(tap, (fallback ??= rawDefaultValueOf(field)))
+        else {
+          writeDefault ??= this.#rawWriters.writerFor(field.type, at)
+          writeDefault(tap, (fallback ??= rawDefaultValueOf(field)))
+        }
       } catch (error) {
         throw ValueError.prependPath(field.name, error)
       }
@@ -140,7 +162,7 @@ class WriterFactory {
   #collectionWriter(isMap: boolean, write: ValueWriter): ValueWriter {
     return (tap, value) => {
       // Reject a JavaScript `Map`: `Object.keys` doesn't see its entries, so it would be encoded as empty.
-      if (isMap ? builtInTypeOf(value) !== 'Object' : !Array.isArray(value))
+      if (isMap ? !isOrdinaryObject(value) : !Array.isArray(value))
         throw ValueError.mismatch(isMap ? 'a plain object' : 'an array', value)
       const keys = isMap ? Object.keys(value as object) : null
       const count = (keys ?? (value as unknown[])).length
@@ -177,10 +199,16 @@ function createBranchSelector(union: AvroUnion): (value: unknown) => RawBranch {
   const byCategory = indexByKey(union.branches.map(categoryOfType))
   const long = byCategory.get('bigint')
   const int = union.branches.findIndex(({ kind }) => kind === 'int')
+  const float = union.branches.findIndex(({ kind }) => kind === 'float')
   return (value) => {
     let index = byCategory.get(categoryOfValue(value))
-    if (typeof value === 'number' && (index === undefined || (index === int && (value | 0) !== value)))
-      index = long ?? index
+    if (typeof value === 'number' && long !== undefined) {
+      const isTooLarge =
+        index === int
+          ? (value | 0) !== value
+          : index === float && Number.isSafeInteger(value) && Math.fround(value) !== value
+      if (index === undefined || isTooLarge) index = long
+    }
     if (index === undefined) throw ValueError.mismatch(`one of ${describeType(union)}`, value)
     return { index, value }
   }
@@ -208,6 +236,31 @@ function scalarWriter(type: Scalar): ValueWriter {
   }
 }
 
+function withFloatCheck(write: ValueWriter, at: string, warn: Warn): ValueWriter {
+  let hasWarned = false
+  return (tap, value) => {
+    const rounding = typeof value === 'number' ? roundingToFloat(value) : 'exact'
+    if (rounding === 'rejected') throw ValueError.mismatch(describeFloat('float'), value)
+    if (rounding === 'rounded' && !hasWarned) {
+      hasWarned = true
+      warn(roundingWarning(at, 'float'))
+    }
+    write(tap, value)
+  }
+}
+
+/** Only warns, because the number is stored exactly, and a program's test may use any time. */
+function withTimeCheck(write: ValueWriter, { doubtAbout }: LogicalType, at: string, warn: Warn): ValueWriter {
+  let hasWarned = false
+  return (tap, value) => {
+    write(tap, value)
+    if (hasWarned || (typeof value !== 'number' && typeof value !== 'bigint')) return
+    const doubt = doubtAbout!(Number(value))
+    hasWarned = doubt !== undefined
+    if (doubt) warn(`${at}: ${doubt.problem}`)
+  }
+}
+
 function bytesWriter(size: number | null): ValueWriter {
   return (tap, value) => {
     if (!isBytes(value) || value.length !== (size ?? value.length))
@@ -217,10 +270,11 @@ function bytesWriter(size: number | null): ValueWriter {
   }
 }
 
-/** Replaces lone surrogates, which avsc would write as invalid UTF-8 that Python rejects. */
 function writeString(tap: Tap, value: unknown): void {
   if (typeof value !== 'string') throw ValueError.mismatch('a string', value)
-  tap.writeString(value.toWellFormed())
+  if (!value.isWellFormed())
+    throw ValueError.mismatch('a string without a lone surrogate, which UTF-8 lacks', value)
+  tap.writeString(value)
 }
 
 function indexByKey(keys: readonly string[]): Map<unknown, number> {

@@ -2,10 +2,10 @@
 import type { AvroType } from '@millrace/schema-formats/avro'
 import type { PayloadDecoder } from '../payload-codec.ts'
 import { avroDecoder } from './avro-decoder.ts'
-import { avroEncoder } from './avro-encoder.ts'
+import { avroEncoder, type EncoderStyle } from './avro-encoder.ts'
 import type { ValueStyle } from './value-style.ts'
 
-export function payloadEncoder(type: AvroType, style: ValueStyle): ReturnType<typeof avroEncoder> {
+export function payloadEncoder(type: AvroType, style: EncoderStyle): ReturnType<typeof avroEncoder> {
   const encode = avroEncoder(type, style)
   if (type.kind !== 'bytes') return encode
   const withoutLength = avroDecoder(type, type, 'raw')

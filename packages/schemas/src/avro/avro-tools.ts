@@ -1,5 +1,7 @@
+import { warnProcess } from '@millrace/client'
 import { ExactNumber, parseJson, printJson } from '@millrace/schema-formats'
 import { parseAvro } from '@millrace/schema-formats/avro'
+import { withoutRepeats } from '../json-input-text.ts'
 import type { FormatTools } from '../payload-codec.ts'
 import { payloadDecoder, payloadEncoder } from './avro-payload.ts'
 import { avroTypescript } from './avro-typescript.ts'
@@ -14,10 +16,11 @@ export const avroTools: FormatTools = {
     return (bytes, start) => rawToJson(root, decode(bytes, start), bytes.length - start)
   },
 
-  jsonEncoder(writer) {
+  jsonEncoder(writer, _message, warn = warnProcess) {
     const { root } = parseAvro(writer)
     const encode = payloadEncoder(root, 'raw')
-    return (json) => encode(jsonToRaw(root, json))
+    const warnOnce = withoutRepeats(warn)
+    return (json) => encode(jsonToRaw(root, json, warnOnce))
   },
 
   // Preserves how numbers are written, because changing `1.0` to `1` would make it a different schema.

@@ -5,8 +5,9 @@ import { ValueError } from './value-error.ts'
 const DAY_MS = 86_400_000
 /** Days in the calendar's 400-year cycle. Used for dates beyond the range of `Date`, such as a database's "infinity". */
 const CYCLE_DAYS = 146_097
-const TIMESTAMP =
-  /^([\d+-]{10,16})T([01]\d|2[0-3]):([0-5]\d):([0-5]\d(?:\.\d{1,9})?)(Z|([+-])([01]\d|2[0-3]):([0-5]\d))?$/
+const TIME = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d(?:\.\d{1,9})?))?$/
+/** Also matches what SQL databases print, such as `2024-12-31 10:00:00+01`. */
+const TIMESTAMP = /^([\d+-]{10,16})[T ]([\d:.]{5,18})(Z|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)?$/
 
 export function formatDate(days: number): string {
   const cycles = Math.floor(days / CYCLE_DAYS)
@@ -38,14 +39,31 @@ export function formatTimestamp(ticks: bigint, digits: number, isLocal: boolean)
 }
 
 export function parseTimestamp(text: string, digits: number, isLocal: boolean): bigint {
-  const [, date, hour, minute, seconds = '', zone, sign, zoneHours = '0', zoneMinutes = '0'] =
-    TIMESTAMP.exec(text) ?? []
-  const inMinute = parseScaledInteger(seconds, digits)
-  if (inMinute === undefined || isLocal !== (zone === undefined))
-    throw ValueError.mismatch(`a timestamp such as "${formatTimestamp(0n, digits, isLocal)}"`, text)
+  const [, date, time = '', zone, sign, zoneHours = '0', zoneMinutes = '0'] = TIMESTAMP.exec(text) ?? []
+  const inDay = ticksInDay(time, digits)
+  if (inDay === undefined || isLocal !== (zone === undefined)) {
+    const example = formatTimestamp(0n, digits, isLocal)
+    throw ValueError.mismatch(
+      `a timestamp with${isLocal ? 'out' : ''} a time zone, such as "${example}"`,
+      text,
+    )
+  }
   const offsetMinutes = (sign === '-' ? -1 : 1) * (Number(zoneHours) * 60 + Number(zoneMinutes))
-  const minutes = (parseEpochDays(date) * 24 + Number(hour)) * 60 + Number(minute) - offsetMinutes
-  return BigInt(minutes) * 60n * 10n ** BigInt(digits) + inMinute
+  const minutes = parseEpochDays(date) * 24 * 60 - offsetMinutes
+  return BigInt(minutes) * 60n * 10n ** BigInt(digits) + inDay
+}
+
+export function parseTimeOfDay(text: string, digits: number): number {
+  const ticks = ticksInDay(text, digits)
+  if (ticks === undefined) throw ValueError.mismatch(`a time such as "23:59:59.${'9'.repeat(digits)}"`, text)
+  return Number(ticks)
+}
+
+function ticksInDay(text: string, digits: number): bigint | undefined {
+  const [match, hour, minute, seconds = '0'] = TIME.exec(text) ?? []
+  const inMinute = match === undefined ? undefined : parseScaledInteger(seconds, digits)
+  if (inMinute === undefined) return undefined
+  return BigInt(Number(hour) * 60 + Number(minute)) * 60n * 10n ** BigInt(digits) + inMinute
 }
 
 function zeroPad(value: number | bigint, length: number): string {

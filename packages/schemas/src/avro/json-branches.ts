@@ -1,5 +1,11 @@
 /** Matches JSON values to union branches. JSON input and output share these rules, so that values round-trip. */
-import { ExactNumber, isJsonObject, type JsonValue } from '@millrace/schema-formats'
+import {
+  ExactNumber,
+  isJsonObject,
+  type JsonObject,
+  type JsonValue,
+  ownValue,
+} from '@millrace/schema-formats'
 import { type AvroType, type AvroUnion, branchName } from '@millrace/schema-formats/avro'
 import { logicalTypeOf } from './logical-type.ts'
 import { VALUE_CATEGORIES, categoryOfValue } from './value-style.ts'
@@ -21,6 +27,40 @@ export function candidateBranches(union: AvroUnion, json: JsonValue): readonly n
   const shape =
     json instanceof ExactNumber ? 'number' : isNonFinite(json) ? 'nonFinite' : categoryOfValue(json)
   return branchIndexOf(union).byShape.get(shape) ?? []
+}
+
+/** Returns the branches that accept a string only in input, so that they don't make a string in the output ambiguous. */
+export function timeOfDayBranches(union: AvroUnion): readonly number[] {
+  return branchIndexOf(union).byShape.get('timeOfDay') ?? []
+}
+
+/** Whether a scalar that fits this branch may better fit a later one: "007" is a string rather than the decimal 7. */
+export function isPoorFit(branch: AvroType, json: JsonValue): boolean {
+  const { kind } = branch
+  if (kind === 'float' || kind === 'double')
+    return typeof json !== 'number' || (kind === 'float' && Math.fround(json) !== json)
+  if (typeof json !== 'string') return false
+  const { isDecimal, text } = logicalTypeOf(branch)
+  if (isDecimal) return !/^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(json)
+  if (kind === 'long') return !/T\d\d:\d\d:[\d.]+(?:Z|[+-]\d\d:\d\d)?$/.test(json)
+  return (kind === 'bytes' || kind === 'fixed') && text === undefined && /[\u0080-\u00FF]/.test(json)
+}
+
+/** Whether the object's keys and enum symbols fit a record. Nested values are not compared, so the cost stays linear. */
+export function resemblesRecord(branch: AvroType, json: JsonObject, keyCount: number): boolean {
+  if (branch.kind !== 'record') return false
+  let matched = 0
+  for (const { name, type, default: fallback } of branch.fields) {
+    const given = ownValue(json, name)
+    if (
+      given === undefined
+        ? fallback === undefined
+        : type.kind === 'enum' && !type.symbols.has(given as string)
+    )
+      return false
+    if (given !== undefined) matched++
+  }
+  return matched === keyCount
 }
 
 /** Returns the branch index and value if `json` uses Avro's JSON encoding of a union, such as `{ "string": "a" }`. */
@@ -50,7 +90,9 @@ function branchIndexOf(union: AvroUnion): BranchIndex {
 }
 
 function acceptedJsonTypes(type: AvroType): string[] {
-  if (logicalTypeOf(type).text) return ['string', 'number']
+  const { text, parseTime } = logicalTypeOf(type)
+  if (text) return ['string', 'number']
+  if (parseTime) return ['number', 'timeOfDay']
   const category = VALUE_CATEGORIES[type.kind]
   if (category === 'string' || category === 'bytes') return ['string', 'nonFinite']
   if (type.kind === 'float' || type.kind === 'double') return ['number', 'nonFinite']

@@ -1,11 +1,11 @@
 /** Converts JSON to raw Avro values, for user input and for the defaults in schemas. */
+import type { Warn } from '@millrace/client'
 import {
   ExactNumber,
   isJsonObject,
   type JsonObject,
   type JsonValue,
   ownValue,
-  parseJson,
   setOwnValue,
 } from '@millrace/schema-formats'
 import {
@@ -13,16 +13,27 @@ import {
   type AvroRecord,
   type AvroType,
   type AvroUnion,
+  branchName,
+  checkDecimalDefault,
   describeType,
   formatShortList,
 } from '@millrace/schema-formats/avro'
+import { describeFloat, type FloatKind, roundingOfText, roundingWarning } from '../float-rounding.ts'
+import { parseJsonInput } from '../json-input-text.ts'
 import { parseScaledInteger } from './decimal.ts'
-import { isNonFinite, unwrapNamedBranch, candidateBranches } from './json-branches.ts'
+import {
+  candidateBranches,
+  isNonFinite,
+  isPoorFit,
+  resemblesRecord,
+  timeOfDayBranches,
+  unwrapNamedBranch,
+} from './json-branches.ts'
 import { logicalTypeOf } from './logical-type.ts'
 import { isLong } from './long.ts'
 import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
 import { ValueError } from './value-error.ts'
-import type { RawBranch } from './value-style.ts'
+import { TOP_LEVEL_FIELD, type RawBranch } from './value-style.ts'
 
 /** The base work budget. Without a budget, nested unions and nested defaults could take exponential time. */
 const BASE_STEPS = 1_000_000
@@ -30,9 +41,12 @@ const STEPS_PER_CHARACTER = 2
 const STEPS_PER_FAILED_BRANCH = 50
 const CHARACTERS_PER_STEP = 16
 
-export function jsonToRaw(type: AvroType, text: string): unknown {
+export function jsonToRaw(type: AvroType, text: string, warn: Warn): unknown {
+  const converter = new JsonToAvro(text.length)
   // Allow twice the depth, because JSON may wrap each level of the record in an object that names a union's branch.
-  return new JsonToAvro(text.length).convert(type, parseJson(text, { depthMax: 2 * DEPTH_MAX + 1 }))
+  const raw = converter.convert(type, parseJsonInput(text, { depthMax: 2 * DEPTH_MAX + 1 }), TOP_LEVEL_FIELD)
+  for (const warning of converter.warnings) warn(warning)
+  return raw
 }
 
 /** @throws if the default does not fit the field's type; registries accept such schemas */
@@ -40,7 +54,9 @@ export function rawDefaultValueOf(field: AvroField): unknown {
   return new JsonToAvro(0).convertDefault(field)
 }
 
+/** In the methods, `at` names the enclosing field, for warnings. */
 class JsonToAvro {
+  readonly warnings: string[] = []
   readonly #limits = new RecordLimits()
   #stepsLeft: number
   /**
@@ -53,18 +69,18 @@ class JsonToAvro {
     this.#stepsLeft = BASE_STEPS + STEPS_PER_CHARACTER * textLength
   }
 
-  convert(type: AvroType, json: JsonValue): unknown {
+  convert(type: AvroType, json: JsonValue, at: string): unknown {
     this.#spendSteps(typeof json === 'string' ? 1 + json.length / CHARACTERS_PER_STEP : 1)
-    if (type.kind === 'union') return this.#convertUnion(type, json)
-    if (type.kind !== 'record' && !('items' in type)) return this.#convertScalar(type, json)
+    if (type.kind === 'union') return this.#convertUnion(type, json, at)
+    if (type.kind !== 'record' && !('items' in type)) return this.#convertScalar(type, json, at)
     this.#limits.enter(0)
     try {
       if (type.kind === 'record' && isJsonObject(json)) return this.#convertRecord(type, json)
       if (type.kind === 'array' && Array.isArray(json))
-        return json.map((item, index) => this.#convertElement(index, type.items, item))
+        return json.map((item, index) => this.#convertElement(index, type.items, item, at))
       if (type.kind === 'map' && isJsonObject(json))
         return Object.fromEntries(
-          this.#keysOf(json).map((key) => [key, this.#convertElement(key, type.items, json[key]!)]),
+          this.#keysOf(json).map((key) => [key, this.#convertElement(key, type.items, json[key]!, at)]),
         )
       throw ValueError.mismatch(describeType(type), json)
     } finally {
@@ -77,7 +93,7 @@ class JsonToAvro {
     const wasInDefault = this.#isInDefault
     this.#isInDefault = true
     try {
-      return this.convert(field.type, field.default)
+      return this.convert(field.type, field.default, field.name)
     } catch (error) {
       throw error instanceof ValueError && !wasInDefault
         ? new ValueError(`the value is missing, and the schema's default is invalid: ${error.message}`)
@@ -87,9 +103,9 @@ class JsonToAvro {
     }
   }
 
-  #convertElement(step: string | number, type: AvroType, json: JsonValue): unknown {
+  #convertElement(step: string | number, type: AvroType, json: JsonValue, at: string): unknown {
     try {
-      return this.convert(type, json)
+      return this.convert(type, json, at)
     } catch (error) {
       throw ValueError.prependPath(step, error)
     }
@@ -103,7 +119,9 @@ class JsonToAvro {
         setOwnValue(
           record,
           field.name,
-          given === undefined ? this.convertDefault(field) : this.convert(field.type, given),
+          given === undefined
+            ? this.convertDefault(field)
+            : this.convert(field.type, given, `${name}.${field.name}`),
         )
       } catch (error) {
         throw ValueError.prependPath(field.name, error)
@@ -114,15 +132,18 @@ class JsonToAvro {
     throw ValueError.prependPath(unknown, new ValueError(`${name} has no such field`))
   }
 
-  /** Takes the branch that the JSON names, or else the first one that fits. */
-  #convertUnion(union: AvroUnion, json: JsonValue): RawBranch {
+  /** Takes the branch that the JSON names, or else the first one that fits well, or else the first one that fits. */
+  #convertUnion(union: AvroUnion, json: JsonValue, at: string): RawBranch {
+    const { warnings } = this
+    const warningCount = warnings.length
     const errors: ValueError[] = []
     const attempt = (index: number, value: JsonValue): RawBranch | undefined => {
       try {
-        return { index, value: this.convert(union.branches[index]!, value) }
+        return { index, value: this.convert(union.branches[index]!, value, at) }
       } catch (error) {
         if (!(error instanceof ValueError)) throw error
         this.#spendSteps(STEPS_PER_FAILED_BRANCH)
+        warnings.length = warningCount
         errors.push(error)
         return undefined
       }
@@ -132,7 +153,20 @@ class JsonToAvro {
         ? unwrapNamedBranch(union, json)
         : undefined
     let branch = named && attempt(...named)
-    for (const index of candidateBranches(union, json)) if ((branch ??= attempt(index, json))) break
+    if (branch) return branch
+    const candidates = candidateBranches(union, json)
+    let poorFit: number | undefined
+    for (const index of candidates) {
+      if (!(branch = attempt(index, json))) continue
+      if (this.#isInDefault || candidates.length === 1) return branch
+      if (isJsonObject(json)) return this.#warnOfRivalRecord(union, branch, json, at)
+      if (warnings.length === warningCount && !isPoorFit(union.branches[index]!, json)) return branch
+      warnings.length = warningCount
+      poorFit ??= index
+    }
+    if (poorFit !== undefined) return attempt(poorFit, json)!
+    if (typeof json === 'string')
+      for (const index of timeOfDayBranches(union)) branch ??= attempt(index, json)
     if (branch) return branch
     if (errors.length === 0) throw ValueError.mismatch(`one of ${describeType(union)}`, json)
     if (errors.length === 1 || named) throw errors[0]!
@@ -141,16 +175,48 @@ class JsonToAvro {
     )
   }
 
-  #convertScalar(type: AvroType, json: JsonValue): unknown {
-    const { text, isDecimal } = logicalTypeOf(type)
-    if (text && !this.#isInDefault && (typeof json === 'string' || (isDecimal && isNumber(json))))
-      return text.parse(String(json))
-    const value = toRawScalar(type, json)
-    if (value !== undefined) return value
-    throw ValueError.mismatch(
-      type.kind === 'enum' ? `one of ${formatShortList(type.symbols)}` : describeType(type),
-      json,
+  #warnOfRivalRecord({ branches }: AvroUnion, chosen: RawBranch, json: JsonObject, at: string): RawBranch {
+    const keyCount = this.#keysOf(json).length
+    const rival = branches.find(
+      (each, index) => index > chosen.index && resemblesRecord(each, json, keyCount),
     )
+    if (rival === undefined) return chosen
+    const [first, second] = [branchName(branches[chosen.index]!), branchName(rival)]
+    this.warnings.push(
+      `${at} fits both ${first} and ${second}, and is taken for the first: name the branch, as in {"${second}": {…}}`,
+    )
+    return chosen
+  }
+
+  #convertScalar(type: AvroType, json: JsonValue, at: string): unknown {
+    const { text, parseTime, isDecimal, doubtAbout } = logicalTypeOf(type)
+    const parse = this.#isInDefault ? undefined : (text?.parse ?? parseTime)
+    if (parse && (typeof json === 'string' || (isDecimal && isNumber(json)))) return parse(String(json))
+    const value = toRawScalar(type, json)
+    if (value === undefined)
+      throw ValueError.mismatch(
+        type.kind === 'enum' ? `one of ${formatShortList(type.symbols)}` : describeType(type),
+        json,
+      )
+    const misreading = isDecimal ? checkDecimalDefault(type, json as string) : null
+    if (misreading?.severity === 'unsafe') throw new ValueError(`${misreading.problem}; ${misreading.remedy}`)
+    const doubt = doubtAbout?.(Number(value))
+    if (doubt) {
+      const remedy = `write it as text, such as "${text!.print(type.kind === 'int' ? 0 : 0n)}"`
+      if (doubt.isCertain)
+        throw new ValueError(`${Number(value)} is implausible: ${doubt.problem}; ${remedy}`)
+      if (!this.#isInDefault) this.warnings.push(`${at}: ${doubt.problem}; ${remedy}`)
+    }
+    if ((type.kind === 'float' || type.kind === 'double') && !this.#isInDefault)
+      this.#checkRounding(type.kind, json, at)
+    return value
+  }
+
+  #checkRounding(kind: FloatKind, json: JsonValue, at: string): void {
+    if (!isNumber(json) || (kind === 'double' && typeof json === 'number')) return
+    const rounding = roundingOfText(String(json), kind)
+    if (rounding === 'rejected') throw ValueError.mismatch(describeFloat(kind), json)
+    if (rounding === 'rounded') this.warnings.push(roundingWarning(at, kind))
   }
 
   #keysOf(json: JsonObject): string[] {

@@ -1,7 +1,8 @@
 /** Converts between Avro's logical types and raw values of their underlying types. Must match avro-inference.ts. */
 import type { AvroType } from '@millrace/schema-formats/avro'
 import { encodeDecimal, decodeDecimal, type DecimalType } from './decimal.ts'
-import { formatDate, parseEpochDays, parseTimestamp, formatTimestamp } from './iso-time.ts'
+import { formatDate, parseEpochDays, parseTimeOfDay, parseTimestamp, formatTimestamp } from './iso-time.ts'
+import { doubtAboutDays, doubtAboutTimestamp, type TimeDoubt } from './time-doubt.ts'
 import { builtInTypeOf, ValueError } from './value-error.ts'
 
 /** A logical type's conversions. An omitted member behaves as in the underlying type. */
@@ -13,6 +14,10 @@ export interface LogicalType {
   readonly fromValue?: (value: unknown) => unknown
   /** Converts a raw value to and from its string form in JSON. */
   readonly text?: { readonly print: (raw: unknown) => string; readonly parse: (text: string) => unknown }
+  /** Parses a time of day. JSON input may have this form, but JSON output has the number. */
+  readonly parseTime?: (text: string) => number
+  /** Checks a number that is given for a date or a timestamp. */
+  readonly doubtAbout?: (count: number) => TimeDoubt | undefined
   readonly unitNs?: bigint
   readonly isDecimal?: true
 }
@@ -25,11 +30,12 @@ const LOGICAL_TYPES = new Map<string, LogicalType>([
     'int date',
     {
       ...stringLogicalType((days) => formatDate(days as number), parseEpochDays),
+      doubtAbout: doubtAboutDays,
       unitNs: 86_400_000_000_000n,
     },
   ],
-  ['int time-millis', { unitNs: 1_000_000n }],
-  ['long time-micros', { unitNs: 1000n }],
+  ['int time-millis', { unitNs: 1_000_000n, parseTime: (text) => parseTimeOfDay(text, 3) }],
+  ['long time-micros', { unitNs: 1000n, parseTime: (text) => parseTimeOfDay(text, 6) }],
   ['long timestamp-millis', { ...utcTimestampType(3), output: 'Date', toValue: toDate }],
   ['long timestamp-micros', utcTimestampType(6)],
   ['long timestamp-nanos', utcTimestampType(9)],
@@ -69,6 +75,7 @@ function decimalType(type: DecimalType): LogicalType {
 function timestampType(digits: number, isLocal: boolean): LogicalType {
   return {
     unitNs: 10n ** BigInt(9 - digits),
+    doubtAbout: (ticks) => doubtAboutTimestamp(ticks, digits),
     text: {
       print: (raw) => formatTimestamp(raw as bigint, digits, isLocal),
       parse: (text) => parseTimestamp(text, digits, isLocal),

@@ -1,7 +1,7 @@
 /** Reads primitives and fixed types, with promotions and logical types. */
-import type { AvroFixed, AvroPrimitive } from '@millrace/schema-formats/avro'
+import { type AvroFixed, type AvroPrimitive, compareLogicalTypes } from '@millrace/schema-formats/avro'
 import { avscPrimitive, type ValueReader, type Tap } from './avsc-types.ts'
-import { logicalTypeOf } from './logical-type.ts'
+import { type LogicalType, logicalTypeOf } from './logical-type.ts'
 import { readLong, readLongAsNumber } from './long.ts'
 import { readString } from './string-reader.ts'
 import { ValueError } from './value-error.ts'
@@ -9,15 +9,23 @@ import type { ValueStyle } from './value-style.ts'
 
 export type Scalar = AvroPrimitive | AvroFixed
 
+export const SCHEMA_LABELS = { reader: "the reader's schema", writer: "the writer's schema" }
+
 export function scalarReader(reader: Scalar, writer: Scalar, style: ValueStyle): ValueReader {
   let read = rawReader(reader, writer)
   if (style === 'raw') return read
+  const change = compareLogicalTypes(reader, writer, SCHEMA_LABELS)
+  if (change?.effect === 'misread')
+    return () => {
+      throw new ValueError(change.problem)
+    }
   const wanted = logicalTypeOf(reader)
   const written = logicalTypeOf(writer)
-  // Schema compatibility checks ignore logical types, so the writer may have used another time unit or decimal scale.
+  // Registries let the writer use another time unit or decimal scale.
   if (wanted.unitNs && written.unitNs && wanted.unitNs !== written.unitNs)
     read = withUnitConversion(read, written.unitNs, wanted.unitNs)
   else if (wanted.output === 'Date') read = readLongAsNumber
+  if (change?.effect === 'relabeled' && wanted.output && wanted.doubtAbout) read = withTimeCheck(read, wanted)
   const { toValue } = wanted.isDecimal && written.isDecimal ? written : wanted
   return toValue ? (tap) => toValue(read(tap)) : read
 }
@@ -30,9 +38,31 @@ function rawReader(reader: Scalar, writer: Scalar): ValueReader {
   if (writer.kind === 'fixed') return (tap) => readBytes(tap, writer.size)
   if (reader.kind === 'bytes') return (tap) => readBytes(tap, tap.readLong())
   if (reader.kind === 'long') return readLong
-  if (writer.kind === 'long') return readLongAsNumber
+  if (writer.kind === 'long') return readLongAsDouble
   if (writer.kind === 'int') return readInt
   return reader.kind === 'string' ? readString : avscPrimitive(writer.kind).read
+}
+
+function readLongAsDouble(tap: Tap): number {
+  const start = tap.pos
+  const nearest = readLongAsNumber(tap)
+  if (Number.isSafeInteger(nearest)) return nearest
+  tap.pos = start
+  const exact = readLong(tap)
+  if (BigInt(nearest) === exact) return nearest
+  throw new ValueError(`the long ${exact} would be rounded in the reader's type: read it as a long`)
+}
+
+/** The writer's plain number may have any unit. */
+function withTimeCheck(read: ValueReader, { doubtAbout }: LogicalType): ValueReader {
+  return (tap) => {
+    const count = read(tap) as number
+    const doubt = doubtAbout!(count)
+    if (doubt?.isCertain !== true) return count
+    throw new ValueError(
+      `${count} was written without a logical type; for ${SCHEMA_LABELS.reader}, ${doubt.problem}`,
+    )
+  }
 }
 
 function readInt(tap: Tap): number {

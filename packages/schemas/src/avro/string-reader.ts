@@ -3,6 +3,7 @@
  * per string would dominate decoding time.
  */
 import type { Tap } from './avsc-types.ts'
+import { ValueError } from './value-error.ts'
 
 /** Bytes decoded at once. Kept small, because V8 retains the whole decoded text while any substring is alive. */
 const WINDOW_BYTES = 192
@@ -15,13 +16,22 @@ export function readString(tap: Tap): string {
   const end = start + size
   if (!(size >= 0 && size <= SHORT_STRING_BYTES && end <= buf.length && isAscii(buf, start, end))) {
     tap.pos = pos
-    return tap.readString()
+    const text = tap.readString()
+    return tap.pos <= buf.length && text.includes('\uFFFD')
+      ? requireUtf8(text, buf.subarray(start, end))
+      : text
   }
   tap.pos = end
   let { window } = tap
   if (window === undefined || start < window.start || end > window.start + window.text.length)
     window = tap.window = { start, text: buf.toString('latin1', start, start + WINDOW_BYTES) }
   return window.text.slice(start - window.start, end - window.start)
+}
+
+/** Decoding turns invalid bytes into U+FFFD, which a valid string may also contain. */
+function requireUtf8(text: string, bytes: Buffer): string {
+  if (Buffer.from(text).equals(bytes)) return text
+  throw new ValueError('the string is not valid UTF-8: read it as bytes')
 }
 
 function isAscii(bytes: Buffer, start: number, end: number): boolean {

@@ -41,6 +41,11 @@ export function builtInTypeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice(8, -1)
 }
 
+/** False for an array, a `Date`, a `Map` and the like, whose content is not in their properties. */
+export function isOrdinaryObject(value: unknown): value is Record<string, unknown> {
+  return Object.prototype.toString.call(value) === '[object Object]'
+}
+
 function truncate(text: string): string {
   return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text
 }

@@ -10,6 +10,9 @@ import { builtInTypeOf } from './value-error.ts'
  */
 export type ValueStyle = 'program' | 'raw'
 
+/** What warnings call a value that is in no record. */
+export const TOP_LEVEL_FIELD = 'the value'
+
 export interface RawBranch {
   readonly index: number
   readonly value: unknown

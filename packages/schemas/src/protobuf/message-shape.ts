@@ -1,7 +1,27 @@
 /** How @bufbuild/protobuf represents messages in JavaScript. */
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf'
 import { isWrapperDesc } from '@bufbuild/protobuf/wkt'
-import { SCHEMA_LIMITS } from '@millrace/registry'
+
+interface IntegerType {
+  readonly bits: number
+  readonly encoding: 'varint' | 'zigzag' | 'fixed32' | 'fixed64'
+  readonly min: bigint
+  readonly max: bigint
+}
+
+const INTEGER_TYPES = new Map([
+  [ScalarType.BOOL, unsigned(1, 'varint')],
+  [ScalarType.INT32, signed(32, 'varint')],
+  [ScalarType.INT64, signed(64, 'varint')],
+  [ScalarType.UINT32, unsigned(32, 'varint')],
+  [ScalarType.UINT64, unsigned(64, 'varint')],
+  [ScalarType.SINT32, signed(32, 'zigzag')],
+  [ScalarType.SINT64, signed(64, 'zigzag')],
+  [ScalarType.SFIXED32, signed(32, 'fixed32')],
+  [ScalarType.SFIXED64, signed(64, 'fixed64')],
+  [ScalarType.FIXED32, unsigned(32, 'fixed32')],
+  [ScalarType.FIXED64, unsigned(64, 'fixed64')],
+])
 
 /** The scalar type of a field's values. protobuf-es unwraps a singular wrapper field, such as a `StringValue`. */
 export function scalarTypeOf(field: DescField): ScalarType | undefined {
@@ -24,70 +44,15 @@ export function reachableMessages(messages: Iterable<DescMessage>): DescMessage[
   return [...found]
 }
 
-/** Validates a value's types, because protobuf-es checks only numeric ranges, and coerces or drops other invalid values. */
-export function checkShape(
-  message: DescMessage,
-  value: unknown,
-  depth = 1,
-  location: DescField | DescMessage = message,
-): void {
-  if (depth > SCHEMA_LIMITS.depthMax)
-    throw new RangeError(`${location.toString()} is nested deeper than ${SCHEMA_LIMITS.depthMax} messages`)
-  if (!isObject(value) || (value.$typeName ?? message.typeName) !== message.typeName)
-    throw wrongTypeError(location, `a ${message.typeName}`)
-  for (const member of message.members) {
-    const held = value[member.localName]
-    if (held === undefined || held === null) continue
-    if (member.kind === 'oneof') {
-      if (!isObject(held)) throw wrongTypeError(member, '{ case, value }')
-      const field = member.fields.find(({ localName }) => localName === held.case)
-      if (field !== undefined) checkValue(field, held.value, depth)
-      else if (Object.values(held).some((part) => part !== undefined))
-        throw wrongTypeError(member, '{ case, value } with one of its cases')
-    } else if (member.fieldKind === 'list') {
-      if (!Array.isArray(held)) throw wrongTypeError(member, 'an array')
-      for (const item of held) checkValue(member, item, depth)
-    } else if (member.fieldKind === 'map') {
-      if (!isObject(held)) throw wrongTypeError(member, 'a plain object')
-      for (const item of Object.values(held)) checkValue(member, item, depth)
-    } else checkValue(member, held, depth)
-  }
+/** Returns undefined for floats, strings and bytes. A bool is an integer on the wire. */
+export function integerTypeOf(scalar: ScalarType): IntegerType | undefined {
+  return INTEGER_TYPES.get(scalar)
 }
 
-function checkValue(field: DescField, value: unknown, depth: number): void {
-  const scalar = scalarTypeOf(field)
-  if (scalar === ScalarType.STRING) {
-    if (typeof value !== 'string') throw wrongTypeError(field, 'a string')
-  } else if (scalar === ScalarType.BOOL) {
-    if (typeof value !== 'boolean') throw wrongTypeError(field, 'a boolean')
-  } else if (scalar === ScalarType.BYTES) {
-    if (!ArrayBuffer.isView(value)) throw wrongTypeError(field, 'a Uint8Array')
-  } else if (scalar !== undefined || field.message === undefined) {
-    const isNumeric =
-      typeof value === 'string'
-        ? /^-?\d{1,20}$/.test(value)
-        : typeof value === 'number' || typeof value === 'bigint'
-    if (!isNumeric) throw wrongTypeError(field, 'a number')
-  } else if (!isJsonStructField(field)) checkShape(field.message, value, depth + 1, field)
-  else if (isObject(value)) checkStructValue(field, value, depth)
-  else throw wrongTypeError(field, 'a plain object')
+function signed(bits: number, encoding: IntegerType['encoding']): IntegerType {
+  return { bits, encoding, min: -(2n ** BigInt(bits - 1)), max: 2n ** BigInt(bits - 1) - 1n }
 }
 
-/** Each JSON level is encoded as two nested Protobuf messages, so it counts twice toward the decoders' depth limit. */
-function checkStructValue(field: DescField, value: unknown, depth: number): void {
-  const isContainer = Array.isArray(value) || isObject(value)
-  if (depth + Number(isContainer) > SCHEMA_LIMITS.depthMax)
-    throw new RangeError(`${field.toString()} is nested deeper than ${SCHEMA_LIMITS.depthMax} messages`)
-  if (isContainer) for (const item of Object.values(value)) checkStructValue(field, item, depth + 2)
-  else if (value !== null && (typeof value === 'object' || typeof value === 'bigint'))
-    throw wrongTypeError(field, 'plain JSON')
-}
-
-/** False for a `Date` or a `Map`, which protobuf-es would write as an empty message. */
-function isObject(value: unknown): value is Record<string, unknown> {
-  return Object.prototype.toString.call(value) === '[object Object]'
-}
-
-function wrongTypeError(location: { toString(): string }, expected: string): TypeError {
-  return new TypeError(`${location.toString()} must be ${expected}`)
+function unsigned(bits: number, encoding: IntegerType['encoding']): IntegerType {
+  return { bits, encoding, min: 0n, max: 2n ** BigInt(bits) - 1n }
 }

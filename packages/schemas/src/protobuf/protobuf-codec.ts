@@ -3,7 +3,6 @@ import {
   create,
   type DescFile,
   type DescMessage,
-  fromBinary,
   type MessageInitShape,
   type MessageShape,
   ScalarType,
@@ -19,8 +18,11 @@ import {
   serializeProto,
 } from '@millrace/schema-formats/protobuf'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
+import { messageCheck } from './message-check.ts'
 import { MessageIndexes } from './message-indexes.ts'
-import { checkShape, isJsonStructField, reachableMessages } from './message-shape.ts'
+import { isJsonStructField, reachableMessages } from './message-shape.ts'
+import { readerCheck } from './reader-check.ts'
+import { textValidatingDecoder } from './valid-text.ts'
 
 /**
  * A payload that repeats a `Struct` field many times is slow to decode, because each repetition is merged into the earlier value.
@@ -33,12 +35,13 @@ const localSchemas = new WeakMap<DescFile, LocalSchema>()
 /** @throws ConfigError */
 export function protobufCodec<Desc extends DescMessage>(
   message: Desc,
-  _warn: Warn = warnProcess,
+  warn: Warn = warnProcess,
 ): PayloadCodec<MessageShape<Desc>, MessageInitShape<Desc>> {
   if ((message as Partial<DescMessage> | undefined)?.kind !== 'message')
     throw new ConfigError(
       "protobuf() takes a message's schema from @bufbuild/protobuf 2, such as OrderSchema",
     )
+  const check = messageCheck(message, warn)
   let indexes: Uint8Array | undefined
   return {
     schema: localSchemaOf(message.file),
@@ -46,10 +49,10 @@ export function protobufCodec<Desc extends DescMessage>(
     encode(value, prefix) {
       // Compute the indexes lazily, because this throws if they are ambiguous, and that must not affect consumers.
       indexes ??= new MessageIndexes(message.file).indexesToWrite(message)
-      checkShape(message, value)
+      check(value)
       return Buffer.concat([prefix, indexes, toBinary(message, create(message, value))])
     },
-    decoderFor: (writer) => createDecoder(message, writer),
+    decoderFor: (writer) => createDecoder(message, writer, warn),
   }
 }
 
@@ -69,6 +72,7 @@ function localSchemaOf(file: DescFile): LocalSchema {
 function createDecoder<Desc extends DescMessage>(
   reader: Desc,
   source: SchemaSource,
+  warn: Warn,
 ): PayloadDecoder<MessageShape<Desc>> {
   const { desc: file, registry } = loadProto(source)
   const writer = registry.getMessage(reader.typeName)
@@ -81,6 +85,8 @@ function createDecoder<Desc extends DescMessage>(
   const indexes = new MessageIndexes(file, writer)
   const expectedIndexes = indexes.unambiguousIndexesOf(writer)
   const uncheckedBytesMax = uncheckedBytesMaxOf(writer, reader)
+  const checkReadable = readerCheck(writer, reader, warn)
+  const decode = textValidatingDecoder(reader)
   // Decoded `bytes` fields share memory with the input, so decode from a copy if there are any. Otherwise a handler that modifies
   // such a field would change the record that is later retried or sent to a dead-letter topic.
   const needsCopy = reachableMessages([reader]).some(({ fields }) =>
@@ -101,7 +107,8 @@ function createDecoder<Desc extends DescMessage>(
     // protobuf-es slices a Uint8Array faster than a Buffer.
     const body = new Uint8Array(bytes.buffer, bytes.byteOffset + from, bytes.length - from)
     if (body.length > uncheckedBytesMax) checkWireFormat(reader, body)
-    return fromBinary(reader, needsCopy ? body.slice() : body)
+    checkReadable?.(body)
+    return decode(needsCopy ? body.slice() : body)
   }
 }
 

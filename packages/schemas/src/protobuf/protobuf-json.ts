@@ -1,26 +1,25 @@
 /** Converts Protobuf payloads to and from Protobuf's standard JSON mapping. */
 import {
-  type DescField,
   type DescMessage,
   type FileRegistry,
-  fromBinary,
   fromJson,
   type JsonValue,
-  type Registry,
-  ScalarType,
   toBinary,
-  toJsonString,
+  toJson,
 } from '@bufbuild/protobuf'
-import { ValueSchema } from '@bufbuild/protobuf/wkt'
+import { type Warn, warnProcess } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
-import { ExactNumber, isJsonObject, type JsonValue as ExactJson, parseJson } from '@millrace/schema-formats'
+import { ExactNumber, type JsonValue as ExactJson, printJson } from '@millrace/schema-formats'
 import { checkWireFormat, loadProto } from '@millrace/schema-formats/protobuf'
+import { parseJsonInput, withoutRepeats } from '../json-input-text.ts'
 import type { PayloadDecoder } from '../payload-codec.ts'
+import { ANY_TYPE_NAME, JsonToProtobuf } from './json-input.ts'
 import { MessageIndexes } from './message-indexes.ts'
+import { textValidatingDecoder } from './valid-text.ts'
 
 const DECODING_COST_MAX = 64_000_000
-const ANY_TYPE_NAME = 'google.protobuf.Any'
-const FREE_FORM_TYPES = /^google\.protobuf\.(?:Struct|Value|ListValue)$/
+/** The last bytes of the float and of the double -0. */
+const NEGATIVE_ZERO = Buffer.of(0, 0, 0, 0x80)
 
 export function jsonDecoder(writer: SchemaSource): PayloadDecoder<string> {
   const loaded = loadProto(writer)
@@ -33,7 +32,8 @@ export function jsonDecoder(writer: SchemaSource): PayloadDecoder<string> {
     if (weight > DECODING_COST_MAX) throw new Error('the record is too large to show when it is decoded')
     const registry = hasOpaqueAny ? (opaque ??= loadWithOpaqueAny(writer)) : loaded.registry
     const type = registry.getMessage(message.typeName) ?? message
-    return toJsonString(type, fromBinary(type, body), { registry })
+    const json = toJson(type, textValidatingDecoder(type)(body), { registry })
+    return body.includes(NEGATIVE_ZERO) ? printJson(withSignedZeros(json)) : JSON.stringify(json)
   }
 }
 
@@ -56,17 +56,29 @@ export function findMessage(loaded: ReturnType<typeof loadProto>, name?: string)
   return message
 }
 
-export function jsonEncoder(writer: SchemaSource, name?: string): (json: string) => Uint8Array {
+export function jsonEncoder(
+  writer: SchemaSource,
+  name?: string,
+  warn: Warn = warnProcess,
+): (json: string) => Uint8Array {
   const loaded = loadProto(writer)
   const message = findMessage(loaded, name)
   const indexes = new MessageIndexes(loaded.desc).indexesToWrite(message)
+  const warnOnce = withoutRepeats(warn)
   let opaque: FileRegistry | undefined
   return (text) => {
-    const input = new LongIntegerQuoter(loaded.registry)
-    const json = input.convert(parseJson(text, { number: parseNumber }), message)
-    const registry = input.hasOpaqueAny ? (opaque ??= loadWithOpaqueAny(writer)) : loaded.registry
+    const given = parseJsonInput(text)
+    const input = new JsonToProtobuf(loaded.registry)
+    let json = input.convertMessage(message, given, message)
+    let { registry } = loaded
+    if (input.needsOpaqueAny) {
+      registry = opaque ??= loadWithOpaqueAny(writer)
+      json = new JsonToProtobuf(loaded.registry, registry).convertMessage(message, given, message)
+    }
     const type = registry.getMessage(message.typeName) ?? message
-    return Buffer.concat([indexes, toBinary(type, fromJson(type, json, { registry }))])
+    const payload = Buffer.concat([indexes, toBinary(type, fromJson(type, json, { registry }))])
+    for (const warning of input.warnings) warnOnce(warning)
+    return payload
   }
 }
 
@@ -80,55 +92,9 @@ function loadWithOpaqueAny(writer: SchemaSource): FileRegistry {
   return registry
 }
 
-function parseNumber(text: string): number | ExactNumber {
-  return /^-?\d{16,}$/.test(text) ? new ExactNumber(text) : Number(text)
-}
-
-/**
- * Turns long integers in the JSON input into strings, so that protobuf-es does not round them. Integers inside a free-form type
- * such as `google.protobuf.Struct` stay numbers.
- */
-class LongIntegerQuoter {
-  hasOpaqueAny = false
-  readonly #registry: Registry
-  readonly #fields = new Map<DescMessage, Map<string, DescField>>()
-
-  constructor(registry: Registry) {
-    this.#registry = registry
-  }
-
-  convert(value: ExactJson, type: DescMessage | undefined, isMap = false): JsonValue {
-    const isFree = FREE_FORM_TYPES.test(type?.typeName ?? '')
-    if (value instanceof ExactNumber) return isFree ? Number(value.text) : value.text
-    if (Array.isArray(value)) return value.map((item) => this.convert(item, type))
-    if (!isJsonObject(value)) return value
-    const entries = Object.entries(value)
-    if (isMap || isFree || type === undefined)
-      return Object.fromEntries(entries.map(([key, item]) => [key, this.convert(item, type)]))
-    if (type.typeName === ANY_TYPE_NAME) {
-      const { '@type': url, ...rest } = value
-      if (typeof url === 'string') {
-        const content = this.#registry.getMessage(url.slice(url.lastIndexOf('/') + 1))
-        return Object.assign({ '@type': url }, this.convert(rest, content, content === type))
-      }
-      this.hasOpaqueAny ||= entries.length > 0
-    }
-    const fields =
-      this.#fields.get(type) ??
-      new Map(
-        type.fields.flatMap((field) => [
-          [field.name, field],
-          [field.jsonName, field],
-        ]),
-      )
-    this.#fields.set(type, fields)
-    return Object.fromEntries(
-      entries.map(([key, item]) => {
-        const field = fields.get(key) ?? this.#registry.getExtension(key.slice(1, -1))
-        // Don't quote a number given for a string or bytes field, so that protobuf-es still rejects it.
-        const isText = field?.scalar === ScalarType.STRING || field?.scalar === ScalarType.BYTES
-        return [key, this.convert(item, isText ? ValueSchema : field?.message, field?.fieldKind === 'map')]
-      }),
-    )
-  }
+/** `JSON.stringify` prints -0 as 0. */
+function withSignedZeros(json: JsonValue): ExactJson {
+  if (Array.isArray(json)) return json.map(withSignedZeros)
+  if (json === null || typeof json !== 'object') return Object.is(json, -0) ? new ExactNumber('-0.0') : json
+  return Object.fromEntries(Object.entries(json).map(([key, item]) => [key, withSignedZeros(item)]))
 }

@@ -7,7 +7,7 @@ import { avroCodec } from '../../src/avro/avro-codec.ts'
 import { ENVELOPE, record, source } from './schemas.ts'
 
 const encode = (schema: unknown, value: unknown): string =>
-  Buffer.from(avroCodec(JSON.stringify(schema)).encode(value, Buffer.of())).toString('hex')
+  Buffer.from(avroCodec(JSON.stringify(schema), {}, vi.fn()).encode(value, Buffer.of())).toString('hex')
 const decode = (reader: unknown, hex: string, writer = reader): unknown =>
   avroCodec(JSON.stringify(reader)).decoderFor(source(writer))(Buffer.from(`ff${hex}`, 'hex'), 1)
 const resolve = (writer: unknown, value: unknown, reader = writer): unknown =>

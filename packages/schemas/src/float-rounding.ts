@@ -1,0 +1,45 @@
+/**
+ * Decides what happens to a number that a float or a double can't hold. Fractions are measurements, so they are rounded with a
+ * warning. Integers are ids, counts and amounts, so they are rejected.
+ */
+import { isSameNumber } from '@millrace/base'
+
+export type FloatKind = 'float' | 'double'
+type Rounding = 'exact' | 'rounded' | 'rejected'
+
+/** An integer of up to 64 bits, written without an exponent. */
+const PLAIN_INTEGER = /^-?\d{1,20}(?:\.0*)?$/
+/** The limit of `toPrecision`. */
+const DIGITS_MAX = 100
+
+/** A decimal number counts as exact if the stored value prints with the same digits, as the float 0.1 does. */
+export function roundingOfText(text: string, kind: FloatKind): Rounding {
+  const stored = kind === 'float' ? Math.fround(Number(text)) : Number(text)
+  if (!Number.isFinite(stored)) return 'rejected'
+  if (isSameNumber(String(stored), text)) return 'exact'
+  const digits = /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/\.|e.*/gi, ''))?.[0].length ?? 1
+  if (isSameNumber(stored.toPrecision(Math.min(digits, DIGITS_MAX)), text)) return 'exact'
+  return PLAIN_INTEGER.test(text) ? 'rejected' : 'rounded'
+}
+
+/** A program's number counts as exact only if the consumer gets the same double. */
+export function roundingToFloat(value: number): Rounding {
+  const stored = Math.fround(value)
+  if (stored === value || Number.isNaN(value)) return 'exact'
+  const isChangedInteger =
+    Number.isSafeInteger(value) && roundingOfText(String(value), 'float') === 'rejected'
+  return isChangedInteger || !Number.isFinite(stored) ? 'rejected' : 'rounded'
+}
+
+/** Says what a field accepts, for the error about a rejected number. */
+export function describeFloat(kind: FloatKind): string {
+  return kind === 'float'
+    ? 'a number that a float can hold (7 digits, up to 3.4e38)'
+    : 'a number that a double can hold (15 digits, up to 1.7e308)'
+}
+
+export function roundingWarning(field: string, kind: FloatKind): string {
+  return kind === 'float'
+    ? `${field} is a float, which rounds numbers to about 7 digits: round them first, as Math.fround does, or use a double`
+    : `${field} is a double, which rounds numbers to about 16 digits: round them first, or use a decimal or a string`
+}
