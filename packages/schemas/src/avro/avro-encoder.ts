@@ -15,7 +15,7 @@ import { describeFloat, roundingToFloat, roundingWarning } from '../float-roundi
 import { UnknownProperties } from '../unknown-properties.ts'
 import { avscEncoder, avscPrimitive, avscRecordWriter, type Tap, type ValueWriter } from './avsc-types.ts'
 import { rawDefaultValueOf } from './json-input.ts'
-import { type LogicalType, logicalTypeOf } from './logical-type.ts'
+import { DATE_MS_MAX, type LogicalType, logicalTypeOf } from './logical-type.ts'
 import { writeLong } from './long.ts'
 import { RecordLimits } from './record-limits.ts'
 import type { Scalar } from './scalar-reader.ts'
@@ -250,14 +250,18 @@ function withFloatCheck(write: ValueWriter, at: string, warn: Warn): ValueWriter
 }
 
 /** Only warns, because the number is stored exactly, and a program's test may use any time. */
-function withTimeCheck(write: ValueWriter, { doubtAbout }: LogicalType, at: string, warn: Warn): ValueWriter {
+function withTimeCheck(write: ValueWriter, logical: LogicalType, at: string, warn: Warn): ValueWriter {
   let hasWarned = false
   return (tap, value) => {
     write(tap, value)
     if (hasWarned || (typeof value !== 'number' && typeof value !== 'bigint')) return
-    const doubt = doubtAbout!(Number(value))
-    hasWarned = doubt !== undefined
-    if (doubt) warn(`${at}: ${doubt.problem}`)
+    const count = Number(value)
+    const isUnreadable = logical.output === 'Date' && Math.abs(count) > DATE_MS_MAX
+    const problem = isUnreadable
+      ? 'consumers fail at a timestamp that a Date cannot hold'
+      : logical.doubtAbout!(count)?.problem
+    hasWarned = problem !== undefined
+    if (hasWarned) warn(`${at}: ${problem}`)
   }
 }
 

@@ -22,7 +22,7 @@ export interface LogicalType {
   readonly isDecimal?: true
 }
 
-const DATE_MS_MAX = 8.64e15
+export const DATE_MS_MAX = 8.64e15
 
 /** Keyed by "<underlying type> <logical type>". */
 const LOGICAL_TYPES = new Map<string, LogicalType>([

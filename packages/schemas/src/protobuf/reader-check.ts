@@ -154,9 +154,7 @@ function scalarFit(writer: ScalarType, reader: ScalarType): ((value: unknown) =>
   const isText = [writer, reader].every((type) => type === ScalarType.STRING || type === ScalarType.BYTES)
   if (writer === reader || isText) return null
   const [from, to] = [integerTypeOf(writer), integerTypeOf(reader)]
-  // Zero has the same bits in all encodings of a number.
-  if (from === undefined || from.encoding !== to?.encoding)
-    return (value) => value === 0 || value === 0n || value === false
+  if (from === undefined || from.encoding !== to?.encoding) return () => false
   if (from.min >= to.min && from.max <= to.max) return null
   return (value) => BigInt(value as bigint) >= to.min && BigInt(value as bigint) <= to.max
 }
