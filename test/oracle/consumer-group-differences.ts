@@ -52,11 +52,6 @@ export const consumerGroupDifferences: readonly [string, AcceptedDifference][] =
     7: 'v5 of t:0 by a in its previous epoch: NONE',
   }),
   differing(
-    'mixed groups: a classic member joins with an id that the group does not know',
-    'a stranger that claims partitions was removed from the group, and must learn that it has lost them',
-    { 4: 'join an owner: UNKNOWN_MEMBER_ID' },
-  ),
-  differing(
     'mixed groups: a classic member names itself in OffsetFetch',
     'classic members of @platformatic/kafka send no epoch, and would fail as soon as their group is upgraded',
     { 9: 'fetch in -1: NONE' },
@@ -126,11 +121,6 @@ export const consumerGroupDifferences: readonly [string, AcceptedDifference][] =
     'mixed groups: bad classic requests are refused',
     'an unreadable subscription is a mistake of the client, not an unknown error of the server',
     { 11: 'join with an unreadable subscription: INCONSISTENT_GROUP_PROTOCOL' },
-  ),
-  differing(
-    'subscriptions: a member changes its topics',
-    'a member finishes one revocation before it is told the next, also for topics that it has dropped itself',
-    { 7: "a reads nothing: NONE 'a' 2 null true" },
   ),
   differing(
     'subscriptions: a member joins with a pattern, and drops it',

@@ -153,6 +153,18 @@ export const clientWorkarounds = {
       !clientSoftwareName.startsWith(CONFLUENT_PREFIX),
     file: 'broker/src/coordinator/group-kind.ts',
   },
+  admitRemovedMember: {
+    title: 'A removed member that still claims partitions',
+    problem:
+      'After UNKNOWN_MEMBER_ID from JoinGroup, franz-go before 1.22.4 keeps reading its partitions, and claims them in its next ' +
+      'JoinGroup. A group with both rebalance protocols would reject it forever.',
+    remedy:
+      'The group admits it as a new member, as in Kafka. Its next assignment takes away the partitions that others own.',
+    clients: "all clients except Millrace's, which get the error and treat their partitions as lost",
+    appliesTo: ({ clientSoftwareName }: Pick<ClientInfo, 'clientSoftwareName'>): boolean =>
+      clientSoftwareName !== NATIVE_CLIENT_NAME,
+    file: 'broker/src/coordinator/group-kind.ts',
+  },
   allowHeartbeatTimeout: {
     title: 'A heartbeat that times out',
     problem:

@@ -9,8 +9,15 @@ const FOR_NAMELESS = [
   'keepSilentMember',
   'nameLeaderAsReplica',
   'serveReturningConsumer',
+  'admitRemovedMember',
 ]
-const FOR_NAMED = ['holdMetadata', 'nameLeaderAsReplica', 'serveReturningConsumer', 'refreshStaleLeader']
+const FOR_NAMED = [
+  'holdMetadata',
+  'nameLeaderAsReplica',
+  'serveReturningConsumer',
+  'refreshStaleLeader',
+  'admitRemovedMember',
+]
 
 it.for([
   [NATIVE_CLIENT_NAME, 'native', 17, []],
@@ -21,7 +28,7 @@ it.for([
   ['platformatic-kafka', 'kafka', 17, ['removeAbortedBatches', ...FOR_NAMED, 'keepSilentMember']],
   ['', 'kafka', 11, [...FOR_NAMELESS, 'hideEmptyBatches', 'stopBeforeWideGap', 'keepOldClientAtLeader']],
   ['', 'kafka', 10, [...FOR_NAMELESS, 'hideEmptyBatches']],
-  ['', 'native', 17, ['assumeOneRequestInFlight', 'keepSilentMember']],
+  ['', 'native', 17, ['assumeOneRequestInFlight', 'keepSilentMember', 'admitRemovedMember']],
 ] as const)(
   '"%s" on the %s wire with Fetch v%i gets only its own workarounds',
   ([clientSoftwareName, wire, apiVersion, expected]) => {

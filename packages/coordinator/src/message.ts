@@ -53,6 +53,8 @@ export interface Requester {
   readonly heartbeatsInBackground?: boolean
   /** True if the client's library waits only one heartbeat interval for the response to ConsumerGroupHeartbeat. */
   readonly intervalIsTimeout?: boolean
+  /** Whether the client library is known to drop its partitions when JoinGroup returns UNKNOWN_MEMBER_ID. */
+  readonly dropsPartitionsIfUnknown?: boolean
   /** The client's topic ACLs, which limit what its subscription regex can match. Absent if all topics are allowed. */
   readonly topicAccess?: TopicAccess
 }

@@ -71,6 +71,7 @@ export interface From {
   readonly connectionId?: number
   readonly clientId?: string
   readonly intervalIsTimeout?: boolean
+  readonly dropsPartitionsIfUnknown?: boolean
   readonly topicAccess?: TopicAccess
   readonly heartbeatsInBackground?: boolean
 }
@@ -224,6 +225,7 @@ export class GroupDriver {
       heartbeatsInBackground = true,
       topicAccess,
       intervalIsTimeout,
+      dropsPartitionsIfUnknown,
     }: From = {},
   ): Sent<N> {
     const header = { correlationId: 1, clientId }
@@ -244,6 +246,7 @@ export class GroupDriver {
         heartbeatsInBackground,
         topicAccess,
         intervalIsTimeout,
+        dropsPartitionsIfUnknown,
       },
       memberUuid: `uuid${requestId}`,
     })

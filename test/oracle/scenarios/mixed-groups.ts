@@ -121,6 +121,38 @@ export const mixedGroups = [
     await group.join('an owner', { memberId: 'z', ...group.classic([0]) })
   }),
 
+  consumerScenario(
+    'a removed classic member joins again with its partitions',
+    async (group, { connection }) => {
+      await beginMixed(group)
+      const { groupId, memberId } = group.member('x')
+      await connection.request('LeaveGroup', 3, { groupId, members: [{ memberId }] })
+      await group.settle('a')
+      await group.join('x', group.classic([0, 1]))
+      await group.sync('x')
+      await group.settle('a')
+      await group.join('x', group.classic())
+      await group.sync('x')
+      await group.show()
+    },
+  ),
+
+  consumerScenario('a classic member drops a topic while it gives up partitions', async (group) => {
+    await group.createTopic('u', 2)
+    await beginClassic(group)
+    await group.enter('a')
+    for (const [owned, topic] of [
+      [ALL, 't'],
+      [ALL, 'u'],
+      [[], 'u'],
+    ] as const) {
+      await group.join('x', group.classic(owned, { topics: [topic] }))
+      await group.sync('x')
+      await group.beat('a')
+    }
+    await group.show()
+  }),
+
   consumerScenario('a classic member names itself in OffsetFetch', async (group, { connection }) => {
     await beginMixed(group)
     const { groupId, memberId, generationId } = group.member('x')

@@ -1,5 +1,5 @@
 /** Judges one group coordinator, for one leader epoch, by the events that it gets and the effects that it returns. */
-import type { Offset, Rng } from '@millrace/base'
+import type { Offset, Rng, Uuid } from '@millrace/base'
 import { type CoordinatorRecord, ErrorCode, type ResponseInputOf } from '@millrace/protocol'
 import type {
   CoordinatorEffect,
@@ -21,6 +21,8 @@ export interface CoreObserver {
   violate(invariant: string, details: string): void
   /** Whether faults may have taken acknowledged records, and with them a partition's owner. */
   mayHaveLost(): boolean
+  /** Undefined if the topic is deleted, or no controller is active. */
+  topicName(topicId: Uuid): string | undefined
   count(what: Counted): void
   onRemoved(memberId: string): void
 }
@@ -110,6 +112,7 @@ export class CoreWatch {
       const offset = (endOffset - records.length + index) as Offset
       this.#add({ offset, record, ...(producer && { producerId: producer.producerId }) })
     }
+    this.#checkSubscription(records)
     for (const { groupId, group, memberIds, wasClassic } of before) {
       const shared = group.sharedPartition()
       if (shared !== null) this.#observer.violate('one-owner', `${groupId}: ${shared}`)
@@ -117,6 +120,22 @@ export class CoreWatch {
       for (const memberId of removed) this.#observer.onRemoved(memberId)
       if (wasClassic !== (group.groupEpoch === null) && removed.length < memberIds.length)
         this.#observer.count(wasClassic ? 'upgrades' : 'downgrades')
+    }
+  }
+
+  /** The last member record is the requester's. The others are those of members that an upgrade has carried over. */
+  #checkSubscription(records: readonly CoordinatorRecord[]): void {
+    const record = records.findLast(({ type }) => type === 'ConsumerGroupMemberMetadata')
+    if (record?.type !== 'ConsumerGroupMemberMetadata' || record.value === null) return
+    const { key, value } = record
+    if (value.subscribedTopicRegex) return
+    for (const name of this.#group(key.groupId).members.get(key.memberId)?.assigned ?? []) {
+      const topic = this.#observer.topicName(name.slice(0, name.lastIndexOf('/')) as Uuid)
+      if (topic !== undefined && !value.subscribedTopicNames.includes(topic))
+        this.#observer.violate(
+          'assignment-subscribed',
+          `${key.memberId} has dropped ${topic}, and is assigned ${name}`,
+        )
     }
   }
 

@@ -40,6 +40,7 @@ export class GroupWatch implements Disposable {
       rng: cluster.world.rng('remainders'),
       violate: (invariant, details) => cluster.checks.violate(invariant, details),
       mayHaveLost,
+      topicName: (topicId) => cluster.active?.quorum!.image.topics.byId(topicId)?.name,
       count: (what) => void (this.counts[what] += 1),
       onRemoved: (memberId) => this.claims.onRemoved(memberId),
     }

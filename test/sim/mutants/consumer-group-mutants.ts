@@ -144,6 +144,40 @@ export const consumerGroupMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'removed-member-rejected-forever',
+    trap: 0,
+    foundBy: 'scenario consumer-group-removed-classic-member',
+    title:
+      'A mixed group rejects a removed member for as long as it claims partitions, so it reads them forever',
+    edits: [
+      {
+        file: `${COORDINATOR}/mixed/classic-join.ts`,
+        find: ' && requester.dropsPartitionsIfUnknown === true',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'removed-member-not-told',
+    trap: 0,
+    foundBy: 'scenario consumer-group-removed-own-member',
+    title: "Millrace's member returns to a mixed group without learning that it has lost its partitions",
+    edits: [{ file: `${COORDINATOR}/mixed/classic-join.ts`, find: ' || mustDropPartitions', replace: '' }],
+  },
+  {
+    id: 'dropped-topic-stays-assigned',
+    trap: 0,
+    foundBy: 'scenario consumer-group-dropped-topic',
+    title: 'A member that drops a topic during a handover is still assigned that topic',
+    edits: [
+      {
+        file: `${COORDINATOR}/consumer/reconcile.ts`,
+        find: 'dropped.length === 0',
+        replace: 'dropped.length >= 0',
+      },
+    ],
+  },
+  {
     id: 'new-cluster-ends-members',
     trap: 0,
     foundBy: 'scenario consumer-group-new-cluster',

@@ -2,16 +2,18 @@
 import { assert, type Env } from '@millrace/base'
 import { FEATURE_LEVEL_MAX, FEATURE_NAME } from '@millrace/metadata'
 import { Producer } from '@millrace/producer-client'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, NATIVE_CLIENT_NAME } from '@millrace/protocol'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { GroupWatch } from '../groups/group-watch.ts'
 import type { ProtocolPlan } from '../groups/protocol-plan.ts'
+import { RawClassicMember } from '../groups/raw-classic-member.ts'
 import { GROUP, RawMember, REVOKE_MS, TOPIC } from '../groups/raw-member.ts'
 import { GroupHistory } from '../workload/group-history.ts'
 import { SESSION_MS, SimMember } from '../workload/sim-member.ts'
 import { RawClient } from './raw-client.ts'
 import { ScriptedClient } from './scripted-client.ts'
 import { restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
+import { OLD_FRANZ_GO } from './third-party-client.ts'
 
 const PARTITIONS = 6
 const SETTLED_MS = 30_000
@@ -128,6 +130,51 @@ const reordered = watched(
   },
 )
 
+/** Each of the two members has half of the partitions. */
+function beginMixed(cluster: SimCluster, software = OLD_FRANZ_GO) {
+  const [modern, classic] = [new RawMember(cluster, 'modern'), new RawClassicMember(cluster, software)]
+  modern.awaitPartitions(PARTITIONS)
+  modern.awaitPartitions(PARTITIONS / 2, () => classic.join())
+  modern.heartbeat()
+  classic.owned = classic.join()!
+  return { modern, classic }
+}
+
+const removedClassic = watched(
+  'removed-classic-member',
+  'a removed classic member that keeps its partitions gets back in, and is told to give them up',
+  (cluster) => {
+    const { modern, classic } = beginMixed(cluster)
+    classic.remove()
+    modern.awaitPartitions(PARTITIONS)
+    const assigned = classic.join() ?? classic.join() ?? classic.join()
+    assert(assigned !== null, 'the member is rejected with every id')
+    assert(assigned.length === 0, "the member is assigned another member's partitions")
+  },
+)
+
+const removedOwn = watched(
+  'removed-own-member',
+  "Millrace's classic member is told that it has lost its partitions",
+  (cluster) => {
+    const { classic } = beginMixed(cluster, { ...OLD_FRANZ_GO, clientSoftwareName: NATIVE_CLIENT_NAME })
+    classic.remove()
+    assert(classic.join() === null, 'the member is admitted with partitions that it has lost')
+  },
+)
+
+const droppedTopic = watched(
+  'dropped-topic',
+  'a classic member that drops a topic during a handover is no longer assigned that topic',
+  (cluster) => {
+    const { classic } = beginMixed(cluster)
+    new RawMember(cluster, 'third').heartbeat()
+    classic.join()
+    classic.topics = ['other']
+    assert(classic.join()?.length === 0, 'the member is assigned the topic that it has dropped')
+  },
+)
+
 /** Starts three of our own consumers, which always have a message in hand. */
 function startBusyMembers(cluster: SimCluster, { claims }: GroupWatch, protocols: ProtocolPlan): SimMember[] {
   const { world, bootstrap, checks } = cluster
@@ -238,6 +285,9 @@ export const consumerGroupScenarios: readonly ScriptedScenario[] = [
   silent,
   grown,
   reordered,
+  removedClassic,
+  removedOwn,
+  droppedTopic,
   rolling,
   cutOff,
   early,

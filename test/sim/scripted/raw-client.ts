@@ -16,11 +16,11 @@ export class RawClient {
   #clients: Clients | null = null
 
   /** @param name the name of its machine */
-  constructor({ world, bootstrap }: SimCluster, name: string) {
+  constructor({ world, bootstrap }: SimCluster, name: string, more: { readonly wire?: 'kafka' } = {}) {
     this.#world = world
     this.#machine = world.addNode(name)
     this.#machine.start((env) => {
-      const options = { bootstrap, clientId: name, env, allowAutoTopicCreation: false }
+      const options = { bootstrap, clientId: name, env, allowAutoTopicCreation: false, ...more }
       this.#clients = { admin: new Admin(options), cluster: new Cluster(options) }
     })
     world.runFor(1)

@@ -104,6 +104,7 @@ export function createGroupKind(
         clientHost: `/${requester.remote.host.replace(/^::ffff:/, '')}`,
         connectionId,
         heartbeatsInBackground: !clientWorkarounds.keepSilentMember.appliesTo(connection ?? {}),
+        dropsPartitionsIfUnknown: !clientWorkarounds.admitRemovedMember.appliesTo(connection ?? {}),
         intervalIsTimeout:
           request.api === 'ConsumerGroupHeartbeat' &&
           clientWorkarounds.allowHeartbeatTimeout.appliesTo(connection ?? {}),

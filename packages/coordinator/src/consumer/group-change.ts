@@ -5,7 +5,7 @@
  * A large write may take several batches, and a crash may keep only the first ones. So the records are ordered: the
  * group's epoch comes first, and the target's epoch comes after the targets. A partly written assignment is then recomputed.
  */
-import type { Offset } from '@millrace/base'
+import type { Offset, Uuid } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
@@ -16,12 +16,13 @@ import {
   STATIC_LEAVE_EPOCH,
   JOIN_EPOCH,
   BLANK_MEMBER_METADATA,
+  MemberState,
   sameMetadata,
   sameNames,
   sameSubscription,
 } from './consumer-member.ts'
 import type { MemberTarget } from './partitions.ts'
-import { reconcile, type ReportedMemberState } from './reconcile.ts'
+import { reconcile, type ReportedMemberState, revokeUnsubscribed } from './reconcile.ts'
 import {
   currentAssignmentRecord,
   resolvedRegexRecord,
@@ -113,17 +114,18 @@ export class GroupChange {
     if (sameSubscription(before ?? BLANK_MEMBER_METADATA, member)) return
     this.#bumpsEpoch = true
     this.#changesSubscription = true
-    this.#mustAssignNow = !this.#subscribesToAll(member, this.targetAssignment(memberId))
+    const target = this.targetAssignment(memberId)
+    this.#mustAssignNow = target.size > 0 && ![...target.keys()].every(this.#subscriptionTest(member))
   }
 
-  #subscribesToAll(member: MemberMetadata, target: MemberTarget): boolean {
-    if (target.size === 0) return true
+  /** A deleted topic passes the test, because its name is no longer known. */
+  #subscriptionTest(member: MemberMetadata): (topicId: Uuid) => boolean {
     const matches = member.permittedMatches ?? this.matchedTopics(member.subscribedTopicRegex ?? '') ?? []
     const names = new Set([...member.subscribedTopicNames, ...matches])
-    return [...target.keys()].every((topicId) => {
+    return (topicId) => {
       const topic = this.#context.topics.byId(topicId)
       return topic === undefined || names.has(topic.name)
-    })
+    }
   }
 
   setCurrentAssignment(memberId: string, current: CurrentAssignment): void {
@@ -163,7 +165,11 @@ export class GroupChange {
   reconcileMember(memberId: string, report: ReportedMemberState): void {
     this.#updateTarget()
     const goal = { target: this.targetAssignment(memberId), assignmentEpoch: this.#assignmentEpoch }
-    this.setCurrentAssignment(memberId, reconcile(this.base, this.currentAssignment(memberId), goal, report))
+    let next = reconcile(this.base, this.currentAssignment(memberId), goal, report)
+    const changedMember = this.#members.get(memberId)
+    if (changedMember !== undefined && next.state === MemberState.UNREVOKED)
+      next = revokeUnsubscribed(next, this.#subscriptionTest(changedMember))
+    this.setCurrentAssignment(memberId, next)
   }
 
   #updateTarget(): void {

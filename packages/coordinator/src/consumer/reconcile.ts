@@ -2,8 +2,10 @@
  * Moves one member a step toward its target assignment. First the member revokes the partitions that are not in its target. Then
  * it advances to the target assignment's epoch, and gets each new partition as soon as no other member owns it. So a partition
  * never has two owners, and the member goes on consuming the partitions that it keeps.
+ *
+ * A member finishes one revocation before it is told the next. The exception is a topic that it has unsubscribed from.
  */
-import type { Uuid } from '@millrace/base'
+import { assert, type Uuid } from '@millrace/base'
 import { type CurrentAssignment, MemberState } from './consumer-member.ts'
 import {
   type OwnedPartitions,
@@ -56,6 +58,25 @@ export function reconcile(
   if (!isChanged && state === current.state && current.memberEpoch === assignmentEpoch) return current
   const assigned = isChanged ? kept : current.assigned
   return { memberEpoch: assignmentEpoch, previousMemberEpoch, state, assigned, revoking: NO_PARTITIONS }
+}
+
+/**
+ * Adds the partitions of unsubscribed topics to the member's pending revocation (KAFKA-19431). Java's classic consumer ignores an
+ * assignment that has such a topic, so it would never finish the revocation.
+ */
+export function revokeUnsubscribed(
+  current: CurrentAssignment,
+  isSubscribed: (topicId: Uuid) => boolean,
+): CurrentAssignment {
+  assert(current.state === MemberState.UNREVOKED, 'the member has no pending revocation')
+  const dropped = [...current.assigned].filter(([topicId]) => !isSubscribed(topicId))
+  if (dropped.length === 0) return current
+  const [assigned, revoking] = [new Map(current.assigned), new Map(current.revoking)]
+  for (const [topicId, partitions] of dropped) {
+    assigned.delete(topicId)
+    revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...partitions]))
+  }
+  return { ...current, assigned, revoking }
 }
 
 function isRevocationPending(owned: ReportedMemberState['owned'], revoking: OwnedPartitions): boolean {

@@ -37,10 +37,11 @@ export function handleMixedJoin(join: JoinContext & GroupContext, stored: Stored
   const change = new GroupChange(join, stored)
   if (request.memberId !== '') {
     const known = validateMember(stored, memberId, groupInstanceId)
-    // Ids handed out with MEMBER_ID_REQUIRED are not tracked, so an unknown id may belong to a new member. But if the member owns
-    // partitions, it was removed from the group and must get an error.
-    const mayBeNew = groupInstanceId === null && translated.owned.length === 0
-    if (typeof known === 'number' && !mayBeNew) return rejectJoin(join, known)
+    // Ids handed out with MEMBER_ID_REQUIRED are not tracked, so an unknown id joins as a new member, as in Kafka. A member that
+    // also claims partitions was removed from the group. It gets an error only if that is sure to make it drop them.
+    const mustDropPartitions = translated.owned.length > 0 && requester.dropsPartitionsIfUnknown === true
+    if (typeof known === 'number' && (groupInstanceId !== null || mustDropPartitions))
+      return rejectJoin(join, known)
   } else if (formerId !== undefined) change.replaceStaticMember(formerId, memberId)
   else if (stored.members.size >= join.live.config.consumerMaxSize)
     return rejectJoin(join, ErrorCode.GROUP_MAX_SIZE_REACHED)

@@ -55,7 +55,7 @@ export class Member {
 /** It rebalances cooperatively. */
 export class ClassicMember {
   readonly driver: GroupDriver
-  readonly from = { connectionId: ++lastConnectionId }
+  from: From = { connectionId: ++lastConnectionId }
   readonly memberId: string
   generationId: number
   owned: number[] = []

@@ -43,11 +43,36 @@ it('a dead classic member is noticed by its connection, across both changes', ()
   expect([describeGroup(driver).groupState, driver.core.live.bytes]).toEqual(['Empty', 0])
 })
 
-it('a removed classic member learns that its partitions are gone', () => {
-  const { driver, classic } = mixed()
+it('a removed classic member joins as a new one, and gets no partition that another member has', () => {
+  const { driver, classic, modern } = mixed()
   driver.advance(30_000)
   expect(memberIds(driver)).toEqual(['modern'])
+  expect(settle(modern)[0].owned).toHaveLength(4)
+  expect(classic.join().errorCode).toBe(0)
+  classic.sync()
+  expect(classic.owned).toEqual([])
+  expect(settle(classic, modern).map(({ owned }) => owned.length)).toEqual([2, 2])
+})
+
+it('a removed classic member gets an error if that makes it drop its partitions', () => {
+  const { driver, classic } = mixed()
+  classic.from = { ...classic.from, dropsPartitionsIfUnknown: true }
+  driver.advance(30_000)
   expect(classic.join().errorCode).toBe(ErrorCode.UNKNOWN_MEMBER_ID)
+  classic.owned = []
+  expect(classic.join().errorCode).toBe(0)
+})
+
+it('a member that drops a topic during a handover is told so at once, and keeps it until it lets go', () => {
+  const driver = new GroupDriver()
+  const [first] = settle(new Member(driver, 'first'))
+  const second = new Member(driver, 'second')
+  second.beat()
+  first.send()
+  expect(first.send({ subscribedTopicNames: ['u'] }).assignment.topicPartitions).toEqual([])
+  expect(settle(second)[0].owned).toEqual([])
+  first.send({ subscribedTopicNames: ['u'], topicPartitions: [] })
+  expect(settle(second)[0].owned).toEqual([0, 1, 2, 3])
 })
 
 it('the rebalance after the way back survives a failover', () => {
