@@ -2,6 +2,7 @@ import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 
 /** See ../group-client.ts. With an output topic as the sixth argument, it copies its records there in transactions. */
@@ -19,7 +20,8 @@ public class Member {
     try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
         var producer = output == null ? null : startProducer(args[0])) {
       if (args[3].startsWith("^")) consumer.subscribe(new SubscriptionPattern(args[3]));
-      else consumer.subscribe(List.of(args[3]));
+      else if (output == null) consumer.subscribe(List.of(args[3]));
+      else consumer.subscribe(List.of(args[3]), new RevokeInPoll());
       var heartbeats = consumer.metrics().values().stream()
           .filter(metric -> metric.metricName().name().equals("heartbeat-total")).findFirst().orElseThrow();
       for (int printed = 0; !isStopping; ) {
@@ -34,6 +36,16 @@ public class Member {
         for (; printed < (double) heartbeats.metricValue(); printed++) System.out.println("heartbeat");
       }
     }
+  }
+
+  /**
+   * Without a listener, the consumer's background thread gives up partitions in the middle of a transaction, whose offsets any
+   * broker then rejects with ILLEGAL_GENERATION. With one, it waits for the next poll.
+   */
+  static class RevokeInPoll implements ConsumerRebalanceListener {
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
   }
 
   static KafkaProducer<String, String> startProducer(String bootstrap) {
