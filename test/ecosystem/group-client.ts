@@ -15,7 +15,7 @@ export type Client = (typeof CLIENTS)[number]
 export type Commands = Readonly<Record<Client, readonly string[]>>
 
 /** It contains librdkafka. */
-const CONFLUENT_KAFKA = 'confluent-kafka==2.16.2'
+export const CONFLUENT_KAFKA = 'confluent-kafka==2.16.2'
 
 const source = (name: string): string => join(import.meta.dirname, 'group-clients', name)
 

@@ -1,122 +1,145 @@
 /**
  * Clients read from the follower in their rack (KIP-392), and neither stall, skip nor repeat when it fails. Broker 1 leads,
- * and each client has its own topic. A client that stays with a failed follower does so for five minutes.
+ * and each client has its own topic. A client that stays with a failed follower does so for five minutes or more.
  */
 import { spawn } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as delay } from 'node:timers/promises'
 import { Producer } from '@millrace/producer-client'
-import kafkajs from 'kafkajs'
-import { expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { installedMain } from '../rig/installed-main.ts'
-import { SHORT_RUN_JVM } from '../rig/java.ts'
-import { FOLLOWER_BYTES_OUT, startRackCluster } from '../rig/rack-cluster.ts'
+import { BYTES_OUT, FOLLOWER_BYTES_OUT, startRackCluster } from '../rig/rack-cluster.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
-import { findKcat } from '../rig/tool.ts'
-import { kafkaClassPath } from './java-program.ts'
+import { installRackClients, type RackCommand } from './rack-client.ts'
 
 const RACK = 'rack-2'
-const TOPICS = ['kcat', 'java', 'kafkajs', 'millrace']
 const PATIENCE = { timeout: WAIT_MS, interval: 500 }
-const SETTINGS = {
-  shards: 2,
-  'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
-  'broker.session.timeout.ms': 6000,
-  'offsets.topic.num.partitions': 1,
-}
+const SETTINGS = { shards: 2, 'broker.session.timeout.ms': 6000, 'offsets.topic.num.partitions': 1 }
+const RACK_AWARE = { 'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector' }
+/** They would wait for a dead follower, so they read from the leader unless the selector is set. */
+const KEPT_AT_LEADER = ['kcat', 'kafkajs']
+/** The load lasts 15 s, in which @platformatic/kafka asks the leader again at least twice. */
+const LOAD = { records: 60, pauseMs: 250 }
 
-function linesOf(program: string, args: readonly string[]): string[] {
+const millrace = installedMain()
+const folder = mkdtempSync(join(tmpdir(), 'millrace-rack-clients-'))
+let commands: Readonly<Record<string, RackCommand>>
+beforeAll(async () => {
+  commands = await installRackClients(folder, millrace)
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function startReader(running: AsyncDisposableStack, [program, ...args]: readonly string[]): string[] {
   const lines: string[] = []
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] })
+  const child = spawn(program!, args, { stdio: ['ignore', 'pipe', 'ignore'] })
   createInterface(child.stdout).on('line', (line) => lines.push(line))
-  onTestFinished(() => void child.kill('SIGKILL'))
+  running.defer(() => void child.kill('SIGKILL'))
   return lines
 }
 
-async function readWithKafkajs(bootstrap: string): Promise<{ values: string[] } & AsyncDisposable> {
-  const values: string[] = []
-  const kafka = new kafkajs.Kafka({
-    brokers: [bootstrap],
-    logLevel: kafkajs.logLevel.NOTHING,
-    connectionTimeout: 30_000,
-  })
-  const consumer = kafka.consumer({ groupId: 'kafkajs', rackId: RACK, maxWaitTimeInMs: 500 })
-  await consumer.subscribe({ topic: 'kafkajs', fromBeginning: true })
-  await consumer.run({
-    eachMessage: ({ message }) => Promise.resolve(void values.push(String(message.value))),
-  })
-  return { values, [Symbol.asyncDispose]: () => consumer.disconnect() }
-}
-
-it('clients leave a follower that is moved, cut off or killed, and return to it', async ({ skip }) => {
-  const [kcat, classPath] = [findKcat(), kafkaClassPath(['kafka-clients'])]
-  if (kcat === null || classPath === null) return skip('kcat, Java or Maven is not installed')
-  await using racks = await startRackCluster({ proxied: true, settings: SETTINGS })
+async function startReaders(running: AsyncDisposableStack, clients: readonly string[], settings = {}) {
+  const racks = running.use(await startRackCluster({ proxied: true, settings: { ...SETTINGS, ...settings } }))
   const { cluster } = racks
   const bootstrap = `127.0.0.1:${cluster.node(1).publicPort}`
-  await using admin = cluster.admin()
-  await using producer = new Producer({ bootstrap })
-  await admin.createTopics(TOPICS.map((name) => ({ name, assignments: [[1, 2, 3]] })))
-  // A failover of its coordinator could make kafkajs repeat records.
+  const [admin, producer] = [running.use(cluster.admin()), running.use(new Producer({ bootstrap }))]
+  await admin.createTopics(clients.map((name) => ({ name, assignments: [[1, 2, 3]] })))
+  // A failover of their coordinator could make the members of groups repeat records.
   await admin.listGroupOffsets('kafkajs')
   await admin.alterPartitionReassignments([{ topic: '__consumer_offsets', partition: 0, replicas: [1, 3] }])
-  await using member = await readWithKafkajs(bootstrap)
-  const source = join(import.meta.dirname, 'RackConsumer.java')
-  const read = {
-    kcat: linesOf(kcat, ['-CuE', '-b', bootstrap, '-t', 'kcat', '-X', `client.rack=${RACK}`]),
-    java: linesOf('java', [...SHORT_RUN_JVM, '-cp', classPath, source, bootstrap, 'java', RACK]),
-    kafkajs: member.values,
-    millrace: linesOf(process.execPath, [
-      installedMain(),
-      'consume',
-      'millrace',
-      '--bootstrap',
-      bootstrap,
-      '--rack',
-      RACK,
-    ]),
-  }
+  const read = new Map(
+    clients.map((name) => [name, startReader(running, commands[name]!(bootstrap, name, RACK))]),
+  )
   const sent: string[] = []
   const send = async (step: string): Promise<void> => {
     const value = `${sent.length} ${step}`
     sent.push(value)
-    await Promise.all(TOPICS.map((topic) => producer.send(topic, { value })))
+    await Promise.all(clients.map((topic) => producer.send(topic, { value })))
   }
-  const expectRead = async (step: string): Promise<void> => {
+  const bytes = (broker: number, metric: string): Promise<number[]> =>
+    Promise.all(clients.map((topic) => racks.counter(broker, metric, topic)))
+  const expectRead = async (step: string, judged = clients): Promise<void> => {
     await send(step)
-    await expect.poll(() => read, PATIENCE).toEqual(Object.fromEntries(TOPICS.map((topic) => [topic, sent])))
+    const differing = () =>
+      judged.map((name) => [name, read.get(name)!]).filter(([, lines]) => String(lines) !== String(sent))
+    await expect
+      .poll(differing, { ...PATIENCE, message: `${sent.length} records, the last "${step}"` })
+      .toEqual([])
   }
-  const served = () => Promise.all(TOPICS.map((topic) => racks.counter(2, FOLLOWER_BYTES_OUT, topic)))
-  const expectAtFollower = async (topics = TOPICS): Promise<void> => {
-    const before = await served()
-    const elsewhere = async (): Promise<string[]> => {
-      await send('near')
-      const now = await served()
-      return TOPICS.filter((topic, i) => topics.includes(topic) && now[i] === before[i])
-    }
-    await expect.poll(elsewhere, PATIENCE).toEqual([])
+  return {
+    cluster,
+    expectRead,
+    async expectAtFollower(judged = clients): Promise<void> {
+      const before = await bytes(2, FOLLOWER_BYTES_OUT)
+      const elsewhere = async (): Promise<string[]> => {
+        await send('near')
+        const now = await bytes(2, FOLLOWER_BYTES_OUT)
+        return clients.filter((name, i) => judged.includes(name) && now[i] === before[i])
+      }
+      await expect.poll(elsewhere, PATIENCE).toEqual([])
+    },
+    /** @returns for each client, the percentage of a steady load that it reads from the follower */
+    async measureShares(): Promise<Record<string, number>> {
+      const count = () => Promise.all([bytes(1, BYTES_OUT), bytes(2, FOLLOWER_BYTES_OUT)])
+      const before = await count()
+      for (let i = 0; i < LOAD.records; i++) await Promise.all([send('load'), delay(LOAD.pauseMs)])
+      await expectRead('loaded')
+      const [far, near] = (await count()).map((after, side) => after.map((sum, i) => sum - before[side]![i]!))
+      return Object.fromEntries(
+        clients.map((name, i) => [name, Math.round((100 * near![i]!) / (near![i]! + far![i]!))]),
+      )
+    },
+    async moveTo(replicas: number[]): Promise<void> {
+      await admin.alterPartitionReassignments(clients.map((topic) => ({ topic, partition: 0, replicas })))
+      await expect.poll(() => admin.listPartitionReassignments(), PATIENCE).toEqual([])
+    },
   }
-  const moveTo = async (replicas: number[]): Promise<void> => {
-    await admin.alterPartitionReassignments(TOPICS.map((topic) => ({ topic, partition: 0, replicas })))
-    await expect.poll(() => admin.listPartitionReassignments(), PATIENCE).toEqual([])
-  }
+}
 
-  await expectRead('first')
-  await expectAtFollower()
-  await moveTo([1, 3])
-  await expectRead('moved')
-  await moveTo([1, 2, 3])
-  await expectAtFollower()
+it('by default, clients read from their rack, continue when the follower is killed, and return to it', async () => {
+  await using running = new AsyncDisposableStack()
+  const clients = Object.keys(commands)
+  const redirected = clients.filter((name) => !KEPT_AT_LEADER.includes(name))
+  const readers = await startReaders(running, clients)
+  await readers.expectRead('first')
+  await readers.expectAtFollower(redirected)
+  const before = await readers.measureShares()
+  await readers.cluster.node(2).kill()
+  await readers.expectRead('killed')
+  await readers.cluster.startAll()
+  await readers.expectRead('restarted')
+  await readers.expectAtFollower(redirected)
+  const after = await readers.measureShares()
+  console.table(
+    Object.fromEntries(
+      clients.map((name) => [name, { '% from its rack': before[name], '% after the restart': after[name] }]),
+    ),
+  )
+  for (const shares of [before, after])
+    expect(clients.filter((name) => shares[name]! < 80)).toEqual(KEPT_AT_LEADER)
+})
+
+it('with the selector set, all clients leave a follower that is moved or cut off, and return to it', async () => {
+  await using running = new AsyncDisposableStack()
+  const clients = Object.keys(commands)
+  const readers = await startReaders(running, clients, RACK_AWARE)
+  const { cluster } = readers
+  const allBut = (...names: readonly string[]): string[] => clients.filter((name) => !names.includes(name))
+  await readers.expectRead('first')
+  await readers.expectAtFollower()
+  await readers.moveTo([1, 3])
+  await readers.expectRead('moved')
+  await readers.moveTo([1, 2, 3])
+  await readers.expectAtFollower()
   cluster.isolate(cluster.node(2))
-  await expectRead('cut off')
+  await readers.expectRead('cut off')
   cluster.heal()
   // kafkajs may stall when it is sent to a broker that has just come back, so it is not judged from here on.
-  await expectAtFollower(['kcat', 'java', 'millrace'])
+  await readers.expectAtFollower(allBut('kafkajs'))
   await cluster.node(2).kill()
-  await send('killed')
-  await expect.poll(() => [read.java, read.millrace], PATIENCE).toEqual([sent, sent])
-  // kcat waits for a dead follower, which is why it needs the selector to be set.
+  await readers.expectRead('killed', allBut(...KEPT_AT_LEADER))
   await cluster.startAll()
-  await send('restarted')
-  await expect.poll(() => [read.kcat, read.java, read.millrace], PATIENCE).toEqual([sent, sent, sent])
+  await readers.expectRead('restarted', allBut('kafkajs'))
 })

@@ -8,7 +8,10 @@ import type { Requester } from '@millrace/net'
 import { NATIVE_CLIENT_NAME } from '@millrace/protocol'
 
 /** What a request says about its client library. The name comes from ApiVersions (KIP-511), and may be empty. */
-type ClientInfo = Pick<Requester, 'wire' | 'clientSoftwareName' | 'apiVersion'>
+type ClientInfo = Pick<
+  Requester,
+  'wire' | 'clientSoftwareName' | 'clientSoftwareVersion' | 'apiVersion' | 'apiVersionsVersion'
+>
 
 /** One workaround. Its text fields are Markdown, for the generated reference page. */
 interface ClientWorkaround {
@@ -33,6 +36,13 @@ const CONFLUENT_PREFIX = 'confluent-kafka-'
 
 function isThirdPartyClient({ wire, clientSoftwareName }: ClientInfo): boolean {
   return wire !== 'native' && clientSoftwareName !== NATIVE_CLIENT_NAME
+}
+
+/** @param version such as `v1.21.5`. One in another form, such as `unknown`, counts as older. */
+function isOlderThan(version: string, release: readonly [number, number, number]): boolean {
+  const numbers = /^v?(\d+)\.(\d+)\.(\d+)$/.exec(version)?.slice(1).map(Number) ?? [0, 0, 0]
+  const index = numbers.findIndex((number, i) => number !== release[i])
+  return index >= 0 && numbers[index]! < release[index]!
 }
 
 export const clientWorkarounds = {
@@ -73,17 +83,42 @@ export const clientWorkarounds = {
     problem:
       'kafkajs and librdkafka 2.0 wait up to five minutes for a dead follower before they ask the leader.',
     remedy: 'The leader names no follower to them, unless `replica.selector.class` is set.',
-    clients: 'clients that use Fetch version 11 without a leader epoch',
-    appliesTo: ({ apiVersion }: ClientInfo): boolean => apiVersion === 11,
+    clients:
+      'clients that use Fetch version 11 without a leader epoch, except aiokafka, which is recognized by ApiVersions version 0',
+    appliesTo: ({ apiVersion, apiVersionsVersion }: ClientInfo): boolean =>
+      apiVersion === 11 && apiVersionsVersion !== 0,
+    file: 'broker/src/handlers/replica-selector.ts',
+  },
+  recallFromDeadFollower: {
+    title: 'A consumer that leaves a dead follower only for a new leader epoch',
+    problem: 'franz-go before 1.22.4 waits 30 minutes for a dead follower, unless the leader epoch changes.',
+    remedy:
+      'When a follower to which it has sent such a client leaves the ISR, the leader starts a new epoch. ' +
+      "The partition's other clients refresh their metadata and retry, as after a reassignment.",
+    clients: 'franz-go before 1.22.4',
+    appliesTo: ({ clientSoftwareName, clientSoftwareVersion = '' }: ClientInfo): boolean =>
+      clientSoftwareName === 'kgo' && isOlderThan(clientSoftwareVersion, [1, 22, 4]),
     file: 'broker/src/handlers/replica-selector.ts',
   },
   serveReturningConsumer: {
     title: "A follower that the consumer can't reach",
     problem:
       'The client asks the leader again, with the same rack, and would be sent to the same follower forever.',
-    remedy: 'From 1 s to 30 s after it has named a follower, the leader serves that connection itself.',
+    remedy:
+      'If the client is back after more than 1 s and has read none of the waiting records, the leader serves it for 30 s.',
     clients: "all clients except Millrace's, which leave their rack out instead",
     appliesTo: isThirdPartyClient,
+    file: 'broker/src/handlers/replica-selector.ts',
+  },
+  refreshUnknownFollower: {
+    title: 'A follower that the consumer does not know yet',
+    problem:
+      "kafka-python ignores a follower that is missing from its metadata, such as one that has just restarted. It doesn't refresh " +
+      'the metadata for five minutes.',
+    remedy:
+      'Before the leader starts to serve such a client, it returns NOT_LEADER_OR_FOLLOWER once, which causes a refresh.',
+    clients: 'kafka-python',
+    appliesTo: ({ clientSoftwareName }: ClientInfo): boolean => clientSoftwareName === 'kafka-python',
     file: 'broker/src/handlers/replica-selector.ts',
   },
   nameLeaderAsReplica: {

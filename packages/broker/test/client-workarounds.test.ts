@@ -24,7 +24,7 @@ it.for([
   ['apache-kafka-java', 'kafka', 17, FOR_NAMED],
   ['librdkafka', 'kafka', 12, [...FOR_NAMED, 'allowHeartbeatTimeout']],
   ['confluent-kafka-python', 'kafka', 16, [...FOR_NAMED, 'allowHeartbeatTimeout']],
-  ['kgo', 'kafka', 17, [...FOR_NAMED, 'keepSilentMember']],
+  ['kgo', 'kafka', 17, [...FOR_NAMED, 'keepSilentMember', 'recallFromDeadFollower']],
   ['platformatic-kafka', 'kafka', 17, ['removeAbortedBatches', ...FOR_NAMED, 'keepSilentMember']],
   ['', 'kafka', 11, [...FOR_NAMELESS, 'hideEmptyBatches', 'stopBeforeWideGap', 'keepOldClientAtLeader']],
   ['', 'kafka', 10, [...FOR_NAMELESS, 'hideEmptyBatches']],
@@ -38,3 +38,21 @@ it.for([
     expect(new Set(applied.map(([name]) => name))).toEqual(new Set(expected))
   },
 )
+
+it.for([
+  ['v1.9.9', true],
+  ['v1.22.3', true],
+  ['v1.22.4-0.20261101120000-0123456789ab', true],
+  ['unknown', true],
+  ['v1.22.4', false],
+  ['v1.100.0', false],
+] as const)('franz-go %s is recalled from a dead follower: %s', ([clientSoftwareVersion, expected]) => {
+  const client = { clientSoftwareName: 'kgo', clientSoftwareVersion, wire: 'kafka', apiVersion: 17 } as const
+  expect(clientWorkarounds.recallFromDeadFollower.appliesTo(client)).toBe(expected)
+})
+
+it('aiokafka may read from a follower, although its fetches look like those of kafkajs', () => {
+  const isKept = (apiVersionsVersion?: number): boolean =>
+    clientWorkarounds.keepOldClientAtLeader.appliesTo({ wire: 'kafka', apiVersion: 11, apiVersionsVersion })
+  expect([0, 2, undefined].map(isKept)).toEqual([false, true, true])
+})

@@ -6,6 +6,8 @@
  * A request that leaves the ISR unchanged still bumps the partition epoch. A leader sends such a request when its ISR expansion
  * got no response. The bump ensures that the expansion is rejected if it arrives later.
  *
+ * A leader may also ask for a new leader epoch, which brings certain consumers back from a dead follower.
+ *
  * A reassignment is completed here, when its last target replica joins the ISR (KIP-455).
  */
 import type { NodeId } from '@millrace/base'
@@ -73,6 +75,10 @@ function alterPartition(
   }
   if (requested.leadershipRefusal === DISK_FULL) return handleFullDisk(located, requested, changes)
   if (requested.leadershipRefusal !== 0) return handleResignation(brokerId, located, requested, changes)
+  if (requested.bumpsLeaderEpoch) {
+    changes.change(located, { bumpsLeaderEpoch: true })
+    return errorResponse(requested, ErrorCode.NEW_LEADER_ELECTED)
+  }
   if (requested.partitionEpoch > partition.partitionEpoch)
     return errorResponse(requested, ErrorCode.NOT_CONTROLLER)
   if (requested.partitionEpoch < partition.partitionEpoch)

@@ -14,7 +14,7 @@
  *   stays in the ISR, because the disk may come back. If no other replica has led by then, that disk holds every
  *   acknowledged record.
  * - The leader epoch rises with each election, and when a replica is removed, so that its late fetches are rejected
- *   (KAFKA-14094). It does not rise when only the ISR shrinks.
+ *   (KAFKA-14094). Otherwise it rises only at the leader's request, and not when only the ISR shrinks.
  */
 import { isSameList, NO_NODE, type NodeId } from '@millrace/base'
 import { applyPartitionChange, type LocatedPartition, type PartitionImage } from '@millrace/metadata'
@@ -45,6 +45,8 @@ export interface DesiredPartitionState extends ElectionOptions {
   readonly distrusted?: NodeId
   /** Write a record, and so raise the partition epoch, even if nothing changes. */
   readonly isRecordedAnyway?: true
+  /** Start a new leader epoch, even if the leader stays. */
+  readonly bumpsLeaderEpoch?: true
 }
 
 export interface PartitionChange {
@@ -109,7 +111,8 @@ export function changePartition(
   }
   const draft = removeIncompleteFromElr(elected, logs)
   const removesReplica = partition.replicas.some((id) => !draft.replicas.includes(id))
-  const isNewEpoch = leader !== partition.leader || removesReplica || (!keptLeader && leader !== NO_NODE)
+  const hasNewLeader = leader !== partition.leader || (!keptLeader && leader !== NO_NODE)
+  const isNewEpoch = hasNewLeader || removesReplica || wanted.bumpsLeaderEpoch === true
   const changes = diffPartition(partition, draft)
   if (changes === null && !isNewEpoch && wanted.isRecordedAnyway !== true) {
     return { record: null, partition, isUncleanElection: false, isEmptyElection: false, awaitsLogs }

@@ -28,6 +28,15 @@ test('the ISR as it is raises the partition epoch: an expansion under way has fa
   expect(topics![0]!.partitions[0]!.errorCode).toBe(ErrorCode.INVALID_UPDATE_VERSION)
 })
 
+test('a leader gets one new leader epoch on request, however often the request arrives', () => {
+  const cluster = new ReplicatedCluster()
+  cluster.alter([1, 2])
+  const bump = { bumpsLeaderEpoch: true, leaderEpoch: 0 as LeaderEpoch, partitionEpoch: -1 }
+  expect(cluster.alter([], bump)!.errorCode).toBe(ErrorCode.NEW_LEADER_ELECTED)
+  expect(cluster.alter([], bump)!.errorCode).toBe(ErrorCode.FENCED_LEADER_EPOCH)
+  expect(cluster.partition()).toMatchObject({ leader: 1, leaderEpoch: 1, isr: [1, 2] })
+})
+
 test('members without epochs, as version 2 names them, are taken at their registered ones', () => {
   const cluster = new ReplicatedCluster()
   cluster.alter([1])

@@ -37,6 +37,10 @@ export interface Requester {
   readonly principal: string
   /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
   readonly clientSoftwareName?: string
+  /** The client library's version, from the same request. */
+  readonly clientSoftwareVersion?: string
+  /** The API version of that request. Missing if the client sent none. */
+  readonly apiVersionsVersion?: number
   /** Set if the connection was accepted only because `security.transition` is set. Such a requester has all permissions. */
   readonly isTransitional?: true
   /** Set if this process makes the request for itself. It has all rights. */

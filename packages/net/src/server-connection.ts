@@ -68,6 +68,7 @@ export class ServerConnection implements SaslPeer, ConnEvents {
   readonly #authenticator: Authenticator | null
   #oversized: OversizedRequest | null = null
   clientSoftwareName = ''
+  #handshake: Pick<Requester, 'clientSoftwareVersion' | 'apiVersionsVersion'> = {}
   #wire: Wire | null = null
   /** Cached from the last request, because most requests have the same client id and version. */
   #requester: Requester | null = null
@@ -388,7 +389,12 @@ export class ServerConnection implements SaslPeer, ConnEvents {
     }
     this.#timeouts.requestSeen = true
     if (request.api === 'ApiVersions') {
-      this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
+      const { clientSoftwareName: name, clientSoftwareVersion } = request.body as RequestOf<'ApiVersions'>
+      this.clientSoftwareName = name.slice(0, 100)
+      this.#handshake = {
+        clientSoftwareVersion: clientSoftwareVersion.slice(0, 100),
+        apiVersionsVersion: request.version,
+      }
       this.#requester = null
     }
     if (this.#isTransitional) this.#host.transitionClients.recordRequest(this, request.api, request.clientId)
@@ -418,7 +424,7 @@ export class ServerConnection implements SaslPeer, ConnEvents {
     const last = this.#requester
     if (last !== null && last.clientId === clientId && last.apiVersion === version) return last
     const { listener, wire, local, remote, clientSoftwareName } = this
-    const sender = { clientId, clientSoftwareName, principal: this.#principal }
+    const sender = { clientId, clientSoftwareName, ...this.#handshake, principal: this.#principal }
     const standing = this.#isTransitional ? ({ isTransitional: true } as const) : null
     return (this.#requester = { ...sender, ...standing, apiVersion: version, listener, wire, local, remote })
   }

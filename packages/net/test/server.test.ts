@@ -133,10 +133,27 @@ describe('requests and answers', () => {
       clientId: 'raw',
       principal: ANONYMOUS,
       clientSoftwareName: '',
+      clientSoftwareVersion: '',
     }
     expect(seen).toEqual([
-      { ...common, id: 1, remote: '10.0.0.7', wire: 'kafka', apiVersion: 2, receivedAtMs: 1000 },
-      { ...common, id: 2, remote: '127.0.0.1', wire: 'native', apiVersion: 0, receivedAtMs: 1005 },
+      {
+        ...common,
+        id: 1,
+        remote: '10.0.0.7',
+        wire: 'kafka',
+        apiVersion: 2,
+        apiVersionsVersion: 2,
+        receivedAtMs: 1000,
+      },
+      {
+        ...common,
+        id: 2,
+        remote: '127.0.0.1',
+        wire: 'native',
+        apiVersion: 0,
+        apiVersionsVersion: 0,
+        receivedAtMs: 1005,
+      },
     ])
   })
 

@@ -160,8 +160,8 @@ export const clusterMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/controller/src/partition-change.ts',
-        find: 'leader !== partition.leader || removesReplica ||',
-        replace: 'leader !== partition.leader ||',
+        find: 'hasNewLeader || removesReplica ||',
+        replace: 'hasNewLeader ||',
       },
     ],
   },

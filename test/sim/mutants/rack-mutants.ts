@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts'
 
 const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
 const READER = 'packages/broker/src/handlers/replica-selector.ts'
+const REDIRECTIONS = 'packages/broker/src/handlers/redirections.ts'
 const REPLICA = 'packages/replication/src/partition-replica.ts'
 const LEADER = 'packages/replication/src/roles/leader.ts'
 
@@ -36,8 +37,8 @@ export const rackMutants: readonly Mutant[] = [
     edits: [
       {
         file: FETCH,
-        find: 'const endOffset = this.isCommittedOnly',
-        replace: 'const endOffset = partition.isLed && this.isCommittedOnly',
+        find: 'return this.isCommittedOnly ? partition',
+        replace: 'return partition.isLed && this.isCommittedOnly ? partition',
       },
     ],
   },
@@ -81,6 +82,33 @@ export const rackMutants: readonly Mutant[] = [
     foundBy: 'scenario rack-turned-off',
     title: 'A leader sends readers to a follower that sends them back',
     edits: [{ file: READER, find: ' && cluster.takesReaders(id)', replace: '' }],
+  },
+  {
+    id: 'routine-return-kept-at-leader',
+    trap: 0,
+    foundBy: 'scenario rack-returning-reader',
+    title: 'A leader keeps a reader that comes back from a healthy follower',
+    edits: [{ file: REDIRECTIONS, find: ' && last.fetchOffset === fetchOffset', replace: '' }],
+  },
+  {
+    id: 'stuck-reader-sent-away',
+    trap: 0,
+    foundBy: 'scenario rack-returning-reader',
+    title: "A leader sends a reader to a follower that it can't reach, again and again",
+    edits: [{ file: REDIRECTIONS, find: '(hasRecords || ', replace: '(' }],
+  },
+  {
+    id: 'reader-left-at-dead-follower',
+    trap: 0,
+    foundBy: 'scenario rack-sticky-reader',
+    title: 'The leader epoch stays the same when the follower of an old franz-go dies',
+    edits: [
+      {
+        file: 'packages/controller/src/partition-change.ts',
+        find: ' || wanted.bumpsLeaderEpoch === true',
+        replace: '',
+      },
+    ],
   },
   {
     id: 'readers-wait-for-tick',

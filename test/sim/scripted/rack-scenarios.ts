@@ -1,5 +1,5 @@
 /** Consumers read from the follower in their rack (KIP-392). Broker 1 leads, and the consumers are in broker 2's rack. */
-import { assert, type LeaderEpoch, type NodeId, type Offset } from '@millrace/base'
+import { assert, type LeaderEpoch, type NodeId, type Offset, type Uuid } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
 import { ErrorCode, type ResponseOf } from '@millrace/protocol'
 import { rackOf } from '../cluster/node-plan.ts'
@@ -9,6 +9,7 @@ import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { ScriptedClient } from './scripted-client.ts'
 import { reconnect, type ScriptedScenario, separate } from './scripted-cluster.ts'
+import { OLD_FRANZ_GO, ThirdPartyClient } from './third-party-client.ts'
 
 type Answer = ResponseOf<'Fetch'>['responses'][number]['partitions'][number]
 
@@ -17,6 +18,7 @@ interface Asked {
   readonly lastEpoch?: number
   readonly rackId?: string
   readonly isolationLevel?: number
+  readonly by?: ThirdPartyClient
 }
 
 const RACK = rackOf(2, 3)
@@ -29,6 +31,7 @@ class Stage {
   readonly client: ScriptedClient
   readonly reads: FollowerReads
   readonly #raw: RawClient
+  readonly #topicId: Uuid
 
   constructor(cluster: SimCluster, reads: FollowerReads) {
     this.cluster = cluster
@@ -41,17 +44,26 @@ class Stage {
     )
     this.client.produce('data', ['first'])
     cluster.world.runFor(1000)
-    this.#raw.perform(({ cluster: asker }) => asker.refresh(['data']))
+    this.#topicId = this.#raw.perform(async ({ cluster: asker }) => {
+      await asker.refresh(['data'])
+      return asker.metadata.topic('data')!.topicId
+    })
   }
 
-  fetch(id: number, { offset = 0, lastEpoch = -1, rackId = RACK, isolationLevel = 0 }: Asked = {}): Answer {
+  fetch(
+    id: number,
+    { offset = 0, lastEpoch = -1, rackId = RACK, isolationLevel = 0, by }: Asked = {},
+  ): Answer {
     const position = { fetchOffset: offset as Offset, lastFetchedEpoch: lastEpoch as LeaderEpoch }
     const partitions = [{ partition: 0, ...position, partitionMaxBytes: 10_000 }]
-    return this.#raw.perform(({ cluster: asker }) => {
-      const topics = [{ topic: 'data', topicId: asker.metadata.topic('data')!.topicId, partitions }]
-      const request = { maxWaitMs: 0, minBytes: 1, rackId, isolationLevel, topics }
-      return asker.request(asker.metadata.broker(id as NodeId)!, 'Fetch', request)
-    }).responses[0]!.partitions[0]!
+    const topics = [{ topic: 'data', topicId: this.#topicId, partitions }]
+    const request = { maxWaitMs: 0, minBytes: 1, rackId, isolationLevel, topics }
+    const { responses } =
+      by?.ask(id, 'Fetch', request) ??
+      this.#raw.perform(({ cluster: asker }) =>
+        asker.request(asker.metadata.broker(id as NodeId)!, 'Fetch', request),
+      )
+    return responses[0]!.partitions[0]!
   }
 
   requireRefusal(asked: Asked = {}): void {
@@ -196,6 +208,41 @@ function unreachable({ cluster, client }: Stage): void {
   cluster.world.runUntil(() => seen.length === 2, 6000, 'the reader to leave the follower')
 }
 
+function returningReader(stage: Stage): void {
+  const { cluster, client } = stage
+  const by = new ThirdPartyClient(cluster, 'reader', {
+    clientSoftwareName: 'other',
+    clientSoftwareVersion: '1',
+  })
+  for (const offset of [0, 1, 2]) {
+    stage.requireNamed(2, { offset, by })
+    client.produce('data', ['more'])
+    cluster.world.runFor(5000)
+  }
+  stage.requireNamed(-1, { offset: 2, by })
+}
+
+function stickyReader(stage: Stage): void {
+  const { cluster, client } = stage
+  const { leaderEpoch } = partitionOf(cluster)
+  const killAndReturn = (id: number): number => {
+    cluster.node(id).kill()
+    client.produce('data', ['meanwhile'])
+    cluster.world.runFor(1000)
+    const newEpochs = partitionOf(cluster).leaderEpoch - leaderEpoch
+    cluster.node(id).start()
+    requireAllInSync(cluster)
+    cluster.world.runFor(3000)
+    return newEpochs
+  }
+  stage.requireNamed(2, { by: new ThirdPartyClient(cluster, 'reader', OLD_FRANZ_GO) })
+  assert(killAndReturn(3) === 0, 'a follower without such a reader has ended the epoch')
+  assert(killAndReturn(2) === 1, "the death of the reader's follower has not ended the epoch once")
+  stage.requireNamed(2)
+  assert(killAndReturn(2) === 1, 'the epoch has ended for a reader that needs no new one')
+  assert(partitionOf(cluster).leader === 1, 'the leader has changed')
+}
+
 function uncleanTail(stage: Stage): void {
   const { cluster, client } = stage
   const { world } = cluster
@@ -232,6 +279,16 @@ export const rackScenarios: readonly ScriptedScenario[] = [
   scenario('rack-lagging', 'readers leave a follower with a hanging disk', lagging),
   scenario('rack-cut-off', 'a follower without its leader or a controller serves nobody', cutOffFollower),
   scenario('rack-unreachable', 'a reader soon leaves a follower that does not answer', unreachable),
+  scenario(
+    'rack-returning-reader',
+    'the leader serves a returning reader only if it is stuck',
+    returningReader,
+  ),
+  scenario(
+    'rack-sticky-reader',
+    'a new leader epoch recalls an old franz-go from a dead follower',
+    stickyReader,
+  ),
   scenario('rack-unclean', 'a follower does not serve what an unclean election has dropped', uncleanTail),
   scenario('rack-turned-off', 'a follower with the leader selector is not named', leaderOnly, {
     ownSettings: new Map([[2, LEADER_SELECTOR]]),

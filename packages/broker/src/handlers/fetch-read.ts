@@ -245,9 +245,11 @@ export class FetchRead {
       return this.#readLog(partition, request)
     }
     if (positionError !== null) return positionError
-    const follower =
-      this.#replicaSelector?.preferredFollower(partition, request.fetchOffset, request.currentLeaderEpoch) ??
-      NO_NODE
+    if (this.#replicaSelector === null) return this.#readLog(partition, request)
+    const { fetchOffset, currentLeaderEpoch } = request
+    const position = { fetchOffset, hasRecords: fetchOffset < this.#readableEndOffset(partition) }
+    const follower = this.#replicaSelector.preferredFollower(partition, position, currentLeaderEpoch)
+    if (follower === 'stale-metadata') return this.#errorResponse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (follower === NO_NODE) return this.#readLog(partition, request)
     this.mustAnswer = true
     return { ...this.#successResponse(partition, request, NO_RECORDS), preferredReadReplica: follower }
@@ -307,8 +309,12 @@ export class FetchRead {
     )
   }
 
+  #readableEndOffset(partition: Partition): Offset {
+    return this.isCommittedOnly ? partition.lastStableOffset : partition.highWatermark
+  }
+
   #readLog(partition: Partition, request: PartitionRequest): PartitionResponse {
-    const endOffset = this.isCommittedOnly ? partition.lastStableOffset : partition.highWatermark
+    const endOffset = this.#readableEndOffset(partition)
     const atLeastOneBatch = this.bytes === 0
     const maxBytes = Math.max(0, Math.min(this.#bytesLeft, request.partitionMaxBytes))
     if (this.partitions.has(partition)) return this.#successResponse(partition, request, NO_RECORDS)

@@ -1,34 +1,61 @@
 /**
- * Remembers which consumers a leader has redirected to a follower. A consumer that soon comes back probably can't reach that
- * follower, so the leader serves it. Redirecting it every time would starve it.
+ * Remembers which consumers a leader has redirected to a follower. Clients come back to the leader for two reasons. Some do so
+ * routinely: @platformatic/kafka every five seconds, and kafka-python after each fetch. They have read from the follower
+ * meanwhile, or had nothing to read, and are redirected again. A consumer that has not advanced although there are records
+ * probably can't reach the follower, so the leader serves it for a while. Redirecting it every time would starve it.
  */
-import type { Clock } from '@millrace/base'
+import type { Clock, Offset } from '@millrace/base'
 
 /** A client may repeat a fetch before it acts on a redirect. So a fetch within this time is simply redirected again. */
 const REPEAT_GRACE_MS = 1000
-const ENTRY_TTL_MS = 30_000
+/** A consumer without records to read that is back sooner than this has not waited at the follower. */
+const FOLLOWER_WAIT_MIN_MS = 50
+const SERVE_MS = 30_000
 const ENTRIES_MAX = 20_000
+
+export interface ConsumerPosition {
+  readonly fetchOffset: Offset
+  /** Whether the leader has records for the consumer at this offset. */
+  readonly hasRecords: boolean
+}
+
+export type RedirectDecision = 'redirect' | 'start-serving' | 'serve'
+
+interface Redirection {
+  readonly fetchOffset: Offset
+  readonly firstMs: number
+  lastMs: number
+  /** When the leader stops serving the consumer itself. Null unless the consumer has failed to read from the follower. */
+  serveEndMs: number | null
+}
 
 export class Redirections {
   readonly #clock: Pick<Clock, 'monoMs'>
-  /** The time of each redirection. When `#newer` is full, it replaces `#older`, whose entries are all dropped. */
-  #newer = new Map<string, number>()
-  #older = new Map<string, number>()
+  /** When `#newer` is full, it replaces `#older`, whose entries are all dropped. */
+  #newer = new Map<string, Redirection>()
+  #older = new Map<string, Redirection>()
 
   constructor(clock: Pick<Clock, 'monoMs'>) {
     this.#clock = clock
   }
 
-  /** @param key identifies a connection and a partition. @returns whether the consumer may be redirected now */
-  tryRedirect(key: string): boolean {
+  /** @param key identifies a connection and a partition */
+  decide(key: string, { fetchOffset, hasRecords }: ConsumerPosition): RedirectDecision {
     const nowMs = this.#clock.monoMs()
-    const ageMs = nowMs - (this.#newer.get(key) ?? this.#older.get(key) ?? -Infinity)
-    if (ageMs < ENTRY_TTL_MS) return ageMs < REPEAT_GRACE_MS
-    if (this.#newer.size >= ENTRIES_MAX / 2) {
+    const last = this.#newer.get(key) ?? this.#older.get(key)
+    if (nowMs < (last?.serveEndMs ?? -Infinity)) return 'serve'
+    const isAtSameOffset = last?.serveEndMs === null && last.fetchOffset === fetchOffset
+    if (isAtSameOffset && (hasRecords || nowMs - last.lastMs < FOLLOWER_WAIT_MIN_MS)) {
+      last.lastMs = nowMs
+      if (nowMs - last.firstMs < REPEAT_GRACE_MS) return 'redirect'
+      last.serveEndMs = nowMs + SERVE_MS
+      return 'start-serving'
+    }
+    if (this.#newer.size >= ENTRIES_MAX / 2 && !this.#newer.has(key)) {
       this.#older = this.#newer
       this.#newer = new Map()
     }
-    this.#newer.set(key, nowMs)
-    return true
+    this.#newer.set(key, { fetchOffset, firstMs: nowMs, lastMs: nowMs, serveEndMs: null })
+    return 'redirect'
   }
 }

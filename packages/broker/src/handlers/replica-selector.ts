@@ -7,14 +7,14 @@
  * back and forth between the two without a record.
  */
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
-import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
+import type { LeaderEpoch, NodeId } from '@millrace/base'
 import { featureLevel, SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { Requester } from '@millrace/net'
 import type { Partition } from '@millrace/partition'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry } from '../view/topic-table.ts'
-import type { Redirections } from './redirections.ts'
+import type { ConsumerPosition, RedirectDecision, Redirections } from './redirections.ts'
 
 export interface ReplicaSelectorDependencies {
   readonly cluster: ClusterView
@@ -49,15 +49,29 @@ export class ReplicaSelector {
     return new ReplicaSelector(rack, requester, dependencies)
   }
 
-  /** Runs on the leader. @returns the follower that the consumer should read from, or `NO_NODE` */
-  preferredFollower(partition: Partition, fetchOffset: Offset, claimedEpoch: LeaderEpoch): NodeId {
+  /**
+   * Runs on the leader.
+   * @returns the follower that the consumer should read from; `NO_NODE` to serve it; `stale-metadata` to make it refresh that
+   */
+  preferredFollower(
+    partition: Partition,
+    position: ConsumerPosition,
+    claimedEpoch: LeaderEpoch,
+  ): NodeId | 'stale-metadata' {
     const cluster = this.#cluster
     if (this.#isInClientRack || !this.#allowsFollowers(partition)) return NO_NODE
     const sameRack = partition.replica
-      .readableFollowers(fetchOffset)
+      .readableFollowers(position.fetchOffset)
       .filter((id) => cluster.image.brokers.get(id)?.rack === this.#rack && cluster.takesReaders(id))
-    if (sameRack.length === 0 || !this.#mayRedirect(partition, claimedEpoch)) return NO_NODE
-    return sameRack[partition.index % sameRack.length]!
+    if (sameRack.length === 0) return NO_NODE
+    const decision = this.#decide(partition, position, claimedEpoch)
+    if (decision === 'start-serving' && clientWorkarounds.refreshUnknownFollower.appliesTo(this.#requester))
+      return 'stale-metadata'
+    if (decision !== 'redirect') return NO_NODE
+    const follower = sameRack[partition.index % sameRack.length]!
+    if (clientWorkarounds.recallFromDeadFollower.appliesTo(this.#requester))
+      cluster.onStickyRedirect(partition, follower)
+    return follower
   }
 
   /** Whether the local follower may serve the consumer. A follower that is disconnected from its leader may not. */
@@ -88,14 +102,18 @@ export class ReplicaSelector {
     return needsMetadata || cluster.isSelf(leader) ? NO_NODE : leader
   }
 
-  #mayRedirect({ topicId, index }: Partition, claimedEpoch: LeaderEpoch): boolean {
+  #decide(
+    { topicId, index }: Partition,
+    position: ConsumerPosition,
+    claimedEpoch: LeaderEpoch,
+  ): RedirectDecision {
     const { config, redirections } = this.#dependencies
     const isOld =
       claimedEpoch === NO_LEADER_EPOCH && clientWorkarounds.keepOldClientAtLeader.appliesTo(this.#requester)
-    if (isOld && !config.redirectsOldClients) return false
-    if (!clientWorkarounds.serveReturningConsumer.appliesTo(this.#requester)) return true
+    if (isOld && !config.redirectsOldClients) return 'serve'
+    if (!clientWorkarounds.serveReturningConsumer.appliesTo(this.#requester)) return 'redirect'
     const { host, port } = this.#requester.remote
-    return redirections.tryRedirect(`${host} ${port} ${topicId} ${index}`)
+    return redirections.decide(`${host} ${port} ${topicId} ${index}`, position)
   }
 
   get #isInClientRack(): boolean {

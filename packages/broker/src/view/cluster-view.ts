@@ -74,6 +74,8 @@ export class ClusterView {
   isFollowing: (id: NodeId, partition?: Partition) => boolean = () => false
   /** Whether this follower reported in a recent fetch that it can serve consumers in its rack. */
   takesReaders: (id: NodeId) => boolean = () => false
+  /** Reports a redirected consumer that would stay with `follower` even if it died: see `StickyConsumers`. */
+  onStickyRedirect: (partition: Partition, follower: NodeId) => void = () => {}
   /** Whether this shard's replica fetcher is connected to broker `id`. */
   isConnectedTo: (id: NodeId) => boolean = () => false
 

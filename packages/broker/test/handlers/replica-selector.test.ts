@@ -31,8 +31,12 @@ function rig({ rack = 'east', clientSoftwareName = 'librdkafka', redirectsOldCli
   return {
     clock,
     cluster,
-    named: ({ topic = 'flights', index = 0, epoch = EPOCH } = {}) =>
-      reader.preferredFollower({ topic, index, replica } as never, 0 as never, epoch as never),
+    named: ({ topic = 'flights', index = 0, epoch = EPOCH, fetchOffset = 0, hasRecords = true } = {}) =>
+      reader.preferredFollower(
+        { topic, index, replica } as never,
+        { fetchOffset, hasRecords } as never,
+        epoch as never,
+      ),
     leaderToRedirectTo: (epoch: number, chance: number) =>
       reader.leaderToRedirectTo({} as never, 0, epoch as never, chance),
   }
@@ -58,13 +62,38 @@ describe('a leader', () => {
     expect(rig({ redirectsOldClients: true }).named({ epoch: -1 })).toBe(2)
   })
 
-  it('serves a consumer for a while that returns from the follower', () => {
+  /** @returns the replica that is named at each of these times */
+  function namedAt(timesMs: readonly number[], position: (nowMs: number) => object = () => ({})): number[] {
     const { clock, named } = rig()
-    const answers = [0, 10, 1000, 29_000, 30_000].map((nowMs) => {
+    return timesMs.map((nowMs) => {
       clock.nowMs = nowMs
-      return named()
+      return named(position(nowMs))
     })
-    expect(answers).toEqual([2, 2, NO_NODE, NO_NODE, 2])
+  }
+
+  it('serves a consumer for a while that returns from the follower without its records', () => {
+    expect(namedAt([0, 10, 1000, 30_000, 31_000])).toEqual([2, 2, NO_NODE, NO_NODE, 2])
+  })
+
+  it('serves it however long it has waited for the follower', () => {
+    expect(namedAt([0, 60_000])).toEqual([2, NO_NODE])
+  })
+
+  it('redirects a consumer again that has read from the follower, or has nothing to read', () => {
+    expect(namedAt([0, 5000, 10_000], (nowMs) => ({ fetchOffset: nowMs }))).toEqual([2, 2, 2])
+    expect(namedAt([0, 500, 1000, 6000], () => ({ hasRecords: false }))).toEqual([2, 2, 2, 2])
+  })
+
+  it('holds a consumer that has nothing to read, but comes back without a pause', () => {
+    const timesMs = Array.from({ length: 101 }, (_, index) => index * 10)
+    expect(namedAt(timesMs, () => ({ hasRecords: false })).slice(-2)).toEqual([2, NO_NODE])
+  })
+
+  it('makes kafka-python refresh its metadata once if it ignores the follower', () => {
+    const { clock, named } = rig({ clientSoftwareName: 'kafka-python' })
+    expect(named()).toBe(2)
+    clock.nowMs = 1000
+    expect([named(), named()]).toEqual(['stale-metadata', NO_NODE])
   })
 
   it('forgets the oldest of very many redirections', () => {

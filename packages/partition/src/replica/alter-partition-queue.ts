@@ -1,6 +1,6 @@
 /**
- * Sends the AlterPartition requests of this shard's leaders: ISR changes and leadership refusals (KIP-497, KIP-704). One
- * request is in flight at a time, and the next one batches everything that was queued meanwhile.
+ * Sends the AlterPartition requests of this shard's leaders: ISR changes, leadership refusals and epoch bumps (KIP-497,
+ * KIP-704). One request is in flight at a time, and the next one batches everything that was queued meanwhile.
  *
  * Owns: the request in flight. Must not know: why a change is proposed, or when it is retried; the core decides that.
  * Invariant: each proposal is answered at most once, with null if its outcome is unknown.
@@ -34,7 +34,7 @@ type PartitionResponse = NonNullable<
 
 interface QueuedProposal {
   readonly replica: ProposingReplica
-  /** Null if the replica is declining leadership, in which case it expects no result. */
+  /** Null if the replica is declining leadership or asks for a new epoch, in which case it expects no result. */
   readonly requestId: number | null
   readonly request: PartitionRequest
 }
@@ -78,10 +78,23 @@ export class AlterPartitionQueue implements PartitionProposals {
       partitionEpoch,
       leadershipRefusal: 0,
       isBehind: false,
+      bumpsLeaderEpoch: false,
     })
   }
 
   declineLeadership(replica: ProposingReplica, leaderEpoch: LeaderEpoch, reason: DeclineReason): void {
+    this.#endEpoch(replica, leaderEpoch, {
+      leadershipRefusal: DECLINE_CODES[reason],
+      isBehind: reason === 'behind',
+    })
+  }
+
+  /** Asks for a new leader epoch with the same leader. An older controller rejects the request, and changes nothing. */
+  bumpLeaderEpoch(replica: ProposingReplica, leaderEpoch: LeaderEpoch): void {
+    this.#endEpoch(replica, leaderEpoch, { bumpsLeaderEpoch: true })
+  }
+
+  #endEpoch(replica: ProposingReplica, leaderEpoch: LeaderEpoch, reason: Partial<PartitionRequest>): void {
     this.#enqueue(replica, null, {
       partitionIndex: replica.index,
       leaderEpoch,
@@ -89,8 +102,10 @@ export class AlterPartitionQueue implements PartitionProposals {
       newIsrWithEpochs: [],
       leaderRecoveryState: 0,
       partitionEpoch: -1,
-      leadershipRefusal: DECLINE_CODES[reason],
-      isBehind: reason === 'behind',
+      leadershipRefusal: 0,
+      isBehind: false,
+      bumpsLeaderEpoch: false,
+      ...reason,
     })
   }
 

@@ -118,6 +118,7 @@ describe('proposals of leaders', () => {
       partitionEpoch: 8,
       leadershipRefusal: 0,
       isBehind: false,
+      bumpsLeaderEpoch: false,
     })
   })
 

@@ -44,6 +44,8 @@ export const alterPartition = defineApi({
              * then compare the replicas' logs. Not part of Kafka's schema.
              */
             isBehind: bool({ versions: '3+', tag: 10_010, default: false, ignorable: true }),
+            /** Asks for a new leader epoch, and for no other change. Not part of Kafka's schema. */
+            bumpsLeaderEpoch: bool({ versions: '3+', tag: 10_011, default: false, ignorable: true }),
           }),
         ),
       }),

@@ -5,7 +5,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Prints the values of partition 0 until it is killed. Arguments: bootstrap, topic, rack. */
+/** See ../rack-client.ts. */
 public class RackConsumer {
   public static void main(String[] args) {
     Map<String, Object> config = Map.of("bootstrap.servers", args[0], "client.rack", args[2], "auto.offset.reset", "earliest");
