@@ -21,6 +21,7 @@ import {
 import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { enforceFeatureLevel } from './config-levels.ts'
+import { exposesSchemasToDeletion, schemaIdSkipRecord } from './schema-id-skips.ts'
 import { validateTieringConfig } from './tiering-rules.ts'
 import {
   GroupConfigCapacity,
@@ -90,7 +91,12 @@ export function handleIncrementalAlterConfigs(
   })
   const { records: follow, uncleanElections } = partitionChangesForConfig(records, context)
   const historyRecords = flushPolicyHistoryRecords(records, context.image)
-  return { records: [...records, ...historyRecords, ...follow], response: { responses }, uncleanElections }
+  const skips = exposesSchemasToDeletion(records) ? [schemaIdSkipRecord(context.image, 'deletion')] : []
+  return {
+    records: [...records, ...historyRecords, ...follow, ...skips],
+    response: { responses },
+    uncleanElections,
+  }
 }
 
 function resourceKey({ resourceType, resourceName }: Resource): string {

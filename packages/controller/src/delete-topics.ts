@@ -4,11 +4,12 @@
  * As in Kafka, a topic that the request lists more than once, by name or id, is not deleted.
  */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
-import { SCHEMAS_TOPIC, skippedSchemaIds, skippedSchemaIdsRecord, skipSchemaIds } from '@millrace/metadata'
+import { SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { MetadataImage, MetadataRecord, TopicImage } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Rejection, createRejection } from './decision.ts'
 import { checkTopicDeletable } from './internal-topic-rules.ts'
+import { schemaIdSkipRecord } from './schema-id-skips.ts'
 
 type Request = RequestOf<'DeleteTopics'>
 type Response = ResponseInputOf<'DeleteTopics'>
@@ -51,8 +52,7 @@ export function handleDeleteTopics(request: Request, { image }: DecisionContext)
     else {
       const forbidden = checkTopicDeletable(topic.name)
       if (forbidden === null) records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
-      if (topic.name === SCHEMAS_TOPIC)
-        records.push(skippedSchemaIdsRecord(skipSchemaIds(skippedSchemaIds(image), 'deletion')))
+      if (topic.name === SCHEMAS_TOPIC) records.push(schemaIdSkipRecord(image, 'deletion'))
       responses.push(
         forbidden === null
           ? { name: topic.name, topicId: topic.id, errorCode: ErrorCode.NONE }

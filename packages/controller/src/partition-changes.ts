@@ -16,15 +16,13 @@ import {
   type PartitionImage,
   type TopicImage,
   SCHEMAS_TOPIC,
-  skippedSchemaIds,
-  skippedSchemaIdsRecord,
-  skipSchemaIds,
 } from '@millrace/metadata'
 import type { DecisionContext, UncleanElection } from './decision.ts'
 import { mayLoseAckedRecords } from './flush-policies.ts'
 import { countLostOffsets, type PartitionLogs, logsWithoutReports } from './log-comparison.ts'
 import { directoryOf } from './log-directory.ts'
 import { changePartition, type PartitionRules, type DesiredPartitionState } from './partition-change.ts'
+import { schemaIdSkipRecord } from './schema-id-skips.ts'
 
 /** A broker's change of state that is part of this decision and not in the image yet. */
 export interface BrokerEvent {
@@ -91,17 +89,12 @@ export class PartitionChanges {
       const loss = log && { logEndOffset: log.end.endOffset, lostOffsets: countLostOffsets(log, logs) }
       const election = { topic: topic.name, partition: partitionId, leader, leaderEpoch, ...loss }
       this.#uncleanElections.push(isEmptyElection ? { ...election, hasLostAllDisks: true } : election)
-      if (topic.name === SCHEMAS_TOPIC) this.#skipSchemaIds(isEmptyElection)
+      if (topic.name === SCHEMAS_TOPIC)
+        this.#records.push(
+          schemaIdSkipRecord(this.#context.image, isEmptyElection ? 'deletion' : 'uncleanElection'),
+        )
     }
     return partition
-  }
-
-  #skipSchemaIds(hasLostAll: boolean): void {
-    const skipped = skipSchemaIds(
-      skippedSchemaIds(this.#context.image),
-      hasLostAll ? 'deletion' : 'uncleanElection',
-    )
-    this.#records.push(skippedSchemaIdsRecord(skipped))
   }
 
   reportedLogsOf(located: LocatedPartition): PartitionLogs {

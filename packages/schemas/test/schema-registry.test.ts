@@ -33,7 +33,7 @@ it('one serde serves keys, values and several clusters, each with its own ids', 
 })
 
 it('a client forgets its ids when another cluster has taken the address', () =>
-  withRig(async ({ sim, fake, producer }) => {
+  withRig(async ({ sim, fake, producer, warnings }) => {
     await producer.send(counts, { value: { n: 0 } })
     fake.firstId = 9
     using clusterId = vi.spyOn(MetadataCache.prototype, 'clusterId', 'get')
@@ -41,6 +41,9 @@ it('a client forgets its ids when another cluster has taken the address', () =>
     await producer.send(counts, { value: { n: 0 } })
     clusterId.mockRestore()
     expect((await sim.records(topic('in', { value: bytes() }))).map(({ value }) => value[4])).toEqual([1, 9])
+    expect(warnings).toEqual([
+      expect.stringContaining('schema 1 of in-value was deleted permanently, or lost in a restore'),
+    ])
   }))
 
 it('a producer notices that its schema is gone, but keeps its id through an outage', () =>

@@ -59,5 +59,8 @@ test('commands that lose the schemas warn that records become undecodable', asyn
     'topic alter _schemas --unset cleanup.policy',
     'topic delete _schemas --yes --output json',
   ])
-    expect(await cli(line)).toMatchObject({ code: 0, stderr: expect.stringMatching(/warning.*no longer be decoded/) })
+    expect(await cli(line)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/warning.*no longer be decoded/),
+    })
 })

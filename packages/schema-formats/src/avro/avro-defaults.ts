@@ -110,7 +110,7 @@ export function quoteDefault(value: JsonValue): string {
   return text.length > QUOTE_LENGTH_MAX ? `${text.slice(0, QUOTE_LENGTH_MAX)}…` : text
 }
 
-/** A decimal's default is its bytes, one per character. So "0.00" is valid, but is 8083374.56. */
+/** A decimal's default is its bytes, one per character. So "0.00" is valid, but is 8083333.60. */
 export function checkDecimalDefault(type: AvroType, text: string): Verdict | null {
   const decimal = decimalOf(type)
   if (decimal === null || !NUMBER_AS_TEXT.test(text)) return null

@@ -141,6 +141,18 @@ test('it warns when its topic is deleted, reuses no id, and stores nothing in on
   expect(await ask(url, 'POST /subjects/a/versions', fixed(2))).toMatchObject({ id: 1_000_001 })
 })
 
+test('it reuses no id after its records were deleted', async () => {
+  await using server = await startEmbeddedServer({ settings: LISTENER })
+  await using admin = new Admin({ bootstrap: server.bootstrap })
+  await ask(server.schemaRegistryUrl, 'POST /subjects/a/versions', fixed(1))
+  await admin.alterConfigs([{ type: 'topic', name: '_schemas', set: { 'cleanup.policy': 'delete' } }])
+  await admin.deleteRecords([{ topic: '_schemas', partition: 0, before: 'end' }])
+  await admin.alterConfigs([{ type: 'topic', name: '_schemas', set: { 'cleanup.policy': 'compact' } }])
+  expect((await ask(server.schemaRegistryUrl, 'POST /subjects/b/versions', fixed(2))).id).toBeGreaterThan(
+    500_000,
+  )
+})
+
 test("it serves programs under any name, but no other site's page", async () => {
   await using server = await startEmbeddedServer({ settings: LISTENER })
   const statusOf = async (headers: Record<string, string>, body = fixed(1)) =>
