@@ -75,6 +75,7 @@ export type {
   ScramUser,
   TopicDescription,
   TopicListing,
+  TopicPattern,
   TopicSerdes,
   TransactionDescription,
   TransactionListing,

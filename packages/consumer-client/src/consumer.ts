@@ -5,6 +5,7 @@ import {
   ConfigError,
   MessagingTracer,
   rawTopic,
+  type TopicPattern,
   warnOfUnknownOptions,
 } from '@millrace/client'
 import type { CallOptions, ClientOptions } from '@millrace/client'
@@ -69,7 +70,8 @@ import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@m
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
-type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
+type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TopicPattern<Key, Value>
+type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
 
@@ -260,23 +262,26 @@ export class Consumer {
     BatchOf<Topics[number]>
   >
   subscribe<Key, Value>(
-    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
     options?: SubscribeOptions,
   ): GroupReader<Key, Value>
   subscribe<Key, Value>(
-    topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
+    topics: OneOrMore<string | RegExp | TypedTopics<Key, Value>>,
     options: SubscribeOptions = {},
   ): GroupReader<Key, Value> {
     const group = this.#requireGroup('subscribe')
     requireSubscribeOptions(options)
     this.#checkOptionNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
-    const { serdes, pattern } = parseSubscription('subscribe', topics)
+    const { serdes, pattern, patternSerdesOf } = parseSubscription('subscribe', topics)
     const untyped = rawTopic('')
     const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }
     const work = new LoopWork()
     const onClosed = (): void => void this.#members.delete(member)
     const plan = { group, subscription, subscribe: options, work, signal: options.signal, onClosed }
-    const groupMember = this.#createGroupMember(plan, (topic) => serdes.get(topic) ?? untyped)
+    const groupMember = this.#createGroupMember(
+      plan,
+      (topic) => serdes.get(topic) ?? patternSerdesOf?.(topic) ?? untyped,
+    )
     const member = new GroupReader<Key, Value>(groupMember, work)
     this.#members.set(member, work)
     return member
@@ -311,7 +316,7 @@ export class Consumer {
     options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
   ): Run
   run<Key, Value>(
-    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
     handler: NoInfer<Handler<Key, Value>>,
     options?: NoInfer<RunOptions<Key, Value>>,
   ): Run
@@ -336,7 +341,7 @@ export class Consumer {
     options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
   ): Run
   runBatches<Key, Value>(
-    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
     handler: NoInfer<BatchHandler<Key, Value>>,
     options?: NoInfer<RunBatchesOptions<Key, Value>>,
   ): Run
@@ -370,7 +375,7 @@ export class Consumer {
     options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
   ): Run
   transform<Key, Value>(
-    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
     handler: NoInfer<StateHandler<Key, Value>>,
     options?: NoInfer<TransformOptions<Key, Value>>,
   ): Run

@@ -242,9 +242,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
       this.#context.warnings.warn(`table-key:${topic}`, text, { topic, partition, offset })
       return null
     }
-    // Compare keys without their schema id, so that a key stays the same when its schema changes.
-    const payload = registrationOf(this.#topic.key)?.payloadIn(stored, schemaHeaderOf(message.headers, 'key'))
-    const bytes = toLatin1(payload ?? stored)
+    const bytes = toLatin1(comparableKeyOf(message, stored, this.#topic.key))
     const changes = contents === this.#contents ? this.#changes : null
     let decoded: { readonly key: Key } | null = null
     try {
@@ -281,6 +279,25 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     // table anyway.
     const encoded = (serde.validation?.mayBeAsync() === true ? serde.validation : serde).encode(key)
     return encoded === null ? '' : toLatin1(typeof encoded === 'string' ? Buffer.from(encoded) : encoded)
+  }
+}
+
+/** Keys are compared without their schema id, so that a key stays the same when its schema changes. */
+function comparableKeyOf(
+  message: Message<unknown, unknown>,
+  stored: Buffer,
+  serde: Serde<unknown, never>,
+): Uint8Array {
+  const registration = registrationOf(serde)
+  if (registration === undefined) return stored
+  if (registration.comparesDecodedKeys !== true)
+    return registration.payloadIn(stored, schemaHeaderOf(message.headers, 'key'))
+  try {
+    return registration.payloadFor(message.key as never)
+  } catch (error) {
+    // The caller decodes the key again, and reports the error.
+    if (error instanceof SerdeError) return stored
+    throw error
   }
 }
 

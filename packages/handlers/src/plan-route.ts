@@ -1,4 +1,5 @@
 /** Builds a run's route (its handler, topics and settings) from the arguments of `Consumer.run` and related methods. */
+import { getOrInsert } from '@millrace/base'
 import { ConfigError, rawTopic, registrationOf, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster, Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
@@ -30,7 +31,7 @@ export function planRoute(
     )
   const isBatch = method === 'runBatches'
   const settings = resolveRunSettings(options, group, isBatch)
-  const { serdes, pattern } = subscription
+  const { serdes, pattern, patternSerdesOf } = subscription
   const isFailureTopic = (topic: string): boolean =>
     topic === settings.deadLetterTopic || retryDelayMs(group.group, topic) !== null
   const topics = [...serdes.keys()]
@@ -45,6 +46,11 @@ export function planRoute(
     )
   const untyped = withCopyingSerdes(rawTopic(''))
   const typed = new Map([...serdes].map(([name, topic]) => [name, withCopyingSerdes(topic)]))
+  const matched = new Map<Serdes, Serdes>()
+  const serdesOfMatch = (topic: string): Serdes => {
+    const given = patternSerdesOf?.(topic)
+    return given === undefined ? untyped : getOrInsert(matched, given, () => withCopyingSerdes(given))
+  }
   warnOfUnknownNames({ method, options }, moreOptionNames, cluster)
   return {
     handler: handler as Route['handler'],
@@ -55,7 +61,7 @@ export function planRoute(
     outcomes: createDirectSink,
     topics,
     pattern: pattern && ((topic: string) => pattern(topic) && !isFailureTopic(topic)),
-    serdesOf: (topic: string) => typed.get(topic) ?? untyped,
+    serdesOf: (topic: string) => typed.get(topic) ?? serdesOfMatch(topic),
   }
 }
 

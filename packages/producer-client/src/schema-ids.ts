@@ -2,12 +2,13 @@
  * Puts schema ids into records. A record is encoded when it is sent, with a placeholder for the id. If the id is not
  * known yet, the record waits in its topic's admission queue like any other, and gets the id when it leaves the queue.
  */
+import { isBytes } from '@millrace/base'
 import { registrationOf, SCHEMA_HEADERS, schemaWaits, SerdeError } from '@millrace/client'
 import type { Cluster, SchemaWait, SchemaWriter, Topic } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 
 type Field = 'key' | 'value'
-type EncodedFields = Readonly<Record<Field, RecordData>>
+type EncodedFields = Record<Field, RecordData>
 
 const FIELDS = ['key', 'value'] as const
 const schemaIdsByCluster = new WeakMap<Cluster, WeakMap<object, SchemaIds>>()
@@ -38,16 +39,19 @@ export class SchemaIds<Key = never, Value = never> {
     return ids
   }
 
-  /** Writes the schema ids. @returns false if `lookUp` is needed first, or an error if the record is rejected */
-  writeIds({ key, value }: EncodedFields): boolean | Error {
-    const outcome = this.#writeFieldId('key', key)
-    return outcome === true ? this.#writeFieldId('value', value) : outcome
+  /**
+   * Writes the schema ids, which may replace the record's key and value.
+   * @returns false if `lookUp` is needed first, or an error if the record is rejected
+   */
+  writeIds(record: EncodedFields): boolean | Error {
+    const outcome = this.#writeFieldId('key', record)
+    return outcome === true ? this.#writeFieldId('value', record) : outcome
   }
 
   /** Fetches the schema ids that `writeIds` needs for this record. Rejects only if the signal aborts. */
   async lookUp(record: EncodedFields, wait: SchemaWait): Promise<void> {
     while (this.writeIds(record) === false)
-      await this.#writers[this.#writeFieldId('key', record.key) === false ? 'key' : 'value']!.lookUp(wait)
+      await this.#writers[this.#writeFieldId('key', record) === false ? 'key' : 'value']!.lookUp(wait)
   }
 
   /** Removes schema headers copied from a consumed record, which would make consumers decode with the wrong schema. */
@@ -58,11 +62,13 @@ export class SchemaIds<Key = never, Value = never> {
     )
   }
 
-  #writeFieldId(field: Field, data: RecordData): boolean | Error {
+  #writeFieldId(field: Field, record: EncodedFields): boolean | Error {
+    const data = record[field]
     const outcome = data === null || (this.#writers[field]?.stamp(data as Uint8Array) ?? true)
-    return typeof outcome === 'boolean'
-      ? outcome
-      : new SerdeError('encode', `${field} for topic ${this.topic.name}`, outcome)
+    if (typeof outcome === 'boolean') return outcome
+    if (!isBytes(outcome)) return new SerdeError('encode', `${field} for topic ${this.topic.name}`, outcome)
+    record[field] = outcome
+    return true
   }
 }
 

@@ -45,7 +45,7 @@ export interface EncodedRecord {
   readonly bytes: number
   /** Resolves with the error of an asynchronous validator, if there is one. */
   readonly check: Promise<Error | null> | null
-  /** Set if the record still lacks a schema id. Await it before sending; it looks up the id and writes it. */
+  /** Set if the record still lacks a schema id. Await it before sending; it writes the id, and may replace the key and value. */
   readonly complete: ((wait: SchemaWait) => Promise<void>) | undefined
 }
 
@@ -203,15 +203,17 @@ export class SendHandler {
     // A missing key becomes null. The cast is safe: a record may omit its key only if the topic accepts null keys.
     const givenKey = (record.key ?? null) as Key
     let check = validateRecord(topic, givenKey, record.value)
-    const key = encodeField(topic.key, givenKey, 'key', name)
-    const value = encodeField(topic.value, record.value, 'value', name)
+    let key = encodeField(topic.key, givenKey, 'key', name)
+    let value = encodeField(topic.value, record.value, 'value', name)
     this.#roundTripCheck.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     if (ids !== undefined) {
       headers &&= ids.stripSchemaHeaders(headers)
-      if (ids.writeIds({ key, value }) !== true)
-        return { check, key, value, headers, partition, timestamp, ids }
+      const fields = { key, value }
+      if (ids.writeIds(fields) !== true) return { check, ...fields, headers, partition, timestamp, ids }
+      key = fields.key
+      value = fields.value
     }
     try {
       const batch =
@@ -336,18 +338,19 @@ export function encodeForLater(
     headers: record.headers ? encodeHeaders(record.headers, name) : undefined,
   })
   const partition = record.partition === undefined ? undefined : validatePartition(record.partition)
+  const encoded = {
+    key,
+    value,
+    headers: headers && (ids?.stripSchemaHeaders(headers) ?? headers),
+    partition,
+    timestamp: parseTimestamp(record) ?? undefined,
+  }
   return {
     topic: name,
-    record: {
-      key,
-      value,
-      headers: headers && (ids?.stripSchemaHeaders(headers) ?? headers),
-      partition,
-      timestamp: parseTimestamp(record) ?? undefined,
-    },
+    record: encoded,
     bytes: OBJECT_OVERHEAD_BYTES + Accumulator.estimateBytes(key, value, headers),
     check: check && check.settled.then(() => (check.verdict instanceof Error ? check.verdict : null)),
-    complete: ids && createSchemaIdResolver(ids, { key, value }),
+    complete: ids && createSchemaIdResolver(ids, encoded),
   }
 }
 

@@ -1,6 +1,6 @@
 /** Parses the `topics` argument of a consumer's methods: names, typed topics and patterns. */
 import { isRegExp } from 'node:util/types'
-import { ConfigError, rawTopic } from '@millrace/client'
+import { ConfigError, rawTopic, type TopicPattern } from '@millrace/client'
 import type { ConsumedTopic } from './topic-types.ts'
 
 export type OneOrMore<T> = T | readonly T[]
@@ -10,6 +10,8 @@ export interface Subscription<Key, Value> {
   readonly serdes: ReadonlyMap<string, ConsumedTopic<Key, Value>>
   /** Tests whether a topic matches any of the subscription's patterns; null if there are no patterns. */
   readonly pattern: ((topic: string) => boolean) | null
+  /** Returns the serdes of the first typed pattern that a topic matches. */
+  readonly patternSerdesOf?: (topic: string) => TopicPattern<Key, Value> | undefined
 }
 
 /** Serdes by topic name, in the order of `topics`, without duplicates. @throws ConfigError if there is no topic */
@@ -19,6 +21,8 @@ export function serdesByTopic<Key, Value>(
 ): ReadonlyMap<string, ConsumedTopic<Key, Value>> {
   const given = (Array.isArray(topics) ? topics : [topics]) as readonly (string | ConsumedTopic<Key, Value>)[]
   if (given.length === 0) throw new ConfigError(`${method} needs a topic`)
+  if (given.some(isTopicPattern))
+    throw new ConfigError(`${method} takes no pattern: name the topics, or use subscribe or run`)
   const typed = given.map((topic) =>
     typeof topic === 'string' ? (rawTopic(topic) as unknown as ConsumedTopic<Key, Value>) : topic,
   )
@@ -32,15 +36,24 @@ export function serdesByTopic<Key, Value>(
 /** Splits a subscription into the named topics and a predicate for the topics that match its patterns. */
 export function parseSubscription<Key, Value>(
   method: string,
-  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
+  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value> | TopicPattern<Key, Value>>,
 ): Subscription<Key, Value> {
-  const given = [topics].flat() as (string | RegExp | ConsumedTopic<Key, Value>)[]
-  const patterns = given.filter((topic) => isRegExp(topic))
-  const named = given.filter((topic): topic is string | ConsumedTopic<Key, Value> => !isRegExp(topic))
+  const given = [topics].flat() as unknown[]
+  const typed = given.filter(isTopicPattern) as TopicPattern<Key, Value>[]
+  const patterns = [...given.filter((topic) => isRegExp(topic)), ...typed.map(({ pattern }) => pattern)]
+  const named = given.filter((topic) => !isRegExp(topic) && !isTopicPattern(topic)) as (
+    | string
+    | ConsumedTopic<Key, Value>
+  )[]
   if (patterns.length === 0) return { serdes: serdesByTopic(method, named), pattern: null }
   return {
     serdes: named.length === 0 ? new Map() : serdesByTopic(method, named),
     // Unlike `test`, `search` keeps no state in a pattern with the flag g.
     pattern: (topic) => patterns.some((pattern) => topic.search(pattern) >= 0),
+    patternSerdesOf: (topic) => typed.find(({ pattern }) => topic.search(pattern) >= 0),
   }
+}
+
+function isTopicPattern(topic: unknown): boolean {
+  return isRegExp((topic as { pattern?: unknown } | null | undefined)?.pattern)
 }

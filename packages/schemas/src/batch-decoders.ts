@@ -15,9 +15,34 @@ import type { RegistrySession } from './registry-session.ts'
 import type { SerdeFormat } from './serde-format.ts'
 
 type Decoder = PayloadDecoder<unknown>
-export type DecoderCache = Map<SchemaId, Decoder>
 
-const CACHED_DECODERS_MAX = 1000
+/** A consumer of a pattern may meet a key schema and a value schema for each of thousands of topics. */
+const CACHED_DECODERS_MAX = 10_000
+/** Limits the total length of the cached decoders' schemas, which their memory is proportional to. */
+const CACHED_TEXT_LENGTH_MAX = 16_000_000
+
+/** A serde's decoders by schema id. It forgets the oldest when it is full. */
+export class DecoderCache {
+  readonly #entries = new Map<SchemaId, { readonly decoder: Decoder; readonly textLength: number }>()
+  #textLength = 0
+
+  get(id: SchemaId): Decoder | undefined {
+    return this.#entries.get(id)?.decoder
+  }
+
+  /** @param id must not be in the cache */
+  add(id: SchemaId, decoder: Decoder, { text, imports }: SchemaSource): Decoder {
+    const textLength = imports.reduce((sum, each) => sum + each.text.length, text.length)
+    this.#entries.set(id, { decoder, textLength })
+    this.#textLength += textLength
+    for (const [oldest, entry] of this.#entries) {
+      if (this.#entries.size <= CACHED_DECODERS_MAX && this.#textLength <= CACHED_TEXT_LENGTH_MAX) break
+      this.#entries.delete(oldest)
+      this.#textLength -= entry.textLength
+    }
+    return decoder
+  }
+}
 
 export class BatchDecoders<Out, In> implements SchemaReader<Out, In> {
   isReady = true
@@ -72,13 +97,12 @@ export class BatchDecoders<Out, In> implements SchemaReader<Out, In> {
 
   async #fetchDecoder(id: SchemaId, wait: SchemaWait): Promise<Decoder | undefined> {
     try {
+      const isGeneric = this.#format.schema === null
       const attempt = (api: RegistryApi, signal: AbortSignal): Promise<WriterSchema> =>
-        fetchWriterSchema(id, api, signal)
-      const writer = await this.#session.lookUp({ key: id, what: `look up schema ${id}`, attempt }, wait)
-      const decoder = this.#cache.get(id) ?? this.#compileDecoder(id, writer)
-      this.#cache.set(id, decoder)
-      if (this.#cache.size > CACHED_DECODERS_MAX) this.#cache.delete(this.#cache.keys().next().value!)
-      return decoder
+        fetchWriterSchema(id, isGeneric, api, signal)
+      const key = isGeneric ? `generic ${id}` : id
+      const writer = await this.#session.lookUp({ key, what: `look up schema ${id}`, attempt }, wait)
+      return this.#cache.get(id) ?? this.#cache.add(id, this.#compileDecoder(id, writer), writer.source)
     } catch (error) {
       if (!(error instanceof RegistryError) || error.retriable) throw error
       return error.errorCode === 40_403 ? undefined : failingDecoder(id, error.message)
@@ -86,10 +110,10 @@ export class BatchDecoders<Out, In> implements SchemaReader<Out, In> {
   }
 
   #compileDecoder(id: SchemaId, { type, source }: WriterSchema): Decoder {
-    const own = this.#format.schema.type
+    const own = this.#format.schema?.type ?? type
     if (type !== own) return failingDecoder(id, `it is ${type}, and the serde reads ${own}`)
     try {
-      return this.#format.decoderFor(source)
+      return this.#format.decoderFor(source, type)
     } catch (error) {
       return failingDecoder(id, messageOf(error))
     }
@@ -101,10 +125,15 @@ interface WriterSchema {
   readonly source: SchemaSource
 }
 
-async function fetchWriterSchema(id: SchemaId, api: RegistryApi, signal: AbortSignal): Promise<WriterSchema> {
+async function fetchWriterSchema(
+  id: SchemaId,
+  isGeneric: boolean,
+  api: RegistryApi,
+  signal: AbortSignal,
+): Promise<WriterSchema> {
   const stored = await api.schema(id, { signal })
-  // Skip a JSON Schema's references. Decoding doesn't use them, and fetching them would need more permissions.
-  const needed = stored.schemaType === 'JSON' ? { ...stored, references: [] } : stored
+  // Skip a JSON Schema's references. A serde with its own schema doesn't use them, and fetching them would need more permissions.
+  const needed = stored.schemaType === 'JSON' && !isGeneric ? { ...stored, references: [] } : stored
   return { type: stored.schemaType, source: await api.fetchSource(needed, { signal }) }
 }
 

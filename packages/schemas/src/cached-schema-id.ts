@@ -1,26 +1,34 @@
 /** Looks up and caches one client's id for a local schema in one subject. */
+import { asBuffer } from '@millrace/base'
 import type { SchemaWait } from '@millrace/client'
 import { reviewAutoRegistration } from './auto-register-review.ts'
+import { readPrefixId } from './framing.ts'
 import type { LocalSchema } from './payload-codec.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { nullIfNotFound, RegistryError } from './registry-error.ts'
 import type { RegistrySession } from './registry-session.ts'
 import { requireNoWriterRules } from './rule-set.ts'
 import { SCHEMA_FORMATS } from './schema-formats.ts'
+import type { SubjectOptions } from './subject-options.ts'
 import { registerImports, storedSchemaOf, SubjectPlanner } from './subject-planner.ts'
+import { fetchWriteTarget, type WriteTarget } from './write-target.ts'
 
-export interface SubjectSchema {
+export interface SubjectSchema extends Pick<
+  SubjectOptions,
+  'useLatestVersion' | 'useSchemaId' | 'latestCompatibilityStrict'
+> {
   readonly subject: string
   readonly schema: LocalSchema
+  readonly recordName: string | null
   readonly normalize: boolean
   readonly autoRegister: boolean
   /** Serdes of older releases lack it. */
-  readonly allowMisreads?: boolean
+  readonly allowMisreads?: boolean | undefined
 }
 
 /** How long sends fail with the registry's cached rejection before the lookup is tried again. */
 const REJECTION_CACHE_MS = 1000
-/** How often an active producer checks that its schema id still exists. */
+/** How often an active producer checks that its schema id still exists, or is still the latest. */
 const ID_CHECK_INTERVAL_MS = 60_000
 /** The `error_code` for a registration while the registry is in IMPORT or READONLY mode. */
 const NOT_PERMITTED = 42_205
@@ -28,28 +36,45 @@ const NOT_PERMITTED = 42_205
 export class CachedSchemaId {
   readonly #session: RegistrySession
   readonly #subjectSchema: SubjectSchema
-  #cached: { readonly outcome: number | Error; readonly cacheKey: object; readonly atMs: number } | null =
-    null
+  #cached: {
+    readonly outcome: WriteTarget | Error
+    readonly cacheKey: object
+    readonly atMs: number
+  } | null = null
   #checkedAtMs = 0
+  /** Whether the id may be that of another schema than the serde's. */
+  readonly #converts: boolean
 
   constructor(session: RegistrySession, wanted: SubjectSchema) {
     this.#session = session
     this.#subjectSchema = wanted
+    this.#converts = wanted.useLatestVersion === true || wanted.useSchemaId !== undefined
   }
 
   /**
    * Writes the cached schema id into the prefix of the encoded key or value.
-   * @returns true on success; false if the id must be looked up first; the lookup's error if a lookup failed recently
+   * @returns true on success; false if the id must be looked up first; the lookup's error if a lookup failed recently; or the
+   * bytes that replace `encoded`
    */
-  writeId(encoded: Uint8Array): boolean | Error {
+  writeId(encoded: Uint8Array): boolean | Error | Uint8Array {
+    // A record that waits for its other field, or for memory, comes here again. It must not be converted twice.
+    if (this.#converts && readPrefixId(encoded) > 0) return true
     if (this.#cached?.cacheKey !== this.#session.cacheKey) return false
     const { outcome, atMs } = this.#cached
-    if (typeof outcome !== 'number') return this.#session.nowMs - atMs < REJECTION_CACHE_MS && outcome
-    if (this.#session.nowMs - this.#checkedAtMs >= ID_CHECK_INTERVAL_MS) void this.#verifyIdExists(outcome)
-    encoded[1] = outcome >>> 24
-    encoded[2] = outcome >>> 16
-    encoded[3] = outcome >>> 8
-    encoded[4] = outcome
+    if (outcome instanceof Error) return this.#session.nowMs - atMs < REJECTION_CACHE_MS && outcome
+    if (this.#session.nowMs - this.#checkedAtMs >= ID_CHECK_INTERVAL_MS) void this.#verify(outcome)
+    const { id, convert } = outcome
+    if (convert !== undefined)
+      try {
+        return convert(asBuffer(encoded))
+      } catch (error) {
+        // Only this record is rejected.
+        return error as Error
+      }
+    encoded[1] = id >>> 24
+    encoded[2] = id >>> 16
+    encoded[3] = id >>> 8
+    encoded[4] = id
     return true
   }
 
@@ -64,7 +89,10 @@ export class CachedSchemaId {
 
   /** Caches the result even if no send is waiting any more. @throws only retriable errors */
   async #fetchAndCacheId(api: RegistryApi, signal: AbortSignal): Promise<void> {
-    const outcome = await this.#fetchId(api, signal).catch((error: unknown) => {
+    const target = this.#converts
+      ? fetchWriteTarget(api, this.#subjectSchema, signal)
+      : this.#fetchId(api, signal)
+    const outcome = await target.catch((error: unknown) => {
       if (!(error instanceof RegistryError)) return error as Error
       // The registry's mode caused this rejection, not the schema, so a later attempt may succeed. Rethrow the error without its
       // code, which makes it retriable.
@@ -80,17 +108,20 @@ export class CachedSchemaId {
     this.#checkedAtMs = this.#cached.atMs
   }
 
-  /** Checks in the background that the id still exists: records with a permanently deleted schema can't be read. */
-  async #verifyIdExists(id: number): Promise<void> {
+  /**
+   * Checks the id in the background. Records with a permanently deleted schema can't be read. If the id is outdated, it is
+   * forgotten, and the next send looks it up again.
+   */
+  async #verify(target: WriteTarget): Promise<void> {
+    const { subject, useLatestVersion, useSchemaId } = this.#subjectSchema
     this.#checkedAtMs = this.#session.nowMs
-    if (
-      (await this.#session.isSchemaDeleted(id, this.#subjectSchema.subject)) &&
-      this.#cached?.outcome === id
-    )
-      this.#cached = null
+    const isOutdated = await (useLatestVersion === true && useSchemaId === undefined
+      ? this.#session.hasOtherLatestVersion(target.id, subject)
+      : this.#session.isSchemaDeleted(target.id, subject))
+    if (isOutdated && this.#cached?.outcome === target) this.#cached = null
   }
 
-  async #fetchId(api: RegistryApi, signal: AbortSignal): Promise<number> {
+  async #fetchId(api: RegistryApi, signal: AbortSignal): Promise<WriteTarget> {
     const { subject, schema, normalize, autoRegister } = this.#subjectSchema
     const options = { normalize, signal }
     // Fail before registering if the latest version has write rules. Our new version could lack the tags that tell other
@@ -113,12 +144,12 @@ export class CachedSchemaId {
     }
     const { id, ruleSet } = planned.registered ?? (await (autoRegister ? register() : lookUp()))
     requireNoWriterRules(id, ruleSet)
-    return id
+    return { id }
   }
 
   #withRegisterHint(error: RegistryError): Error {
     const { subject, autoRegister } = this.#subjectSchema
-    if (autoRegister || error.status !== 404) return error
+    if (autoRegister || this.#converts || error.status !== 404) return error
     const text = `the subject ${subject} does not have this schema, and autoRegister is off. Register it with: millrace schema register FILE, where FILE is the module that exports the topic`
     return new RegistryError(text, error.status, error.errorCode, error)
   }

@@ -12,6 +12,7 @@ export function localSchemasOf(value: unknown): (SubjectSchema & Pick<SerdeSite,
     const registration = registrationOf(Object(topic[field]) as Serde<unknown>) as
       | SchemaRegistration<unknown, unknown>
       | undefined
-    return registration === undefined ? [] : { ...registration.schemaAt(name, field), field }
+    const schema = registration?.schemaAt(name, field) ?? null
+    return schema === null ? [] : { ...schema, field }
   })
 }

@@ -14,6 +14,9 @@ export interface LocalSchema {
 /** Decodes from `start` to the end, and throws if the payload is corrupt. Time and memory are bounded by its size. */
 export type PayloadDecoder<Out> = (bytes: Buffer, start: number) => Out
 
+/** Returns `prefix` and the payload at `start`, as another schema has it. Throws if that schema can't hold the value exactly. */
+export type PayloadConverter = (bytes: Buffer, start: number, prefix: Uint8Array) => Uint8Array
+
 export interface PayloadCodec<Out, In = Out> {
   readonly schema: LocalSchema
   /** The full name of the record or message, or the title of a JSON Schema. */

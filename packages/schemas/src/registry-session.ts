@@ -10,7 +10,7 @@ import { abortable, delay } from '@millrace/client'
 import type { Cluster, SchemaWait } from '@millrace/client'
 import type { RegistryApi } from './registry-api.ts'
 import { BACKOFF } from './registry-calls.ts'
-import { RegistryError } from './registry-error.ts'
+import { isNotFound, RegistryError } from './registry-error.ts'
 
 export interface LookupRequest<T> {
   /** Concurrent lookups with the same key are merged. */
@@ -103,6 +103,17 @@ export class RegistrySession {
       if (isGone) warnings.warn(`registry:gone:${id}`, text)
       else env.log.debug({ error, id }, 'a schema id could not be checked')
       return isGone
+    }
+  }
+
+  /** Checks, without retries, whether the subject's latest version has changed or is gone. Never rejects. */
+  async hasOtherLatestVersion(id: number, subject: string): Promise<boolean> {
+    const { env, closing } = this.#cluster
+    try {
+      return (await this.#api.version(subject, 'latest', { signal: closing })).id !== id
+    } catch (error) {
+      env.log.debug({ error, subject }, 'the latest version could not be checked')
+      return isNotFound(error)
     }
   }
 

@@ -9,9 +9,9 @@ import type {
   SerdeRegistration,
   SerdeSite,
 } from '@millrace/client'
-import { BatchDecoders } from './batch-decoders.ts'
-import type { DecoderCache } from './batch-decoders.ts'
+import { BatchDecoders, DecoderCache } from './batch-decoders.ts'
 import { parseFrame, PREFIX_BYTES } from './framing.ts'
+import { keyTextOf } from './generic/generic-format.ts'
 import type { RegistrySession } from './registry-session.ts'
 import type { SerdeFormat } from './serde-format.ts'
 import { CachedSchemaId } from './cached-schema-id.ts'
@@ -22,6 +22,7 @@ import type { SubjectOptions } from './subject-options.ts'
 const SUBJECTS_MAX = 10_000
 
 export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
+  readonly comparesDecodedKeys: boolean
   readonly #format: SerdeFormat<Out, In>
   readonly #options: SubjectOptions
   readonly #sessionOf: (cluster: Cluster) => RegistrySession
@@ -37,10 +38,16 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
     options: SubjectOptions,
     sessionOf: (cluster: Cluster) => RegistrySession,
   ) {
-    if (format.recordName === null && (options.subject === 'record' || options.subject === 'topic-record'))
+    if (
+      format.schema !== null &&
+      format.recordName === null &&
+      (options.subject === 'record' || options.subject === 'topic-record')
+    )
       throw new ConfigError(
         `subject '${options.subject}' needs a schema with a name: a named type in Avro, or a title in JSON`,
       )
+    const converts = options.useLatestVersion === true || options.useSchemaId !== undefined
+    this.comparesDecodedKeys = format.schema === null || (converts && format.schema.type !== 'JSON')
     this.#format = format
     this.#options = options
     this.#sessionOf = sessionOf
@@ -51,22 +58,21 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
    * Returns the schema and subject of a topic's key or value. The CLI calls this method on serdes that the application created,
    * possibly with another version of this package.
    */
-  schemaAt(topic: string, field: SerdeSite['field']): SubjectSchema {
+  schemaAt(topic: string, field: SerdeSite['field']): SubjectSchema | null {
     const { schema, recordName } = this.#format
-    const { subject = 'topic', normalize = false, autoRegister = true, allowMisreads = false } = this.#options
-    return {
-      subject: subjectOf(subject, { topic, field, recordName }),
-      schema,
-      normalize,
-      autoRegister,
-      allowMisreads,
-    }
+    if (schema === null) return null
+    const { subject: strategy = 'topic', normalize = false, autoRegister = true } = this.#options
+    const subject = subjectOf(strategy, { topic, field, recordName })
+    return { ...this.#options, subject, schema, recordName, normalize, autoRegister }
   }
 
   writerAt({ cluster, topic, field }: SerdeSite): SchemaWriter<Out, In> {
     const session = this.#sessionOf(cluster)
     const wanted = this.schemaAt(topic, field)
-    const ids = getOrCreateMap(this.#ids, session)
+    // A serde without a schema encodes only null, which needs no id.
+    if (wanted === null)
+      return { serde: this.#producerSerde, stamp: () => true, lookUp: () => Promise.resolve() }
+    const ids = getOrInsert(this.#ids, session, () => new Map<string, CachedSchemaId>())
     const id = ids.get(wanted.subject) ?? new CachedSchemaId(session, wanted)
     if (ids.size >= SUBJECTS_MAX) ids.clear()
     ids.set(wanted.subject, id)
@@ -79,10 +85,12 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
 
   readerAt({ cluster }: SerdeSite): SchemaReader<Out, In> {
     const session = this.#sessionOf(cluster)
-    return new BatchDecoders(session, this.#format, getOrCreateMap(this.#decoders, session.cacheKey))
+    const cache = getOrInsert(this.#decoders, session.cacheKey, () => new DecoderCache())
+    return new BatchDecoders(session, this.#format, cache)
   }
 
   payloadFor(value: In): Uint8Array {
+    if (this.#format.schema === null) return Buffer.from(keyTextOf(value))
     return ((this.#producerSerde.validation ?? this.#producerSerde).encode(value) as Uint8Array).subarray(
       PREFIX_BYTES,
     )
@@ -103,11 +111,4 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
     }
     return new SchemaRegistration(format, this.#options, this.#sessionOf)
   }
-}
-
-function getOrCreateMap<Owner extends object, Key, Value>(
-  maps: WeakMap<Owner, Map<Key, Value>>,
-  owner: Owner,
-): Map<Key, Value> {
-  return getOrInsert(maps, owner, () => new Map<Key, Value>())
 }

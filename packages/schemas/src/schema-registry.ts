@@ -1,7 +1,15 @@
 /** Creates serdes that keep their schemas in a registry. Schema ids are cached per client session, not here. */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
 import { isSimulating } from '@millrace/base'
-import { ConfigError, json, registeredSerde, requireBetween, SerdeWarnings } from '@millrace/client'
+import {
+  ConfigError,
+  json,
+  registeredSerde,
+  requireBetween,
+  SerdeWarnings,
+  warnOfUnknownOptions,
+  warnProcess,
+} from '@millrace/client'
 import type {
   Cluster,
   JsonOptions,
@@ -13,6 +21,7 @@ import type {
 } from '@millrace/client'
 import { avroCodec } from './avro/avro-codec.ts'
 import type { AvroInput, AvroOptions, AvroOutput, AvroSchema } from './avro/avro-inference.ts'
+import { genericFormat } from './generic/generic-format.ts'
 import { HttpTransport } from './http-transport.ts'
 import type { RegistryHttpOptions } from './http-transport.ts'
 import { jsonSchemaOf } from './json/json-schema-of.ts'
@@ -27,7 +36,7 @@ import { clusterTransport } from './registry-transport.ts'
 import { SchemaRegistration } from './schema-registration.ts'
 import { codecFormat, validatorFormat } from './serde-format.ts'
 import type { SerdeFormat } from './serde-format.ts'
-import { resolveSubjectOptions } from './subject-options.ts'
+import { resolveSubjectOptions, SUBJECT_OPTION_NAMES } from './subject-options.ts'
 import type { SubjectOptions } from './subject-options.ts'
 
 /** Options of a `SchemaRegistry`. */
@@ -48,15 +57,19 @@ export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSc
 }
 
 const HTTP_OPTION_NAMES = ['auth', 'headers', 'tls'] as const
-const OPTION_NAMES = [
-  'url',
-  ...HTTP_OPTION_NAMES,
-  'requestTimeoutMs',
-  'subject',
-  'autoRegister',
-  'normalize',
-  'allowMisreads',
-]
+const OPTION_NAMES = ['url', ...HTTP_OPTION_NAMES, 'requestTimeoutMs', ...SUBJECT_OPTION_NAMES]
+const JSON_OPTIONS: Record<Exclude<keyof RegistryJsonOptions, keyof SubjectOptions>, true> = {
+  references: true,
+  async: true,
+  title: true,
+  libraryOptions: true,
+}
+const SERDE_OPTION_NAMES = {
+  avro: ['references'],
+  protobuf: [],
+  json: Object.keys(JSON_OPTIONS),
+  generic: [],
+}
 
 /**
  * Serdes for typed topics, in the format of Confluent's clients. It sends nothing until a client uses one of them, and needs
@@ -72,15 +85,17 @@ export class SchemaRegistry {
   readonly #http: HttpTransport | null
   readonly #requestTimeoutMs: number | undefined
   readonly #defaults: SubjectOptions
+  readonly #warnings = new SerdeWarnings()
   readonly #sessions = new WeakMap<Cluster, RegistrySession>()
 
   /** @throws ConfigError */
   constructor(options: SchemaRegistryOptions = {}) {
-    checkOptions(options)
+    const warn = warnOfOption(this.#warnings)
+    checkOptions(options, warn)
     const { url } = options
     this.#http = url === undefined ? null : new HttpTransport({ ...options, url })
     this.#requestTimeoutMs = options.requestTimeoutMs
-    this.#defaults = resolveSubjectOptions(options)
+    this.#defaults = resolveSubjectOptions(options, warn)
   }
 
   /** Creates an Avro serde. Its type is inferred from an inline or `as const` schema. @throws ConfigError */
@@ -88,7 +103,7 @@ export class SchemaRegistry {
     schema: Schema,
     options: AvroOptions<References> & SubjectOptions = {},
   ): Serde<AvroOutput<Schema, References>, AvroInput<Schema, References>> {
-    return this.#createSerde(options, (warn) => codecFormat(avroCodec(schema, options, warn)))
+    return this.#createSerde('avro', options, (warn) => codecFormat(avroCodec(schema, options, warn)))
   }
 
   /** Creates a Protobuf serde from a message schema generated for `@bufbuild/protobuf`. @throws ConfigError */
@@ -96,7 +111,7 @@ export class SchemaRegistry {
     schema: Schema,
     options: SubjectOptions = {},
   ): Serde<MessageShape<Schema>, MessageInitShape<Schema>> {
-    return this.#createSerde(options, (warn) => codecFormat(protobufCodec(schema, warn)))
+    return this.#createSerde('protobuf', options, (warn) => codecFormat(protobufCodec(schema, warn)))
   }
 
   /** Creates a JSON serde that validates like `json(schema)`. The validator must export a JSON Schema. @throws ConfigError */
@@ -111,21 +126,41 @@ export class SchemaRegistry {
       '~standard' in Object(schema)
         ? (schema as StandardSchema)
         : standardSchemaOf(schema, options.references)
-    return this.#createSerde(options, (_warn) => {
+    return this.#createSerde('json', options, (_warn) => {
       const reading = json(standard, options)
       const writing = standard['~writer'] === undefined ? reading : json(standard['~writer'])
       return validatorFormat(reading, writing, jsonSchemaOf(standard, options), createKeyStripper(standard))
     })
   }
 
+  /**
+   * Creates a serde that reads Avro, Protobuf and JSON with each record's own schema, and can't write. A tombstone is null. The type
+   * `T` is not checked.
+   *
+   * @example
+   * ```ts
+   * const tables = topic(/^shop\.public\./, { key: registry.generic(), value: registry.generic() })
+   * ```
+   */
+  generic<T = unknown>(): Serde<T | null> {
+    return this.#createSerde('generic', {}, genericFormat<T>)
+  }
+
   #createSerde<Out, In>(
+    method: keyof typeof SERDE_OPTION_NAMES,
     given: SubjectOptions,
     createFormat: (warn: Warn) => SerdeFormat<Out, In>,
   ): Serde<Out, In> {
     const warnings = new SerdeWarnings()
     const format = createFormat(warnings.warn)
-    const options = resolveSubjectOptions(given, this.#defaults)
+    const warn = warnOfOption(warnings)
+    warnOfUnknownOptions({ warn: (_, message) => warn(message) }, `registry.${method}`, given, [
+      ...SERDE_OPTION_NAMES[method],
+      ...SUBJECT_OPTION_NAMES,
+    ])
+    const options = resolveSubjectOptions(given, warn, this.#defaults)
     const sessionOf = (cluster: Cluster): RegistrySession => {
+      this.#warnings.reportTo(cluster.warnings)
       warnings.reportTo(cluster.warnings)
       return this.#sessionOf(cluster)
     }
@@ -144,13 +179,26 @@ export class SchemaRegistry {
   }
 }
 
-/** Rejects unknown options. Ignoring one, such as another library's `host`, would send schemas to the wrong registry. */
-function checkOptions(options: SchemaRegistryOptions): void {
+/** A wrong option is reported at once, because no client may ever use the serde, and again to each client's log. */
+function warnOfOption(warnings: SerdeWarnings): Warn {
+  return (message) => {
+    warnProcess(message)
+    warnings.warn(message)
+  }
+}
+
+function checkOptions(options: SchemaRegistryOptions, warn: Warn): void {
   if (typeof options !== 'object' || options === null || options instanceof URL)
     throw new ConfigError("SchemaRegistry takes an object: new SchemaRegistry({ url: 'http://host:8081' })")
-  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name))
-  if (unknown !== undefined)
-    throw new ConfigError(`SchemaRegistry has no option ${unknown}: there are ${OPTION_NAMES.join(', ')}`)
+  // Ignoring an address, such as another library's `host`, would send schemas to the wrong registry.
+  const address = Object.entries(options).find(
+    ([name, value]) =>
+      !OPTION_NAMES.includes(name) &&
+      (/url|uri$|host|endpoint/i.test(name) || /^https?:/.test(typeof value === 'string' ? value : '')),
+  )
+  if (address !== undefined && options.url === undefined)
+    throw new ConfigError(`SchemaRegistry has no option ${address[0]}: did you mean url?`)
+  warnOfUnknownOptions({ warn: (_, message) => warn(message) }, 'SchemaRegistry', options, OPTION_NAMES)
   const forHttp = HTTP_OPTION_NAMES.find((name) => options[name] !== undefined)
   if (forHttp !== undefined && options.url === undefined)
     throw new ConfigError(

@@ -1,14 +1,15 @@
 /** The part of a registry's serde that depends on the format. Avro and Protobuf have a codec, and JSON has a validator. */
 import type { Serde } from '@millrace/client'
-import type { SchemaSource } from '@millrace/registry'
+import type { SchemaSource, SchemaType } from '@millrace/registry'
 import { PREFIX_BYTES } from './framing.ts'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from './payload-codec.ts'
 
 export interface SerdeFormat<Out, In> {
-  readonly schema: LocalSchema
+  /** Null for a serde that reads with the writer's schema alone. */
+  readonly schema: LocalSchema | null
   readonly recordName: string | null
   /** Called once for each schema id. Throws if the local schema can't read any record written with `writer`. */
-  decoderFor(writer: SchemaSource): PayloadDecoder<unknown>
+  decoderFor(writer: SchemaSource, type: SchemaType): PayloadDecoder<unknown>
   /** @param read decodes a record with its writer's schema @returns a serde that leaves zeroed bytes for the schema id */
   createSerde(read: (stored: Buffer | null) => unknown): Serde<Out, In>
 }

@@ -1,5 +1,5 @@
 /** The subject name strategies, and the options for registering a producer's schema. */
-import { ConfigError } from '@millrace/client'
+import { ConfigError, requireBetween, type Warn } from '@millrace/client'
 
 /** Where a schema is used. */
 export interface SubjectPlace {
@@ -22,24 +22,68 @@ export interface SubjectOptions {
   readonly normalize?: boolean | undefined
   /** If true, a new version is registered even if records would be misread, as after `string` becomes `decimal`. Default false. */
   readonly allowMisreads?: boolean | undefined
+  /**
+   * If true, records are written with the subject's latest version, and nothing is registered. A value that this version can't hold
+   * exactly is rejected. An active producer looks for a newer version every minute. Default false.
+   */
+  readonly useLatestVersion?: boolean | undefined
+  /** Like `useLatestVersion`, but writes with the schema that has this id. */
+  readonly useSchemaId?: number | undefined
+  /**
+   * If true, `useLatestVersion` and `useSchemaId` need a schema that is backward compatible with the serde's. If false, only the
+   * records that don't fit are rejected. Default true.
+   */
+  readonly latestCompatibilityStrict?: boolean | undefined
 }
 
+export const SUBJECT_OPTION_NAMES = [
+  'subject',
+  'autoRegister',
+  'normalize',
+  'allowMisreads',
+  'useLatestVersion',
+  'useSchemaId',
+  'latestCompatibilityStrict',
+] as const
+
 /** @throws ConfigError */
-export function resolveSubjectOptions(given: SubjectOptions, defaults: SubjectOptions = {}): SubjectOptions {
+export function resolveSubjectOptions(
+  given: SubjectOptions,
+  warn: Warn,
+  defaults: SubjectOptions = {},
+): SubjectOptions {
+  // A serde's own choice of a schema replaces the registry's whole choice.
+  const hasOwnChoice =
+    given.autoRegister === true || (given.useLatestVersion ?? given.useSchemaId) !== undefined
+  const { useLatestVersion, useSchemaId } = hasOwnChoice ? given : defaults
   const {
     subject = defaults.subject,
     autoRegister = defaults.autoRegister,
     normalize = defaults.normalize,
     allowMisreads = defaults.allowMisreads,
+    latestCompatibilityStrict = defaults.latestCompatibilityStrict,
   } = given
   if (typeof subject !== 'function' && ![undefined, 'topic', 'record', 'topic-record'].includes(subject))
     throw new ConfigError(
       "subject must be 'topic', 'record', 'topic-record', or a function such as () => 'my-subject'",
     )
-  for (const [name, value] of Object.entries({ autoRegister, normalize, allowMisreads }))
+  for (const [name, value] of Object.entries({
+    autoRegister,
+    normalize,
+    allowMisreads,
+    useLatestVersion,
+    latestCompatibilityStrict,
+  }))
     if (value !== undefined && typeof value !== 'boolean')
       throw new ConfigError(`${name} must be true or false`)
-  return { subject, autoRegister, normalize, allowMisreads }
+  if (useSchemaId !== undefined) requireBetween('useSchemaId', useSchemaId, 1, 2 ** 31 - 1)
+  const options = { subject, autoRegister, normalize, allowMisreads, latestCompatibilityStrict }
+  if (given.autoRegister !== true) return { ...options, useLatestVersion, useSchemaId }
+  if (useLatestVersion === true || useSchemaId !== undefined)
+    warn(
+      `${useSchemaId === undefined ? 'useLatestVersion' : 'useSchemaId'} is ignored, because autoRegister is true: remove one of them`,
+    )
+  return options
 }
 
 /** @throws ConfigError */

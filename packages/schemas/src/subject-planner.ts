@@ -78,15 +78,24 @@ export class SubjectPlanner {
 
   /** If the root is registered, the result lists only the imports that it references. */
   async plan(subject: string, schema: LocalSchema, normalize: boolean): Promise<PlannedSchema> {
-    if (schema.imports.length === 0) return { subject, schema, registered: null, imports: [] }
     const signal = this.#signal
+    const hasImports = schema.imports.length > 0
+    if (!hasImports) {
+      const alone = { subject, schema, registered: null, imports: [] }
+      if (schema.type !== 'PROTOBUF') return alone
+      // A Protobuf schema may still be registered with references, to files such as google/type/money.proto that are built in here.
+      const registered = await nullIfNotFound(
+        this.#api.lookUp(subject, storedSchemaOf(alone)!, { normalize, signal }),
+      )
+      if (registered !== null) return { ...alone, registered }
+    }
     const format = await this.#formatOf(schema.type)
     const plan: Plan = { subject, format, normalize, signal, references: [], imports: new Map() }
     const versions = (await nullIfNotFound(this.#api.versions(subject, { signal }))) ?? []
     const visited = new Set<SchemaVersion>()
     for (const version of versions.slice(-VERSIONS_MAX).toReversed()) {
       const stored = await this.#sources.version({ subject, version })
-      if (stored.schemaType !== schema.type) continue
+      if (stored.schemaType !== schema.type || (!hasImports && stored.references.length === 0)) continue
       if (await this.#isSame(plan, schema, stored)) {
         const own: Plan = { ...plan, references: [] }
         await this.#collectReferences(own, stored, '', new Set())

@@ -1,17 +1,12 @@
 /** Serdes with the broker's own registry, in virtual time. */
 import { BytesValueSchema } from '@bufbuild/protobuf/wkt'
-import { Cluster, nullable, topic } from '@millrace/client'
+import { nullable, topic } from '@millrace/client'
 import type { Serde } from '@millrace/client'
-import { Consumer } from '@millrace/consumer-client'
-import { Producer } from '@millrace/producer-client'
-import { simulate } from '@millrace/testkit'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { SchemaRegistry } from '../src/index.ts'
-import { RecordSchemas, RegistryApi } from '../src/tools.ts'
-import type { Rig } from './registry-rig.ts'
-
-type Clients = Pick<Rig, 'sim' | 'producer' | 'consumer'> & { readonly api: RegistryApi }
+import { RecordSchemas } from '../src/tools.ts'
+import { withClients } from './simulated-registry.ts'
 
 const registry = new SchemaRegistry()
 const CARD = { type: 'record', name: 'Card', fields: [{ name: 'number', type: 'string' }] } as const
@@ -20,19 +15,6 @@ const ENCRYPT = { name: 'hide', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITE
 const STRICT = { from: 'beginning', retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
 const cards = topic('cards', { value: registry.avro(CARD) })
 const card = { value: { number: '4111' } }
-
-function withClients(test: (clients: Clients) => Promise<void>): Promise<void> {
-  return simulate({ seed: 1, schemaRegistry: true }, async (sim) => {
-    const { bootstrap } = sim
-    for (const name of ['in', 'cards']) await sim.createTopic(name, { partitions: 1 })
-    await using producer = new Producer({ bootstrap })
-    await using consumer = new Consumer({ bootstrap, group: 'g' })
-    const cluster = new Cluster({ bootstrap, allowAutoTopicCreation: false })
-    await test({ sim, producer, consumer, api: RegistryApi.ofCluster(cluster) }).finally(() =>
-      cluster.close(),
-    )
-  })
-}
 
 it.each([
   ['Avro', registry.avro({ ...CARD, fields: [{ name: 'value', type: 'bytes' }] }), Buffer.of(7)],

@@ -20,7 +20,7 @@ export interface ProposedSchema {
   readonly subject: string
   readonly schema: LocalSchema
   readonly normalize: boolean
-  readonly allowMisreads?: boolean
+  readonly allowMisreads?: boolean | undefined
   readonly file: string
 }
 

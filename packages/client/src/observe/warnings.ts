@@ -13,6 +13,16 @@ const OPTION_SUGGESTIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ['replicaAssignment', ['assignments', 'replicas']],
   ['replicasAssignments', ['assignments']],
   ['targetReplicas', ['replicas']],
+  ['autoRegisterSchemas', ['autoRegister']],
+  ['normalizeSchemas', ['normalize']],
+  ['subjectNameStrategy', ['subject']],
+  ['subjectNameStrategyType', ['subject']],
+  ['keySubjectNameStrategy', ['subject']],
+  ['valueSubjectNameStrategy', ['subject']],
+  ['idCompatibilityStrict', ['latestCompatibilityStrict']],
+  ['basicAuthCredentials', ['auth']],
+  ['basicAuthUserInfo', ['auth']],
+  ['bearerAuthCredentials', ['auth']],
 ])
 
 /** A set that forgets its oldest entry when it is full. */
@@ -76,7 +86,11 @@ export function warnOfUnknownOptions(
   // `Object()` guards against JavaScript callers that pass null.
   for (const option of Object.keys(Object(options) as object)) {
     if (known.includes(option)) continue
-    const ours = OPTION_SUGGESTIONS.get(option)?.find((name) => known.includes(name))
+    // Java's clients write `use.latest.version` for `useLatestVersion`.
+    const camelCase = option.replaceAll(/[._]([a-z])/g, (_, letter: string) => letter.toUpperCase())
+    const ours = [camelCase, ...(OPTION_SUGGESTIONS.get(camelCase) ?? [])].find((name) =>
+      known.includes(name),
+    )
     const nearest = ours ?? nearestName(option, known) ?? findNameContaining(option, known)
     const hint = nearest === undefined ? '' : `: did you mean ${nearest}?`
     const message = `${what} has no option ${option}, and ignores it${hint}`

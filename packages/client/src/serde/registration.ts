@@ -15,6 +15,8 @@ export interface SerdeRegistration<Out, In> {
   readerAt(site: SerdeSite): SchemaReader<Out, In>
   /** A value's bytes without a schema id, and without validation. Tables compare keys in this form. */
   payloadFor(value: In): Uint8Array
+  /** If true, stored keys may have other schemas, so tables must decode them and call `payloadFor`, instead of `payloadIn`. */
+  readonly comparesDecodedKeys?: boolean
   /** Extracts the payload from stored bytes, in the form that `payloadFor` returns. */
   payloadIn(stored: Buffer, header: Uint8Array | null): Uint8Array
   /** Returns a copy of this registration that applies `wrap`, such as `nullable`, to each serde it provides. */
@@ -41,8 +43,12 @@ export interface SchemaWait {
 export interface SchemaWriter<Out = unknown, In = never> {
   /** Encodes with a placeholder for the schema id. */
   readonly serde: Serde<Out, In>
-  /** Writes the schema id. @returns false if `lookUp` is needed first, or the registry's error if it rejected the schema */
-  stamp(encoded: Uint8Array): boolean | Error
+  /**
+   * Writes the schema id. It may be called again for the same key or value.
+   * @returns false if `lookUp` is needed first; an error if the schema or the value is rejected; or the bytes to send instead, if
+   * the id is that of another schema than the serde's
+   */
+  stamp(encoded: Uint8Array): boolean | Error | Uint8Array
   /**
    * Looks up the schema id. Once this resolves, `stamp` either succeeds or returns the registry's error. It rejects only if the
    * signal is aborted, with the signal's reason.

@@ -16,6 +16,13 @@ export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name exte
 /** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
 export type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>
 
+/** All topics whose names match `pattern`, with their serdes. A group's consumer takes it in place of a topic. */
+export interface TopicPattern<Key, Value> {
+  readonly pattern: RegExp
+  readonly key: Serde<Key, never>
+  readonly value: Serde<Value, never>
+}
+
 /** How a topic's keys and values are encoded. */
 export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   /** Default: `raw()`, that is strings, bytes or null. */
@@ -24,6 +31,11 @@ export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   readonly value?: Serde<Value, ValueInput>
 }
 
+/** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
+export function topic<Key = Buffer | null, Value = Buffer | null>(
+  pattern: RegExp,
+  serdes?: TopicSerdes<Key, Value, never, never>,
+): TopicPattern<Key, Value>
 /**
  * Declares a topic with its types. Nothing is sent: the topic need not exist yet.
  *
@@ -42,13 +54,14 @@ export function topic<
   Name extends string = string,
 >(
   name: Name,
-  serdes: TopicSerdes<Key, Value, KeyInput, ValueInput> = {},
-): Topic<Key, Value, KeyInput, ValueInput, Name> {
-  // The casts are safe: if a serde is left out, its type parameters keep their defaults, which are the types of
-  // `raw()`.
-  const key = serdes.key ?? (raw() as unknown as Serde<Key, KeyInput>)
-  const value = serdes.value ?? (raw() as unknown as Serde<Value, ValueInput>)
-  return { name, key, value }
+  serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>,
+): Topic<Key, Value, KeyInput, ValueInput, Name>
+export function topic(
+  name: string | RegExp,
+  serdes: TopicSerdes<unknown, unknown, never, never> = {},
+): Topic<unknown, unknown, never, never> | TopicPattern<unknown, unknown> {
+  const [key, value] = [serdes.key ?? raw(), serdes.value ?? raw()]
+  return typeof name === 'object' ? { pattern: name, key, value } : { name, key, value }
 }
 
 const rawTopics = new TopicMap<RawTopic>()

@@ -71,9 +71,16 @@ export class AttemptOutput {
       )
     const encoded = Producer.encode(topic, record, this.#cluster)
     const { check, complete } = encoded
-    this.records.push(this.#stamper.stamp(encoded))
+    const stamped = this.#stamper.stamp(encoded)
+    this.records.push(stamped)
     if (check !== null) (this.#validations ??= []).push(check)
-    if (complete !== undefined) (this.#completions ??= []).push(complete)
+    if (complete === undefined) return
+    this.#completions ??= []
+    this.#completions.push(async (wait) => {
+      await complete(wait)
+      // The stamper may have copied the record before its key and value were final.
+      Object.assign(stamped.record, { key: encoded.record.key, value: encoded.record.value })
+    })
   }
 
   #onReturned(result: unknown): void {

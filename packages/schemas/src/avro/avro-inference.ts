@@ -24,7 +24,7 @@ export interface AvroDocument<Out = unknown, In = Out> {
 
 /** Options for an Avro schema. */
 export interface AvroOptions<R extends readonly AvroSchema[] = readonly AvroSchema[]> {
-  /** The schemas of referenced named types, in any order. Each is registered with its full name as the subject. */
+  /** The schemas of referenced named types, in any order. Each keeps the subject that it has, or else gets its full name. */
   readonly references?: R
 }
 
