@@ -109,6 +109,7 @@ function withCopyingSerdes({ key, value }: Serdes): Serdes {
 function toCopyingSerde(serde: Serde<unknown, never>): Serde<unknown, never> {
   if (serde.validation !== undefined || registrationOf(serde) !== undefined) return serde
   return {
+    ...serde,
     encode: (value) => serde.encode(value),
     decode(stored) {
       const decoded = serde.decode(stored)

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { inspect } from 'node:util'
 import { isRegExp } from 'node:util/types'
-import { ConfigError } from '@millrace/client'
+import { ConfigError, json, SerdeError } from '@millrace/client'
 import type { Topic } from '@millrace/client'
 import type { Message } from '@millrace/consumer-client'
 import type { MessageHandler } from '@nestjs/microservices'
@@ -22,6 +22,7 @@ export interface HandlerCall {
   readonly payload: unknown
 }
 
+const untypedJson = json()
 const RUN_OPTIONS = ['concurrency', 'order', 'retry', 'onFailure', 'timeoutMs', 'rateLimit', 'breaker']
 
 export class HandlerTable {
@@ -55,7 +56,7 @@ export class HandlerTable {
       .filter(({ pattern }) => matchesTopic(pattern, message.topic))
       .map(({ pattern, handler }) => ({
         handler,
-        payload: isTypedTopic(pattern) ? message.value : decodeUntypedPayload(message.raw.value),
+        payload: isTypedTopic(pattern) ? message.value : decodeUntypedPayload(message),
       }))
   }
 }
@@ -89,15 +90,17 @@ function matchesTopic(pattern: Pattern, topic: string): boolean {
 }
 
 /** Decodes a payload as NestJS's Kafka transport does. A first byte of 0 marks a schema registry's format. */
-function decodeUntypedPayload(stored: Buffer | null): unknown {
+function decodeUntypedPayload({ raw, topic, partition, offset }: Message<unknown, unknown>): unknown {
+  const stored = raw.value
   if (stored === null) return null
   if (stored[0] === 0 || !isUtf8(stored)) return Buffer.from(stored)
   const text = stored.toString()
   if (!/^\s*[[{]/.test(text)) return text
   try {
-    return JSON.parse(text)
-  } catch {
+    return untypedJson.decode(stored)
+  } catch (error) {
     // Not JSON after all: plain text may also begin with a bracket.
-    return text
+    if ((error as Error).name === 'SyntaxError') return text
+    throw new SerdeError('decode', `value of ${topic}-${partition} at offset ${offset}`, error)
   }
 }

@@ -166,14 +166,28 @@ it('a typed topic, its name and a RegExp each give their payload', async () => {
   const controllers = [typed, name, new RegExp(`^${name}$`)].map((pattern, index) =>
     controller([EventPattern(pattern)], (payload) => seen[index]!.push(payload)),
   )
-  const loose = await filled('[text', '12', Buffer.from([0, 65]), Buffer.from([255]), null)
+  const loose = await filled(
+    '[text',
+    '12',
+    Buffer.from([0, 65]),
+    Buffer.from([255]),
+    null,
+    '[9007199254740993]',
+  )
   const untyped: unknown[] = []
   controllers.push(controller([EventPattern(new RegExp(`^${loose}$`))], (payload) => untyped.push(payload)))
   const { app, transport } = await application(name, controllers, DEAD_LETTERS)
   await app.listen()
-  await expect.poll(() => transport.health()).toMatchObject({ handled: 6, deadLettered: 1 })
+  await expect.poll(() => transport.health()).toMatchObject({ handled: 7, deadLettered: 1 })
   expect(seen).toEqual([[{ id: 1 }], [{ id: 1 }], [{ id: 1 }]])
-  expect(untyped).toEqual(['[text', '12', Buffer.from([0, 65]), Buffer.from([255]), null])
+  expect(untyped).toEqual([
+    '[text',
+    '12',
+    Buffer.from([0, 65]),
+    Buffer.from([255]),
+    null,
+    [9_007_199_254_740_993n],
+  ])
   expect((await lettersOf(transport)).get('[text')).toMatchObject({
     exception: 'SerdeError',
     deliveryCount: 1,

@@ -1,6 +1,6 @@
 /** Encodes the application's keys, values and headers for storage. Errors name the field that failed. */
 import { isBytes } from '@millrace/base'
-import { SerdeError } from '@millrace/client'
+import { SerdeError, warnProcess } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 import type { HeaderEntry, HeadersInput, HeaderValue } from './producer-record.ts'
@@ -18,6 +18,7 @@ export function encodeField<Input>(
   } catch (error) {
     throw new SerdeError('encode', `${field} for topic ${topic}`, error)
   }
+  if (typeof encoded === 'string' && !encoded.isWellFormed()) warnOfSurrogate(field, topic)
   if (isRecordData(encoded)) return encoded
   throw new SerdeError('encode', `${field} for topic ${topic}`, createDataTypeError(encoded))
 }
@@ -29,7 +30,11 @@ export function encodeHeaders(headers: HeadersInput, topic: string): readonly Re
   // `Array.from` with a callback is several times slower than `map`.
   return [...entries].map((entry: HeaderEntry) => {
     const { key, value } = isPair(entry) ? { key: entry[0], value: entry[1] } : entry
-    if (typeof key === 'string' && isRecordData(value)) return { key, value }
+    if (typeof key === 'string' && isRecordData(value)) {
+      if (!key.isWellFormed() || (typeof value === 'string' && !value.isWellFormed()))
+        warnOfSurrogate(`header ${key}`, topic)
+      return { key, value }
+    }
     const reason =
       typeof key === 'string' ? createDataTypeError(value) : new TypeError('its name must be a string')
     throw new SerdeError('encode', `header ${String(key)} for topic ${topic}`, reason)
@@ -47,6 +52,11 @@ export function copyRecordBytes<Fields extends EncodedFields>(record: Fields): F
   const copy = (data: RecordData): RecordData => (isBytes(data) ? new Uint8Array(data) : data)
   const headers = record.headers?.map(({ key, value }) => ({ key, value: copy(value) }))
   return { ...record, key: copy(record.key), value: copy(record.value), headers }
+}
+
+/** Only warns, because untyped text is often cut to a length, and other clients store it in the same way. */
+function warnOfSurrogate(field: string, topic: string): void {
+  warnProcess(`the ${field} for topic ${topic} has half of a surrogate pair, which is stored as U+FFFD`)
 }
 
 function isRecordData(data: unknown): data is RecordData {

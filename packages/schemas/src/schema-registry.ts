@@ -3,7 +3,7 @@ import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/prot
 import { isSimulating } from '@millrace/base'
 import {
   ConfigError,
-  json,
+  jsonSerde,
   registeredSerde,
   requireBetween,
   SerdeWarnings,
@@ -61,6 +61,8 @@ const OPTION_NAMES = ['url', ...HTTP_OPTION_NAMES, 'requestTimeoutMs', ...SUBJEC
 const JSON_OPTIONS: Record<Exclude<keyof RegistryJsonOptions, keyof SubjectOptions>, true> = {
   references: true,
   async: true,
+  bigNumbers: true,
+  allowNaN: true,
   title: true,
   libraryOptions: true,
 }
@@ -126,10 +128,16 @@ export class SchemaRegistry {
       '~standard' in Object(schema)
         ? (schema as StandardSchema)
         : standardSchemaOf(schema, options.references)
-    return this.#createSerde('json', options, (_warn) => {
-      const reading = json(standard, options)
-      const writing = standard['~writer'] === undefined ? reading : json(standard['~writer'])
-      return validatorFormat(reading, writing, jsonSchemaOf(standard, options), createKeyStripper(standard))
+    return this.#createSerde('json', options, (warn) => {
+      const reading = jsonSerde(standard, options, warn)
+      const writing =
+        standard['~writer'] === undefined ? reading : jsonSerde(standard['~writer'], options, warn)
+      return validatorFormat(
+        reading,
+        writing,
+        jsonSchemaOf(standard, options),
+        createKeyStripper(standard, warn),
+      )
     })
   }
 

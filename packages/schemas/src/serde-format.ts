@@ -28,8 +28,8 @@ export function codecFormat<Out, In>(codec: PayloadCodec<Out, In>): SerdeFormat<
 }
 
 /**
- * Creates the JSON format. Its decoder ignores the writer's schema and only extracts the text. `reading` and `writing` must be
- * `json(schema)` serdes, because those accept text as well as bytes.
+ * Creates the JSON format. Its decoder ignores the writer's schema and only locates the text. `reading` and `writing` must be
+ * `json(schema)` serdes, because those also accept bytes with a start.
  */
 export function validatorFormat<Out, In>(
   reading: Serde<Out, In>,
@@ -41,7 +41,7 @@ export function validatorFormat<Out, In>(
   return {
     schema,
     recordName,
-    decoderFor: () => (bytes, start) => bytes.toString('utf8', start),
+    decoderFor: () => (bytes, start) => ({ bytes, start }),
     createSerde: (read) => ({
       encode: (value) => withEmptyPrefix(writing.encode(strip(value))),
       decode: (stored) => reading.decode(read(stored) as Buffer),

@@ -3,7 +3,14 @@
  * validates what it is given and stores that; a consumer parses, validates and gets the *output* form, with defaults
  * and transformations applied. So a transforming schema (text to `Date`) works in both directions.
  */
-import { requireBytes, withValidation } from './serde.ts'
+import type { JsonPath } from '@millrace/base'
+import { ConfigError } from '../errors.ts'
+import { type BigNumbers, FlaggedJson, JsonDecoder } from './json-decoder.ts'
+import { JsonEncoder } from './json-encoder.ts'
+import { convertIntegers, rejectsBigint } from './json-integers.ts'
+import { fieldName, fieldPattern, findPart, partAt } from './json-path.ts'
+import { SerdeWarnings, type Warn, warnProcess, withWarnings } from './serde-warnings.ts'
+import { withValidation } from './serde.ts'
 import type { Serde, SerdeValidation } from './serde.ts'
 import { describeIssues } from './standard-schema.ts'
 import type { SchemaInput, SchemaOutput, SchemaResult, StandardSchema } from './standard-schema.ts'
@@ -15,10 +22,23 @@ export interface JsonOptions {
    * default, consumers detect an asynchronous schema from their first batch with a valid record.
    */
   readonly async?: boolean | undefined
+  /**
+   * How consumers get a number that a double can't hold. `bigint`: each integer beyond 2^53 is a `bigint`, and producers accept
+   * any `bigint`. `string`: such integers and longer decimals are strings. `round`: all are the nearest double. By default, an
+   * integer is a `bigint` if a number would have other digits, and a decimal is rounded with a warning.
+   */
+  readonly bigNumbers?: 'bigint' | 'string' | 'round' | undefined
+  /** If true, producers store NaN, infinities and invalid dates as null, with a warning. By default, they reject them. */
+  readonly allowNaN?: boolean | undefined
 }
 
+const OPTION_NAMES = ['async', 'bigNumbers', 'allowNaN']
+const BIG_NUMBERS: readonly (BigNumbers | undefined)[] = [undefined, 'bigint', 'string', 'round']
+/** The `encode` and `decode` functions of the serdes that `json()` has made without any argument. */
+const plainFunctions = new WeakSet<object>()
+
 /** Anything that JSON can hold; a consumer gets `unknown`. */
-export function json(): Serde<unknown>
+export function json(options?: JsonOptions & { readonly '~standard'?: never }): Serde<unknown>
 /**
  * JSON of the schema's type. The schema may validate asynchronously; records keep their order.
  *
@@ -33,31 +53,80 @@ export function json<Schema extends StandardSchema>(
   options?: JsonOptions,
 ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
 /** JSON of type `T` without a check at run time: for trusted topics, when every microsecond counts. */
-export function json<T>(): Serde<T>
-export function json(schema?: StandardSchema, options: JsonOptions = {}): Serde<unknown> {
-  if (schema === undefined) return { encode: stringify, decode: parse }
-  const validation = new JsonValidation(schema, options)
-  const serde: Serde<unknown> = {
-    encode(value) {
-      validation.validateSync(value)
-      return stringify(value)
-    },
-    decode: (stored) => validation.validateSync(parse(stored)),
-  }
-  return withValidation(serde, validation)
+export function json<T>(options?: JsonOptions): Serde<T>
+export function json(first?: StandardSchema | JsonOptions, second?: JsonOptions): Serde<unknown> {
+  const schema = '~standard' in Object(first) ? (first as StandardSchema) : undefined
+  const options = (schema === undefined ? (first as JsonOptions | undefined) : undefined) ?? second
+  // Another kind of schema must not pass as options, because it would then check nothing.
+  const unknown = schema ? undefined : Object.keys(options ?? {}).find((name) => !OPTION_NAMES.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(
+      `json() takes a Standard Schema or the options ${OPTION_NAMES.join(', ')}, but got an object with ${unknown}`,
+    )
+  const warnings = new SerdeWarnings(warnProcess)
+  const serde = withWarnings(jsonSerde(schema, options ?? {}, warnings.warn), warnings)
+  // oxlint-disable-next-line typescript/unbound-method -- the functions only serve as keys
+  if (schema === undefined && options === undefined) plainFunctions.add(serde.encode).add(serde.decode)
+  return serde
 }
 
-class JsonValidation implements SerdeValidation<unknown> {
-  readonly #schema: StandardSchema
+/** Whether the serde is `json()` without a schema or options. */
+export function isPlainJsonSerde(serde: Serde<unknown, never>): boolean {
+  // oxlint-disable-next-line typescript/unbound-method -- the functions only serve as keys
+  return plainFunctions.has(serde.encode) && plainFunctions.has(serde.decode)
+}
+
+/** `json`, for a serde that has its own way to report warnings. @throws ConfigError */
+export function jsonSerde(
+  schema: StandardSchema | undefined,
+  options: JsonOptions,
+  warn: Warn,
+): Serde<unknown> {
+  if (!BIG_NUMBERS.includes(options.bigNumbers))
+    throw new ConfigError("bigNumbers must be 'bigint', 'string' or 'round'")
+  const codec = new JsonCodec(schema, options, warn)
+  if (schema === undefined)
+    return { encode: (value) => codec.encode(value), decode: (stored) => codec.decodeUnchecked(stored) }
+  const serde: Serde<unknown> = {
+    encode(value) {
+      codec.validateSync(value)
+      return codec.encode(value)
+    },
+    decode: (stored) => codec.decodeSync(stored),
+  }
+  return withValidation(serde, codec)
+}
+
+type Verdict = SchemaResult<unknown> | Promise<SchemaResult<unknown>>
+
+class JsonCodec implements SerdeValidation<unknown> {
+  readonly #schema: StandardSchema | undefined
+  /** Whether the schema gives JavaScript types to the fields. A plain JSON Schema only checks them, and keeps all. */
+  readonly #hasTypes: boolean
+  readonly #warnsOfBigint: boolean
+  readonly #encoder: JsonEncoder
+  readonly #decoder: JsonDecoder
+  readonly #warn: Warn
   /**
    * Whether the schema validates synchronously. A Standard Schema doesn't declare this, so it is inferred from what the validator
    * returns. Once the mode is `async`, it never changes again.
    */
   #validationMode: 'unknown' | 'sync' | 'async'
 
-  constructor(schema: StandardSchema, options: JsonOptions) {
+  constructor(schema: StandardSchema | undefined, options: JsonOptions, warn: Warn) {
     this.#schema = schema
+    this.#hasTypes = schema !== undefined && schema['~standard'].vendor !== 'millrace'
+    this.#warnsOfBigint = !this.#hasTypes && options.bigNumbers === undefined
+    this.#warn = warn
     this.#validationMode = options.async === true ? 'async' : 'unknown'
+    this.#decoder = new JsonDecoder(options.bigNumbers, warn)
+    this.#encoder = new JsonEncoder({
+      warn,
+      hasTypes: this.#hasTypes,
+      allowsBigint: !this.#warnsOfBigint,
+      allowsNaN: options.allowNaN === true,
+      isIgnored: (value, path, part) => this.#isIgnored(value, path, part),
+    })
   }
 
   mayBeAsync(): boolean {
@@ -72,33 +141,98 @@ class JsonValidation implements SerdeValidation<unknown> {
   }
 
   encode(value: unknown): string {
-    return stringify(value)
+    return this.#encoder.stringify(value)
   }
 
   async decode(stored: Buffer | null): Promise<unknown> {
-    const output = unwrapSchemaResult(await this.#validate(parse(stored)))
+    const output = unwrapSchemaResult(await this.#validateStored(stored))
     // Only a valid value shows that the schema is synchronous: an invalid one may fail before the asynchronous rules
     // run.
     if (this.#validationMode === 'unknown') this.#validationMode = 'sync'
     return output
   }
 
-  /** @throws TypeError if the value is invalid, or if the schema turns out to be asynchronous */
-  validateSync(value: unknown): unknown {
-    const result = this.#validate(value)
-    if (!('then' in result)) return unwrapSchemaResult(result)
-    // Nothing awaits this promise, and its rejection must not end the process.
-    result.catch(() => undefined)
-    throw new TypeError(
-      'the schema validates asynchronously, and this call cannot wait: give the topic json(schema, { async: true })',
-    )
+  decodeSync(stored: Buffer | null): unknown {
+    return unwrapSync(this.#validateStored(stored))
   }
 
-  #validate(value: unknown): SchemaResult<unknown> | Promise<SchemaResult<unknown>> {
-    const result = this.#schema['~standard'].validate(value)
+  decodeUnchecked(stored: Buffer | null): unknown {
+    const parsed = this.#decoder.parse(stored)
+    return parsed instanceof FlaggedJson ? this.#deliver(parsed, parsed.value) : parsed
+  }
+
+  /** @throws TypeError if the value is invalid, or if the schema turns out to be asynchronous */
+  validateSync(value: unknown): unknown {
+    return unwrapSync(this.#validate(value))
+  }
+
+  #validate(value: unknown): Verdict {
+    const result = this.#schema!['~standard'].validate(value)
     if ('then' in result) this.#validationMode = 'async'
     return result
   }
+
+  #validateStored(stored: Buffer | null): Verdict {
+    const parsed = this.#decoder.parse(stored)
+    const flagged = parsed instanceof FlaggedJson ? parsed : undefined
+    const value = flagged === undefined ? parsed : flagged.value
+    const first = this.#validate(value)
+    if (flagged === undefined && !('then' in first) && first.issues === undefined) return first
+    return whenSettled(first, (result) => {
+      const converted = convertIntegers(value, flagged?.integers ?? [], result)
+      return whenSettled(converted === undefined ? result : this.#validate(converted.value), (final) => {
+        if (final.issues === undefined)
+          return flagged ? { value: this.#deliver(flagged, final.value) } : final
+        if (!rejectsBigint(value, final.issues)) return final
+        const message =
+          "a number can't hold this integer. Use z.bigint() in the schema, or give the serde { bigNumbers: 'round' }"
+        return { issues: [...final.issues, { message }] }
+      })
+    })
+  }
+
+  /** Rejects or warns of the changed parts that the consumer would get. */
+  #deliver(flagged: FlaggedJson, output: unknown): unknown {
+    flagged.requireFinite(output)
+    const invalid = flagged.findInvalidText(output)
+    if (invalid !== undefined) {
+      // Only a schema's types show that the consumer uses this field.
+      if (this.#hasTypes) throw new TypeError(`${fieldName(invalid)}: the text is not valid UTF-8`)
+      this.#warn(
+        `${fieldPattern(invalid)} of a JSON record is not valid UTF-8, and is read with U+FFFD in place of the invalid bytes`,
+      )
+    }
+    if (this.#warnsOfBigint)
+      for (const { path, isNumber } of flagged.integers)
+        if (!isNumber)
+          this.#warn(
+            `${fieldPattern(path)} of a JSON record is an integer that a number can't hold, and is read as a bigint. ` +
+              "To choose, give the serde { bigNumbers: 'bigint' }, 'string' or 'round'",
+          )
+    return output
+  }
+
+  /** Whether the schema's output has nothing at the part's place, and no part of its type anywhere else. */
+  #isIgnored(value: unknown, path: JsonPath, part: unknown): boolean {
+    if (!this.#hasTypes || this.#validationMode === 'async') return false
+    const output = this.validateSync(value)
+    const isLike = (other: unknown): boolean =>
+      typeof part === 'object' ? other instanceof part!.constructor : Object.is(other, part)
+    return partAt(output, path) === undefined && findPart(output, isLike) === undefined
+  }
+}
+
+function whenSettled(verdict: Verdict, next: (result: SchemaResult<unknown>) => Verdict): Verdict {
+  return 'then' in verdict ? verdict.then(next) : next(verdict)
+}
+
+function unwrapSync(result: Verdict): unknown {
+  if (!('then' in result)) return unwrapSchemaResult(result)
+  // Nothing awaits this promise, and its rejection must not end the process.
+  result.catch(() => undefined)
+  throw new TypeError(
+    'the schema validates asynchronously, and this call cannot wait: give the topic json(schema, { async: true })',
+  )
 }
 
 function unwrapSchemaResult(result: SchemaResult<unknown>): unknown {
@@ -106,16 +240,4 @@ function unwrapSchemaResult(result: SchemaResult<unknown>): unknown {
   // Attach `issues`, so that the `SerdeError` that wraps this error can expose them.
   if (issues !== undefined) throw Object.assign(new TypeError(describeIssues(issues)), { issues })
   return result.value
-}
-
-function stringify(value: unknown): string {
-  // Despite its type, `JSON.stringify` returns undefined for functions, symbols and undefined.
-  const text: string | undefined = JSON.stringify(value)
-  if (text === undefined) throw new TypeError(`JSON has no ${typeof value}`)
-  return text
-}
-
-/** Also accepts a string, so that registry serdes can strip the schema id without allocating a Buffer per record. */
-function parse(stored: Buffer | string | null): unknown {
-  return JSON.parse(typeof stored === 'string' ? stored : requireBytes(stored).toString('utf8'))
 }

@@ -1,5 +1,6 @@
 /** A serde's warnings. A serde belongs to no client, so its warnings go to the clients that use it. */
 import { Warnings } from '../observe/warnings.ts'
+import type { Serde } from './serde.ts'
 
 /** Reports a problem that makes no call fail. A repeated message is dropped, so a message must not quote a value. */
 export type Warn = (message: string) => void
@@ -17,11 +18,18 @@ export class SerdeWarnings {
   readonly #known = new WeakSet<Warnings>()
   /** The references are weak, because a serde usually outlives its clients. */
   readonly #clients = new Set<WeakRef<Warnings>>()
+  readonly #withoutClient: Warn | undefined
+
+  /** @param withoutClient gets the warnings while no client is known, for a serde that also works without one */
+  constructor(withoutClient?: Warn) {
+    this.#withoutClient = withoutClient
+  }
 
   /** A warning that comes before the first client is kept for that client. Only the first 100 messages are reported. */
   readonly warn: Warn = (message) => {
     if (this.#messages.has(message) || this.#messages.size >= MESSAGES_MAX) return
     this.#messages.add(message)
+    if (this.#clients.size === 0) this.#withoutClient?.(message)
     for (const client of this.#clients) client.deref()?.warn(`serde:${message}`, message)
   }
 
@@ -33,4 +41,19 @@ export class SerdeWarnings {
     this.#clients.add(new WeakRef(client))
     for (const message of this.#messages) client.warn(`serde:${message}`, message)
   }
+}
+
+const WARNINGS: unique symbol = Symbol.for('millrace.serdeWarnings')
+
+/** Attaches `warnings` as an enumerable property, so that a serde that is built with `{ ...serde }` keeps them. */
+export function withWarnings<Out, In>(
+  serde: Serde<Out, In>,
+  warnings: SerdeWarnings | undefined,
+): Serde<Out, In> {
+  return warnings === undefined ? serde : Object.assign(serde, { [WARNINGS]: warnings })
+}
+
+/** The warnings of a serde that needs no registry; undefined if it never warns. */
+export function warningsOf(serde: Serde<unknown, never>): SerdeWarnings | undefined {
+  return (serde as { [WARNINGS]?: SerdeWarnings })[WARNINGS]
 }

@@ -56,7 +56,7 @@ export function raw(): Serde<Buffer | null, RawInput> {
   return rawSerde
 }
 
-/** UTF-8 text. */
+/** UTF-8 text. It rejects invalid UTF-8, and a string with half of a surrogate pair. */
 export function string(): Serde<string> {
   return stringSerde
 }
@@ -72,8 +72,11 @@ export function int32(): Serde<number> {
 }
 
 /** Signed integer, 8 bytes, big-endian, within ±2^53 (what a JavaScript number holds exactly). */
-export function int64(): Serde<number> {
-  return int64Serde
+export function int64(): Serde<number>
+/** Signed integer, 8 bytes, big-endian, as a `bigint` of the full range. */
+export function int64(options: { readonly bigint: true }): Serde<bigint>
+export function int64(options?: { readonly bigint: true }): Serde<number> | Serde<bigint> {
+  return options?.bigint === true ? bigInt64Serde : int64Serde
 }
 
 /** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
@@ -86,6 +89,13 @@ export function requireBytes(stored: Buffer | null): Buffer {
   return stored
 }
 
+export const REPLACEMENT_CHARACTER = '\uFFFD'
+
+/** Whether `text`, which was decoded from `stored`, has no character that stands for invalid bytes. */
+export function isUtf8Of(text: string, stored: Buffer, start = 0): boolean {
+  return !text.includes(REPLACEMENT_CHARACTER) || Buffer.from(text).equals(stored.subarray(start))
+}
+
 const rawSerde: Serde<Buffer | null, RawInput> = {
   encode: (value) => value,
   decode: (stored) => stored,
@@ -94,9 +104,17 @@ const rawSerde: Serde<Buffer | null, RawInput> = {
 const stringSerde: Serde<string> = {
   encode(value) {
     if (typeof value !== 'string') throw new TypeError(`expected a string, got ${typeof value}`)
+    if (!value.isWellFormed())
+      throw new TypeError(
+        "the string has half of a surrogate pair, which UTF-8 can't encode. If it was cut, call toWellFormed() on it",
+      )
     return value
   },
-  decode: (stored) => requireBytes(stored).toString('utf8'),
+  decode(stored) {
+    const text = requireBytes(stored).toString()
+    if (!isUtf8Of(text, stored!)) throw new TypeError('it is not valid UTF-8: read it with bytes()')
+    return text
+  },
 }
 
 const bytesSerde: Serde<Buffer, Uint8Array> = {
@@ -121,16 +139,31 @@ const int32Serde: Serde<number> = {
 
 const int64Serde: Serde<number> = {
   encode(value) {
-    if (!Number.isSafeInteger(value)) throw new TypeError(`expected an integer within ±2^53, got ${value}`)
+    if (!Number.isSafeInteger(value))
+      throw new TypeError(
+        `expected an integer within ±2^53, got ${value}: for a bigint, use int64({ bigint: true })`,
+      )
     const encoded = Buffer.allocUnsafe(8)
     writeInt64(encoded, value, 0)
     return encoded
   },
   decode(stored) {
     const value = readInt64(requireLength(stored, 8), 0)
-    if (!Number.isSafeInteger(value)) throw new TypeError('the integer is beyond ±2^53: read it with bytes()')
+    if (!Number.isSafeInteger(value))
+      throw new TypeError('the integer is beyond ±2^53: read it with int64({ bigint: true })')
     return value
   },
+}
+
+const bigInt64Serde: Serde<bigint> = {
+  encode(value) {
+    if (typeof value !== 'bigint' || BigInt.asIntN(64, value) !== value)
+      throw new TypeError(`expected a bigint of 64 bits, got the ${typeof value} ${value}`)
+    const encoded = Buffer.allocUnsafe(8)
+    encoded.writeBigInt64BE(value)
+    return encoded
+  },
+  decode: (stored) => requireLength(stored, 8).readBigInt64BE(),
 }
 
 const UUID_PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i

@@ -62,21 +62,27 @@ export function compileAssertions(node: SchemaNode): Assertion[] {
     )
     // Reject NaN and Infinity, which `JSON.stringify` would write as null.
     assertions.push((value) =>
-      kinds & kindOf(value) && (typeof value !== 'number' || Number.isFinite(value)) ? null : failure,
+      kinds & kindOf(asDouble(value)) && (typeof value !== 'number' || Number.isFinite(value))
+        ? null
+        : failure,
     )
   }
   if (values) {
     const plain = new Set(values.values())
     add(
       `must be one of [${[...values.keys()].join()}]`,
-      (value) => (typeof value === 'object' ? values.has(valueKey(value)) : plain.has(value)),
+      (value) => (typeof value === 'object' ? values.has(valueKey(value)) : plain.has(asDouble(value))),
       -0.5,
     )
   }
   for (const [keyword, relation, holds] of NUMBER_RULES) {
     const limit = node[keyword]
     if (limit !== undefined)
-      add(`must be ${relation} ${limit}`, (value) => typeof value !== 'number' || holds(value, limit))
+      add(`must be ${relation} ${limit}`, (value) =>
+        typeof value === 'bigint'
+          ? holdsForBigint(keyword, value, limit, holds)
+          : typeof value !== 'number' || holds(value, limit),
+      )
   }
   for (const [unit, noun, sizeOf] of SIZE_RULES) {
     const [min, max] = [node[`min${unit}`], node[`max${unit}`]]
@@ -104,6 +110,21 @@ export function compilePattern(pattern: string, flags = 'u'): RegExp {
     if (flags !== '') return compilePattern(pattern, '')
     throw new InvalidSchemaError(`a pattern is not valid in JavaScript: ${clipText(messageOf(error))}`)
   }
+}
+
+/** A schema's numbers are doubles, so a bigint is compared with them as a double. */
+function asDouble(value: unknown): unknown {
+  return typeof value === 'bigint' ? Number(value) : value
+}
+
+function holdsForBigint(
+  keyword: string,
+  value: bigint,
+  limit: number,
+  holds: (value: number, limit: number) => boolean,
+): boolean {
+  const isExact = keyword === 'multipleOf' && Number.isSafeInteger(limit) && limit > 0
+  return isExact ? value % BigInt(limit) === 0n : holds(Number(value), limit)
 }
 
 function countCodePoints(text: string): number {

@@ -1,5 +1,6 @@
 /** Fills in the defaults of missing properties, without changing the caller's value. */
-import { isObject } from '@millrace/base'
+import { isObject, readJson, unsafeIntegerOf } from '@millrace/base'
+import type { SchemaSource } from '@millrace/registry'
 import { setOwnValue, WorkBudget } from '@millrace/schema-formats'
 import { childrenOf, defaultOf, type SchemaNode } from '@millrace/schema-formats/json'
 import { compilePattern } from './json-assertions.ts'
@@ -11,8 +12,11 @@ export class JsonDefaults {
   /** Each node's property defaults, by name. A node is absent if neither it nor any descendant has a default. */
   readonly #defaults = new Map<SchemaNode, Map<string, unknown>>()
   readonly #patterns = new Map<string, RegExp>()
+  /** The integers beyond 2^53 in the schema's defaults, by the double that its nodes have instead. */
+  readonly #exactIntegers = new Map<unknown, bigint>()
 
-  constructor(root: SchemaNode) {
+  constructor(root: SchemaNode, source: SchemaSource) {
+    for (const { text } of [source, ...source.imports]) this.#findExactIntegers(text)
     const budget = new WorkBudget(STEPS_MAX)
     const parents = new Map<SchemaNode, SchemaNode[]>([[root, []]])
     for (const node of parents.keys()) {
@@ -63,12 +67,26 @@ export class JsonDefaults {
     for (const part of parts)
       for (const [name, fallback] of this.#defaults.get(part)!)
         if (!Object.hasOwn(filled, name) || filled[name] === undefined)
-          setOwnValue(
-            filled,
-            name,
-            typeof fallback === 'object' ? JSON.parse(JSON.stringify(fallback)) : fallback,
-          )
+          setOwnValue(filled, name, this.#copyOf(fallback))
     return filled
+  }
+
+  #findExactIntegers(schema: string): void {
+    readJson(schema, {
+      depthMax: Infinity,
+      number: (text, path) => {
+        const exact = path.includes('default') ? unsafeIntegerOf(text) : undefined
+        if (exact !== undefined && String(Number(text)) !== text) this.#exactIntegers.set(Number(text), exact)
+      },
+    })
+  }
+
+  #copyOf(fallback: unknown): unknown {
+    if (typeof fallback !== 'object') return this.#exactIntegers.get(fallback) ?? fallback
+    return JSON.parse(
+      JSON.stringify(fallback),
+      (_key, part: unknown) => this.#exactIntegers.get(part) ?? part,
+    )
   }
 
   /** Returns the schema nodes that apply to a value and contain defaults. A union contributes its first matching member. */

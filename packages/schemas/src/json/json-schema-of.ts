@@ -56,7 +56,7 @@ export function jsonSchemaOf(schema: StandardSchema, options: JsonSchemaOptions 
   }
   try {
     const libraryOptions = { ...defaultConverterOptions(vendor, schema), ...options.libraryOptions }
-    const converted = withoutComputedDefaults(() => jsonSchema.input({ target: 'draft-07', libraryOptions }))
+    const converted = withoutComputedDefaults(() => convert(vendor, jsonSchema, libraryOptions))
     const target = converted.definitions?.[converted.$ref?.replace('#/definitions/', '') ?? '']
     const title = options.title ?? converted.title ?? target?.title
     const text = JSON.stringify({ ...converted, title })
@@ -68,9 +68,36 @@ export function jsonSchemaOf(schema: StandardSchema, options: JsonSchemaOptions 
     const fieldPath = vendor === 'zod' ? findUnconvertibleField(jsonSchema) : ''
     throw new ConfigError(
       `this ${vendor} schema has no JSON Schema${fieldPath && ` for ${fieldPath}`}: ${messageOf(error).replace(/\.$/, '')}. Records hold the schema's input as JSON: ` +
-        'accept a string, a number or an array there, and transform it into a Date, a bigint, a Map or a Set',
+        'accept a string, a number or an array there, and transform it into a Date, a Map or a Set',
     )
   }
+}
+
+/** Describes zod's bigints as integers. Older versions of zod ignore the callback, and would then accept every type. */
+function convert(vendor: string, converter: JsonSchemaConverter, libraryOptions: object): ConvertedSchema {
+  try {
+    return converter.input({ target: 'draft-07', libraryOptions })
+  } catch (error) {
+    if (vendor !== 'zod') throw error
+    let hasBigint = false
+    const unrepresentable = ({ zodSchema }: ZodConversion): object | 'throw' => {
+      const integer = integerSchemaOf(zodSchema)
+      hasBigint ||= integer !== undefined
+      return integer ?? 'throw'
+    }
+    const converted = converter.input({
+      target: 'draft-07',
+      libraryOptions: { ...libraryOptions, unrepresentable },
+    })
+    if (hasBigint) return converted
+    throw error
+  }
+}
+
+/** A bigint's default is left out, because readers apply it themselves. */
+function integerSchemaOf({ _zod: { def } }: ZodSchema): object | undefined {
+  if (def.type === 'bigint') return { type: 'integer' }
+  return typeof def.defaultValue === 'bigint' ? {} : undefined
 }
 
 /**
@@ -134,8 +161,12 @@ function defaultConverterOptions(vendor: string, schema: StandardSchema): object
 /** zod's error doesn't name the field, but newer versions pass its path to the `unrepresentable` callback. */
 function findUnconvertibleField(converter: JsonSchemaConverter): string {
   let fieldPath: string | undefined
-  const unrepresentable = ({ path }: { path: readonly (string | number)[] }): string => {
-    fieldPath ??= path.filter((_, index) => path[index - 1] === 'properties').join('.')
+  const unrepresentable = ({
+    path,
+    zodSchema,
+  }: ZodConversion & { path: readonly (string | number)[] }): string => {
+    if (integerSchemaOf(zodSchema) === undefined)
+      fieldPath ??= path.filter((_, index) => path[index - 1] === 'properties').join('.')
     return 'any'
   }
   try {

@@ -1,7 +1,8 @@
 /** JSON Schema for the command line and the dashboard. The schemas are untrusted, so validation has a timeout. */
 import { isUtf8 } from 'node:buffer'
 import { type Context, createContext, Script } from 'node:vm'
-import { messageOf } from '@millrace/base'
+import { messageOf, readJson, unsafeIntegerOf } from '@millrace/base'
+import { type Warn, warnProcess } from '@millrace/client'
 import { isJsonObject, type JsonValue, parseJson, printJson } from '@millrace/schema-formats'
 import { clipText, buildSchemaGraph } from '@millrace/schema-formats/json'
 import type { FormatTools } from '../payload-codec.ts'
@@ -21,11 +22,11 @@ export const jsonTools: FormatTools = {
     return minifyJson(bytes.subarray(start)).toString()
   },
 
-  jsonEncoder(writer) {
+  jsonEncoder(writer, _message, warn = warnProcess) {
     const root = buildSchemaGraph(writer)
     const validator = new JsonValidator(root)
     return (json) => {
-      const value = parse(json)
+      const value = parseForEncoding(json, warn)
       const issue = runWithTimeout(() => validator.findIssue(root, value))
       if (issue !== null)
         throw new TypeError(`${clipText(issue.path.join('.')) || 'the value'}: ${issue.message}`)
@@ -70,6 +71,26 @@ function parse(json: string): unknown {
   } catch (error) {
     // Sanitize the error message, because `JSON.parse` quotes the input, including control characters.
     throw new TypeError(`invalid JSON: ${clipText(messageOf(error))}`)
+  }
+}
+
+/** The text is stored as it is, so this checks that the validated value is what all consumers will read from it. */
+function parseForEncoding(json: string, warn: Warn): unknown {
+  if (!json.isWellFormed())
+    throw new TypeError("the text has half of a surrogate pair, which UTF-8 can't encode")
+  const value = parse(json)
+  try {
+    return readJson(json, {
+      number: (text) => unsafeIntegerOf(text) ?? Number(text),
+      onDuplicateKey: (path) => {
+        const field = clipText(path.filter((step) => typeof step === 'string').join('.'))
+        warn(`${field}: the key occurs twice, and consumers may read either value`)
+      },
+    })
+  } catch (error) {
+    // The text is valid JSON, so it is only past the exact reader's limits of nesting or digits.
+    if (error instanceof SyntaxError) return value
+    throw error
   }
 }
 

@@ -1,5 +1,5 @@
 /** Wraps a plain JSON Schema in the Standard Schema validator interface. */
-import { messageOf } from '@millrace/base'
+import { messageOf, stringifyExactJson } from '@millrace/base'
 import { ConfigError, type StandardSchema } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { parseJson, printJson } from '@millrace/schema-formats'
@@ -58,7 +58,7 @@ export function standardSchemaOf<T = unknown>(
 
 function compile<T>(source: SchemaSource): PlainStandardSchema<T> {
   const root = buildSchemaGraph(source)
-  const defaults = new JsonDefaults(root)
+  const defaults = new JsonDefaults(root, source)
   const exact = new JsonValidator(root)
   const tolerant = defaults.hasRequiredDefault
     ? new JsonValidator(root, (node, name) => defaults.hasDefault(node, name))
@@ -90,7 +90,7 @@ function toSchemaText(schema: PlainSchema): string {
     schema !== null &&
     Object.getPrototypeOf(Object.getPrototypeOf(schema) ?? schema) === null
   if (!isPlain) throw new TypeError('expected a plain object or its text')
-  return JSON.stringify(schema)
+  return stringifyExactJson(schema)
 }
 
 function localSchemaOf(source: SchemaSource): LocalSchema {

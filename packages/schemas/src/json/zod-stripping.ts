@@ -3,6 +3,7 @@
  * needed because a producer stores the value that it was given, not the validator's output. Unknown properties would otherwise
  * reach the topic, and could conflict with a later schema version that declares them with another type.
  */
+import type { Warn } from '@millrace/client'
 import { ownValue } from '@millrace/schema-formats'
 
 /** The subset of zod 4's API for library authors that this file uses. */
@@ -17,6 +18,7 @@ interface ZodDefinition extends Partial<
   readonly checks?: readonly ZodSchema[]
   readonly pattern?: RegExp
   readonly mode?: string
+  readonly defaultValue?: unknown
   readonly shape?: Readonly<Record<string, ZodSchema>>
   readonly options?: readonly ZodSchema[]
   readonly items?: readonly ZodSchema[]
@@ -26,14 +28,19 @@ const SCALARS = new Set('string number boolean null undefined literal enum templ
 const CONTAINERS = new Set(['object', 'record', 'array', 'tuple'])
 const unwrappedSchemas = new WeakMap<ZodSchema, ZodDefinition[]>()
 
-/** Returns a function that removes unknown keys without mutating its input. It is a no-op for non-zod schemas. */
-export function createKeyStripper(schema: object): <T>(value: T) => T {
+/** Returns a function that removes unknown keys and warns of them, without mutating its input. It is a no-op for non-zod schemas. */
+export function createKeyStripper(schema: object, warn: Warn): <T>(value: T) => T {
   if (!('_zod' in schema)) return (value) => value
-  return <T>(value: T) => stripUnknownKeys([schema as ZodSchema], value) as T
+  return <T>(value: T) => stripUnknownKeys([schema as ZodSchema], value, [], warn) as T
 }
 
-/** Keeps each property that at least one of `schemas` declares or accepts. */
-function stripUnknownKeys(schemas: readonly ZodSchema[], given: unknown): unknown {
+/** Keeps each property that at least one of `schemas` declares or accepts. `path` has the keys that lead to `given`. */
+function stripUnknownKeys(
+  schemas: readonly ZodSchema[],
+  given: unknown,
+  path: string[],
+  warn: Warn,
+): unknown {
   if (typeof given !== 'object' || given === null) return given
   const all = schemas.length === 1 ? unwrapSchema(schemas[0]!) : [...new Set(schemas.flatMap(unwrapSchema))]
   // Strip nothing for schemas such as `z.unknown` and `z.preprocess`, which may use any part of the value.
@@ -50,6 +57,8 @@ function stripUnknownKeys(schemas: readonly ZodSchema[], given: unknown): unknow
         ? stripUnknownKeys(
             all.flatMap((each) => each.items?.[index] ?? each.rest ?? each.element ?? []),
             item,
+            path,
+            warn,
           )
         : item,
     )
@@ -57,11 +66,17 @@ function stripUnknownKeys(schemas: readonly ZodSchema[], given: unknown): unknow
   for (const name of Object.keys(value)) {
     const item = (value as Record<string, unknown>)[name]
     let kept = all.some((each) => propertySchemaOf(each, name)) ? item : undefined
-    if (typeof kept === 'object')
+    if (typeof kept === 'object') {
+      path.push(name)
       kept = stripUnknownKeys(
         all.flatMap((each) => propertySchemaOf(each, name) ?? []),
         item,
+        path,
+        warn,
       )
+      path.pop()
+    } else if (kept === undefined && item !== undefined)
+      warn(`${[...path, name].join('.')} of a JSON record is not in its schema, and is not stored`)
     if (kept === item) continue
     copy ??= { ...value }
     copy[name] = kept

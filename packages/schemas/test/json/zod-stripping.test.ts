@@ -27,7 +27,7 @@ test.each<[string, z.ZodType, unknown, unknown]>([
   ['any JSON', z.json(), [row], [row]],
   ['preprocessing', z.preprocess((old: typeof row) => ({ a: old.secret }), user), row, row],
 ])('only what zod would strip is left out: %s', (_, schema, value, expected) => {
-  const stored: unknown = JSON.parse(JSON.stringify(createKeyStripper(schema)(value)))
+  const stored: unknown = JSON.parse(JSON.stringify(createKeyStripper(schema, () => {})(value)))
   expect(stored).toEqual(expected)
   expect(schema.safeParse(stored).data).toEqual(schema.safeParse(value).data)
 })

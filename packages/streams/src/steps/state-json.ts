@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isDate, isMap, isSet, isUint8Array } from 'node:util/types'
 import { asBuffer } from '@millrace/base'
-import { json } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 
 type Path = readonly (string | number)[]
@@ -33,12 +32,6 @@ const REVIVERS = {
 export const stateJson: Serde<unknown> = {
   encode: formatStateJson,
   decode: (stored) => parseStateJson(String(stored)),
-}
-
-/** Whether the serde is `json()` without a schema. */
-export function isUncheckedJson(serde: Serde<unknown, never>): boolean {
-  const plain = json()
-  return serde.encode === plain.encode && serde.decode === plain.decode
 }
 
 /** @throws TypeError that names the field that can't be stored */
@@ -99,13 +92,12 @@ export function requireRestored(value: unknown, decoded: unknown, path: Path = [
 }
 
 /** Rejects collections and non-finite numbers, of which ordinary JSON keeps nothing. @throws TypeError */
-export function requireJsonKeeps(value: unknown, allowsNaN = false, path: Path = []): void {
+export function requireJsonKeeps(value: unknown, path: Path = []): void {
   if (isSet(value) || isMap(value))
     throw createValueError(path, value, 'JSON would turn into {}. Convert it to an array')
-  if (!allowsNaN && typeof value === 'number' && !Number.isFinite(value))
-    throw createValueError(path, value, '')
+  if (typeof value === 'number' && !Number.isFinite(value)) throw createValueError(path, value, '')
   if (Array.isArray(value) || isRecord(value))
-    for (const [name, inner] of Object.entries(value)) requireJsonKeeps(inner, allowsNaN, [...path, name])
+    for (const [name, inner] of Object.entries(value)) requireJsonKeeps(inner, [...path, name])
 }
 
 function toPlainJson(value: unknown, path: Path, types: [TypeName, Path][]): unknown {

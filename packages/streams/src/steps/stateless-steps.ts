@@ -1,10 +1,9 @@
 /** The steps that keep no state. */
-import { ConfigError, json, raw, topic } from '@millrace/client'
-import type { Serde, Topic } from '@millrace/client'
+import { ConfigError, isPlainJsonSerde, json, raw, topic } from '@millrace/client'
+import type { Topic } from '@millrace/client'
 import type { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
-import { isUncheckedJson, requireJsonKeeps } from './state-json.ts'
 import { Step } from './step.ts'
 import type { StepContext } from './step.ts'
 import { toRecordBytes } from './stored-form.ts'
@@ -56,12 +55,12 @@ export class SinkStep extends Step {
       throw new ConfigError(
         "to must be the topic for the results, such as topic('delays', { key: string(), value: json() })",
       )
-    this.writesJson = isUncheckedJson(given.value)
+    this.writesJson = isPlainJsonSerde(given.value)
     const key = keepsKeyBytes ? raw() : (given.key ?? raw())
     this.topic = {
       name: given.name,
       key,
-      value: this.writesJson ? checkedJson(allowsNaN) : given.value,
+      value: this.writesJson && allowsNaN ? json({ allowNaN: true }) : given.value,
     } as ResultTopic
     this.#rawTopic = { ...this.topic, value: raw() } as ResultTopic
   }
@@ -78,17 +77,5 @@ export class SinkStep extends Step {
       .outputAt(time, watermarkMs)
       .send(to, { key, value, headers: record.headersFor(keepsKey, keepsValue) })
     return this.forward(context, record)
-  }
-}
-
-function checkedJson(allowsNaN: boolean): Serde<unknown> {
-  const plain = json()
-  return {
-    ...plain,
-    encode(value) {
-      const text = plain.encode(value) as string
-      if (text.includes('{}') || (!allowsNaN && text.includes('null'))) requireJsonKeeps(value, allowsNaN)
-      return text
-    },
   }
 }

@@ -1,10 +1,10 @@
 /** Converts to and from the stored form of state: Latin-1 strings, which take far less memory than `Buffer`s. */
 import { deserialize, serialize } from 'node:v8'
 import { asBuffer } from '@millrace/base'
-import { registrationOf, SerdeError } from '@millrace/client'
+import { isPlainJsonSerde, registrationOf, SerdeError } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
-import { isPlainJson, isUncheckedJson, parseStateJson, requireRestored, stateJson } from './state-json.ts'
+import { isPlainJson, parseStateJson, requireRestored, stateJson } from './state-json.ts'
 
 const NOT_ASCII = /[\u0080-\uffff]/
 
@@ -38,7 +38,7 @@ export function toIdPart(stored: string): string {
 }
 
 export function storeSerdeOf<Value, Input>({ serde }: Store<Value, Input>): Serde<Value, Input> {
-  return isUncheckedJson(serde) ? (stateJson as Serde<Value, Input>) : serde
+  return isPlainJsonSerde(serde) ? (stateJson as Serde<Value, Input>) : serde
 }
 
 /** @param what names the value in an error @returns null if the serde stores null @throws SerdeError */

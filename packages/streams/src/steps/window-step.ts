@@ -1,6 +1,6 @@
 /** The step of `Consumer.aggregate` and `Stream.aggregate`. */
 import { messageOf } from '@millrace/base'
-import { ConfigError, requireBetween } from '@millrace/client'
+import { ConfigError, isPlainJsonSerde, requireBetween } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { alignedWindows, FixedWindows } from '../core/fixed-windows.ts'
@@ -26,7 +26,7 @@ import {
   resolveChoice,
   resolveGrace,
 } from './option-checks.ts'
-import { isUncheckedJson, requireJsonKeeps, stateJson } from './state-json.ts'
+import { requireJsonKeeps, stateJson } from './state-json.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { requireStoreSerde } from './store.ts'
@@ -197,7 +197,7 @@ class Aggregates {
     requireFunction('add', add, '(count) => count + 1')
     requireStoreSerde('the option serde', serde)
     this.#options = { ...options }
-    this.#serde = isUncheckedJson(serde) ? stateJson : serde
+    this.#serde = isPlainJsonSerde(serde) ? stateJson : serde
     if (options.serde !== undefined) return
     const first = requireSync('initial', initial())
     try {

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
-import { json } from '@millrace/client'
+import { isPlainJsonSerde, json } from '@millrace/client'
 import { expect, it } from 'vitest'
 import {
   formatStateJson,
-  isUncheckedJson,
   parseStateJson,
   requireJsonKeeps,
   requireRestored,
@@ -116,7 +115,7 @@ it.each(['["missing"]', '["__proto__","x"]'])('rejects the stored path %s, which
 
 it('recognizes json() only with both of its functions', () => {
   const serdes = [json(), { ...json(), encode: String }, { ...json(), decode: String }]
-  expect(serdes.map(isUncheckedJson)).toEqual([true, false, false])
+  expect(serdes.map(isPlainJsonSerde)).toEqual([true, false, false])
 })
 
 it('lets a schema change plain data, but requires it to restore the rest', () => {
@@ -130,9 +129,4 @@ it('rejects for a JSON topic only what JSON would lose entirely', () => {
   expect(() => requireJsonKeeps({ a: [1, 'text', null, new Date(5)] })).not.toThrow()
   for (const lost of [new Set(), new Map(), NaN])
     expect(() => requireJsonKeeps({ a: [lost] })).toThrow('its field a.0 holds')
-})
-
-it('rejects collections for a JSON topic even where NaN is allowed', () => {
-  expect(() => requireJsonKeeps({ a: [NaN] }, true)).not.toThrow()
-  expect(() => requireJsonKeeps({ a: [new Set()] }, true)).toThrow('its field a.0 holds')
 })

@@ -282,10 +282,9 @@ function describeUnassigned(
 /** A bare name stands for a topic with keys and values as text. */
 function toTypedTopic<Key, Value>(topic: string | ReadTopic<Key, Value>): ReadTopic<Key, Value> {
   if (typeof topic !== 'string') return topic
-  const text: ReadTopic<unknown, unknown> = declareTopic(topic, {
-    key: nullable(string()),
-    value: nullable(string()),
-  })
+  // Unlike `string()`, this also shows binary records, which a test may only want to count.
+  const lenient = nullable({ ...string(), decode: (bytes) => String(bytes) })
+  const text: ReadTopic<unknown, unknown> = declareTopic(topic, { key: lenient, value: lenient })
   return text as ReadTopic<Key, Value>
 }
 
