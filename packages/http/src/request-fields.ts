@@ -1,4 +1,5 @@
 /** Reads the fields of a JSON request, and rejects those of the wrong type. Pure. */
+import { isUtf8 } from 'node:buffer'
 import { HttpError } from './routes.ts'
 
 /** Every method throws an `HttpError` that names the field. */
@@ -50,6 +51,8 @@ export class RequestFields {
 
 /** @throws HttpError */
 export function parseJsonBody(body: Buffer): unknown {
+  // Decoding would replace invalid bytes, also in the value of a record that is to be sent.
+  if (!isUtf8(body)) throw new HttpError(400, 'the request is not UTF-8')
   try {
     return JSON.parse(body.toString()) as unknown
   } catch {

@@ -41,7 +41,8 @@ it.each(['key', 'value'])(
   async (field) => {
     const validate = (value) => (value instanceof Date ? { value } : { issues })
     const serde = nullable(json({ '~standard': { version: 1, vendor: 'test', validate } }))
-    const flights = topic('flights', { key: nullable(json()), value: nullable(json()), [field]: serde })
+    const text = nullable({ encode: String, decode: String })
+    const flights = topic('flights', { key: text, value: text, [field]: serde })
     const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
     const { cluster, producer } = await producerRig({ log })
     await cluster.until(producer.send(flights, { key: new Date(0), value: null }))
