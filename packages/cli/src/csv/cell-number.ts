@@ -3,7 +3,8 @@
 export type DecimalSeparator = '.' | ','
 
 const PLAIN_INTEGER = /^-?(?:0|[1-9]\d*)$/
-const PLAIN_FRACTION = /^-?(?:0|[1-9]\d*)\.\d+$/
+/** Three digits after the separator can also be a group of thousands. */
+const PLAIN_FRACTION = /^-?(?:0|[1-9]\d*)[.,](?:\d\d?|\d{4,})$/
 const NUMBER_PATTERNS = {
   '.': /^([-+−]?)([\d,'’ \u00a0\u202f]*)(?:\.(\d+))?([eE][-+]?\d{1,3})?$/,
   ',': /^([-+−]?)([\d.'’ \u00a0\u202f]*)(?:,(\d+))?([eE][-+]?\d{1,3})?$/,
@@ -11,7 +12,7 @@ const NUMBER_PATTERNS = {
 /** Groups of three digits, or the groups of two that India uses before the last one. */
 const GROUPED = /^[1-9]\d{0,2}(\D)\d{3}(?:\1\d{3})*$|^[1-9]\d?(?:,\d{2})+,\d{3}$/
 /** Phone numbers, IP addresses and codes such as 12E5, which only a declared type makes numbers. */
-const CODE = /^\+|^-?0\d|^\d+(?: \d+)+$|^\d+(?:\.\d+){3}$|^\d+[eE]\d+$|^\(|-$/
+const CODE = /^\+|^-?0\d|^\d+(?: \d+)+$|^\d+(?:\.\d+){3}$|^\d+[eE]\d+$|^\([^.,]*$|^[^.,]*-$/
 const LENGTH_MAX = 1000
 
 /**
@@ -20,9 +21,10 @@ const LENGTH_MAX = 1000
  */
 export function readNumber(cell: string, separator: DecimalSeparator, isDeclared: boolean): string | null {
   if (cell.length > LENGTH_MAX) return null
-  if (PLAIN_INTEGER.test(cell) || (separator === '.' && PLAIN_FRACTION.test(cell))) return cell
+  if (PLAIN_INTEGER.test(cell)) return cell
+  if (PLAIN_FRACTION.test(cell)) return cell.includes(separator) ? cell.replace(',', '.') : null
   if (!isDeclared && CODE.test(cell)) return null
-  const signed = isDeclared ? cell.replace(/^\((.+)\)$|^(.+)-$/, '-$1$2') : cell
+  const signed = cell.replace(/^\((.+)\)$|^(.+)-$/, '-$1$2')
   const [, sign, whole, fraction, exponent = ''] = NUMBER_PATTERNS[separator].exec(signed) ?? []
   if (whole === undefined || (whole === '' && fraction === undefined)) return null
   if (/\D/.test(whole) && (exponent !== '' || !GROUPED.test(whole))) return null

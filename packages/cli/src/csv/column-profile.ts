@@ -9,6 +9,9 @@ export interface LocatedCell {
   readonly cell: string
 }
 
+/** With this many more texts than numbers, a column is text, and its other cells need not be read. */
+const SETTLED_TEXTS = 1000
+
 export class ColumnProfile {
   readonly #isDeclared: boolean
   #booleans = 0
@@ -19,6 +22,8 @@ export class ColumnProfile {
   #hasTrailingZero = false
   #hasBothSeparators = false
   #firstShortened: LocatedCell | null = null
+  #sum = 0
+  #lineOfSum: number | null = null
   numbers = 0
   texts = 0
   firstText: LocatedCell | null = null
@@ -33,6 +38,7 @@ export class ColumnProfile {
 
   /** @param cell trimmed, and not empty */
   add(cell: string, line: number): void {
+    if (!this.#isDeclared && this.texts > this.numbers + SETTLED_TEXTS) return
     const mayBeNumber = /^[-+−(.,\d]/.test(cell)
     const withPoint = mayBeNumber ? readNumber(cell, '.', this.#isDeclared) : null
     const withComma = mayBeNumber ? readNumber(cell, ',', this.#isDeclared) : null
@@ -69,7 +75,16 @@ export class ColumnProfile {
     return this.#hasOtherFraction ? null : this.#firstShortened
   }
 
+  /** The last line whose number is the sum of the numbers above it. */
+  get lineOfSum(): number | null {
+    return this.#lineOfSum
+  }
+
   #addNumber(number: string, isClear: boolean, located: LocatedCell): void {
+    const value = Number(number)
+    if (this.numbers >= 2 && value !== 0 && Math.abs(value - this.#sum) < 1e-9 * Math.abs(value))
+      this.#lineOfSum = located.line
+    this.#sum += value
     this.numbers += 1
     this.#hasUnsafeInteger ||= isUnsafeInteger(number)
     const point = number.indexOf('.')

@@ -191,7 +191,12 @@ function spread(
   cells: string[],
 ): string {
   const rest: string[] = []
-  for (const [name, json] of jsonObjectEntries(object)) {
+  const entries = new Map(jsonObjectEntries(object))
+  // Protobuf's JSON omits a field that has its default value, but a table shows 0 and false.
+  for (const [name, { implicitJson }] of shape.kind === 'record' ? shape.fields : [])
+    if (implicitJson !== null && implicitJson !== '""' && !entries.has(name) && tree.has(name))
+      entries.set(name, implicitJson)
+  for (const [name, json] of entries) {
     const place = tree.get(name)
     const field = shape.kind === 'record' ? shape.fields.get(name) : undefined
     const inner = withoutNull(field?.shape ?? ANY_SHAPE)

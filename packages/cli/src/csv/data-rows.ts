@@ -44,11 +44,7 @@ export class DataRows {
     }
     if (this.#parser.error !== null) throw this.#parser.error
     if (block !== null || this.#held === null || hasLastRow) return
-    throw badLineError(
-      this.#held.line,
-      `starts with ${quoteCell(this.#held.cells.find(isFilled)!)}, so it looks like a row of totals`,
-      'Add --skip-lines last to leave it out, or --skip-lines none to store it.',
-    )
+    throw totalsError(this.#held.line, `starts with ${quoteCell(this.#held.cells.find(isFilled)!)}`)
   }
 
   /** Files that were joined with `cat` repeat their header. */
@@ -79,6 +75,14 @@ export class DataRows {
       `Add --skip-lines ${line} if it is not a record, or --allow-short-rows if its last cells are empty.`,
     )
   }
+}
+
+export function totalsError(line: number, reason: string): Error {
+  return badLineError(
+    line,
+    `${reason}, so it looks like a row of totals`,
+    'Add --skip-lines last to leave it out, or --skip-lines none to store it.',
+  )
 }
 
 /** A row of totals has a label, and otherwise no words. */

@@ -7,6 +7,7 @@ import { ColumnProfile } from './column-profile.ts'
 import type { CsvLayout } from './csv-layout.ts'
 import { type CsvOptions, formatOption } from './csv-options.ts'
 import type { CsvRow } from './csv-rows.ts'
+import { totalsError } from './data-rows.ts'
 
 interface ProfiledColumn {
   readonly column: Column
@@ -22,6 +23,8 @@ export class TableProfile {
   readonly #isExported: boolean
   readonly #isCommaDelimited: boolean
   readonly #columns: readonly ProfiledColumn[]
+  #lastRow: CsvRow | null = null
+  #rowsWithoutFirstCell = 0
 
   constructor(layout: CsvLayout, mapping: ColumnMapping, options: CsvOptions) {
     this.#options = options
@@ -37,7 +40,10 @@ export class TableProfile {
     })
   }
 
-  add({ line, cells }: CsvRow): void {
+  add(row: CsvRow): void {
+    const { line, cells } = row
+    this.#lastRow = row
+    if (cells[0] === '') this.#rowsWithoutFirstCell += 1
     for (let index = 0; index < this.#columns.length; index++) {
       const { profile, isText } = this.#columns[index]!
       const cell = isText ? '' : (cells[index]?.trim() ?? '')
@@ -75,9 +81,10 @@ export class TableProfile {
     })
   }
 
-  /** @throws CliError for a row of units or names among the numbers, and for ids that have lost digits */
+  /** @throws CliError for a row of units, names or sums among the numbers, and for ids that have lost digits */
   requirePlausible(): void {
     if (this.#isExported) return
+    if (this.#options.skipLines === undefined) this.#requireNoSums()
     const inferred = this.#columns.filter(({ isInferred }) => isInferred)
     for (const { column, profile } of inferred) {
       if (profile.shortenedInteger === null) continue
@@ -101,6 +108,18 @@ export class TableProfile {
       `has ${cells.slice(0, 3).map(quoteCell).join(', ')} in columns of numbers, so it looks like units or a second header`,
       `Add --skip-lines ${line} to leave it out, --header-line ${line} if it is the header, or --skip-lines none to store it.`,
     )
+  }
+
+  /** Finds totals whose label is missing or unusual. */
+  #requireNoSums(): void {
+    if (this.#lastRow === null) return
+    const {
+      line,
+      cells: [label = ''],
+    } = this.#lastRow
+    const isLabel = label === '' ? this.#rowsWithoutFirstCell === 1 : /total|\bsum|gesamt|^all\b/i.test(label)
+    if (isLabel && this.#columns.some(({ profile }) => profile.lineOfSum === line))
+      throw totalsError(line, 'has the sum of the rows above it')
   }
 
   /** Describes the inferred types, and says why a column with numbers is stored as text. */

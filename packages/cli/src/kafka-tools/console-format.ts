@@ -53,8 +53,13 @@ export function createConsoleFormatter(args: ToolArguments, output: Output): (me
     partition: ({ partition }) => Buffer.from(`Partition:${partition}`),
     offset: ({ offset }) => Buffer.from(`Offset:${offset}`),
     headers: ({ headers }) => {
-      const pairs = headers.map(({ key, value }) => `${key}:${(value ?? nullLiteral).toString()}`)
-      return readHeaders(Buffer.from(pairs.join(given.get('headers.separator') ?? ',') || 'NO_HEADERS'))
+      const separator = Buffer.from(given.get('headers.separator') ?? ',')
+      const parts = headers.flatMap(({ key, value }) => [
+        separator,
+        Buffer.from(`${key}:`),
+        Buffer.from(value ?? nullLiteral),
+      ])
+      return readHeaders(parts.length === 0 ? Buffer.from('NO_HEADERS') : Buffer.concat(parts.slice(1)))
     },
     key: ({ key }) => readKey(key),
     value: ({ value }) => readValue(value),

@@ -108,12 +108,42 @@ test.each([
   expect(await recordsOf(untouched)).toBe('')
 })
 
+test('times, local timestamps and maps are read, and survive an export', async () => {
+  const fields = [
+    { name: 'time', type: logical('int', 'time-millis') },
+    { name: 'local', type: logical('long', 'local-timestamp-millis') },
+    { name: 'epoch', type: logical('long', 'timestamp-micros') },
+    { name: 'map', type: { type: 'map', values: 'long' } },
+  ]
+  await succeeds('topic create times --partitions 1')
+  await succeeds(
+    `schema register ${file('times-value.avsc', JSON.stringify({ type: 'record', name: 'T', fields }))}`,
+  )
+  const csv = 'time,local,epoch,map\n5:30 PM,31.12.2024 08:00,1735632000123,"{""a"":9007199254740993}"\n'
+  await succeeds(`produce times --csv --file ${file('in', csv)}`)
+  await succeeds(
+    `produce times --csv --file ${file('in', await succeeds('consume times --exit-at-end --output csv'))}`,
+  )
+  const [first, second] = (await recordsOf('times')).split('\n')
+  expect(first).toMatch(
+    /"17:30:00.*"2024-12-31T08:00:00[.0]*".*"2024-12-31T08:00:00.1230*Z".*9007199254740993/,
+  )
+  expect(second).toBe(first)
+})
+
 test('a header that does not fit the schema is rejected', async () => {
   const produce = (header: string): Promise<string> =>
     fails(1, `produce ${untouched} --csv --file ${file('in', header)}`)
   expect(await produce(`${HEADER},stat`)).toMatch(/"stat".*\nIs it "state"\?.*--ignore-column stat/)
   expect(await produce('orderId,zip')).toContain('no column for "price", "day"')
   expect(await fails(2, `produce ${untouched} --key-column id`)).toContain('Add --csv')
+})
+
+test("an export shows Protobuf's default values, and other commands reject --output csv", async () => {
+  const topic = await createTopic('proto')
+  await succeeds(`produce ${topic} --csv --file ${file('in', 'order_id,note\n0,a\n')}`)
+  expect(await succeeds(`consume ${topic} --exit-at-end --output csv`)).toContain('\n,0,a,,,0,,,,')
+  expect(await fails(2, 'topic list --output csv')).toContain("can't print CSV")
 })
 
 test('an error in standard input says how many records were stored', async () => {

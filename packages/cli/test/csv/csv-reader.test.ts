@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { CsvReader } from '../../src/csv/csv-reader.ts'
 import { NO_ENCODERS } from '../../src/records/record-encoding.ts'
 import { readTextBlocks } from '../../src/records/text-blocks.ts'
@@ -45,6 +45,7 @@ describe('a table without a schema', () => {
     ['a workbook', 'PK\x03\x04\x14\0', /\.xlsx/],
     ['JSON', '{"a":1,"b":2}\n', /looks like JSON/],
     ['totals', `${CLEAN}Total,,1235.49\n\n`, /line 4 .*totals.*--skip-lines last/],
+    ['sums without a label', `${CLEAN},,1235.49\n`, /line 4 has the sum.*--skip-lines last/],
     ['units', 'a,b\nkg,EUR\n1,2\n3,4\n', /line 2 .*units.*--skip-lines 2/],
     ['no header', '1,Ann\n2,Bob\n', /line 1 .*looks like data.*--columns/],
     ['a column twice', 'a,b,a\n1,2,3\n', /two columns for the field "a".*--ignore-column 3/],
@@ -74,6 +75,8 @@ describe('a table without a schema', () => {
     ['192.168.100.200|172.168.100.201', '"192.168.100.200"|"172.168.100.201"'],
     ['12E5|13E5', '"12E5"|"13E5"'],
     ['1|2|n/a', '"1"|"2"|"n/a"'],
+    ['(1.50)|2.25-', '-1.50|-2.25'],
+    ['(1)|2-', '"(1)"|"2-"'],
     ['TRUE|false', 'true|false'],
     ['NO|yes', '"NO"|"yes"'],
     ['01/02/2024|\'=1|5" disk', '"01/02/2024"|"\'=1"|"5\\" disk"'],
@@ -126,9 +129,21 @@ describe('a stream', () => {
     function* endless(): Generator<Buffer> {
       for (yield HEAD; ; chunks++) yield Buffer.from('2,a\n')
     }
-    let taken = 0
-    for await (const _ of valuesOf(endless())) if (++taken === 1110) break
+    const values = valuesOf(endless())
+    for (let taken = 0; taken < 1110; taken++) await values.next()
     expect(chunks).toBeLessThan(15)
+  })
+
+  test('that pauses gives its first records without waiting for its end', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    async function* pausing(): AsyncGenerator<Buffer> {
+      yield Buffer.from('a,b\n1,x\n')
+      await new Promise(() => {})
+    }
+    const first = new CsvReader({}, NO_ENCODERS, { info() {}, warn() {} }).read(pausing(), true).next()
+    await vi.advanceTimersByTimeAsync(2000)
+    expect([...(await first).value]).toEqual([{ key: null, value: '{"a":1,"b":"x"}' }])
   })
 
   test('fails at a cell that does not have the type of the first rows', async () => {

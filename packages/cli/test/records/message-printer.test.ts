@@ -28,6 +28,12 @@ function printed(options: Partial<PrinterOptions>, ...messages: RawMessage[]): s
   return printer.takeOutput().toString()
 }
 
+test('a terminal gets bytes that are not UTF-8 as base64', () => {
+  expect(printed({ isTerminal: true }, { ...message(''), value: Buffer.of(0x61, 0xff) })).toBe(
+    'base64:Yf8=\n',
+  )
+})
+
 describe('values as JSON', () => {
   const json = { format: 'json', valueFormat: 'json' } as const
 
