@@ -1,8 +1,8 @@
 /**
  * Measures the peak memory and CPU time of `millrace produce --csv` for a file and for one of a tenth of its size. Exits with 1
- * if a record is missing, if memory grows with the file, or if CPU time grows faster than it.
+ * if a record is missing, if memory grows with the file, or if CPU time grows faster than it. Needs `tsc -b`.
  *
- *   tsc -b && node --conditions=source test/bench/csv-import.ts [--megabytes 1000]
+ *   node --conditions=source test/bench/csv-import.ts [--megabytes 1000]
  */
 import { execFile } from 'node:child_process'
 import { appendFileSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'

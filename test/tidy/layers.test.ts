@@ -12,11 +12,12 @@ const folderOf = new Map([
 ])
 
 /** `@millrace/base/node` → base */
+function packageNameOf(specifier: string): string {
+  return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
+}
+
 function packageOf(specifier: string): string | undefined {
-  const name = specifier.startsWith('@')
-    ? specifier.split('/').slice(0, 2).join('/')
-    : specifier.split('/')[0]!
-  return folderOf.get(name)
+  return folderOf.get(packageNameOf(specifier))
 }
 
 /** What the published command line has bundled in it, and so needs only for development. */
@@ -102,7 +103,7 @@ describe('the published command line', () => {
       bundled
         .flatMap(({ manifest }) => Object.keys(manifest[kind] ?? {}))
         .filter((name) => external(name) && ![...PAGE_LIBRARIES, ...BUNDLED_LIBRARIES].includes(name))
-    const own = sourcesOf('cli').flatMap(importsOf).filter(external)
+    const own = sourcesOf('cli').flatMap(importsOf).filter(external).map(packageNameOf)
     expect(Object.keys(command.manifest.dependencies!).sort()).toEqual(
       [...new Set([...third('dependencies'), ...own])].sort(),
     )

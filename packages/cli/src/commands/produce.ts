@@ -1,3 +1,4 @@
+import type { Command } from 'commander'
 import { formatCount, plural } from '@millrace/base'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
@@ -27,34 +28,7 @@ export default defineCommand<Options>({
 
   interruptible: true,
 
-  configure(command) {
-    command
-      .argument('<topic>', 'topic to write to')
-      .option('--file <path>', 'read this file (default: standard input)')
-      .option(
-        '--key-separator <text>',
-        'each line is KEY, this text, VALUE (default: the line is the value)',
-        parseSeparator,
-      )
-      .option(
-        '--json',
-        'each line is an object with value, key, headers, partition, timestamp, as consume prints it',
-      )
-      .option('--json-array', 'the input is a JSON array, and each element is a value')
-      .option('--csv', "the input is CSV; each row becomes an object, with the types of the topic's schema")
-      .option('--headers <key=value>', 'header of every record; repeatable', collectKeyValue)
-      .option('--null <text>', 'this text, as key, value or CSV cell, stands for null')
-      .option(
-        '--encoding <name>',
-        'encoding of the input, such as windows-1252, or binary for raw bytes (default: UTF-8; UTF-16 is detected)',
-        parseEncoding,
-      )
-      .option('--partition <number>', 'send everything to this partition', integerParser(0, 0x7fffffff))
-    addProducerOptions(command)
-    addCsvOptions(command)
-    addEncodingOptions(command)
-    addRegistryOptions(command)
-  },
+  configure,
 
   async run({ args: [topic = ''], options, output, signal }) {
     if (/[/\\]/.test(topic)) {
@@ -109,6 +83,35 @@ export default defineCommand<Options>({
     )
   },
 })
+
+function configure(command: Command): void {
+  command
+    .argument('<topic>', 'topic to write to')
+    .option('--file <path>', 'read this file (default: standard input)')
+    .option(
+      '--key-separator <text>',
+      'each line is KEY, this text, VALUE (default: the line is the value)',
+      parseSeparator,
+    )
+    .option(
+      '--json',
+      'each line is an object with value, key, headers, partition, timestamp, as consume prints it',
+    )
+    .option('--json-array', 'the input is a JSON array, and each element is a value')
+    .option('--csv', "the input is CSV; each row becomes an object, with the types of the topic's schema")
+    .option('--headers <key=value>', 'header of every record; repeatable', collectKeyValue)
+    .option('--null <text>', 'this text, as key, value or CSV cell, stands for null')
+    .option(
+      '--encoding <name>',
+      'encoding of the input, such as windows-1252, or binary for raw bytes (default: UTF-8; UTF-16 is detected)',
+      parseEncoding,
+    )
+    .option('--partition <number>', 'send everything to this partition', integerParser(0, 0x7fffffff))
+  addProducerOptions(command)
+  addCsvOptions(command)
+  addEncodingOptions(command)
+  addRegistryOptions(command)
+}
 
 function checkFormatOptions(options: Options): void {
   const { json, jsonArray, csv, keySeparator, encoding } = options

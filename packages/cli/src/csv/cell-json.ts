@@ -73,6 +73,8 @@ function convert(cell: string, shape: ValueShape, style: CellStyle): string {
       if (TRUE.test(text) || FALSE.test(text)) return String(TRUE.test(text))
       throw new CellError('is not true or false', CELL_HINT)
     case 'integer':
+      // Avro's times of day are integers in JSON. Their encoder also accepts a time, and that of other integers rejects it.
+      return /^\d\d?:/.test(text) ? `"${readTime(text)}"` : toExactNumber(text, shape.kind, style)
     case 'decimal':
       return toExactNumber(text, shape.kind, style)
     case 'float': {

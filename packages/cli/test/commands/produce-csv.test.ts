@@ -126,7 +126,7 @@ test('times, local timestamps and maps are read, and survive an export', async (
   )
   const [first, second] = (await recordsOf('times')).split('\n')
   expect(first).toMatch(
-    /"17:30:00.*"2024-12-31T08:00:00[.0]*".*"2024-12-31T08:00:00.1230*Z".*9007199254740993/,
+    /63000000.*"2024-12-31T08:00:00[.0]*".*"2024-12-31T08:00:00.1230*Z".*9007199254740993/,
   )
   expect(second).toBe(first)
 })
