@@ -49,7 +49,7 @@ export class UnknownProperties {
       const held = value[key]
       if (held === undefined || typeof held === 'function') continue
       const meant = this.#meaningOf(key)
-      if (meant !== null && held !== null && (value[meant] ?? null) === null) return { key, meant }
+      if (meant !== null && held !== null && value[meant] === undefined) return { key, meant }
       this.#warnOnce(key)
     }
     return undefined

@@ -46,6 +46,11 @@ describe('the serde', () => {
     },
   )
 
+  test('takes an explicit null for a field that is set on purpose', () => {
+    const schema = record({ email: ['null', 'string'] })
+    expect(roundTrip(schema, { email: null, emails: ['a'] })).toEqual({ email: null })
+  })
+
   test.each([
     ['float', 0.1, 'R.a is a float'],
     [
