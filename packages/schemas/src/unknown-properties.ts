@@ -5,7 +5,7 @@
 import { nearestName } from '@millrace/base'
 import type { Warn } from '@millrace/client'
 
-export interface KnownProperty {
+interface KnownProperty {
   readonly name: string
   /** Other names that mean this property, such as an Avro alias or the name in the `.proto` file. */
   readonly otherNames?: readonly string[]
