@@ -4,7 +4,7 @@
 import { type DateOrder, provenDateOrder } from './cell-date.ts'
 import { type DecimalSeparator, isShortenedInteger, isUnsafeInteger, readNumber } from './cell-number.ts'
 
-export interface LocatedCell {
+interface LocatedCell {
   readonly line: number
   readonly cell: string
 }

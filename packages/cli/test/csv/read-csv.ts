@@ -7,7 +7,7 @@ import { addCsvOptions } from '../../src/csv/csv-options.ts'
 import { type InputOptions, RecordInput } from '../../src/records/record-input.ts'
 import type { LineRecord } from '../../src/records/record-line.ts'
 
-export interface Reading {
+interface Reading {
   readonly records: LineRecord[]
   readonly values: string[]
   readonly remarks: string
@@ -27,7 +27,7 @@ export async function readInput(content: string | Uint8Array, options: InputOpti
   return { records, values: records.map(({ value }) => String(value)), remarks: remarks.join('\n') }
 }
 
-export function csvOptionsOf(flags: string): InputOptions {
+function csvOptionsOf(flags: string): InputOptions {
   const command = new Command().option('--encoding <name>').option('--null <text>')
   addCsvOptions(command)
   return { csv: true, ...command.parse(flags.split(' ').filter(Boolean), { from: 'user' }).opts() }

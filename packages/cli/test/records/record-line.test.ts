@@ -97,7 +97,7 @@ describe('a line of JSON', () => {
   test('may have fields that no record has, which are named', () => {
     const unknown: string[] = []
     const parse = createLineParser({ ...plain, json: true, onUnknownField: (name) => unknown.push(name) })
-    parse(
+    void parse(
       Buffer.from(
         '{"topic":"t","offset":3,"timestamp":5,"timestampType":0,"type":"record","value":1,"note":2}',
       ),
