@@ -184,7 +184,7 @@ export const schemaMutants: readonly Mutant[] = [
   {
     id: 'insisting-trusts-last-look-up',
     trap: 0,
-    foundBy: 'schemas seed 1',
+    foundBy: 'schemas seed 2',
     title: 'a look-up from just before a batch decides about it',
     edits: [
       {
