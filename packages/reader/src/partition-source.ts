@@ -16,6 +16,10 @@ export interface PartitionSource {
   beforeDelivery(): void
   /** Called when the application finishes or abandons a message of a stopped partition. */
   onProgress(): void
+  /** Called when a stream or other code asks for messages before it has processed the earlier ones. */
+  onReadAhead(): void
+  /** Whether messages are committed without a call of `commit`. */
+  readonly commitsAutomatically: boolean
   /** Called when a topic has a new id, which means that it was deleted and created again. */
   onTopicRecreated(): void
 }

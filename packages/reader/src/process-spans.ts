@@ -42,6 +42,10 @@ export class ProcessSpans {
         endSpans()
         return items.return!()
       },
+      throw: (error: unknown) => {
+        endSpans()
+        return items.throw!(error)
+      },
       [Symbol.asyncIterator]() {
         return this
       },

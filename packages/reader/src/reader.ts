@@ -1,6 +1,6 @@
 /** Reads whole topics or assigned partitions. It prefetches only while the application is iterating. */
 import { ZERO_UUID } from '@millrace/base'
-import { abortable, ClosedError, ConfigError, partitionName } from '@millrace/client'
+import { abortable, ClosedError, ConfigError, partitionName, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ResolvedConsumerOptions } from './consumer-options.ts'
 import type { Position } from './position.ts'
@@ -27,6 +27,9 @@ import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset } from './start-offsets.ts'
 import type { ReaderPlan } from './read-plan.ts'
 import { PartitionFinder } from './partition-finder.ts'
+import type { Sink, SinkFactory } from './stream/open-sink.ts'
+import { ReadAheadWatch } from './stream/read-ahead-watch.ts'
+import { PIPE_OPTION_NAMES, StreamPipe, type PipeOptions } from './stream/stream-pipe.ts'
 
 /** A partition: its number if the reader has one topic, else topic and number. */
 export type PartitionRef = number | TopicPartition
@@ -198,18 +201,43 @@ export class Reader<
 
   /** The same as iterating over the reader. */
   messages(): AsyncIterableIterator<Item> {
-    const messages = messageIterator(this.#delivery, this.#createIterationHooks())
+    const messages = messageIterator(this.#delivery, this.#createWatchedHooks())
     return (this.#spans?.traceIterator(messages) ?? messages) as AsyncIterableIterator<Item>
   }
 
   /** Iterates over whole record batches, which is faster than iterating over messages. */
   batches(): AsyncIterableIterator<Batch> {
-    const batches = batchIterator(this.#delivery, this.#createIterationHooks())
+    const batches = batchIterator(this.#delivery, this.#createWatchedHooks())
     return (this.#spans?.traceIterator(batches) ?? batches) as AsyncIterableIterator<Batch>
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Item> {
     return this.messages()
+  }
+
+  /**
+   * Writes the messages to a Node `Writable` or a web `WritableStream`, with backpressure. A message counts as processed only
+   * when its write has succeeded. For transforms such as gzip, and for a sink that stores its data only when it ends, pass a
+   * function that opens the streams. Their messages count when the last stream has finished. They are ended after `rotateMs` and
+   * before a partition is revoked, and opened again for the next message.
+   *
+   * Resolves when the reader has ended and the sink has finished. Rejects if the reader, `map` or a stream fails. The reader then
+   * continues at the first message that was not written.
+   *
+   * @example `await reader.pipeTo(createWriteStream('orders.jsonl'), { map: ({ value }) => JSON.stringify(value) + '\n' })`
+   */
+  async pipeTo(sink: Sink | SinkFactory, options: PipeOptions<Item> = {}): Promise<void> {
+    warnOfUnknownOptions(this.#cluster.warnings, 'pipeTo', options, PIPE_OPTION_NAMES)
+    const pipe = new StreamPipe(sink, options)
+    const hooks = this.#createIterationHooks()
+    const messages = messageIterator(this.#delivery, hooks)
+    await pipe.run({
+      messages: (this.#spans?.traceIterator(messages) ?? messages) as AsyncIterableIterator<Item>,
+      loop: hooks.loop,
+      inProgress: this.#inProgress,
+      timers: this.#cluster.env.timers,
+      rewind: (cursors) => this.#rewind(cursors),
+    })
   }
 
   /** Continues from another position, and drops the partition's prefetched records. */
@@ -311,6 +339,31 @@ export class Reader<
     return this.close()
   }
 
+  /** The hooks for an iterator that the application gets, and might pass to a stream. */
+  #createWatchedHooks(): IterationHooks {
+    const hooks = this.#createIterationHooks()
+    const { source } = this.#plan
+    if (source === undefined) return hooks
+    const { holds } = this.#inProgress
+    const readAhead = new ReadAheadWatch({
+      clock: this.#cluster.env.clock,
+      loop: hooks.loop,
+      onDetected: () => source.onReadAhead(),
+      onStreamFailed: (recent) => {
+        if (!source.commitsAutomatically) return
+        for (const hold of recent) holds.add(hold)
+        this.#rewind(recent.flatMap(({ cursors }) => cursors))
+        for (const hold of recent) holds.delete(hold)
+      },
+    })
+    return { ...hooks, readAhead }
+  }
+
+  #rewind(cursors: Iterable<PartitionCursor>): void {
+    for (const cursor of cursors) this.#inProgress.rewind(cursor)
+    this.#onPartitionsChanged()
+  }
+
   #createIterationHooks(): IterationHooks {
     const loop = this.#inProgress.openLoop()
     return {
@@ -386,6 +439,8 @@ export class Reader<
       },
       stopDelivery: (cursor) => {
         cursor.stopDelivery()
+        // Use a microtask, because a hold may run the application's code, and the member is in the middle of a step.
+        if (this.#inProgress.holds.size > 0) queueMicrotask(() => this.#inProgress.onStopped(cursor))
         scheduleUpdate()
       },
       removePartition: (cursor) => {

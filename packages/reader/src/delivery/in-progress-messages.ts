@@ -27,6 +27,14 @@ export interface LoopState {
   seenAtMs: number
 }
 
+/** Messages that stay unfinished although their loop has moved on, such as those in a stream's buffer. */
+export interface MessageHold {
+  /** The lowest held offset of the partition; undefined if there is none. */
+  firstOffset(cursor: PartitionCursor): number | undefined
+  /** Called when a partition with held messages is stopped. Its handover waits for them. */
+  readonly onStopped: (() => void) | undefined
+}
+
 export interface InProgressOptions {
   readonly clock: Clock
   readonly unfinished: Unfinished
@@ -46,6 +54,7 @@ export interface InProgressOptions {
 }
 
 export class InProgressMessages {
+  readonly holds = new Set<MessageHold>()
   readonly #options: InProgressOptions
   readonly #loops = new Set<LoopState>()
   /** The messages or batches that loops were working on when they exited. */
@@ -118,7 +127,27 @@ export class InProgressMessages {
     for (const loop of this.#loops) if (hasUnfinishedIn(loop, cursor)) offsets.push(loop.offset)
     for (const loop of this.#exitedLoops)
       if (hasUnfinishedIn(loop, cursor) && !loop.batch!.isSuperseded) offsets.push(loop.offset)
+    for (const hold of this.holds) {
+      const offset = hold.firstOffset(cursor)
+      if (offset !== undefined) offsets.push(offset)
+    }
     return offsets
+  }
+
+  /** Called when the group member stops a partition. */
+  onStopped(cursor: PartitionCursor): void {
+    for (const hold of this.holds) if (hold.firstOffset(cursor) !== undefined) hold.onStopped?.()
+  }
+
+  /** Called when held messages are finished, because a handover may be waiting for them. */
+  onHoldReleased(): void {
+    this.#options.onDrained()
+  }
+
+  /** Moves a partition back to its first unfinished message, so that a commit stops there and the next loop starts there. */
+  rewind(cursor: PartitionCursor): void {
+    const offset = Math.min(...this.unfinishedOffsets(cursor))
+    if (offset < cursor.position && !cursor.isRemoved) cursor.seek({ offset })
   }
 
   /** The offset of the next message that a loop will get from a partition; −1 if unknown. */
@@ -176,6 +205,7 @@ export class InProgressMessages {
 
   isProcessing(cursor: PartitionCursor): boolean {
     for (const loop of this.#loops) if (loop.batch?.cursor === cursor) return true
+    for (const hold of this.holds) if (hold.firstOffset(cursor) !== undefined) return true
     return false
   }
 

@@ -1,6 +1,7 @@
 /** Async iterators over messages and batches. Data that is already fetched costs one resolved promise per item. */
 import type { Message } from '../message.ts'
 import { MessageBatch } from '../message-batch.ts'
+import type { ReadAheadWatch } from '../stream/read-ahead-watch.ts'
 import type { Delivery } from './delivery.ts'
 import type { LoopState } from './in-progress-messages.ts'
 import type { OpenBatch } from './open-batch.ts'
@@ -8,6 +9,8 @@ import type { OpenBatch } from './open-batch.ts'
 export interface IterationHooks {
   /** The message or batch that this loop is working on. */
   readonly loop: LoopState
+  /** Set if reading ahead would make a group commit unprocessed messages. */
+  readonly readAhead?: ReadAheadWatch | undefined
   /** Called before each wait. Returns the setup that must finish before the first item, or null once it is done. */
   readonly prepare: () => Promise<void> | null
   /** Called each time the application asks for the next item. If it throws, iteration ends. */
@@ -93,6 +96,8 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
   }
 
   next(): Promise<IteratorResult<Item>> {
+    const { readAhead } = this.#hooks
+    if (readAhead?.isActive === true) readAhead.onNext()
     if (this.#pendingNext === null) {
       try {
         const item = this.#isDone ? null : this.#takeNow()
@@ -100,11 +105,22 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
       } catch (error) {
         return Promise.reject(this.#endWithError(error))
       }
-    }
+    } else readAhead?.onReadAhead()
     return this.#enqueueNext()
   }
 
   return(): Promise<IteratorResult<Item>> {
+    return this.#exit(undefined)
+  }
+
+  /** `Readable.from` calls this method when its stream is destroyed with an error. */
+  async throw(error: unknown): Promise<IteratorResult<Item>> {
+    await this.#exit(error)
+    throw error
+  }
+
+  #exit(error: unknown): Promise<IteratorResult<Item>> {
+    if (!this.#isDone) this.#hooks.readAhead?.onExit(error)
     this.#isDone = true
     this.#hooks.onEnd()
     return Promise.resolve({ done: true, value: undefined })

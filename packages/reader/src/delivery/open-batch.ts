@@ -64,8 +64,9 @@ export class OpenBatch<Key, Value> {
   nextOffset: number
   /** Offset of the message at which a loop over this batch exited; −1 if none did. */
   leftAtOffset = -1
+  /** The cursor's `seekCount` when the batch was opened. */
+  readonly seekCount: number
   readonly #generation: number
-  readonly #seekCount: number
   readonly #records: RecordReader
   readonly #stored: StoredBatch
   #lastReadOffset = -1
@@ -88,7 +89,7 @@ export class OpenBatch<Key, Value> {
     this.endOffset = Math.min(batch.lastOffset + 1, endOffset)
     this.leaderEpoch = batch.partitionLeaderEpoch
     this.#generation = cursor.generation
-    this.#seekCount = cursor.seekCount
+    this.seekCount = cursor.seekCount
     this.#records = records
     this.#stored = stored
   }
@@ -100,7 +101,7 @@ export class OpenBatch<Key, Value> {
 
   /** True after a seek, or once the partition is removed. The batch's messages then no longer need to be finished. */
   get isSuperseded(): boolean {
-    return this.cursor.seekCount !== this.#seekCount || this.cursor.isRemoved
+    return this.cursor.seekCount !== this.seekCount || this.cursor.isRemoved
   }
 
   /** Opens this batch again, limited to the records from `offset` up to `endOffset`. */

@@ -6,6 +6,8 @@ import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
 import type { GroupReaderStatus } from '../reader-status.ts'
 import type { Reader } from '../reader.ts'
+import type { Sink, SinkFactory } from '../stream/open-sink.ts'
+import type { PipeOptions } from '../stream/stream-pipe.ts'
 import type { GroupMember } from './group-member.ts'
 import type { CommitTarget, LoopWork } from './loop-work.ts'
 
@@ -71,6 +73,14 @@ export class GroupReader<
 
   [Symbol.asyncIterator](): AsyncIterator<Item> {
     return this.messages()
+  }
+
+  /**
+   * Writes the messages to a stream, and commits only what the stream has confirmed. See `Reader.pipeTo`. Use it instead of
+   * `pipeline(reader, sink)` and `Readable.from(reader)`, which read ahead, so that commits include buffered messages.
+   */
+  pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void> {
+    return this.#reader.pipeTo(sink, options)
   }
 
   /**

@@ -29,6 +29,8 @@ export interface GroupWork<Held extends AssignedPartition = AssignedPartition> {
   progress(held: Held): WorkProgress
   /** How long the application has been busy with one message. */
   busyMs(): number
+  /** Called when a loop's caller asks for messages before it has processed the earlier ones. */
+  onReadAhead?(): void
   onRebalance?(): void
   onJoined?(generation: Generation): void
   /** The coordinator has confirmed a heartbeat. */

@@ -24,6 +24,7 @@ export class LoopWork implements GroupWork {
   readonly #ownershipEnds = new WeakMap<AbortSignal, OwnershipEnd>()
   /** The position of a partition that was released during close while it still had delivered but uncommitted messages. */
   #uncommitted: CommitTarget | null = null
+  #isReadAhead = false
 
   /* ------------------------------------------------ for the member */
 
@@ -49,6 +50,17 @@ export class LoopWork implements GroupWork {
   progress({ cursor }: AssignedPartition): WorkProgress {
     const { inProgress } = this.#reader
     return { unfinished: inProgress.unfinishedOffsets(cursor), isInHand: inProgress.isProcessing(cursor) }
+  }
+
+  onReadAhead(): void {
+    this.#isReadAhead = true
+    if (this.member.commitsAutomatically) this.#warnOfReadAhead()
+  }
+
+  #warnOfReadAhead(): void {
+    const { cluster, group } = this.member.options
+    const message = `a stream or wrapper reads ahead in a reader of group ${group.group}, so commits include messages that are still buffered, and a failure skips them. Use reader.pipeTo(sink) instead of pipeline(reader, sink) or Readable.from(reader). Or subscribe with commit: 'manual', and call reader.commit(message) once the message is stored`
+    cluster.warnings.warn('read-ahead', message, { group: group.group })
   }
 
   busyMs(): number {
@@ -96,6 +108,7 @@ export class LoopWork implements GroupWork {
       throw new ConfigError(
         "offsets can't pass a message that another loop works on: use one loop, or consumer.transform",
       )
+    if (upTo === null && this.#isReadAhead) this.#warnOfReadAhead()
     member.reportProgress()
     const target = upTo ?? this.#lostCommitTarget()
     const held = target && this.held.get(partitionName(target))
@@ -118,6 +131,7 @@ export class LoopWork implements GroupWork {
 
   #commit(upTo: CommitTarget | null): Promise<void> {
     if (upTo === null) {
+      if (this.#isReadAhead) this.#warnOfReadAhead()
       this.#reader.inProgress.confirmAll()
       return this.member.commit(null)
     }

@@ -135,6 +135,14 @@ export class MemberDriver implements PartitionSource {
     this.#dispatchSoon({ kind: 'metadata-changed' })
   }
 
+  get commitsAutomatically(): boolean {
+    return this.options.subscription.commit === 'processed'
+  }
+
+  onReadAhead(): void {
+    this.#work.onReadAhead?.()
+  }
+
   onProgress(): void {
     this.#dispatchSoon({ kind: 'timer' })
   }
