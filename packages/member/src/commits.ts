@@ -8,10 +8,10 @@
  * committed automatically. Every call settles: when its offsets are stored or rejected, when one of its partitions is lost, or at
  * its deadline.
  */
-import { assert, NO_LEADER_EPOCH, partitionName } from '@millrace/base'
+import { assert, NO_LEADER_EPOCH, partitionName, type TopicPartition } from '@millrace/base'
 import { ErrorCode, formatCommitMetadata, topicTag } from '@millrace/protocol'
 import type { MemberIdentity, MemberFailure, StoredOffset } from './effect.ts'
-import type { CommitPoint, ExplicitOffset } from './event.ts'
+import type { CommitPoint, ExplicitOffset, MemberEvent } from './event.ts'
 import type { JoinProtocol } from './join-protocol.ts'
 import { isRetriableCode, RetryBackoff } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
@@ -37,6 +37,10 @@ export class Commits {
   storedAtMs: number | null = null
   /** The time since which commits have been failing, and why; null if the last commit succeeded. */
   trouble: { readonly sinceMs: number; readonly problem: MemberFailure } | null = null
+  /** The owned partitions that have an offset waiting to be committed. */
+  readonly due = new Set<OwnedPartition>()
+  /** The partitions whose start offset may have to be committed, once it is known. */
+  readonly #starting = new Set<OwnedPartition>()
   readonly #outbox: Outbox
   readonly #owned: ReadonlyMap<string, OwnedPartition>
   readonly #protocol: JoinProtocol
@@ -67,8 +71,25 @@ export class Commits {
     return this.#calls.size === 0
   }
 
+  /** The partitions whose progress is needed to handle this event; null for all. */
+  partitionsToReport(nowMs: number, event: MemberEvent): TopicPartition[] | null {
+    const needsAll = nowMs >= (this.#nextAutoCommitAtMs ?? 0) || this.#callsAwaitingSeek.length > 0
+    if (needsAll) return null
+    if (event.kind === 'commit-given') return [...this.#starting, ...event.offsets]
+    if (event.kind !== 'commit') return [...this.#starting]
+    return event.upTo === null || !this.#wasCommitCalled ? null : [...this.#starting, event.upTo]
+  }
+
+  /** Called when `onAssigned` has returned for the partition. */
+  onReading(partition: OwnedPartition): void {
+    if (partition.mustCommitStart || this.#wasCommitCalled) this.#starting.add(partition)
+  }
+
   /** Handles the application's `commit` call. @param upTo the position to commit, or null for all delivered messages */
   requestCommit(commitId: number, upTo: CommitPoint | null): void {
+    if (!this.#wasCommitCalled)
+      for (const each of this.#owned.values())
+        if (each.state === 'reading' || each.state === 'draining') this.#starting.add(each)
     this.#wasCommitCalled = true
     if (upTo === null && this.#isSeeking)
       return void this.#callsAwaitingSeek.push({ commitId, askedAtMs: this.#outbox.nowMs })
@@ -129,6 +150,8 @@ export class Commits {
 
   /** Rejects the `commit` calls that wait for a partition which the member no longer owns. */
   onPartitionRemoved(partition: OwnedPartition): void {
+    this.due.delete(partition)
+    this.#starting.delete(partition)
     for (const { commitId } of this.#callsAwaitingSeek.splice(0))
       this.#settle(commitId, { kind: 'partition-lost', partition: toTopicPartition(partition) })
     this.#rejectCalls(partition, Infinity, { kind: 'partition-lost', partition: toTopicPartition(partition) })
@@ -153,13 +176,10 @@ export class Commits {
     }
     this.#scheduleAutoCommits()
     if (this.#isSending || !this.#protocol.canCommit) return
-    const sent = new Map<OwnedPartition, OffsetToCommit>()
-    for (const partition of this.#owned.values())
-      if (partition.due !== null) sent.set(partition, partition.due)
     // Explicit offsets are sent after the offsets that the member tracks itself, because those are always older.
     const explicitCalls = [...this.#calls].filter(({ given }) => given !== undefined)
-    if (sent.size + explicitCalls.length === 0 || !this.#retry.isDue) return
-    if (sent.size > 0) this.#sendDueOffsets(sent)
+    if (this.due.size + explicitCalls.length === 0 || !this.#retry.isDue) return
+    if (this.due.size > 0) this.#sendDueOffsets(new Map([...this.due].map((each) => [each, each.due!])))
     else this.#sendExplicitOffsets(explicitCalls)
   }
 
@@ -203,7 +223,7 @@ export class Commits {
     this.#nextAutoCommitAtMs ??= outbox.nowMs + commitIntervalMs
     const isAutoCommitDue = outbox.isDueOrSetTimer(this.#nextAutoCommitAtMs)
     if (isAutoCommitDue) outbox.isDueOrSetTimer((this.#nextAutoCommitAtMs = outbox.nowMs + commitIntervalMs))
-    for (const partition of this.#owned.values()) {
+    for (const partition of isAutoCommitDue ? this.#owned.values() : this.#starting) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
       // Commit the start offset only if the application has called `commit`. With `from: 'end'`, an application that
       // never commits expects to start at the end each time.
@@ -211,6 +231,7 @@ export class Commits {
       const isStart = partition.mustCommitStart && partition.position >= 0
       if (isStart) partition.mustCommitStart = false
       if (isStart && commit === 'manual') partition.requestCommit(0)
+      if (partition.position >= 0) this.#starting.delete(partition)
       if (isAutoCommitDue || isStart) partition.scheduleCommit(commit === 'processed')
     }
   }

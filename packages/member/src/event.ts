@@ -22,15 +22,18 @@ export type MemberEvent =
       readonly isRetriable: boolean
       readonly error: unknown
     }
-  /** The timer set by the latest `timer` effect has fired. Sending this event early is harmless. */
-  | { readonly kind: 'timer' }
+  /**
+   * The timer set by the latest `timer` effect has fired. Sending this event early is harmless. `report` names partitions whose
+   * progress the member should take in, or is null for all.
+   */
+  | { readonly kind: 'timer'; readonly report?: readonly TopicPartition[] | null }
   /** The heartbeat thread has sent heartbeats of the consumer protocol. `memberEpoch` is the highest in their responses, or 0. */
   | { readonly kind: 'thread-heartbeat-sent'; readonly memberEpoch: number }
   /** A fetch found that a topic has a new id. */
   | { readonly kind: 'metadata-changed' }
   /**
-   * Reports the application's progress. The driver sends it before any other event, and after a `stop` effect. It also
-   * sends it when a loop finishes a message of a stopped partition.
+   * Reports the application's progress. The driver sends it before any other event, for `Member.partitionsToReport`, and after a
+   * `stop` effect. It also sends it when a loop finishes a message of a stopped partition.
    */
   | {
       readonly kind: 'progress'

@@ -13,7 +13,7 @@ import { Commits } from './commits.ts'
 import type { MemberConfig } from './config.ts'
 import { ConsumerProtocol } from './consumer/consumer-protocol.ts'
 import type { MemberEffect, MemberIdentity, MemberFailure } from './effect.ts'
-import type { MemberEvent } from './event.ts'
+import type { MemberEvent, ReadProgress } from './event.ts'
 import type { JoinHost, JoinProtocol } from './join-protocol.ts'
 import { Outbox } from './outbox.ts'
 import type { OwnedPartition } from './owned-partition.ts'
@@ -144,6 +144,22 @@ export class Member {
     return this.#ownership.mayDeliver
   }
 
+  /** Whether all assigned partitions are delivering, and none is being added or released. */
+  get isSteady(): boolean {
+    return this.#ownership.isSteady
+  }
+
+  /**
+   * The partitions that the `progress` event before this event must cover; null for all. A steady member looks at a partition
+   * only to commit it. A step that begins a handover waits for the next report.
+   */
+  partitionsToReport(nowMs: number, event: MemberEvent): readonly TopicPartition[] | null {
+    if (!this.isSteady) return null
+    const needed = this.#commits.partitionsToReport(nowMs, event)
+    if (event.kind !== 'timer' || event.report === undefined || needed === null) return needed
+    return event.report && [...needed, ...event.report]
+  }
+
   status(nowMs: number): MemberStatus {
     const { identity, renewedAtMs } = this.#protocol
     const isLive = this.#phase === 'active' || this.#phase === 'closing'
@@ -160,12 +176,12 @@ export class Member {
 
   /** Returns the leader epoch and commit metadata that a transaction should commit with this offset. */
   commitFieldsAt(
-    topicPartition: TopicPartition,
+    read: TopicPartition & Pick<ReadProgress, 'position' | 'epochs'>,
     offset: number,
   ): { readonly leaderEpoch: LeaderEpoch; readonly metadata: string } {
-    const partition = this.#owned.get(partitionName(topicPartition))!
+    const partition = this.#owned.get(partitionName(read))!
     return {
-      leaderEpoch: partition.epochAt(offset),
+      leaderEpoch: partition.epochAt(offset, read),
       metadata: formatCommitMetadata({ topic: topicTag(this.#topics.clusterId, partition.topicId) }),
     }
   }

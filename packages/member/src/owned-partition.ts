@@ -56,6 +56,8 @@ export class OwnedPartition implements TopicPartition {
   mustCommitStart = false
   /** The offset of the application's seek is still being looked up. */
   isSeeking = false
+  /** The member's partitions that have a `due` offset. This partition adds and removes itself. */
+  readonly #allDue: Set<OwnedPartition>
   #sequence = 0
   #storedMetadata: CommitMetadata = {}
   /** False once the brokers have rejected the metadata as too long. */
@@ -65,7 +67,8 @@ export class OwnedPartition implements TopicPartition {
   /** The offset that the application asked to commit; −1 if it has not asked since the last seek. */
   #requestedOffset = -1
 
-  constructor({ topic, partition }: TopicPartition, refresh: number) {
+  constructor({ topic, partition }: TopicPartition, refresh: number, allDue: Set<OwnedPartition>) {
+    this.#allDue = allDue
     this.topic = topic
     this.partition = partition
     this.refresh = refresh
@@ -143,6 +146,7 @@ export class OwnedPartition implements TopicPartition {
         metadata: metadata ?? {},
         sequence: ++this.#sequence,
       }
+    if (this.due !== null) this.#allDue.add(this)
     return this.due?.sequence ?? this.settledSequence
   }
 
@@ -152,6 +156,7 @@ export class OwnedPartition implements TopicPartition {
     this.storedOffset = isStored ? offset : -1
     this.settledSequence = Math.max(this.settledSequence, sequence)
     if (this.due?.sequence === sequence) this.due = null
+    if (this.due === null) this.#allDue.delete(this)
   }
 
   /** Strips per-message progress from the pending commit after OFFSET_METADATA_TOO_LARGE. @returns whether a retry can help */
@@ -164,9 +169,12 @@ export class OwnedPartition implements TopicPartition {
   }
 
   /** The leader epoch of the message before `offset`. The next owner uses it to detect a truncated log (KIP-320). */
-  epochAt(offset: number): LeaderEpoch {
-    if (offset > this.position) return NO_LEADER_EPOCH
-    return this.#progress?.epochs.findLast((start) => start.offset <= offset)?.leaderEpoch ?? NO_LEADER_EPOCH
+  epochAt(
+    offset: number,
+    read: Pick<ReadProgress, 'position' | 'epochs'> | null = this.#progress,
+  ): LeaderEpoch {
+    if (read === null || offset > read.position) return NO_LEADER_EPOCH
+    return read.epochs.findLast((start) => start.offset <= offset)?.leaderEpoch ?? NO_LEADER_EPOCH
   }
 
   get #unfinishedOffset(): number {

@@ -48,19 +48,28 @@ export class Ownership {
   /** Lost partitions that have not been passed to `onLost` yet. */
   #lost: OwnedPartition[] = []
   #lastCallId = 0
+  /** The `TopicWatch.version` at which all assigned partitions were found to be delivering; null if they may not be. */
+  #steadyAtVersion: number | null = null
 
   constructor(parts: OwnershipDependencies) {
     this.#deps = parts
   }
 
+  /** Whether all assigned partitions are delivering, and nothing is changing. No step then needs to look at each of them. */
+  get isSteady(): boolean {
+    return this.#steadyAtVersion === this.#deps.topics.version && this.mayDeliver
+  }
+
   /** Whether the member has partitions that are not in its assignment. */
   get isReleasing(): boolean {
+    if (this.isSteady) return false
     for (const name of this.#deps.owned.keys()) if (!this.#assignment.has(name)) return true
     return false
   }
 
   /** Whether all callbacks are done, and all assigned partitions that exist are being read. */
   get isSettled(): boolean {
+    if (this.isSteady) return true
     const { owned, topics } = this.#deps
     if (this.call !== null || this.#lost.length > 0 || owned.size !== this.#assignment.size) return false
     for (const [name, partition] of owned) {
@@ -71,6 +80,7 @@ export class Ownership {
   }
 
   assign(partitions: readonly TopicPartition[]): void {
+    this.#steadyAtVersion = null
     this.#assignment = new Map(partitions.map((partition) => [partitionName(partition), partition]))
   }
 
@@ -95,11 +105,13 @@ export class Ownership {
     const { call } = this
     if (call?.callId !== callId) return false
     this.call = null
-    const { outbox } = this.#deps
+    const { outbox, commits } = this.#deps
     for (const partition of call.partitions) {
       if (partition.state === 'announcing' && hasThrown) this.#drop(partition)
-      else if (partition.state === 'announcing') partition.state = 'reading'
-      else if (partition.state === 'revoking') {
+      else if (partition.state === 'announcing') {
+        partition.state = 'reading'
+        commits.onReading(partition)
+      } else if (partition.state === 'revoking') {
         this.#transitionTo(partition, 'releasing')
         partition.scheduleCommit(outbox.config.commit === 'processed')
       }
@@ -109,19 +121,23 @@ export class Ownership {
 
   /** @param unreachable if set, the final commits of revoked partitions fail with this reason instead of being retried */
   advance(unreachable: MemberFailure | null): void {
-    const { owned, topics, starts } = this.#deps
+    if (this.isSteady) return
+    const { owned, topics, starts, commits } = this.#deps
+    this.#steadyAtVersion = null
     this.#dropRecreatedTopics()
     for (const [name, partition] of owned) {
       if (!this.#assignment.has(name)) this.#beginRelease(partition)
       if (partition.state === 'releasing') this.#maybeFinishRelease(partition, unreachable)
     }
     for (const [name, partition] of this.#assignment)
-      if (!owned.has(name)) owned.set(name, new OwnedPartition(partition, topics.refreshSoon()))
+      if (!owned.has(name)) owned.set(name, new OwnedPartition(partition, topics.refreshSoon(), commits.due))
     if (this.call === null) this.#maybeStartCallback()
     // Report revoked partitions to the application before newly assigned ones.
     if (this.call === null && !this.isReleasing) starts.advance(this.#partitionsInState('assigned'))
     for (const partition of owned.values())
       this.#setDelivering(partition, partition.state === 'reading' && this.mayDeliver)
+    if (this.isSettled && [...owned.values()].every(({ isDelivering }) => isDelivering))
+      this.#steadyAtVersion = topics.version
   }
 
   /** Drops the partitions of a recreated topic, because the old offsets mean nothing in the new one. */
@@ -202,6 +218,7 @@ export class Ownership {
 
   #losePartitions(partitions: readonly OwnedPartition[]): void {
     const { outbox } = this.#deps
+    this.#steadyAtVersion = null
     const started = partitions.filter(({ isStarted }) => isStarted)
     if (started.length > 0) outbox.emitNotice({ name: 'lose', partitions: started.map(toTopicPartition) })
     for (const partition of partitions) {

@@ -21,6 +21,8 @@ export class TopicWatch {
   clusterId: string | null = null
   /** Sequence number of the last successful metadata refresh; 0 before the first. */
   completedRefresh = 0
+  /** Increases when a refresh finds a different topic id or partition count. */
+  version = 0
   /** Sequence number of the last metadata refresh that failed. */
   failedRefresh = 0
   /** The time since which each named topic has been missing. */
@@ -125,6 +127,9 @@ export class TopicWatch {
     const states = new Map<string, TopicState>()
     for (const [topic, state] of topics)
       states.set(topic, this.#pickNewerState(this.#states.get(topic), state))
+    const isUnchanged = ([topic, { topicId, partitionCount }]: [string, TopicState]): boolean =>
+      topicId === this.topicId(topic) && partitionCount === this.partitionCount(topic)
+    if (states.size !== this.#states.size || ![...states].every(isUnchanged)) this.version++
     this.#states = states
     this.#initialStates ??= new Map(states)
     // The first refresh did not request other members' topics. Add them to `#initialStates` now, so that their partitions don't
@@ -133,8 +138,8 @@ export class TopicWatch {
       if (!this.#initialStates.has(topic) && config.pattern?.(topic) !== true)
         this.#initialStates.set(topic, state)
     this.clusterId = clusterId
-    const named = new Set(config.topics)
-    const isSelected = (topic: string): boolean => found.includes(topic) || config.pattern?.(topic) === true
+    const [named, foundTopics] = [new Set(config.topics), new Set(found)]
+    const isSelected = (topic: string): boolean => foundTopics.has(topic) || config.pattern?.(topic) === true
     const matching = [...states.keys()].filter(
       (topic) => !named.has(topic) && this.partitionCount(topic) > 0 && isSelected(topic),
     )

@@ -21,6 +21,8 @@ export class PartitionFinder {
   readonly #cursors: ReaderPartitions
   #wholeTopics: DiscoveryPlan['wholeTopics']
   #lastRefreshAtMs: number
+  /** The version of the metadata that was last searched for new partitions. */
+  #searchedVersion = -1
 
   constructor(cluster: Cluster, plan: DiscoveryPlan, cursors: ReaderPartitions) {
     this.#cluster = cluster
@@ -31,8 +33,7 @@ export class PartitionFinder {
   }
 
   get topics(): ReadonlySet<string> {
-    const ofCursors = [...this.#cursors.values()].map(({ topic }) => topic)
-    return new Set([...(this.#plan.wholeTopics?.names ?? []), ...ofCursors])
+    return new Set([...(this.#plan.wholeTopics?.names ?? []), ...this.#cursors.topics])
   }
 
   /** Looks up the topics, and creates a cursor for each partition to read. For the errors, see `Reader.connect`. */
@@ -79,21 +80,22 @@ export class PartitionFinder {
     for (const cursor of this.#cursors.values()) cursor.clearStopPosition()
   }
 
-  /** The cursors, including new ones for partitions that were added to the topics. */
-  currentCursors(): Iterable<PartitionCursor> {
+  /** Creates cursors for the partitions that were added to the topics. */
+  discoverPartitions(): void {
     const wholeTopics = this.#wholeTopics
-    if (wholeTopics === null || wholeTopics.until !== undefined) return this.#cursors.values()
+    if (wholeTopics === null || wholeTopics.until !== undefined) return
     const { env, metadata } = this.#cluster
     if (env.clock.monoMs() - this.#lastRefreshAtMs >= DISCOVERY_INTERVAL_MS) {
       this.#lastRefreshAtMs = env.clock.monoMs()
       void this.#cluster.refreshSoon()
     }
+    if (metadata.version === this.#searchedVersion) return
+    this.#searchedVersion = metadata.version
     for (const topic of wholeTopics.names) {
       const count = metadata.topic(topic)?.partitions.length ?? 0
       if (count === 0 || this.#cursors.get({ topic, partition: count - 1 }) !== undefined) continue
       for (let partition = 0; partition < count; partition++) this.addCursor(topic, partition, 'beginning')
     }
-    return this.#cursors.values()
   }
 
   addCursor(topic: string, partition: number, from: Position): void {

@@ -5,6 +5,10 @@ import type { Position } from './position.ts'
 import type { PartitionCursor } from './fetch/partition-cursor.ts'
 
 export class ReaderPartitions {
+  /** The cursors that the fetcher has to look at again, including removed ones. */
+  readonly changed = new Set<PartitionCursor>()
+  /** The number of cursors of each topic. */
+  readonly #topicCounts = new Map<string, number>()
   readonly #cursors = new Map<string, PartitionCursor>()
   /** Whether all partitions are paused, including those that are added later. */
   #isPaused = false
@@ -12,9 +16,21 @@ export class ReaderPartitions {
   readonly #pauseOverrides = new Map<string, boolean>()
   /** Seeks made before a member's first assignment, by partition name; null after that assignment. */
   #earlySeeks: Map<string, Position> | null = new Map()
+  /** A cursor that was unfinished at the last search. While it still is, `areAllFinished` needs no search. */
+  #unfinished: PartitionCursor | undefined
 
   get size(): number {
     return this.#cursors.size
+  }
+
+  get topics(): Iterable<string> {
+    return this.#topicCounts.keys()
+  }
+
+  get areAllFinished(): boolean {
+    if (this.#unfinished?.isFinished === false && !this.#unfinished.isRemoved) return false
+    this.#unfinished = [...this.#cursors.values()].findLast((cursor) => !cursor.isFinished)
+    return this.#unfinished === undefined
   }
 
   values(): MapIterator<PartitionCursor> {
@@ -27,7 +43,11 @@ export class ReaderPartitions {
 
   add(cursor: PartitionCursor): PartitionCursor {
     const name = partitionName(cursor)
+    if (!this.#cursors.has(name))
+      this.#topicCounts.set(cursor.topic, (this.#topicCounts.get(cursor.topic) ?? 0) + 1)
     this.#cursors.set(name, cursor)
+    cursor.changes = this.changed
+    cursor.markChanged()
     if (this.isPaused(cursor)) cursor.pause()
     const to = this.#earlySeeks?.get(name)
     if (to !== undefined) cursor.seek(to)
@@ -36,7 +56,10 @@ export class ReaderPartitions {
 
   remove(cursor: PartitionCursor): void {
     cursor.remove()
-    this.#cursors.delete(partitionName(cursor))
+    if (!this.#cursors.delete(cursor.name)) return
+    const count = this.#topicCounts.get(cursor.topic)! - 1
+    if (count === 0) this.#topicCounts.delete(cursor.topic)
+    else this.#topicCounts.set(cursor.topic, count)
   }
 
   isPaused(partition: TopicPartition): boolean {

@@ -26,6 +26,7 @@ import { monotonicToWallMs } from './reader-status.ts'
 import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset } from './start-offsets.ts'
 import type { ReaderPlan } from './read-plan.ts'
+import { oncePerMicrotask } from './once-per-microtask.ts'
 import { PartitionFinder } from './partition-finder.ts'
 import type { Sink, SinkFactory } from './stream/open-sink.ts'
 import { ReadAheadWatch } from './stream/read-ahead-watch.ts'
@@ -102,7 +103,8 @@ export class Reader<
       options,
       queue: this.#queue,
       lane,
-      cursors: () => this.#finder.currentCursors(),
+      partitions: this.#cursors,
+      discoverPartitions: () => this.#finder.discoverPartitions(),
       onArrival: () => this.#delivery.wake(),
       fetchStatus: this.#fetchStatus,
       giveUpMs: plan.waitTimeout.giveUpMs,
@@ -421,15 +423,7 @@ export class Reader<
       this.#delivery.wake()
     }
     // A rebalance changes many partitions at once. Handle them in one microtask, so that they share fetch requests.
-    let isUpdateScheduled = false
-    const scheduleUpdate = (): void => {
-      if (isUpdateScheduled) return
-      isUpdateScheduled = true
-      void Promise.resolve().then(() => {
-        isUpdateScheduled = false
-        this.#onPartitionsChanged()
-      })
-    }
+    const scheduleUpdate = oncePerMicrotask(() => this.#onPartitionsChanged())
     return {
       inProgress: this.#inProgress,
       addPartition: (partition, start) => this.#addAssignedPartition(partition, start),
@@ -449,7 +443,7 @@ export class Reader<
         if (this.#cursors.size === 0) this.#endOffsetPoller.suspend()
         scheduleUpdate()
       },
-      fetchMore: scheduleUpdate,
+      fetchMore: oncePerMicrotask(() => this.#fetcher.sendFetches()),
       onFirstAssignment: () => {
         for (const name of this.#cursors.endEarlySeeks()) this.#onSeekDropped(name)
         if ([...this.#cursors.values()].some(({ seekCount }) => seekCount > 0))
@@ -514,7 +508,7 @@ export class Reader<
   #isFinished(): boolean {
     if (this.#isClosed) return true
     if (this.#plan.source !== undefined) return false
-    return this.#isReady && [...this.#cursors.values()].every((cursor) => cursor.isFinished)
+    return this.#isReady && this.#cursors.areAllFinished
   }
 
   #setPaused(partitions: readonly PartitionRef[] | undefined, isPaused: boolean): void {

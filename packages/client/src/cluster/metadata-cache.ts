@@ -60,6 +60,12 @@ export class MetadataCache {
   #controllerId: NodeId = NO_NODE
   #shardPortsHaveTls = false
   #clusterId: string | null = null
+  #version = 0
+
+  /** Increases with each update, so that a caller knows when to look at the leaders again. @unpublished */
+  get version(): number {
+    return this.#version
+  }
 
   /** The controller's node id; `NO_NODE` before the first metadata response. */
   get controllerId(): NodeId {
@@ -125,6 +131,7 @@ export class MetadataCache {
 
   /** Applies a response: replaces all brokers, and updates the topics that it lists. */
   update(response: MetadataResponse): void {
+    this.#version++
     this.#controllerId = response.controllerId
     this.#clusterId = response.clusterId
     this.#shardPortsHaveTls = response.shardPortsHaveTls
@@ -142,13 +149,16 @@ export class MetadataCache {
     const known = this.#topics.get(topic)
     const current = known?.partitions[partition]
     if (known === undefined || current === undefined || leaderEpoch <= current.leaderEpoch) return false
-    const partitions = known.partitions.with(partition, { ...current, leader, leaderEpoch, shardPort: 0 })
-    this.#topics.set(topic, { ...known, partitions })
+    // Change the array in place. A response can have a hint for each partition, and a copy for each would take quadratic time.
+    const partitions = known.partitions as PartitionMetadata[]
+    partitions[partition] = { ...current, leader, leaderEpoch, shardPort: 0 }
+    this.#version++
     return true
   }
 
   /** Adds the brokers that a response lists with its leader hints. The last metadata may not have them yet. */
   addBrokers(brokers: readonly BrokerMetadata[]): void {
+    if (brokers.length > 0) this.#version++
     for (const broker of brokers) this.#brokers.set(broker.nodeId, broker)
   }
 

@@ -37,7 +37,9 @@ export class CrashCommits {
   /** The partitions that this run lost without a final commit. The process survived, so these don't count as crashes. */
   readonly #lostPartitions = new Set<string>()
   /** The offset of each partition's poison message, until a later offset is committed. */
-  readonly #poisonOffsets = new WeakMap<PartitionFeed, number>()
+  readonly #poisonOffsets = new Map<PartitionFeed, number>()
+  /** The partitions whose previous owner may have crashed. Only these need frequent commits. */
+  readonly #suspects = new Set<PartitionFeed>()
   #timer: TimerId | null = null
   /** The latest search for a poison message. */
   #search = { sinceMs: 0, attempts: 0, hasFound: false }
@@ -48,9 +50,12 @@ export class CrashCommits {
 
   /** Whether messages are being handled one at a time, to find a poison message. */
   get isSearching(): boolean {
-    return this.#options
-      .feeds()
-      .some((feed) => feed.guard.isSearching && feed.guard.isInSearchRange(nextOffset(feed)))
+    return this.#options.feeds().some(isBeingSearched)
+  }
+
+  /** The partitions that wait for their offset to pass a poison message. */
+  get poisonedPartitions(): Iterable<PartitionFeed> {
+    return this.#poisonOffsets.keys()
   }
 
   /** Resolves when the partition's first message may run. */
@@ -58,12 +63,12 @@ export class CrashCommits {
     const { env, group, aheadMax, warn } = this.#options
     const { guard, cursor } = feed
     const name = partitionName(cursor)
-    const wasSearching = this.isSearching
     const suspectEndOffset = Math.min(offset + aheadMax, cursor.readableEnd)
     guard.onStart({ offset, suspectEndOffset, hasSurvived: this.#lostPartitions.delete(name) })
     if (guard.isInSearchRange(offset)) {
       const text = `members of group ${group.group} keep dying after offset ${offset} of ${name}. To find the message that kills them, this one runs the next messages one at a time`
       warn(`run:alone:${name}`, text)
+      const wasSearching = this.#options.feeds().some((other) => other !== feed && isBeingSearched(other))
       if (!wasSearching) this.#search = { sinceMs: env.clock.monoMs(), attempts: 0, hasFound: false }
       this.#search.hasFound = false
     }
@@ -71,6 +76,8 @@ export class CrashCommits {
     await Promise.resolve()
     if (!(await this.commit(feed))) return
     this.#startedAtMs.set(feed, env.clock.monoMs())
+    if (!guard.suspectsCrash) return
+    this.#suspects.add(feed)
     this.#maybeCommitEagerly()
   }
 
@@ -126,6 +133,8 @@ export class CrashCommits {
   onClosed(feed: PartitionFeed): void {
     feed.guard.onCleanHandover()
     this.#startedAtMs.delete(feed)
+    this.#suspects.delete(feed)
+    this.#poisonOffsets.delete(feed)
     if (this.#startedAtMs.size > 0 || this.#timer === null) return
     this.#options.env.timers.cancel(this.#timer)
     this.#timer = null
@@ -162,10 +171,14 @@ export class CrashCommits {
   #suspectPartitions(): PartitionFeed[] {
     const { env, group } = this.#options
     const sinceMs = env.clock.monoMs() - group.commitIntervalMs
-    return [...this.#startedAtMs].flatMap(([feed, atMs]) =>
-      feed.guard.suspectsCrash && atMs > sinceMs ? feed : [],
+    return [...this.#suspects].filter(
+      (feed) => feed.guard.suspectsCrash && this.#startedAtMs.get(feed)! > sinceMs,
     )
   }
+}
+
+function isBeingSearched(feed: PartitionFeed): boolean {
+  return feed.guard.isSearching && feed.guard.isInSearchRange(nextOffset(feed))
 }
 
 function nextOffset({ unfinishedOffset, cursor }: PartitionFeed): number {

@@ -2,7 +2,7 @@
  * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
  * it may commit, and when it may hand a partition over.
  */
-import { sumField } from '@millrace/base'
+import { getOrInsert, sumField } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { ClientOptions, Cluster, TopicPartition } from '@millrace/client'
 import { Scheduler } from '@millrace/member'
@@ -59,6 +59,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   readonly throttle: RunThrottle | null
   readonly commitSink: OutcomeSink['commits']
   handledCount = 0
+  readonly #feedsByQueue = new Map<PartitionQueue, Set<PartitionFeed>>()
   readonly #options: RunWorkOptions
   readonly #dispatcher: Dispatcher
   readonly #crashCommits: CrashCommits
@@ -276,16 +277,17 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const { cursor } = start
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     if (delayMs === null) this.#warnIfFailureTopic(cursor.topic)
-    this.held.add(this.outcomes.open(start, this.#host, delayMs))
+    const feed = this.held.add(this.outcomes.open(start, this.#host, delayMs))
+    getOrInsert(this.#feedsByQueue, feed.queue, () => new Set()).add(feed)
   }
 
-  onStep(mayDeliver: boolean): void {
+  onStep(mayDeliver: boolean, isSteady: boolean): void {
     if (this.scheduler.isSuspended && mayDeliver) this.#dispatcher.dispatchSoon()
     this.scheduler.isSuspended = !mayDeliver
     this.#resolveWaiters()
     this.#overdue.check(this.#options.cluster.env.clock.monoMs())
     this.outcomes.onStep?.()
-    if (!mayDeliver) return
+    if (!mayDeliver || isSteady) return
     for (const feed of this.held.values()) {
       if (!feed.cursor.isStopped) feed.wasDelivering = true
       else if (feed.wasDelivering && !feed.queue.isDraining) this.#drain(feed)
@@ -293,6 +295,9 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   onPartitionRemoved(feed: PartitionFeed): void {
+    const feeds = this.#feedsByQueue.get(feed.queue)!
+    feeds.delete(feed)
+    if (feeds.size === 0) this.#feedsByQueue.delete(feed.queue)
     if (!feed.queue.isClosed) {
       // If an overdue attempt has caused the loss of its partition, that counts as a crash.
       if (!this.#overdue.hasOverdueIn(feed.queue))
@@ -317,6 +322,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
         ...feed.outcomes.metadataAt?.(at),
       },
     }
+  }
+
+  watchedPartitions(): Iterable<PartitionFeed> {
+    return this.#crashCommits.poisonedPartitions
   }
 
   busyMs(): number {
@@ -487,7 +496,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
    * includes `dropped`, even if that feed was already removed from `this.held`.
    */
   #feedsOf(queue: PartitionQueue, dropped?: PartitionFeed): PartitionFeed[] {
-    const held = this.#feeds.filter((feed) => feed.queue === queue && feed !== dropped)
+    const held = [...(this.#feedsByQueue.get(queue) ?? [])].filter((feed) => feed !== dropped)
     return dropped === undefined ? held : [dropped, ...held]
   }
 

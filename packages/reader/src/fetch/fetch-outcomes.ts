@@ -35,6 +35,8 @@ export class FetchOutcomes {
   readonly #onArrival: () => void
   readonly #policy: Pick<FetcherOptions, 'giveUpMs' | 'waitsForTopics' | 'onOtherTopic'>
   readonly #refreshMetadata: (topics?: readonly string[]) => void
+  /** Partitions that fail at about the same time share a start time and a jitter, so that one request retries them all. */
+  #retryRound = { atMs: -Infinity, jitter: 0 }
 
   /** @param refresh refreshes the metadata, and then fetches again */
   constructor(
@@ -328,10 +330,11 @@ export class FetchOutcomes {
     // Don't grow the backoff while there is no leader. An election can end at any moment, and these retries send no fetch
     // requests.
     const failures = hasNoLeader ? 1 : cursor.failures
-    const delayMs = isGone
-      ? MISSING_TOPIC_RETRY_MS
-      : backoffMs({ initialMs, maxMs }, failures, this.#env.rng.u32())
-    cursor.retryAtMs = nowMs + Math.max(1, delayMs)
+    if (nowMs - this.#retryRound.atMs > initialMs / 4)
+      this.#retryRound = { atMs: nowMs, jitter: this.#env.rng.u32() }
+    const { atMs, jitter } = this.#retryRound
+    const delayMs = isGone ? MISSING_TOPIC_RETRY_MS : backoffMs({ initialMs, maxMs }, failures, jitter)
+    cursor.retryAtMs = Math.max(nowMs + 1, atMs + delayMs)
     this.#fetchStatus.onFailure(cursor, error, nowMs)
     const retry = { attempts: cursor.failures, delayMs: cursor.retryAtMs - nowMs, error }
     this.#cluster.events.publish('retry', { operation: describeFetch(cursor), ...retry })

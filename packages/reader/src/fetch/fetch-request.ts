@@ -1,5 +1,5 @@
 /** Builds the Fetch request for one leader's partitions, and indexes the response by partition. Does no I/O. */
-import { NO_LEADER_EPOCH, offset, ZERO_UUID } from '@millrace/base'
+import { getOrInsert, NO_LEADER_EPOCH, offset, ZERO_UUID } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
 import { isolationLevelId } from '@millrace/client'
 import type { MetadataCache } from '@millrace/client'
@@ -49,11 +49,11 @@ const BLOCKED_WAIT_MS_MIN = 5
 export function currentFetchLimits(
   options: FetchLimits,
   targets: readonly FetchTarget[],
-  all: Iterable<PartitionCursor>,
+  blocked: Iterable<PartitionCursor>,
   nowMs: number,
 ): FetchLimits {
   let { maxWaitMs } = options
-  for (const { fetchBytesMax, blockedSinceMs } of all)
+  for (const { fetchBytesMax, blockedSinceMs } of blocked)
     if (fetchBytesMax === 0)
       maxWaitMs = Math.min(maxWaitMs, Math.max(BLOCKED_WAIT_MS_MIN, Math.floor(nowMs - blockedSinceMs)))
   // If a follower has recently failed, omit the rack so that the leader doesn't redirect the consumer to that follower again.
@@ -104,7 +104,7 @@ export function buildFetchRequest(
 
 /** Looks up responses by topic and partition, whether the version identifies topics by name or by id. */
 export class FetchResponseIndex {
-  readonly #responses = new Map<string, FetchedPartition>()
+  readonly #responses = new Map<string | undefined, Map<number, FetchedPartition>>()
   /** The first partition with records. Its first batch is always whole, however large. */
   readonly firstWithRecords: FetchedPartition | undefined
 
@@ -113,14 +113,14 @@ export class FetchResponseIndex {
     const names = new Map(request.topics.map(({ topic, topicId }) => [topicId, topic]))
     for (const { topic, topicId, partitions } of response.responses) {
       const name = topic === '' ? names.get(topicId) : topic
-      for (const partitionData of partitions)
-        this.#responses.set(`${name} ${partitionData.partitionIndex}`, partitionData)
+      const ofTopic = getOrInsert(this.#responses, name, () => new Map())
+      for (const partitionData of partitions) ofTopic.set(partitionData.partitionIndex, partitionData)
+      this.firstWithRecords ??= partitions.find(({ records }) => (records?.length ?? 0) > 0)
     }
-    this.firstWithRecords = [...this.#responses.values()].find(({ records }) => (records?.length ?? 0) > 0)
   }
 
   responseFor({ topic, partition }: PartitionCursor): FetchedPartition | undefined {
-    return this.#responses.get(`${topic} ${partition}`)
+    return this.#responses.get(topic)?.get(partition)
   }
 }
 

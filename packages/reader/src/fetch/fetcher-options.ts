@@ -1,7 +1,7 @@
 import type { Cluster } from '@millrace/client'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
+import type { ReaderPartitions } from '../reader-partitions.ts'
 import type { FetchStatus } from './fetch-status.ts'
-import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
 
 export interface FetcherOptions {
@@ -10,7 +10,9 @@ export interface FetcherOptions {
   readonly queue: PrefetchQueue
   /** Names the fetcher's dedicated connections, which keep a long-polling fetch from delaying other requests. */
   readonly lane: string
-  readonly cursors: () => Iterable<PartitionCursor>
+  readonly partitions: ReaderPartitions
+  /** Called before fetches are sent, to add the partitions that have been created since. */
+  readonly discoverPartitions: () => void
   /** Called when an entry is added to the prefetch queue, or when a partition has reached its end offset. */
   readonly onArrival: () => void
   readonly fetchStatus: FetchStatus

@@ -6,10 +6,10 @@
  * Invariant: queue and reserved memory together exceed `prefetchBytes` by at most one batch per request in flight.
  */
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
-import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import { formatEndpoint, partitionName, versionOf } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
+import { oncePerMicrotask } from '../once-per-microtask.ts'
 import { ResponseMemory } from './response-memory.ts'
 import { currentFetchLimits, FetchResponseIndex, buildFetchRequest } from './fetch-request.ts'
 import type { FetchTarget } from './fetch-request.ts'
@@ -17,6 +17,7 @@ import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
 import { StartLookups } from './start-lookups.ts'
 import type { FetcherOptions } from './fetcher-options.ts'
+import { FetchCandidates, type FetchableSet } from './fetch-candidates.ts'
 import { FetchOutcomes } from './fetch-outcomes.ts'
 
 interface LeaderFetch {
@@ -24,12 +25,17 @@ interface LeaderFetch {
   readonly requests: LeaderRequests
   readonly targets: FetchTarget[]
   /**
-   * Marks a fetch for partitions that have no prefetched records left. It does not long-poll, because fetches for other
-   * partitions may need the connection soon.
+   * Marks a fetch that leaves out some of the leader's fetchable partitions. It does not long-poll, because those may need the
+   * connection soon.
    */
-  readonly isStarved?: true
+  readonly isPartial?: boolean
   /** An extra fetch for newly assigned partitions, sent alongside the leader's fetches in flight. */
   readonly isExtra?: true
+}
+
+interface LeaderGroup {
+  readonly fetchable: FetchableSet
+  readonly requests: LeaderRequests
 }
 
 interface LeaderRequests {
@@ -44,6 +50,8 @@ interface LeaderRequests {
   lastTurn: number
   /** The time since which the leader's responses have had no records. */
   quietSinceMs: number
+  /** The time of the last fetch that named all fetchable partitions. */
+  fullFetchAtMs: number
 }
 
 /** Maximum concurrent fetches per leader. The native protocol responds out of order, so a long poll blocks no other fetch. */
@@ -55,7 +63,13 @@ const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
  */
 const BRIEF_WAIT_MS = 25
 
-const UNKNOWN_LEADER = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
+/**
+ * Without fetch sessions, a request and its response cost time for each partition that they name, even if it brings no records.
+ * So a reader with more partitions than this at one leader works off a backlog with requests for at most this many of them.
+ */
+const BACKLOG_PARTITIONS_MAX = 256
+/** During such a backlog, a request for all partitions is still sent after this much time for each of them. */
+const FULL_FETCH_MS_PER_PARTITION = 0.2
 
 /**
  * Refresh the metadata if a leader has returned no records for this long. A leader that is cut off from the cluster doesn't know
@@ -71,23 +85,25 @@ export class Fetcher {
   readonly #options: ResolvedConsumerOptions
   readonly #queue: PrefetchQueue
   readonly #lane: string
-  readonly #cursors: () => Iterable<PartitionCursor>
+  readonly #candidates: FetchCandidates
   readonly #onArrival: () => void
-  readonly #policy: Pick<FetcherOptions, 'onOtherTopic' | 'onFetch'>
+  readonly #policy: Pick<FetcherOptions, 'onOtherTopic' | 'onFetch' | 'discoverPartitions'>
   readonly #outcomes: FetchOutcomes
   readonly #startLookups: StartLookups
   readonly #stopping = new AbortController()
   /** Leaders with partitions to fetch now or soon, or with requests in flight, by address. */
   readonly #leaders = new Map<string, LeaderRequests>()
+  readonly #topicsToRefresh = new Set<string>()
   #reservedBytes = 0
   #fetchSequence = 0
   /** The time at which metadata was last refreshed because a leader had returned no records for `QUIET_LEADER_REFRESH_MS`. */
   #quietRefreshAtMs = -Infinity
   #isActive = false
   #timer: TimerId | null = null
+  #timerAtMs = Infinity
 
   constructor(given: FetcherOptions) {
-    const { cluster, options, queue, lane, cursors, onArrival, ...policy } = given
+    const { cluster, options, queue, lane, onArrival, ...policy } = given
     this.#outcomes = new FetchOutcomes(given, (topics) => this.#refreshMetadata(topics))
     this.#policy = policy
     this.#env = cluster.env
@@ -95,7 +111,7 @@ export class Fetcher {
     this.#options = options
     this.#queue = queue
     this.#lane = lane
-    this.#cursors = cursors
+    this.#candidates = new FetchCandidates(given, this.#outcomes)
     this.#onArrival = onArrival
     this.#startLookups = new StartLookups({
       cluster,
@@ -134,7 +150,8 @@ export class Fetcher {
 
   /** Resolves pending seeks to offsets even while the application isn't iterating, so that a group can commit them. */
   resolveSeekOffsets(): void {
-    if (!this.#stopping.signal.aborted) this.#lookUpStartOffsets(this.#env.clock.monoMs())
+    if (!this.#stopping.signal.aborted)
+      this.#lookUpStartOffsets(this.#candidates.listLookups(this.#env.clock.monoMs()))
   }
 
   /** Schedules another fetch of a batch that arrived corrupt. @returns false if the retries have timed out */
@@ -147,8 +164,9 @@ export class Fetcher {
     if (!this.#isActive) return
     const nowMs = this.#env.clock.monoMs()
     this.#cluster.refreshIfStale()
-    this.#lookUpStartOffsets(nowMs)
-    for (const group of this.#groupFetchesByLeader(nowMs)) this.#maybeFetch(group, this.#responseBytesMax())
+    this.#policy.discoverPartitions()
+    for (const group of this.#listLeaderGroups(nowMs))
+      this.#maybeFetch(group, this.#responseBytesMax(), nowMs)
     this.#armTimer(nowMs)
   }
 
@@ -156,13 +174,15 @@ export class Fetcher {
   fetchStarvedPartitions(): void {
     if (!this.#isActive || this.#responseBytesMax() > 0) return
     const nowMs = this.#env.clock.monoMs()
-    const groups = this.#groupFetchesByLeader(nowMs)
+    const groups = this.#listLeaderGroups(nowMs)
     for (const group of groups) {
-      const targets = group.targets.filter(({ cursor }) => cursor.fetchOffset === cursor.position)
+      const starved = [...group.fetchable.cursors].filter((cursor) => cursor.fetchOffset === cursor.position)
       const room = this.#options.prefetchBytes - this.#queue.bytes - this.#reservedBytes
-      if (targets.length === 0 || room < 0) continue
+      if (starved.length === 0 || room < 0) continue
       // A limit of 1 byte is enough, because a broker sends the first batch whatever its size.
-      this.#maybeFetch({ ...group, targets, isStarved: true }, Math.max(1, Math.floor(room / groups.length)))
+      const maxBytes = Math.max(1, Math.floor(room / groups.length))
+      if (this.#hasFreeSlot(group.requests))
+        this.#startFetch(this.#createFetch(group, starved, { isPartial: true }), maxBytes)
     }
     this.#armTimer(nowMs)
   }
@@ -170,8 +190,8 @@ export class Fetcher {
   /* ------------------------------------------------ where to start */
 
   /** Sends one lookup per leader. A partition without a leader gets its own, so that it doesn't delay the others. */
-  #lookUpStartOffsets(nowMs: number): void {
-    const open = [...this.#cursors()].filter((cursor) => cursor.needsOffsetLookup(nowMs))
+  #lookUpStartOffsets(open: readonly PartitionCursor[]): void {
+    if (open.length === 0) return
     const groups = Map.groupBy(open, (cursor) => {
       const leader = cursor.isSlow ? undefined : this.#cluster.route(cursor.topic, cursor.partition)
       return leader === undefined ? partitionName(cursor) : formatEndpoint(leader)
@@ -197,36 +217,19 @@ export class Fetcher {
 
   /* ------------------------------------------------ fetching */
 
-  #groupFetchesByLeader(nowMs: number): LeaderFetch[] {
-    const groups = new Map<string, LeaderFetch>()
-    for (const cursor of this.#cursors()) {
-      const { leader, leaderEpoch } =
-        this.#cluster.metadata.partition(cursor.topic, cursor.partition) ?? UNKNOWN_LEADER
-      cursor.onLeader(leader, leaderEpoch, nowMs)
-      if (!cursor.canFetch(nowMs) || this.#outcomes.handleIfTopicRecreated(cursor)) continue
-      if (cursor.isSparing && this.#queue.hasEntriesFor(cursor)) continue
-      cursor.leader = leader
-      cursor.leaderEpoch = leaderEpoch
-      cursor.onRetry(nowMs)
-      const endpoint =
-        cursor.readReplica.selectFollower(cursor, this.#cluster.metadata, nowMs) ??
-        this.#cluster.route(cursor.topic, cursor.partition)
-      if (endpoint === undefined) {
-        this.#outcomes.onNoLeader(cursor)
-        continue
-      }
-      const key = formatEndpoint(endpoint)
-      let group = groups.get(key)
-      if (group === undefined) {
-        groups.set(key, (group = { endpoint, requests: this.#getOrCreateLeaderRequests(key), targets: [] }))
-      }
-      group.targets.push({ cursor, generation: cursor.generation })
-    }
+  /** Starts the offset lookups that are due, and returns the leaders that have partitions to fetch. */
+  #listLeaderGroups(nowMs: number): LeaderGroup[] {
+    const { byBroker } = this.#candidates
+    this.#lookUpStartOffsets(this.#candidates.update(nowMs))
+    const groups = []
+    for (const [key, fetchable] of byBroker)
+      if (fetchable.cursors.size > 0)
+        groups.push({ fetchable, requests: this.#getOrCreateLeaderRequests(key) })
     for (const [key, { lookups, inFlight }] of this.#leaders) {
-      if (lookups + inFlight === 0 && !groups.has(key)) this.#leaders.delete(key)
+      if (lookups + inFlight === 0 && !byBroker.has(key)) this.#leaders.delete(key)
     }
     // Order the leaders by least recent fetch, so that none starves when memory is short.
-    return [...groups.values()].sort((one, other) => one.requests.lastTurn - other.requests.lastTurn)
+    return groups.sort((one, other) => one.requests.lastTurn - other.requests.lastTurn)
   }
 
   #getOrCreateLeaderRequests(leader: string): LeaderRequests {
@@ -236,33 +239,57 @@ export class Fetcher {
     return requests
   }
 
-  #maybeFetch(group: LeaderFetch, maxBytes: number): void {
-    const { requests, targets } = group
-    if (
-      countOrdinaryFetches(requests) >= IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka'] ||
-      maxBytes === 0
-    )
-      return this.#maybeFetchExtra(group, maxBytes)
-    for (const { cursor } of targets) cursor.isNewcomer = false
-    this.#startFetch(group, maxBytes)
+  #hasFreeSlot(requests: LeaderRequests): boolean {
+    return countOrdinaryFetches(requests) < IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka']
+  }
+
+  #maybeFetch(group: LeaderGroup, maxBytes: number, nowMs: number): void {
+    const { requests, fetchable } = group
+    if (!this.#hasFreeSlot(requests) || maxBytes === 0) return this.#maybeFetchExtra(group, maxBytes)
+    const { cursors, behind } = fetchable
+    const isFullFetchDue = nowMs - requests.fullFetchAtMs >= cursors.size * FULL_FETCH_MS_PER_PARTITION
+    const isPartial = cursors.size > BACKLOG_PARTITIONS_MAX && behind.size > 0 && !isFullFetchDue
+    if (!isPartial) requests.fullFetchAtMs = nowMs
+    const chosen = []
+    for (const cursor of isPartial ? behind : cursors)
+      if (chosen.push(cursor) === BACKLOG_PARTITIONS_MAX && isPartial) break
+    this.#startFetch(this.#createFetch(group, chosen, { isPartial }), maxBytes)
   }
 
   /** Fetches newly assigned partitions now, because fetches in flight may hold the connection or memory for `maxWaitMs`. */
-  #maybeFetchExtra(group: LeaderFetch, maxBytes: number): void {
-    const targets = group.targets.filter(({ cursor }) => cursor.isNewcomer)
+  #maybeFetchExtra(group: LeaderGroup, maxBytes: number): void {
+    const { newcomers } = group.fetchable
     const room = this.#options.prefetchBytes - this.#queue.bytes - this.#reservedBytes
-    if (targets.length === 0 || group.requests.brief > 0 || room < 0) return
+    if (newcomers.size === 0 || group.requests.brief > 0 || room < 0) return
     // Send an extra fetch only while an ordinary one is in flight. Otherwise extra fetches could keep the memory reserved
     // forever, and starve the other partitions.
     if (![...this.#leaders.values()].some((requests) => countOrdinaryFetches(requests) > 0)) return
     group.requests.hasExtraFetch = true
-    this.#startFetch({ ...group, targets, isExtra: true }, Math.max(1, Math.floor(maxBytes / 2)))
+    this.#startFetch(
+      this.#createFetch(group, [...newcomers], { isExtra: true }),
+      Math.max(1, Math.floor(maxBytes / 2)),
+    )
+  }
+
+  #createFetch(
+    { fetchable, requests }: LeaderGroup,
+    cursors: readonly PartitionCursor[],
+    kind: Pick<LeaderFetch, 'isPartial' | 'isExtra'>,
+  ): LeaderFetch {
+    const nowMs = this.#env.clock.monoMs()
+    for (const cursor of cursors) {
+      this.#candidates.take(cursor)
+      cursor.onRetry(nowMs)
+      if (!kind.isExtra) cursor.isNewcomer = false
+    }
+    const targets = cursors.map((cursor) => ({ cursor, generation: cursor.generation }))
+    return { endpoint: fetchable.endpoint, requests, targets, ...kind }
   }
 
   #startFetch(group: LeaderFetch, maxBytes: number): void {
-    const { requests, targets, isStarved, isExtra } = group
+    const { requests, targets, isPartial, isExtra } = group
     const isBrief = requests.hasExtraFetch
-    const waitMsMax = isStarved ? 0 : isBrief ? BRIEF_WAIT_MS : Infinity
+    const waitMsMax = isPartial ? 0 : isBrief ? BRIEF_WAIT_MS : Infinity
     if (isBrief) requests.brief++
     requests.inFlight++
     const turn = ++this.#fetchSequence
@@ -323,7 +350,12 @@ export class Fetcher {
       const lane = isExtra && this.#cluster.wire !== 'native' ? this.#extraLane : this.#lane
       const link = await this.#cluster.link(endpoint, { lane, signal })
       const versionMax = versionOf(link, 'Fetch')
-      const current = currentFetchLimits(this.#options, targets, this.#cursors(), this.#env.clock.monoMs())
+      const current = currentFetchLimits(
+        this.#options,
+        targets,
+        this.#candidates.maybeBlocked,
+        this.#env.clock.monoMs(),
+      )
       const { version, body } = buildFetchRequest(
         targets,
         metadata,
@@ -364,17 +396,26 @@ export class Fetcher {
 
   /** Refreshes metadata and then fetches, because waiting partitions may have a new leader. */
   #refreshMetadata(topics: readonly string[] = []): void {
-    void this.#cluster.refreshSoon(topics).then(() => this.sendFetches())
+    for (const topic of topics) this.#topicsToRefresh.add(topic)
+    this.#scheduleRefresh()
   }
 
+  /** One response can have an error for each of thousands of partitions, so they share a refresh. */
+  readonly #scheduleRefresh = oncePerMicrotask(() => {
+    void this.#cluster.refreshSoon([...this.#topicsToRefresh]).then(() => this.sendFetches())
+    this.#topicsToRefresh.clear()
+  })
+
   #armTimer(nowMs: number): void {
+    const atMs = this.#candidates.nextRetryAtMs
+    if (atMs === this.#timerAtMs) return
     if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
     this.#timer = null
-    let atMs = Infinity
-    for (const { retryAtMs } of this.#cursors()) if (retryAtMs > nowMs) atMs = Math.min(atMs, retryAtMs)
+    this.#timerAtMs = atMs
     if (atMs === Infinity) return
     this.#timer = this.#env.timers.after(atMs - nowMs, () => {
       this.#timer = null
+      this.#timerAtMs = Infinity
       this.sendFetches()
     })
   }
@@ -385,5 +426,13 @@ function countOrdinaryFetches({ inFlight, hasExtraFetch }: LeaderRequests): numb
 }
 
 function createLeaderRequests(nowMs: number): LeaderRequests {
-  return { lookups: 0, inFlight: 0, hasExtraFetch: false, brief: 0, lastTurn: 0, quietSinceMs: nowMs }
+  return {
+    lookups: 0,
+    inFlight: 0,
+    hasExtraFetch: false,
+    brief: 0,
+    lastTurn: 0,
+    quietSinceMs: nowMs,
+    fullFetchAtMs: -Infinity,
+  }
 }

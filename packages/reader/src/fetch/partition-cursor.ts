@@ -93,6 +93,8 @@ export class PartitionCursor {
   isSparing = false
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | 'error' | null = null
+  /** The reader's set of changed cursors. The fetcher looks only at those. */
+  changes: Set<PartitionCursor> | null = null
   #start: Position | null
   #requestedUntil: Position | null
   #until: Position | null
@@ -178,6 +180,11 @@ export class PartitionCursor {
     )
   }
 
+  /** Call it after any change that may allow or forbid a fetch or an offset lookup. */
+  markChanged(): void {
+    this.changes?.add(this)
+  }
+
   onStartResolved(offset: number): void {
     if ((this.#start === 'end' || this.startsNearEnd) && this.seekCount === 0) this.startOffset = offset
     this.position = offset
@@ -237,6 +244,7 @@ export class PartitionCursor {
 
   remove(): void {
     this.isRemoved = true
+    this.markChanged()
     this.stopDelivery()
   }
 
@@ -303,11 +311,13 @@ export class PartitionCursor {
   }
 
   endSchemaWait(): void {
+    this.markChanged()
     this.#awaitsSchema = false
   }
 
   onRequestEnd(request: object): void {
     if (this.request === request) this.request = null
+    this.markChanged()
   }
 
   onSuccess(): void {
@@ -317,8 +327,7 @@ export class PartitionCursor {
 
   /** Cancels the backoff if the leader has changed since the failed fetch. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void {
-    // Keep the backoff while an offset lookup is due. The fetcher sends its lookups before it calls this method, so without the
-    // backoff timer nothing would trigger this partition's lookup.
+    // Keep the backoff while an offset lookup is due, because lookups don't record which leader they asked.
     if (this.unresolvedStart !== null || this.#until !== null) return
     if (leader !== this.leader || leaderEpoch !== this.leaderEpoch)
       this.retryAtMs = Math.min(this.retryAtMs, nowMs)
@@ -351,6 +360,7 @@ export class PartitionCursor {
     const wasPaused = this.isPaused
     this.#isPaused = isPaused
     this.#isStopped = isStopped
+    this.markChanged()
     if (this.isPaused === wasPaused) return
     if (!wasPaused) this.#discardFetched()
     // A failure during the pause was not reported, so retry now.
@@ -359,6 +369,7 @@ export class PartitionCursor {
 
   #discardFetched(): void {
     this.generation++
+    this.markChanged()
     this.#awaitsSchema = false
     // An error that is still queued is discarded along with the fetched records. It recurs if its cause persists.
     this.#hasFailed = false

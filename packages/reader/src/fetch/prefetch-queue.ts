@@ -48,6 +48,8 @@ type PrefetchEntry = FetchedChunk | FetchFailure | FetchReset
 export class PrefetchQueue {
   /** Slots below `#head` are cleared at once. With a fast broker the queue never empties, and would retain old chunks. */
   #entries: (PrefetchEntry | undefined)[] = []
+  /** Each partition's newest entry. */
+  readonly #lastEntries = new Map<PartitionCursor, PrefetchEntry>()
   #head = 0
   #bytes = 0
 
@@ -57,6 +59,7 @@ export class PrefetchQueue {
 
   push(entry: PrefetchEntry): void {
     this.#entries.push(entry)
+    this.#lastEntries.set(entry.cursor, entry)
     if (entry.kind === 'chunk') this.#bytes += entry.bytes
   }
 
@@ -71,14 +74,18 @@ export class PrefetchQueue {
   }
 
   hasEntriesFor(cursor: PartitionCursor): boolean {
-    return this.#entries.some((entry) => entry?.cursor === cursor && entry.generation === cursor.generation)
+    return this.#lastEntries.get(cursor)?.generation === cursor.generation
   }
 
   shift(): void {
     const entry = this.#entries[this.#head]
     if (entry === undefined) return
-    if (entry.kind === 'chunk') this.#releaseChunk(entry)
-    if (entry.generation === entry.cursor.generation) entry.cursor.isSparing = false
+    this.#release(entry)
+    const { cursor } = entry
+    if (cursor.isSparing && entry.generation === cursor.generation) {
+      cursor.isSparing = false
+      cursor.markChanged()
+    }
     this.#entries[this.#head++] = undefined
     // Compact once half of the slots are free, which costs one move per entry on average.
     if (this.#head * 2 < this.#entries.length) return
@@ -99,20 +106,22 @@ export class PrefetchQueue {
     this.#entries = this.#entries.filter((entry) => {
       if (entry === undefined) return false
       const isWanted = entry.generation === entry.cursor.generation
-      if (!isWanted && entry.kind === 'chunk') this.#releaseChunk(entry)
+      if (!isWanted) this.#release(entry)
       return isWanted
     })
     this.#head = 0
   }
 
   clear(): void {
-    for (const entry of this.#entries) if (entry?.kind === 'chunk') this.#releaseChunk(entry)
+    for (const entry of this.#entries) if (entry !== undefined) this.#release(entry)
     this.#entries = []
     this.#head = 0
   }
 
-  #releaseChunk({ bytes, memory }: FetchedChunk): void {
-    this.#bytes -= bytes
-    memory.release()
+  #release(entry: PrefetchEntry): void {
+    if (this.#lastEntries.get(entry.cursor) === entry) this.#lastEntries.delete(entry.cursor)
+    if (entry.kind !== 'chunk') return
+    this.#bytes -= entry.bytes
+    entry.memory.release()
   }
 }

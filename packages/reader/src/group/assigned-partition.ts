@@ -39,6 +39,7 @@ interface BufferedBatch {
 
 /** The approximate memory overhead of the objects that wrap a batch. */
 const BATCH_OVERHEAD_BYTES = 600
+const FULL_MARGIN_BYTES_PER_PARTITION = 256
 
 /** A member's partitions by name, and the memory that they share. */
 export class AssignedPartitions<Held extends AssignedPartition = AssignedPartition> extends Map<
@@ -47,6 +48,8 @@ export class AssignedPartitions<Held extends AssignedPartition = AssignedPartiti
 > {
   /** The sum of the partitions' `bytes`. */
   bytes = 0
+  /** Becomes true when `bytes` reaches `bytesMax`, and false when it has fallen below by a margin. */
+  isFull = false
   readonly bytesMax: number
 
   constructor(bytesMax: number) {
@@ -54,8 +57,16 @@ export class AssignedPartitions<Held extends AssignedPartition = AssignedPartiti
     this.bytesMax = bytesMax
   }
 
-  get isFull(): boolean {
-    return this.bytes >= this.bytesMax
+  /** Adds to `bytes`. @returns whether `isFull` has changed */
+  addBytes(bytes: number): boolean {
+    const wasFull = this.isFull
+    this.bytes += bytes
+    // Each change of `isFull` updates the fetch limits of all partitions. With many partitions, the margin makes that rare.
+    const marginBytes = wasFull
+      ? Math.min(this.bytesMax / 4, (this.size - 1) * FULL_MARGIN_BYTES_PER_PARTITION)
+      : 0
+    this.isFull = this.bytes >= this.bytesMax - Math.max(0, marginBytes)
+    return this.isFull !== wasFull
   }
 
   add(held: Held): Held {
@@ -151,6 +162,7 @@ export class AssignedPartition {
     const wasBlocked = cursor.fetchBytesMax === 0
     cursor.fetchBytesMax = this.fetchLimit()
     if (wasBlocked === (cursor.fetchBytesMax === 0)) return
+    cursor.markChanged()
     if (wasBlocked) this.#init.fetchMore()
     else cursor.blockedSinceMs = this.#init.clock.monoMs()
   }
@@ -211,11 +223,9 @@ export class AssignedPartition {
 
   protected adjustBufferedBytes(bytes: number, storedBytes: number): void {
     const { all } = this
-    const wasFull = all.isFull
     this.bytes += bytes
     this.storedBytes += storedBytes
-    all.bytes += bytes
-    if (all.isFull === wasFull) this.updateFetchLimit()
+    if (!all.addBytes(bytes)) this.updateFetchLimit()
     else for (const held of all.values()) held.updateFetchLimit()
   }
 

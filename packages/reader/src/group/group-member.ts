@@ -41,7 +41,7 @@ export class GroupMember {
 
   lag(partition?: TopicPartition): number | null {
     const lag = this.reader.lag(partition)
-    if (this.reader.partitions.length > 0) return lag
+    if (this.#options.work.held.size > 0) return lag
     const { isJoined, waits } = this.driver.status()
     return isJoined && !waits.some((wait) => wait.for === 'rebalance' || wait.for === 'coordinator')
       ? lag

@@ -122,7 +122,7 @@ export class GroupReader<
 
   /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
   seek(partition: TopicPartition, to: Position): void {
-    this.#member.driver.reportProgress()
+    this.#member.driver.reportProgress([partition])
     this.#reader.seek(partition, to)
   }
 

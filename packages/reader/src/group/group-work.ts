@@ -21,12 +21,15 @@ export interface GroupWork<Held extends AssignedPartition = AssignedPartition> {
   onPartitionAdded(start: AssignedPartitionInit): void
   /**
    * Called after the member has handled an event. `mayDeliver` is false while the session may have expired, which stops delivery
-   * from all partitions. If it is true, the only reason for a partition to be stopped is that it is being revoked.
+   * from all partitions. If it is true, the only reason for a partition to be stopped is that it is being revoked. `isSteady` means that
+   * all partitions were delivering before and after the event.
    */
-  onStep?(mayDeliver: boolean): void
+  onStep?(mayDeliver: boolean, isSteady: boolean): void
   /** Called after a partition is removed from `held`, and before its buffered batches are discarded. */
   onPartitionRemoved(held: Held): void
   progress(held: Held): WorkProgress
+  /** Partitions for which `progress` must be called before every event, and not only before their commits. */
+  watchedPartitions?(): Iterable<Held>
   /** How long the application has been busy with one message. */
   busyMs(): number
   /** Called when a loop's caller asks for messages before it has processed the earlier ones. */

@@ -109,7 +109,7 @@ export class LoopWork implements GroupWork {
         "offsets can't pass a message that another loop works on: use one loop, or consumer.transform",
       )
     if (upTo === null && this.#isReadAhead) this.#warnOfReadAhead()
-    member.reportProgress()
+    member.reportProgress(upTo && [upTo])
     const target = upTo ?? this.#lostCommitTarget()
     const held = target && this.held.get(partitionName(target))
     if (target !== null && (held === undefined || target.signal?.aborted === true))

@@ -14,6 +14,7 @@ import type { MemberEvent, MemberIdentity, MemberNotice, MemberRequest, MemberSt
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import { connectWithRetries, type WaitTimeout } from '../wait-timeout.ts'
+import { oncePerMicrotask } from '../once-per-microtask.ts'
 import type { Position } from '../position.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
@@ -131,9 +132,10 @@ export class MemberDriver implements PartitionSource {
     if (this.#timerAtMs <= this.#cluster.env.clock.monoMs()) this.#dispatch({ kind: 'timer' })
   }
 
-  onTopicRecreated(): void {
-    this.#dispatchSoon({ kind: 'metadata-changed' })
-  }
+  /** Dispatches in a microtask, so that the effects don't re-enter the reader, and so that many partitions cause one step. */
+  readonly onTopicRecreated: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'metadata-changed' }))
+
+  readonly onProgress: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'timer' }))
 
   get commitsAutomatically(): boolean {
     return this.options.subscription.commit === 'processed'
@@ -143,19 +145,15 @@ export class MemberDriver implements PartitionSource {
     this.#work.onReadAhead?.()
   }
 
-  onProgress(): void {
-    this.#dispatchSoon({ kind: 'timer' })
-  }
-
   /* ------------------------------------------------ for the work */
 
   reread(partitions: readonly TopicPartition[]): void {
     this.#dispatch({ kind: 'reread', partitions })
   }
 
-  /** Reports the application's progress to the member now. Call it before a seek changes the position. */
-  reportProgress(): void {
-    this.#dispatch({ kind: 'timer' })
+  /** Reports the progress of these partitions, or of all, to the member now. Call it before a seek changes the position. */
+  reportProgress(partitions: readonly TopicPartition[] | null): void {
+    this.#dispatch({ kind: 'timer', report: partitions })
   }
 
   status(): MemberStatus {
@@ -163,7 +161,7 @@ export class MemberDriver implements PartitionSource {
   }
 
   commitFieldsAt(partition: TopicPartition, offset: number): ReturnType<Member['commitFieldsAt']> {
-    return this.#member.commitFieldsAt(partition, offset)
+    return this.#member.commitFieldsAt(this.#work.held.get(partitionName(partition))!.cursor, offset)
   }
 
   /** Lets a transaction get the current member epoch. Under KIP-848, the epoch increases with every change in the group. */
@@ -172,7 +170,7 @@ export class MemberDriver implements PartitionSource {
     return {
       currentEpoch: async () => {
         await this.#latestHeartbeat
-        this.reportProgress()
+        this.reportProgress([])
         const { identity } = this.status()
         return identity.memberId === memberId ? identity.generationId : -1
       },
@@ -210,34 +208,35 @@ export class MemberDriver implements PartitionSource {
 
   /* ------------------------------------------------ events */
 
-  /** Dispatches the event in a microtask, so that its effects don't re-enter the reader that raised it. */
-  #dispatchSoon(event: MemberEvent): void {
-    void Promise.resolve().then(() => this.#dispatch(event))
-  }
-
   #dispatch(event: MemberEvent): void {
     this.#events.push(event)
     if (this.#isStepping) return
     this.#isStepping = true
     try {
       for (let next = this.#events.shift(); next !== undefined; next = this.#events.shift()) {
+        const nowMs = this.#cluster.env.clock.monoMs()
+        const wasSteady = this.#member.isSteady
         const effects = this.#member.step(
-          this.#cluster.env.clock.monoMs(),
-          this.#createProgressEvent(),
+          nowMs,
+          this.#createProgressEvent(this.#member.partitionsToReport(nowMs, next)),
           ...this.#backgroundHeartbeat.takeEvents(),
           next,
         )
         for (const effect of effects) this.#runEffect(effect)
-        this.#work.onStep?.(this.#member.mayDeliver)
+        this.#work.onStep?.(this.#member.mayDeliver, wasSteady && this.#member.isSteady)
       }
     } finally {
       this.#isStepping = false
     }
   }
 
-  #createProgressEvent(): MemberEvent {
+  #createProgressEvent(wanted: readonly TopicPartition[] | null): MemberEvent {
     const work = this.#work
-    const partitions = [...work.held.values()].map((held) => {
+    const named = wanted && [...wanted, ...(work.watchedPartitions?.() ?? [])]
+    const reported = named?.flatMap((each) => work.held.get(partitionName(each)) ?? []) ?? [
+      ...work.held.values(),
+    ]
+    const partitions = reported.map((held) => {
       const { topic, partition, position, startOffset, seekCount, epochs } = held.cursor
       return { topic, partition, position, startOffset, seekCount, epochs, ...work.progress(held) }
     })
@@ -381,8 +380,10 @@ export class MemberDriver implements PartitionSource {
 
   #removePartition({ partition, ending }: Effect<'drop'>): void {
     const held = this.#work.held.get(partitionName(partition))!
+    // A partition can be lost in a step whose progress report did not cover it.
+    const unfinishedOffset = Math.min(...this.#work.progress(held).unfinished)
     this.#work.held.delete(held.cursor.name)
-    held.ending = ending
+    held.ending = { ...ending, unfinishedOffset }
     this.#reader.removePartition(held.cursor)
     this.#work.onPartitionRemoved(held)
     held.release()
