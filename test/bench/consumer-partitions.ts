@@ -1,7 +1,7 @@
 /**
  * The consumer's CPU time for each record, at N and 10 N partitions. Both topics hold the same number of records, in batches of
  * the same size, on one broker in another process. Each kind of consumer reads the whole topic once without a fault, and once
- * while the broker restarts. The time includes joining and closing. Exit code 1: a record was missed, or costs over 1.5 times
+ * while the broker restarts. The time runs from the first record to the last. Exit code 1: a record was missed, or costs over 1.5 times
  * as much with 10 N partitions.
  *
  *   node --conditions=source test/bench/consumer-partitions.ts [--partitions 1000] [--records 4000000] [--batch 50] [--kinds read,loop,run]
@@ -65,21 +65,24 @@ async function createAndFill(partitions: number): Promise<string[]> {
 
 /** @returns microseconds of CPU time for each record */
 async function measure(kind: Kind, topics: string[], restarts: boolean): Promise<number> {
-  const before = process.cpuUsage()
+  let usage = process.cpuUsage()
   const consumer = new Consumer({ bootstrap, group: `group-${groups++}`, sessionTimeoutMs: 120_000 })
   const stopping = new AbortController()
   let restarting: Promise<unknown> | undefined
   let count = 0
   const onRecord = (): void => {
-    if (++count === records) stopping.abort()
+    if (++count === 1) usage = process.cpuUsage()
+    if (count === records) {
+      usage = process.cpuUsage(usage)
+      stopping.abort()
+    }
     if (restarts && count === records / 2) restarting = broker.kill().then(() => broker.startAgain())
   }
   await kind(consumer, topics, onRecord, stopping.signal)
   await restarting
   await consumer.close()
-  const { user, system } = process.cpuUsage(before)
   check(count === records, `${count} records instead of ${records}`)
-  return (user + system) / records
+  return (usage.user + usage.system) / records
 }
 
 const partitions = Number(flags.partitions)

@@ -60,7 +60,9 @@ export function planRoute(
     isTransform: false,
     outcomes: createDirectSink,
     topics,
-    pattern: pattern && ((topic: string) => pattern(topic) && !isFailureTopic(topic)),
+    pattern:
+      pattern &&
+      Object.assign((topic: string) => pattern(topic) && !isFailureTopic(topic), { source: pattern.source }),
     serdesOf: (topic: string) => typed.get(topic) ?? serdesOfMatch(topic),
   }
 }

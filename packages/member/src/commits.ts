@@ -243,6 +243,7 @@ export class Commits {
       const metadata = formatCommitMetadata({
         ...fields,
         topic: topicTag(this.#topics.clusterId, owned.topicId),
+        known: this.#topics.summary?.forCommit(owned.topic),
       })
       return { ...toTopicPartition(owned), topicId: owned.topicId, offset, leaderEpoch, metadata }
     })

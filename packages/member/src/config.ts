@@ -2,6 +2,13 @@
 import type { AssignorName } from './assignor/assignors.ts'
 import type { AssignorOffers } from './assignor/custom-assignors.ts'
 
+/** Tests whether a topic matches a subscription's patterns. */
+export interface TopicMatcher {
+  (topic: string): boolean
+  /** The patterns' text, by which members recognize that they have the same ones. */
+  readonly source?: string | undefined
+}
+
 export interface MemberConfig {
   readonly group: string
   readonly groupProtocol: 'classic' | 'consumer'
@@ -14,8 +21,8 @@ export interface MemberConfig {
   readonly rack: string | null
   /** The topics that the application subscribed to by name. */
   readonly topics: readonly string[]
-  /** Tests whether a topic matches the subscription's patterns; null if there are no patterns. */
-  readonly pattern: ((topic: string) => boolean) | null
+  /** Null if the subscription has no patterns. */
+  readonly pattern: TopicMatcher | null
   /** Returns additional topic names at each metadata refresh. The member subscribes to those topics that exist. */
   readonly foundTopics?: (() => readonly string[]) | undefined
   readonly assignors: readonly AssignorName[]

@@ -1,15 +1,19 @@
 /**
- * Finds the topics for which the group had committed offsets when this member started. A member with `from: 'end'` uses them to
- * guess which partitions are newly created. This is needed when the coordinator assigns the partitions, because there is then no
- * group leader to mark the new ones.
+ * Finds out what the group knew before this member started: the topics for which it has offsets, and the summaries that other
+ * members have left (`known-topics.ts`). A member with `from: 'end'` uses them to tell which partitions are newly created.
  *
- * The offsets are fetched before joining if possible. Later, they would include the first commits of members that started at the
- * same time.
+ * Other clients and earlier releases leave no summaries. If the coordinator assigns the partitions, there is also no group leader
+ * to mark the new ones, so the member guesses from the offsets. For that, it fetches them before joining if possible. Later, they
+ * would include the first commits of members that started at the same time.
  */
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, parseCommitMetadata } from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
 import type { MemberFailure } from './effect.ts'
+import { GroupTopicSummaries } from './known-topics.ts'
 import { isRetriableCode, RetryBackoff } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
+import type { OwnedPartition } from './owned-partition.ts'
+import type { TopicWatch } from './topic-watch.ts'
 
 const OPERATION = 'list the offsets'
 /**
@@ -19,35 +23,45 @@ const OPERATION = 'list the offsets'
 const LOOK_BACK_MS = 60_000
 
 export class EarlierOffsets {
-  /** Whether partitions must wait for the OffsetFetch response before they start. */
+  /** Whether partitions must wait for the responses before they start. */
   isPending = false
   /** The time at which the application was told that the member is ready; −Infinity before that. */
   readyAtMs = -Infinity
   readonly #outbox: Outbox
+  readonly #watch: TopicWatch
+  readonly #summaries = new GroupTopicSummaries()
   readonly #onFatal: (problem: MemberFailure) => void
   readonly #retry: RetryBackoff
   /** The topics with committed offsets, by name or by id as the broker sent them; null before the response. */
   #topics: ReadonlySet<string> | null = null
+  /** How many of `#topics` match the pattern; null until it is needed. */
+  #matchCount: number | null = null
+  #isAssignedByCoordinator = false
+  #hasDescribedGroup = false
   #sinceMs = Infinity
   #isFetching = false
 
-  constructor(outbox: Outbox, onFatal: (problem: MemberFailure) => void) {
+  constructor(outbox: Outbox, watch: TopicWatch, onFatal: (problem: MemberFailure) => void) {
     this.#outbox = outbox
+    this.#watch = watch
     this.#onFatal = onFatal
     this.#retry = new RetryBackoff(outbox, `${OPERATION} of group ${outbox.config.group}`)
   }
 
   /**
-   * Chooses where to start reading a partition that has no committed offset. The partition is probably newly created if the group
-   * has committed offsets for its topic, or for other topics of the same pattern. That is only a guess, so reading then starts a
+   * Chooses where to start reading a partition that has no committed offset. Without a summary that shows it to be new, the
+   * partition is probably new if the group has committed offsets for its topic, or for other topics of the same pattern.
+   * That is only a guess, so reading then starts a
    * short time in the past, rather than at the beginning of a possibly long log.
    */
-  chooseStart(topic: string, topicId: string): 'default' | { readonly agoMs: number } {
+  chooseStart(partition: OwnedPartition): 'beginning' | 'default' | { readonly agoMs: number } {
+    const { topic, topicId } = partition
     const { config, nowMs } = this.#outbox
     const known = this.#topics
     if (known === null) return 'default'
-    const mayBeNew =
-      known.has(topic) || known.has(topicId) || (known.size > 0 && !config.topics.includes(topic))
+    if (this.#summaries.isNewPartition(partition, topicId) || this.#isNewMatch(topic)) return 'beginning'
+    if (!this.#isAssignedByCoordinator) return 'default'
+    const mayBeNew = this.#hasOffsets(topic) || (known.size > 0 && !config.topics.includes(topic))
     if (mayBeNew) return { agoMs: nowMs - this.#sinceMs + LOOK_BACK_MS }
     // Start at the time when the member became ready: a new topic may be assigned late, after the application has produced to it.
     // The extra millisecond covers the rounding of timestamps.
@@ -55,22 +69,67 @@ export class EarlierOffsets {
     return agoMs < LOOK_BACK_MS ? { agoMs } : 'default'
   }
 
-  advance(isAssignedByCoordinator: boolean): void {
-    const outbox = this.#outbox
-    const { group: groupId, startsAtEnd } = outbox.config
-    this.#sinceMs = Math.min(this.#sinceMs, outbox.nowMs)
-    this.isPending = startsAtEnd && isAssignedByCoordinator && this.#topics === null
+  advance(isAssignedByCoordinator: boolean, hasAssignment: boolean): void {
+    const { config, nowMs } = this.#outbox
+    this.#sinceMs = Math.min(this.#sinceMs, nowMs)
+    this.#isAssignedByCoordinator = isAssignedByCoordinator
+    const needsOffsets = this.#topics === null && (isAssignedByCoordinator || hasAssignment)
+    const needsMembers = !this.#hasDescribedGroup && isAssignedByCoordinator
+    this.isPending = config.startsAtEnd && (needsOffsets || needsMembers)
     if (!this.isPending || this.#isFetching || !this.#retry.isDue) return
     this.#isFetching = true
+    if (needsOffsets) this.#fetchOffsets()
+    else this.#describeGroup()
+  }
+
+  #hasOffsets(topic: string): boolean {
+    return this.#topics!.has(topic) || this.#topics!.has(this.#watch.topicId(topic))
+  }
+
+  #isNewMatch(topic: string): boolean {
+    const { pattern, topics: named } = this.#outbox.config
+    if (pattern?.source === undefined || named.includes(topic) || this.#hasOffsets(topic)) return false
+    this.#matchCount ??= this.#watch.subscribed.filter(
+      (each) => pattern(each) && !named.includes(each) && this.#hasOffsets(each),
+    ).length
+    return this.#summaries.isNewMatch(pattern.source, this.#matchCount)
+  }
+
+  #fetchOffsets(): void {
+    const groupId = this.#outbox.config.group
     const body = { groupId, topics: null, groups: [{ groupId, topics: null }] }
-    outbox.send('OffsetFetch', body, {
-      onResponse: (response) => {
-        const { errorCode } = response.groups[0] ?? response
-        if (errorCode !== ErrorCode.NONE)
-          return this.#onFailure(outbox.handleErrorCode(errorCode, OPERATION), isRetriableCode(errorCode))
-        this.#topics = new Set(response.groups[0]?.topics.map(({ name, topicId }) => name || topicId))
-      },
+    this.#outbox.send('OffsetFetch', body, {
+      onResponse: (response) => this.#onOffsets(response),
       onFailure: (problem, isRetriable) => this.#onFailure(problem, isRetriable),
+    })
+  }
+
+  #onOffsets(response: ResponseOf<'OffsetFetch'>): void {
+    const { errorCode, topics } = response.groups[0] ?? response
+    if (errorCode !== ErrorCode.NONE)
+      return this.#onFailure(this.#outbox.handleErrorCode(errorCode, OPERATION), isRetriableCode(errorCode))
+    this.#isFetching = false
+    this.#topics = new Set(topics.map((topic) => topic.name || ('topicId' in topic ? topic.topicId : '')))
+    for (const { partitions } of topics)
+      for (const { metadata } of partitions) this.#summaries.add(parseCommitMetadata(metadata).known ?? '')
+  }
+
+  /** A group that doesn't exist yet, or that this member may not describe, is no error: there are just no summaries. */
+  #describeGroup(): void {
+    const onDone = (): void => {
+      this.#isFetching = false
+      this.#hasDescribedGroup = true
+    }
+    const body = { groupIds: [this.#outbox.config.group] }
+    this.#outbox.send('ConsumerGroupDescribe', body, {
+      onResponse: ({ groups }) => {
+        const { errorCode = ErrorCode.NONE, members = [] } = groups[0] ?? {}
+        if (errorCode !== ErrorCode.NONE && isRetriableCode(errorCode))
+          return this.#onFailure(this.#outbox.handleErrorCode(errorCode, 'list the members'), true)
+        for (const { memberId } of members) this.#summaries.add(memberId)
+        onDone()
+      },
+      onFailure: (problem, isRetriable) => (isRetriable ? this.#onFailure(problem, true) : onDone()),
     })
   }
 

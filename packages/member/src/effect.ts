@@ -4,6 +4,7 @@ import type { CommitMetadata, RequestInputOf } from '@millrace/protocol'
 import type { AssignorInput } from './assignor/custom-assignors.ts'
 
 export type GroupApi =
+  | 'ConsumerGroupDescribe'
   | 'ConsumerGroupHeartbeat'
   | 'DescribeConfigs'
   | 'DescribeGroups'

@@ -1,7 +1,7 @@
 export { assignors } from './assignor/assignors.ts'
 export type { AssignorName } from './assignor/assignors.ts'
 export type { AssignorInput, AssignorOffers, MemberAssignment } from './assignor/custom-assignors.ts'
-export type { MemberConfig } from './config.ts'
+export type { MemberConfig, TopicMatcher } from './config.ts'
 export type {
   RebalanceCallbackName,
   CommitRequest,

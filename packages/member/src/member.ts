@@ -227,7 +227,8 @@ export class Member {
     this.#checkSession()
     this.#checkOutage()
     this.#commits.resumeDeferred()
-    if (this.#phase === 'active') this.#startOffsets.earlier.advance(this.#protocol.isAssignedByCoordinator)
+    if (this.#phase === 'active')
+      this.#startOffsets.earlier.advance(this.#protocol.isAssignedByCoordinator, this.#hasAssignment)
     const unreachable = this.#checkBrokersReachable() ?? this.#checkCloseTimeout()
     const ownership = this.#ownership
     this.#commits.expireExplicitCommits(unreachable)
@@ -265,7 +266,10 @@ export class Member {
   #close(waitMs: number): void {
     if (this.#phase === 'closed') return
     if (this.#phase === 'new') return this.#becomeClosed()
-    if (this.#phase !== 'closing') this.#closingSinceMs = this.#outbox.nowMs
+    if (this.#phase !== 'closing') {
+      this.#closingSinceMs = this.#outbox.nowMs
+      this.#topics.onClosing()
+    }
     this.#phase = 'closing'
     this.#ownership.giveUpAtMs = this.#closingSinceMs + (this.#outbox.config.closeTimeoutMs ?? Infinity)
     this.#ownership.drainDeadlineMs = Math.min(this.#ownership.drainDeadlineMs, this.#outbox.nowMs + waitMs)

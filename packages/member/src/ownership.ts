@@ -187,9 +187,13 @@ export class Ownership {
 
   #isDrained(draining: readonly OwnedPartition[]): boolean {
     const { outbox } = this.#deps
-    const { group, maxPollIntervalMs } = outbox.config
-    // Wait for the seek's offset, because the last commit should store it.
-    const seeking = draining.find(({ isSeeking }) => isSeeking)
+    const { group, maxPollIntervalMs, startsAtEnd } = outbox.config
+    // Wait for the offset of a seek, because the last commit should store it. With `from: 'end'`, also wait for the start offset,
+    // because the next owner would start at a later end.
+    const seeking = draining.find(
+      ({ isSeeking, mustCommitStart, position }) =>
+        isSeeking || (startsAtEnd && mustCommitStart && position < 0),
+    )
     if (seeking !== undefined && outbox.nowMs < seeking.sinceMs + SEEK_WAIT_MS)
       return outbox.isDueOrSetTimer(outbox.nowMs + SEEK_POLL_MS)
     const busy = draining.find(({ isInHand }) => isInHand)

@@ -32,7 +32,7 @@ export class StartOffsets {
   constructor(outbox: Outbox, topics: TopicWatch, onFatal: (problem: MemberFailure) => void) {
     this.#outbox = outbox
     this.#topics = topics
-    this.earlier = new EarlierOffsets(outbox, onFatal)
+    this.earlier = new EarlierOffsets(outbox, topics, onFatal)
     this.#onFatal = onFatal
     this.#retry = new RetryBackoff(outbox, `${OPERATION} of group ${outbox.config.group}`)
   }
@@ -115,7 +115,7 @@ export class StartOffsets {
     const stored = parseCommitMetadata(committed?.metadata)
     let at: StartPosition
     if (committed === undefined || committed.committedOffset < 0) {
-      at = this.#topics.isNew(partition) ? 'beginning' : this.earlier.chooseStart(topic, topicId)
+      at = this.#topics.isNew(partition) ? 'beginning' : this.earlier.chooseStart(partition)
       partition.mustCommitStart = commit === 'processed'
     } else if (isForOtherTopic(stored, this.#topics.clusterId, topicId)) {
       at = 'beginning'

@@ -7,6 +7,7 @@ import type { TopicPartition, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { MemberFailure } from './effect.ts'
 import type { TopicState } from './event.ts'
+import { OwnTopicSummary } from './known-topics.ts'
 import { isRetriableCode, RetryBackoff } from './outbox.ts'
 import type { MetadataEvent, Outbox } from './outbox.ts'
 
@@ -27,6 +28,8 @@ export class TopicWatch {
   failedRefresh = 0
   /** The time since which each named topic has been missing. */
   readonly missingSinceMs = new Map<string, number>()
+  /** What the first refresh found; null before it, and unless the member starts at the end. */
+  summary: OwnTopicSummary | null = null
   readonly #outbox: Outbox
   readonly #onFatal: (problem: MemberFailure) => void
   readonly #retry: RetryBackoff
@@ -92,6 +95,12 @@ export class TopicWatch {
     this.#otherMembersTopics = []
   }
 
+  /** Called when the member closes. A member that starts later won't know which topics this one has waited for. */
+  onClosing(): void {
+    if (!this.#outbox.config.startsAtEnd) return
+    for (const topic of this.missingSinceMs.keys()) this.#warnOfMissingTopic(topic)
+  }
+
   advance(): void {
     const outbox = this.#outbox
     if (
@@ -131,6 +140,7 @@ export class TopicWatch {
       topicId === this.topicId(topic) && partitionCount === this.partitionCount(topic)
     if (states.size !== this.#states.size || ![...states].every(isUnchanged)) this.version++
     this.#states = states
+    if (config.startsAtEnd) this.summary ??= new OwnTopicSummary(config, states)
     this.#initialStates ??= new Map(states)
     // The first refresh did not request other members' topics. Add them to `#initialStates` now, so that their partitions don't
     // count as new.
@@ -146,7 +156,7 @@ export class TopicWatch {
     const subscribed = [...named, ...matching.sort()]
     if (subscribed.join() !== this.subscribed.join()) this.subscribed = subscribed
     for (const topic of named) this.#checkNamedTopic(topic)
-    if (this.subscribed.length === 0) this.#onTopicMissing('', 'no topic matches its pattern')
+    if (this.subscribed.length === 0) this.#onTopicMissing('')
     else this.#onTopicPresent('')
     const lacksTopic = [...states.values()].some(({ partitionCount }) => partitionCount === 0)
     this.#refreshAtMs =
@@ -167,23 +177,27 @@ export class TopicWatch {
     if (errorCode !== ErrorCode.NONE && !isRetriableCode(errorCode))
       return this.#onFatal({ kind: 'refused', errorCode, what: `topic ${topic}`, reads: { topic } })
     if (this.partitionCount(topic) > 0) this.#onTopicPresent(topic)
-    else this.#onTopicMissing(topic, `topic ${topic} does not exist`)
+    else this.#onTopicMissing(topic)
   }
 
   #onTopicPresent(topic: string): void {
     if (this.missingSinceMs.delete(topic)) this.#outbox.clearWarning(`topic:${topic}`)
   }
 
-  #onTopicMissing(topic: string, reason: string): void {
-    const { config, nowMs } = this.#outbox
-    const sinceMs = getOrInsert(this.missingSinceMs, topic, () => nowMs)
-    // Warn that records may be skipped. A member that joins after the topic is created can't tell that the topic is new, so it
-    // starts at the topic's end. The exception is a classic group whose leader marks the partitions as new in the assignment.
-    const risk = config.startsAtEnd
-      ? '. The group starts at the end, so a member that joins just as the topic appears may skip its first records: create the topic first, or start at the beginning'
+  /** @param topic empty for a pattern without a match */
+  #onTopicMissing(topic: string): void {
+    const { nowMs } = this.#outbox
+    if (nowMs - getOrInsert(this.missingSinceMs, topic, () => nowMs) >= REFRESH_MS)
+      this.#warnOfMissingTopic(topic)
+  }
+
+  #warnOfMissingTopic(topic: string): void {
+    const { group, startsAtEnd } = this.#outbox.config
+    const reason = topic === '' ? 'no topic matches its pattern' : `topic ${topic} does not exist`
+    // A group without members and without offsets stores nothing, so it can't remember that it has waited.
+    const risk = startsAtEnd
+      ? '. The group starts at the end, so if no member is running when the topic appears, the next one may skip its first records: create the topic first, or start at the beginning'
       : ''
-    const warnAfterMs = config.startsAtEnd && config.groupProtocol === 'consumer' ? 0 : REFRESH_MS
-    if (nowMs - sinceMs >= warnAfterMs)
-      this.#outbox.warn(`topic:${topic}`, `group ${config.group} is waiting: ${reason}${risk}`)
+    this.#outbox.warn(`topic:${topic}`, `group ${group} is waiting: ${reason}${risk}`)
   }
 }

@@ -1,6 +1,7 @@
 /** Finds the partitions of a reader without a group, at its start and when its topics grow, and gives each a cursor. */
 import { ConfigError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
 import type { Position } from './position.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { ReaderPartitions } from './reader-partitions.ts'
@@ -19,6 +20,8 @@ export class PartitionFinder {
   readonly #cluster: Cluster
   readonly #plan: DiscoveryPlan
   readonly #cursors: ReaderPartitions
+  /** The topics that did not exist when the reader first looked. */
+  readonly #awaitedTopics = new Set<string>()
   #wholeTopics: DiscoveryPlan['wholeTopics']
   #lastRefreshAtMs: number
   /** The version of the metadata that was last searched for new partitions. */
@@ -47,23 +50,19 @@ export class PartitionFinder {
       await waitTimeout.runWithRetries(cluster, signal, (scope) =>
         cluster.retrying(`look up ${topics.join(', ')}`, scope, () => cluster.refresh(topics)),
       )
-    const createdWhileWaiting = new Set<string>()
-    for (const name of waitsForTopics ? topics : [])
-      if (await waitForTopic(cluster, name, waitTimeout, signal)) createdWhileWaiting.add(name)
+    for (const name of topics)
+      if (cluster.metadata.topicError(name) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        this.#awaitedTopics.add(name)
+    for (const name of waitsForTopics ? topics : []) await waitForTopic(cluster, name, waitTimeout, signal)
     const scope = cluster.scope({ signal })
     for (const name of wholeTopics?.names ?? []) {
       const { partitions } = await cluster.topic(name, scope)
-      for (const { partition } of partitions) {
-        const start = wholeTopics!.starts.of(name, partition)
-        // If the topic was created during the wait, start at the beginning even for `end`: all its records are new.
-        this.addCursor(
-          name,
-          partition,
-          start === 'end' && createdWhileWaiting.has(name) ? 'beginning' : start,
-        )
-      }
+      for (const { partition } of partitions)
+        this.addCursor(name, partition, wholeTopics!.starts.of(name, partition))
     }
     for (const cursor of this.#cursors.values()) {
+      // If the topic was created during the wait, start at the beginning even for `end`: all its records are new.
+      if (this.#awaitedTopics.has(cursor.topic) && cursor.unresolvedStart === 'end') cursor.seek('beginning')
       const { partitions } = await cluster.topic(cursor.topic, scope)
       if (cursor.partition < partitions.length) continue
       // The application named a missing partition, as in a seek. Drop its cursor, so that the reader still works for

@@ -14,7 +14,7 @@ export interface PartitionSource {
   join(): Promise<void>
   /** Called before delivery resumes after a wait, so that the source can handle overdue timers that have not fired yet. */
   beforeDelivery(): void
-  /** Called when the application finishes or abandons a message of a stopped partition. */
+  /** Called when the application finishes or abandons a message of a stopped partition, or a start offset is found. */
   onProgress(): void
   /** Called when a stream or other code asks for messages before it has processed the earlier ones. */
   onReadAhead(): void

@@ -106,6 +106,7 @@ export class Reader<
       partitions: this.#cursors,
       discoverPartitions: () => this.#finder.discoverPartitions(),
       onArrival: () => this.#delivery.wake(),
+      onStartFound: () => source?.onProgress(),
       fetchStatus: this.#fetchStatus,
       giveUpMs: plan.waitTimeout.giveUpMs,
       waitsForTopics: plan.waitsForTopics,
@@ -424,11 +425,14 @@ export class Reader<
     }
     // A rebalance changes many partitions at once. Handle them in one microtask, so that they share fetch requests.
     const scheduleUpdate = oncePerMicrotask(() => this.#onPartitionsChanged())
+    // With `from: 'end'`, the start offsets are committed even if the application is not iterating yet.
+    const lookUpStarts = oncePerMicrotask(() => this.#fetcher.resolveSeekOffsets())
     return {
       inProgress: this.#inProgress,
       addPartition: (partition, start) => this.#addAssignedPartition(partition, start),
       startDelivery: (cursor) => {
         cursor.startDelivery()
+        if (cursor.startsNearEnd && cursor.position < 0) lookUpStarts()
         scheduleUpdate()
       },
       stopDelivery: (cursor) => {

@@ -1,6 +1,7 @@
 /** Parses the `topics` argument of a consumer's methods: names, typed topics and patterns. */
 import { isRegExp } from 'node:util/types'
 import { ConfigError, rawTopic, type TopicPattern } from '@millrace/client'
+import type { TopicMatcher } from '@millrace/member'
 import type { ConsumedTopic } from './topic-types.ts'
 
 export type OneOrMore<T> = T | readonly T[]
@@ -9,7 +10,7 @@ export interface Subscription<Key, Value> {
   /** The serdes of the explicitly named topics, by topic name. */
   readonly serdes: ReadonlyMap<string, ConsumedTopic<Key, Value>>
   /** Tests whether a topic matches any of the subscription's patterns; null if there are no patterns. */
-  readonly pattern: ((topic: string) => boolean) | null
+  readonly pattern: TopicMatcher | null
   /** Returns the serdes of the first typed pattern that a topic matches. */
   readonly patternSerdesOf?: (topic: string) => TopicPattern<Key, Value> | undefined
 }
@@ -49,7 +50,9 @@ export function parseSubscription<Key, Value>(
   return {
     serdes: named.length === 0 ? new Map() : serdesByTopic(method, named),
     // Unlike `test`, `search` keeps no state in a pattern with the flag g.
-    pattern: (topic) => patterns.some((pattern) => topic.search(pattern) >= 0),
+    pattern: Object.assign((topic: string) => patterns.some((pattern) => topic.search(pattern) >= 0), {
+      source: patterns.join(),
+    }),
     patternSerdesOf: (topic) => typed.find(({ pattern }) => topic.search(pattern) >= 0),
   }
 }

@@ -7,21 +7,18 @@ import type { WaitTimeout } from './wait-timeout.ts'
 /** Interval between metadata requests. `Cluster.topic` polls faster during the first seconds, when most topics appear. */
 const POLL_MS = 500
 
-/**
- * @returns whether it had to wait, in which case all of the topic's records are newer than the reader
- * @throws the signal's reason, or what `Cluster.topic` throws, except for a missing topic
- */
+/** @throws the signal's reason, or what `Cluster.topic` throws, except for a missing topic */
 export async function waitForTopic(
   cluster: Cluster,
   topic: string,
   waitTimeout: WaitTimeout,
   signal: AbortSignal,
-): Promise<boolean> {
-  if (cluster.metadata.topic(topic) !== undefined) return false
+): Promise<void> {
+  if (cluster.metadata.topic(topic) !== undefined) return
   const message = `topic ${topic} does not exist`
   waitTimeout.wait = { for: 'topic', sinceMs: cluster.env.clock.monoMs(), topic, message }
   try {
-    if (await topicExists(cluster, topic, waitTimeout, signal)) return false
+    if (await topicExists(cluster, topic, waitTimeout, signal)) return
     cluster.warnings.warn(`topic:${topic}`, `the consumer is waiting: ${message}`, { topic })
     while (cluster.metadata.topic(topic) === undefined) {
       await delay(cluster.env.timers, POLL_MS, signal)
@@ -30,7 +27,6 @@ export async function waitForTopic(
       )
     }
     cluster.warnings.clear(`topic:${topic}`)
-    return true
   } finally {
     waitTimeout.wait = null
   }

@@ -62,7 +62,7 @@ export class MetadataCache {
   #clusterId: string | null = null
   #version = 0
 
-  /** Increases with each update, so that a caller knows when to look at the leaders again. @unpublished */
+  /** Increases when brokers, topics or partitions change, so that a caller knows when to look at the leaders again. @unpublished */
   get version(): number {
     return this.#version
   }
@@ -131,14 +131,15 @@ export class MetadataCache {
 
   /** Applies a response: replaces all brokers, and updates the topics that it lists. */
   update(response: MetadataResponse): void {
-    this.#version++
     this.#controllerId = response.controllerId
     this.#clusterId = response.clusterId
     this.#shardPortsHaveTls = response.shardPortsHaveTls
+    const before = this.#describeBrokers()
     this.#brokers.clear()
     for (const { nodeId, host, port, rack } of response.brokers) {
       this.#brokers.set(nodeId, { nodeId, host, port, rack })
     }
+    if (this.#describeBrokers() !== before) this.#version++
     for (const topic of response.topics) {
       if (topic.name !== null) this.#updateTopic(topic.name, topic)
     }
@@ -162,19 +163,24 @@ export class MetadataCache {
     for (const broker of brokers) this.#brokers.set(broker.nodeId, broker)
   }
 
+  #describeBrokers(): string {
+    return `${this.#shardPortsHaveTls} ${JSON.stringify(this.brokers)}`
+  }
+
   #updateTopic(name: string, topic: MetadataTopic): void {
     if (topic.errorCode === ErrorCode.NONE) this.#errors.delete(name)
     else this.#errors.set(name, topic.errorCode)
-    if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) this.#topics.delete(name)
-    if (topic.errorCode !== ErrorCode.NONE) return
     const before = this.#topics.get(name)
+    if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && before !== undefined) {
+      this.#topics.delete(name)
+      this.#version++
+    }
+    if (topic.errorCode !== ErrorCode.NONE) return
     const sameTopic = before !== undefined && before.topicId === topic.topicId
-    this.#topics.set(name, {
-      name,
-      topicId: topic.topicId,
-      isInternal: topic.isInternal,
-      partitions: mergePartitions(sameTopic ? before.partitions : [], topic.partitions),
-    })
+    const partitions = mergePartitions(sameTopic ? before.partitions : [], topic.partitions)
+    if (!sameTopic || partitions.some((each, at) => !hasSameRoute(each, before.partitions[at])))
+      this.#version++
+    this.#topics.set(name, { name, topicId: topic.topicId, isInternal: topic.isInternal, partitions })
   }
 }
 
@@ -191,6 +197,16 @@ export function dropUnreliableEpochs(response: MetadataResponse, version: number
     partitions: topic.partitions.map((partition) => ({ ...partition, leaderEpoch: NO_LEADER_EPOCH })),
   }))
   return { ...response, topics }
+}
+
+function hasSameRoute(one: PartitionMetadata, other: PartitionMetadata | undefined): boolean {
+  return (
+    one.leader === other?.leader &&
+    one.leaderEpoch === other.leaderEpoch &&
+    one.shardPort === other.shardPort &&
+    one.isr.length === other.isr.length &&
+    one.isr.every((nodeId, at) => nodeId === other.isr[at])
+  )
 }
 
 function mergePartitions(

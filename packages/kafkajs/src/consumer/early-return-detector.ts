@@ -33,6 +33,8 @@ export class EarlyReturnDetector {
   resolvesOffsets = false
   /** Whether the handler has ever returned without having been told to stop. */
   hasFinished = false
+  /** Whether the application was warned that its handler returns early without having been told to stop. */
+  hasWarned = false
   #readsValues = false
 
   /** Watches a non-empty payload. Returns a function that says whether the handler seems to have returned early. */

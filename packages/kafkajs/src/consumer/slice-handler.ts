@@ -107,7 +107,28 @@ export class SliceHandler {
     earlyReturns.hasFinished ||= !this.#wasInterrupted
     if (seemsUnfinished === null || (this.#wasInterrupted && seemsUnfinished())) return
     if (this.#wasInterrupted && !this.#isStale) this.#warnOfAutoResolve(batch)
+    else if (!this.#isStale && this.#seemsToSkip(seemsUnfinished)) this.#warnOfEarlyReturn(batch)
     this.#slice.nextOffset = this.#decoded.endOffset
+  }
+
+  /** Whether a handler that was not told to stop has resolved only a part of its batch, or has paused without finishing it. */
+  #seemsToSkip(seemsUnfinished: () => boolean): boolean {
+    const { firstOffset, nextOffset } = this.#slice
+    if (nextOffset >= this.#decoded.endOffset) return false
+    return (
+      nextOffset > firstOffset ||
+      (!this.#slice.buffer.canDeliver && !this.#slice.buffer.isStopped && seemsUnfinished())
+    )
+  }
+
+  #warnOfEarlyReturn(batch: FetchedBatch): void {
+    const { logger, groupId, earlyReturns } = this.#host.settings
+    if (earlyReturns.hasWarned) return
+    earlyReturns.hasWarned = true
+    logger.warn(
+      'eachBatch returned before it had finished its batch. As in kafkajs, the rest is skipped. To get it again, set eachBatchAutoResolve: false, and call resolveOffset for each message',
+      { groupId, topic: batch.topic, partition: batch.partition, lastOffset: batch.lastOffset() },
+    )
   }
 
   #warnOfAutoResolve(batch: FetchedBatch): void {

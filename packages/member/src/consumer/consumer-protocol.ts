@@ -199,7 +199,7 @@ export class ConsumerProtocol implements JoinProtocol {
 
   #sendHeartbeat(isFull: boolean): void {
     const { config, nowMs } = this.#outbox
-    this.#memberId ||= config.newMemberId()
+    this.#memberId ||= this.#topics.summary?.appendTo(config.newMemberId()) ?? config.newMemberId()
     const { topics, claims } = (this.#reported = {
       topics: this.#topics.subscribed,
       claims: this.#claims.list,

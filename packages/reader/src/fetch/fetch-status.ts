@@ -66,8 +66,8 @@ export class FetchStatus {
     for (const cause of ['outage', `topic:${cursor.topic}`, `leader:${cursor.topic}`]) warnings.clear(cause)
   }
 
-  /** Records an offset reset and warns about it. @param reason why the old position is no longer valid */
-  onReset(cursor: PartitionCursor, to: ReaderReset['to'], reason: string): void {
+  /** Records an offset reset and warns about it. @param reason why the old position is no longer valid @param remedy ends the warning */
+  onReset(cursor: PartitionCursor, to: ReaderReset['to'], reason: string, remedy = ''): void {
     const { env, events, warnings } = this.#cluster
     const { topic, partition, fetchOffset: offset } = cursor
     this.lastReset = { at: env.clock.wallMs(), topic, partition, offset, to }
@@ -76,7 +76,7 @@ export class FetchStatus {
     const target = typeof to === 'string' ? `the ${to} offset` : `offset ${to}`
     warnings.warn(
       `reset:${name}:${offset}`,
-      `${name} ${reason}: reading goes on at ${target}`,
+      `${name} ${reason}: reading goes on at ${target}${remedy}`,
       this.lastReset,
     )
   }

@@ -6,7 +6,7 @@
  * Invariant: queue and reserved memory together exceed `prefetchBytes` by at most one batch per request in flight.
  */
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
-import { formatEndpoint, partitionName, versionOf } from '@millrace/client'
+import { versionOf } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
@@ -50,7 +50,7 @@ interface LeaderRequests {
   lastTurn: number
   /** The time since which the leader's responses have had no records. */
   quietSinceMs: number
-  /** The time of the last fetch that named all fetchable partitions. */
+  /** The time at which the last fetch for all of a large number of partitions ended. */
   fullFetchAtMs: number
 }
 
@@ -87,7 +87,7 @@ export class Fetcher {
   readonly #lane: string
   readonly #candidates: FetchCandidates
   readonly #onArrival: () => void
-  readonly #policy: Pick<FetcherOptions, 'onOtherTopic' | 'onFetch' | 'discoverPartitions'>
+  readonly #policy: Pick<FetcherOptions, 'onOtherTopic' | 'onFetch' | 'discoverPartitions' | 'onStartFound'>
   readonly #outcomes: FetchOutcomes
   readonly #startLookups: StartLookups
   readonly #stopping = new AbortController()
@@ -121,6 +121,7 @@ export class Fetcher {
       onFound: (cursor, isBeyondEnd) => this.#outcomes.onStartFound(cursor, isBeyondEnd),
       onAnswered: (cursor) => void this.#outcomes.learnTopicId(cursor),
       onFailed: (cursor, error, askedAtMs) => this.#outcomes.onLookupFailed(cursor, error, askedAtMs),
+      onUnavailable: (cursor, error, askedAtMs) => this.#outcomes.retryLookup(cursor, error, askedAtMs),
     })
   }
 
@@ -148,7 +149,7 @@ export class Fetcher {
     this.#cluster.closeLane(this.#lane)
   }
 
-  /** Resolves pending seeks to offsets even while the application isn't iterating, so that a group can commit them. */
+  /** Resolves pending seeks and starts to offsets even while the application isn't iterating, so that a group can commit them. */
   resolveSeekOffsets(): void {
     if (!this.#stopping.signal.aborted)
       this.#lookUpStartOffsets(this.#candidates.listLookups(this.#env.clock.monoMs()))
@@ -189,15 +190,10 @@ export class Fetcher {
 
   /* ------------------------------------------------ where to start */
 
-  /** Sends one lookup per leader. A partition without a leader gets its own, so that it doesn't delay the others. */
   #lookUpStartOffsets(open: readonly PartitionCursor[]): void {
     if (open.length === 0) return
-    const groups = Map.groupBy(open, (cursor) => {
-      const leader = cursor.isSlow ? undefined : this.#cluster.route(cursor.topic, cursor.partition)
-      return leader === undefined ? partitionName(cursor) : formatEndpoint(leader)
-    })
-    for (const [leader, group] of groups)
-      void this.#resolveStartOffsets(group, this.#getOrCreateLeaderRequests(leader))
+    for (const { key, cursors } of this.#startLookups.split(open))
+      void this.#resolveStartOffsets(cursors, this.#getOrCreateLeaderRequests(key))
   }
 
   async #resolveStartOffsets(cursors: readonly PartitionCursor[], requests: LeaderRequests): Promise<void> {
@@ -208,10 +204,11 @@ export class Fetcher {
       requests.lookups--
     }
     this.#onArrival()
+    if (cursors.some(({ startsNearEnd, position }) => startsNearEnd && position >= 0))
+      this.#policy.onStartFound()
     // If a partition was stopped or paused during the lookup, its result may have been discarded as obsolete. So look up the
-    // offsets of any seeks that are still unresolved.
-    if (this.#policy.onOtherTopic !== null && cursors.some(({ seekCount }) => seekCount > 0))
-      this.resolveSeekOffsets()
+    // offsets that are still unresolved.
+    if (this.#policy.onOtherTopic !== null && cursors.some(isCommittedOnceFound)) this.resolveSeekOffsets()
     this.sendFetches()
   }
 
@@ -249,7 +246,6 @@ export class Fetcher {
     const { cursors, behind } = fetchable
     const isFullFetchDue = nowMs - requests.fullFetchAtMs >= cursors.size * FULL_FETCH_MS_PER_PARTITION
     const isPartial = cursors.size > BACKLOG_PARTITIONS_MAX && behind.size > 0 && !isFullFetchDue
-    if (!isPartial) requests.fullFetchAtMs = nowMs
     const chosen = []
     for (const cursor of isPartial ? behind : cursors)
       if (chosen.push(cursor) === BACKLOG_PARTITIONS_MAX && isPartial) break
@@ -304,6 +300,8 @@ export class Fetcher {
     void this.#fetch(group, maxBytes, waitMsMax).finally(() => {
       for (const { cursor } of targets) cursor.onRequestEnd(targets)
       requests.inFlight--
+      if (!isPartial && targets.length > BACKLOG_PARTITIONS_MAX)
+        requests.fullFetchAtMs = this.#env.clock.monoMs()
       if (isBrief) requests.brief--
       if (isExtra) requests.hasExtraFetch = false
       this.#reservedBytes -= maxBytes
@@ -419,6 +417,10 @@ export class Fetcher {
       this.sendFetches()
     })
   }
+}
+
+function isCommittedOnceFound({ seekCount, startsNearEnd }: PartitionCursor): boolean {
+  return seekCount > 0 || startsNearEnd
 }
 
 function countOrdinaryFetches({ inFlight, hasExtraFetch }: LeaderRequests): number {

@@ -38,7 +38,7 @@ export class PartitionCursor {
   epochs: readonly EpochStart[] = []
   /** The offset at which reading began if the start was `end`; −1 for any other start. */
   startOffset = UNKNOWN
-  /** Whether the application asked to start at `end`. The group member may have chosen a slightly earlier offset. */
+  /** Whether the application asked to start at `end`. For a new partition, the group member chooses an earlier offset. */
   startsNearEnd = false
   /** Whether any record of the partition has been delivered or skipped. */
   hasDelivered = false
@@ -63,8 +63,8 @@ export class PartitionCursor {
   leaderEpoch: LeaderEpoch = NO_LEADER_EPOCH
   /** A token for the lookup or fetch in flight; null if another may start. */
   request: object | null = null
-  /** Set when a combined offset lookup for several partitions timed out. This partition then gets its own lookup. */
-  isSlow = false
+  /** How many partitions may share this partition's offset lookup. It is lowered each time a combined lookup times out. */
+  lookupSizeMax = Infinity
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn = 0
   /**
@@ -189,7 +189,7 @@ export class PartitionCursor {
     if ((this.#start === 'end' || this.startsNearEnd) && this.seekCount === 0) this.startOffset = offset
     this.position = offset
     this.fetchOffset = offset
-    this.isSlow = false
+    this.lookupSizeMax = Infinity
   }
 
   /** @returns whether the new end is lower than the known one, which means that records were lost */
@@ -198,7 +198,7 @@ export class PartitionCursor {
     // The end never increases: records appended since the first lookup stay beyond it.
     this.endOffset = Math.min(this.endOffset, offset)
     this.#until = null
-    this.isSlow = false
+    this.lookupSizeMax = Infinity
     return hasShrunk
   }
 

@@ -1,6 +1,13 @@
 /** Looks up where partitions start and stop, and updates their cursors. */
-import { PartialFailureError, partitionName, TimeoutError } from '@millrace/client'
+import {
+  BrokerError,
+  formatEndpoint,
+  PartialFailureError,
+  partitionName,
+  TimeoutError,
+} from '@millrace/client'
 import type { CallScope, Cluster, IsolationLevel } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
 import type { PartitionCursor } from './partition-cursor.ts'
 import { resolvePositions } from './start-positions.ts'
 
@@ -15,10 +22,16 @@ export interface StartLookupsOptions {
   /** Called when a leader has responded for the partition, even if a seek has made the response obsolete. */
   readonly onAnswered: (cursor: PartitionCursor) => void
   readonly onFailed: (cursor: PartitionCursor, error: Error, askedAtMs: number) => void
+  /** Called when a large lookup has timed out because the leader is unavailable. The lookup should be tried again. */
+  readonly onUnavailable: StartLookupsOptions['onFailed']
 }
 
 /** Timeout for a lookup of several partitions. Longer than most elections take. */
 const MULTI_PARTITION_TIMEOUT_MS = 3000
+/** A broker that has just started may have to open each log. */
+const TIMEOUT_MS_PER_PARTITION = 2
+/** A lookup that has timed out is split into this many. Thousands of single lookups would overload the client and the broker. */
+const SPLIT_COUNT = 16
 /**
  * The timeout of one lookup attempt, for a reader that retries forever. Each attempt must end so that the reader can report that
  * it is still waiting.
@@ -32,6 +45,29 @@ export class StartLookups {
   constructor(options: StartLookupsOptions) {
     this.#cluster = options.cluster
     this.#options = options
+  }
+
+  /**
+   * Forms one lookup for each leader, as far as `lookupSizeMax` allows. Partitions without a leader are looked up separately, so
+   * that they don't delay the others.
+   * @returns the lookups, each with its leader's address as `key`, or with another unique key if it is a part or has no leader
+   */
+  split(cursors: readonly PartitionCursor[]): { key: string; cursors: PartitionCursor[] }[] {
+    const groups = Map.groupBy(cursors, ({ topic, partition, lookupSizeMax }) => {
+      const leader = this.#cluster.route(topic, partition)
+      return leader === undefined
+        ? ''
+        : formatEndpoint(leader) + (lookupSizeMax === Infinity ? '' : ` ${lookupSizeMax}`)
+    })
+    return [...groups].flatMap(([key, group]) => {
+      const leaderlessMax = group.length > SPLIT_COUNT ? group.length : 1
+      const sizeMax = key === '' ? leaderlessMax : group[0]!.lookupSizeMax
+      if (sizeMax === Infinity) return { key, cursors: group }
+      const lookups = []
+      for (let at = 0; at < group.length; at += sizeMax)
+        lookups.push({ key: group[at]!.name, cursors: group.slice(at, at + sizeMax) })
+      return lookups
+    })
   }
 
   /** Looks up the start and stop offsets of partitions that have the same leader. Never rejects. */
@@ -67,7 +103,7 @@ export class StartLookups {
       }
     } catch (error) {
       if (cursors.length > 1 && error instanceof TimeoutError) {
-        for (const cursor of cursors) cursor.isSlow = true
+        this.#onTimeout(cursors, error, askedAtMs)
       } else if (!this.#options.signal.aborted) {
         for (const { cursor, generation } of targets) {
           const failure = errorForPartition(cursor, error as Error)
@@ -80,15 +116,24 @@ export class StartLookups {
     }
   }
 
-  /**
-   * A lookup for several partitions gets a short timeout, because one unavailable partition may hold up the others. After that
-   * timeout, each partition is looked up separately.
-   */
+  /** Makes the next lookups smaller, unless the partitions are many and their leader is unavailable, so that it wouldn't help. */
+  #onTimeout(cursors: readonly PartitionCursor[], error: TimeoutError, askedAtMs: number): void {
+    const isUnreachable =
+      error.cause instanceof BrokerError && error.cause.errorCode === ErrorCode.NETWORK_EXCEPTION
+    for (const cursor of cursors) {
+      const isUnavailable = isUnreachable || this.#cluster.route(cursor.topic, cursor.partition) === undefined
+      if (isUnavailable && cursors.length > SPLIT_COUNT) this.#options.onUnavailable(cursor, error, askedAtMs)
+      else cursor.lookupSizeMax = Math.ceil(cursors.length / SPLIT_COUNT)
+    }
+  }
+
+  /** A lookup for several partitions gets a short timeout, because one unavailable partition may hold up the others. */
   #lookupScope(cursors: readonly PartitionCursor[]): CallScope {
     const { giveUpMs } = this.#options
     const isBrief = cursors.length > 1 || giveUpMs === Infinity
+    const multiMs = MULTI_PARTITION_TIMEOUT_MS + cursors.length * TIMEOUT_MS_PER_PARTITION
     const timeoutMs = isBrief
-      ? Math.min(giveUpMs, cursors.length > 1 ? MULTI_PARTITION_TIMEOUT_MS : SINGLE_PARTITION_TIMEOUT_MS)
+      ? Math.min(giveUpMs, cursors.length > 1 ? multiMs : SINGLE_PARTITION_TIMEOUT_MS)
       : giveUpMs
     return this.#cluster.scope({ timeoutMs, signal: this.#options.signal })
   }

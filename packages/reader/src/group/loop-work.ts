@@ -36,8 +36,8 @@ export class LoopWork implements GroupWork {
   onPartitionAdded(start: AssignedPartitionInit): void {
     const { topic } = this.held.add(new AssignedPartition(start))
     const { cluster, subscription } = this.member.options
-    if (!start.startsAtEnd || subscription.commit !== 'manual') return
-    const message = `the group has no offset for a partition of ${topic} and starts at its end. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
+    if (!start.cursor.startsNearEnd || subscription.commit !== 'manual') return
+    const message = `the group has no offset for a partition of ${topic}, and has from: 'end'. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
     cluster.warnings.warn(`loose-end:${topic}`, message, { topic })
   }
 

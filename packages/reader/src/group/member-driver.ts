@@ -373,7 +373,7 @@ export class MemberDriver implements PartitionSource {
     if (readsFromBeginning) cursor.offsetReset = 'earliest'
     const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
     const startsAtEnd = from === 'end' && storedOffset < 0 && start !== 'beginning'
-    cursor.startsNearEnd = startsAtEnd
+    cursor.startsNearEnd = from === 'end' && storedOffset < 0
     const shared = { all: this.#work.held, clock: this.#cluster.env.clock, fetchMore: this.#reader.fetchMore }
     this.#work.onPartitionAdded({ cursor, metadata, storedOffset, startsAtEnd, lost, ...shared })
   }

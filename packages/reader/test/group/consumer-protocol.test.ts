@@ -45,6 +45,7 @@ function playCoordinator(cluster, described) {
       })),
     }
   })
+  cluster.intercept('ConsumerGroupDescribe', () => ({ groups: [] }))
   cluster.intercept('DescribeConfigs', ({ resources }) => ({
     results: [{ ...resources[0], errorMessage: null, ...described }],
   }))
@@ -221,10 +222,10 @@ describe('a change of the assignment', () => {
 
 it.each([
   ['end', [expect.stringMatching(/topic later does not exist.*may skip its first records/)]],
-  ['beginning', []],
+  ['beginning', [expect.stringMatching(/topic later does not exist$/)]],
 ])('a missing topic is a risk only for a start at the end: %s', async (from, expected) => {
   const { cluster, seen } = await start({ from, topics: ['flights', 'later'] })
-  await cluster.advance(3000)
+  await cluster.advance(7000)
   expect(seen.warnings).toEqual(expected)
 })
 

@@ -1,0 +1,129 @@
+/** With `from: 'end'`, old records are skipped, but none of a topic or partition that was created after the consumer started. */
+import { describe, expect, it } from 'vitest'
+import { inSimulation } from '../../../handlers/test/run/run-rig.ts'
+
+const ALL = ['0', '1', '2', '3']
+
+function scenario(test) {
+  return inSimulation(async (rig) => {
+    const { sim, admin, producer, consumer } = rig
+    const seen = []
+    await producer.send('orders', { value: 'old' })
+    // The timestamps are old, so that a start at some recent time would skip the records.
+    const send = (topic, values = ALL) =>
+      producer.sendMany(
+        topic,
+        values.map((value) => ({ value, partition: Number(value), timestamp: 1 })),
+      )
+    await test({
+      ...rig,
+      send,
+      async create(name) {
+        await admin.createTopics([{ name, partitions: ALL.length }])
+        await send(name)
+      },
+      async start(topics, groupProtocol, options = {}) {
+        const member = consumer({ groupProtocol, sessionTimeoutMs: undefined })
+        await member.run(topics, ({ value }) => void seen.push(String(value)), { from: 'end', ...options })
+          .ready
+        return member
+      },
+      async expectSeen(values) {
+        await sim.sleep(12_000)
+        expect(seen.toSorted()).toEqual(values)
+      },
+    })
+  })
+}
+
+describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) => {
+  it.each([['late'], [/^lat/], [/^(lat|ord)/]])(
+    'that waits for %s skips nothing if a member joins as it appears',
+    (topics) =>
+      scenario(async ({ start, create, expectSeen }) => {
+        await start(topics, protocol)
+        await create('late')
+        await start(topics, protocol)
+        await expectSeen(ALL)
+      }),
+  )
+
+  it('skips nothing if a member joins as its topic is created again', () =>
+    scenario(async ({ admin, start, create, expectSeen }) => {
+      await admin.createTopics([{ name: 'late', partitions: 4 }])
+      await start('late', protocol)
+      await admin.deleteTopics(['late'])
+      await create('late')
+      await start('late', protocol)
+      await expectSeen(ALL)
+    }))
+
+  it.each([[['orders', 'late']], [/^(lat|ord)/]])(
+    'with %s skips nothing of a topic created while it was stopped',
+    (topics) =>
+      scenario(async ({ start, create, expectSeen }) => {
+        await (await start(topics, protocol)).close()
+        await create('late')
+        await start(topics, protocol)
+        await expectSeen(ALL)
+      }),
+  )
+
+  it('skips nothing of partitions added while it was stopped', () =>
+    scenario(async ({ sim, admin, start, send, expectSeen }) => {
+      await (await start('orders', protocol)).close()
+      await admin.createPartitions([{ name: 'orders', totalPartitions: 4 }])
+      await sim.sleep(1000)
+      await send('orders')
+      await start('orders', protocol)
+      await expectSeen(ALL)
+    }))
+
+  it('commits the start of a new topic even if the application has not asked for a message', () =>
+    scenario(async ({ sim, consumer, start, create, expectSeen }) => {
+      const first = consumer({ groupProtocol: protocol, sessionTimeoutMs: undefined })
+      await first.subscribe('late', { from: 'end' }).connect()
+      await create('late')
+      await sim.sleep(10_000)
+      await first.close()
+      await start('late', protocol)
+      await expectSeen(ALL)
+    }))
+
+  it('still skips the old records of a topic that it adds to its subscription', () =>
+    scenario(async ({ sim, admin, start, expectSeen }) => {
+      await admin.createTopics([{ name: 'late' }])
+      await start(['late', /^nothing/], protocol)
+      await sim.sleep(70_000)
+      await Promise.all([start(['late', 'orders'], protocol), start(['late', /^ord/], protocol)])
+      await expectSeen([])
+    }))
+
+  it('warns if it closes while it still waits', () =>
+    scenario(async ({ start, warnings }) => {
+      await (await start('late', protocol)).close()
+      expect(warnings).toEqual([expect.stringContaining('may skip its first records')])
+    }))
+})
+
+it.each([0, 8000])('a reader without a group skips nothing of topics that appear after %i ms', (afterMs) =>
+  scenario(async ({ sim, consumer, create }) => {
+    const readers = [
+      consumer().read(['late', 'later'], { from: 'end' }),
+      consumer().read('late', { from: 'end', partitions: [1] }),
+      consumer().assign([{ topic: 'later', partition: 2, from: 'end' }]),
+    ]
+    const seen = readers.map((reader) => {
+      const values = []
+      void (async () => {
+        for await (const { value } of reader) values.push(String(value))
+      })()
+      return values
+    })
+    await sim.sleep(afterMs + 100)
+    await create('later')
+    await create('late')
+    await sim.sleep(5000)
+    expect(seen.map((values) => values.toSorted())).toEqual([[...ALL, ...ALL].toSorted(), ['1'], ['2']])
+  }),
+)
