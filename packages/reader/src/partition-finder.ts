@@ -1,11 +1,10 @@
 /** Finds the partitions of a reader without a group, at its start and when its topics grow, and gives each a cursor. */
 import { ConfigError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import { ErrorCode } from '@millrace/protocol'
 import type { Position } from './position.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { ReaderPartitions } from './reader-partitions.ts'
-import { waitForTopic } from './wait-for-topic.ts'
+import { confirmMissing, waitForTopic } from './wait-for-topic.ts'
 import type { ReaderPlan } from './read-plan.ts'
 
 /** How often a reader of whole topics refreshes metadata to discover new partitions. */
@@ -50,9 +49,8 @@ export class PartitionFinder {
       await waitTimeout.runWithRetries(cluster, signal, (scope) =>
         cluster.retrying(`look up ${topics.join(', ')}`, scope, () => cluster.refresh(topics)),
       )
-    for (const name of topics)
-      if (cluster.metadata.topicError(name) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        this.#awaitedTopics.add(name)
+    const missing = topics.filter((name) => cluster.metadata.isMissing(name, 0) && this.#startsAtEnd(name))
+    for (const name of await confirmMissing(cluster, missing, signal)) this.#awaitedTopics.add(name)
     for (const name of waitsForTopics ? topics : []) await waitForTopic(cluster, name, waitTimeout, signal)
     const scope = cluster.scope({ signal })
     for (const name of wholeTopics?.names ?? []) {
@@ -100,6 +98,13 @@ export class PartitionFinder {
   addCursor(topic: string, partition: number, from: Position): void {
     if (this.#cursors.get({ topic, partition }) === undefined)
       this.#cursors.add(new PartitionCursor(topic, partition, from, this.#wholeTopics?.until))
+  }
+
+  #startsAtEnd(topic: string): boolean {
+    if (this.#plan.wholeTopics?.starts.of(topic, 0) === 'end') return true
+    return [...this.#cursors.values()].some(
+      (cursor) => cursor.topic === topic && cursor.unresolvedStart === 'end',
+    )
   }
 
   #hasUnknownPartition(): boolean {

@@ -6,6 +6,35 @@ import type { WaitTimeout } from './wait-timeout.ts'
 
 /** Interval between metadata requests. `Cluster.topic` polls faster during the first seconds, when most topics appear. */
 const POLL_MS = 500
+const CONFIRM_TIMEOUT_MS = 3000
+
+/**
+ * Asks all brokers about topics that one has reported as missing, because that broker's metadata may be stale.
+ * @returns the topics that no responding broker knows
+ */
+export async function confirmMissing(
+  cluster: Cluster,
+  topics: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (topics.length === 0) return []
+  const request = {
+    topics: topics.map((name) => ({ name })),
+    allowAutoTopicCreation: false,
+    includeClusterAuthorizedOperations: false,
+    includeTopicAuthorizedOperations: false,
+  }
+  const outcomes = await Promise.allSettled(
+    cluster.metadata.brokers.map((broker) =>
+      cluster.request(broker, 'Metadata', request, { signal, timeoutMs: CONFIRM_TIMEOUT_MS }),
+    ),
+  )
+  const reported = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? outcome.value.topics : []))
+  const known = new Set(
+    reported.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ name }) => name),
+  )
+  return topics.filter((topic) => !known.has(topic))
+}
 
 /** @throws the signal's reason, or what `Cluster.topic` throws, except for a missing topic */
 export async function waitForTopic(

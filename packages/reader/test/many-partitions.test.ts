@@ -62,7 +62,9 @@ it('partitions that fail together are retried together', async () => {
   const { cluster } = rig
   cluster.intercept('Fetch', () => ({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, responses: [] }))
   const consumer = rig.consumer()
-  void consumer.read('flights', { from: 'beginning' }).messages().next()
+  const reader = consumer.read('flights', { from: { offset: 0 } })
+  await cluster.until(reader.connect())
+  void reader.messages().next()
   await cluster.advance(3000)
   const sizes = cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions.length)
   expect(sizes.length).toBeGreaterThan(2)

@@ -25,9 +25,9 @@ it("a topic that one broker does not know yet keeps its old records from a reade
     put(values(2))
     const known = cluster.topics.get('flights')
     cluster.topics.delete('flights')
+    let asked = 0
+    cluster.intercept('Metadata', () => void (++asked === 2 && cluster.topics.set('flights', known)))
     const seen = looping(consumer().read('flights', { from: 'end' }))
-    await advance(0)
-    cluster.topics.set('flights', known)
     await advance(1000)
     put(['new'])
     await advance(0)
