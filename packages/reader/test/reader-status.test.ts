@@ -135,7 +135,7 @@ it('a reset shows in the status, as an event and in the log', () =>
     const reset = { ...FIRST, offset: 1, to: 'earliest' }
     expect([seen, reader.status().lastReset]).toEqual([[3, 4], { ...reset, at: now() }])
     expect(events('offset-reset')).toMatchObject([reset])
-    expectWarnings('flights-0 has no offset 1.*at the earliest offset')
+    expectWarnings('flights-0 has no offset 1.*at the earliest offset.*raise the topic.s retention')
   }))
 
 it('a reader with an offsetReset reads a topic that was created again from its beginning', () =>

@@ -211,8 +211,8 @@ export const consumerGroupMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${MEMBER}/consumer/consumer-protocol.ts`,
-        find: 'this.#memberId ||= config.newMemberId()',
-        replace: 'this.#memberId ||= config.newMemberId()\nthis.renewedAtMs = nowMs',
+        find: '?? config.newMemberId()',
+        replace: '?? config.newMemberId()\nthis.renewedAtMs = nowMs',
       },
     ],
   },

@@ -66,6 +66,19 @@ test.each([
 )
 
 test.each([
+  ['resolves a part of its batch', ({ batch, resolveOffset }) => resolveOffset(batch.messages[0].offset), 1],
+  ['pauses in its batch', ({ batch, pause }) => batch.messages[0].value && pause(), 1],
+  ['reads its whole batch', ({ batch }) => batch.messages.map(({ value }) => value), 0],
+])('an eachBatch that %s and returns is warned only if the rest is skipped', (_, work, warningCount) =>
+  inSimulation(async ({ sim, consumer, send, logged }) => {
+    await send(5)
+    await (await consumer()).run({ eachBatch: async (payload) => void work(payload) })
+    await sim.sleep(1000)
+    expect(logged.filter((text) => text.includes('eachBatchAutoResolve: false'))).toHaveLength(warningCount)
+  }),
+)
+
+test.each([
   ['without a look at it', (payload) => payload.isRunning()],
   [
     'in its loop',
