@@ -94,6 +94,41 @@ describe.skipIf(browser === null)('schemas in the dashboard', () => {
     expect(log.text()).not.toContain('private')
   })
 
+  it('shows, finds and sends JSON numbers with all their digits', async () => {
+    await admin.createTopics([{ name: 'ledger', partitions: 1 }])
+    const schema = '{"properties":{"id":{"type":"integer"}}}'
+    const id = await api.register('ledger-value', { schemaType: 'JSON', schema, references: [] })
+    const entry = (last: number): string => `{"id":123456789012345678${last},"sum":12345678901234567.890}`
+    const encoded = (last: number): Buffer => framed(id, Buffer.from(entry(last)).toString('hex'))
+    await producer.sendMany('ledger', [{ value: encoded(9) }, { value: encoded(8) }, { value: entry(9) }])
+    const page = await open('/?topic=ledger&record=0-0')
+    await page.getByRole('article').getByText('12345678901234567.890').waitFor()
+    await page.getByRole('button', { name: 'Edit and send' }).click()
+    expect(await page.locator('#draft-value').inputValue()).toBe(entry(9))
+    await send(page, '{"id":1,"id":2}')
+    await page.getByRole('alert').getByText('id: the key occurs twice').waitFor()
+    await send(page, entry(7), 3)
+    expect((await stored('ledger'))[3]).toEqual(encoded(7))
+    await page.locator('input.filter').fill('$.id = 1234567890123456789')
+    await expect
+      .poll(() => page.locator('.rows .value').allTextContents())
+      .toEqual([entry(9), `#${id} ${entry(9)}`])
+  })
+
+  it('an edit keeps the line breaks that a browser would change', async () => {
+    await admin.createTopics([{ name: 'notes', partitions: 1 }])
+    await producer.sendMany('notes', [{ key: 'a\nb', value: 'one\r\ntwo' }, { value: 'one\rtwo' }])
+    const page = await open('/?topic=notes&record=0-0')
+    await page.getByRole('button', { name: 'Edit and send' }).click()
+    expect(await page.locator('#draft-key').count()).toBe(0)
+    await send(page, 'one\nthree', 2)
+    expect(String((await stored('notes'))[2])).toBe('one\r\nthree')
+    await open('/?topic=notes&record=0-1')
+    await page.getByRole('button', { name: 'Edit and send' }).click()
+    await page.getByText('Text with line breaks that a browser would change').waitFor()
+    expect(await page.locator('#draft-value').count()).toBe(0)
+  })
+
   it('encodes a chosen Protobuf message, and an edit keeps that message', async () => {
     await admin.createTopics([{ name: 'clicks', partitions: 1 }])
     const schema = 'syntax = "proto3"; message View { int32 x = 1; } message Click { int32 x = 2; }'

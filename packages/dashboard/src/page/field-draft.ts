@@ -107,9 +107,14 @@ export function isSameField(one: FieldView, other: FieldView): boolean {
   return one.base64 === other.base64
 }
 
+/** Whether the text has line breaks, and all of them are CRLF. */
+export function usesCrlf(text: string): boolean {
+  return text.includes('\r\n') && !/(?<!\r)\n|\r(?!\n)/.test(text)
+}
+
 function toTextState(field: NonNullable<FieldView>): EditorState | null {
   if (typeof field !== 'string' || field.length > TEXT_CHARACTERS_MAX) return null
-  const isCrlf = field.includes('\r\n') && !/(?<!\r)\n/.test(field)
+  const isCrlf = usesCrlf(field)
   const text = isCrlf ? field.replaceAll('\r\n', '\n') : field
   return escapeMultiline(text) === text ? { format: 'text', text, isCrlf } : null
 }

@@ -1,6 +1,7 @@
 /** The form for editing a record before sending it. Binary fields can't be edited and stay as they are. */
 import { formatProduceCommand } from '../commands.ts'
 import { type VNode, h } from '../element.ts'
+import { usesCrlf } from '../field-draft.ts'
 import {
   renderButton,
   renderCopyButton,
@@ -11,6 +12,10 @@ import {
 import { type RecordDraft, toProduceCliOptions, suggestSchema } from '../record-draft.ts'
 import type { FieldView, HeaderView } from '../../shared/record-view.ts'
 import type { RecordPart } from '../../shared/schema-view.ts'
+
+/** An input element removes these. */
+const LINE_BREAK = /[\r\n]/
+const UNEDITABLE_TEXT = 'Text with line breaks that a browser would change: sent unchanged.'
 
 export function renderDraftForm(context: PageContext, topic: string, draft: RecordDraft): VNode {
   const { setDraft, send } = context
@@ -116,16 +121,22 @@ function renderFieldInput(
 ): VNode {
   const id = `draft-${label.toLowerCase()}`
   const isBytes = typeof field === 'object' && field !== null
-  const input = isBytes
-    ? h('span', { key: 'bytes', class: 'note' }, 'Binary data: sent unchanged.')
-    : h(isLong ? 'textarea' : 'input', {
-        id,
-        rows: isLong ? 8 : null,
-        value: field ?? '',
-        placeholder: field === null ? 'null' : null,
-        spellcheck: false,
-        oninput: (event: Event) => onChange((event.target as HTMLInputElement).value),
-      })
+  const text = typeof field === 'string' ? field : ''
+  // A text area turns each CR into LF, so CRLF is restored after an edit.
+  const isCrlf = isLong && usesCrlf(text)
+  const shown = isCrlf ? text.replaceAll('\r\n', '\n') : text
+  const onInput = (typed: string): void => onChange(isCrlf ? typed.replaceAll('\n', '\r\n') : typed)
+  const input =
+    isBytes || (isLong ? /\r/ : LINE_BREAK).test(shown)
+      ? h('span', { key: 'bytes', class: 'note' }, isBytes ? 'Binary data: sent unchanged.' : UNEDITABLE_TEXT)
+      : h(isLong ? 'textarea' : 'input', {
+          id,
+          rows: isLong ? 8 : null,
+          value: shown,
+          placeholder: field === null ? 'null' : null,
+          spellcheck: false,
+          oninput: (event: Event) => onInput((event.target as HTMLInputElement).value),
+        })
   return h(
     'div',
     { key: label, class: 'field' },
@@ -145,6 +156,7 @@ function renderFieldInput(
 }
 
 function renderTextInput(label: string, value: string, onChange: (text: string) => void): VNode {
+  if (LINE_BREAK.test(value)) return h('span', { key: label, class: 'note' }, UNEDITABLE_TEXT)
   return h('input', {
     key: label,
     'aria-label': label,
