@@ -33,8 +33,7 @@ export function convertIntegers(
   for (const [path, issue] of flattenIssues(result.issues ?? [], [])) {
     const part = partAt(value, path)
     const wantsBigint = /bigint/.test(String(issue.expected))
-    if (typeof part === 'bigint' && !wantsBigint && String(Number(part)) === String(part))
-      changes.set(path, Number(part))
+    if (typeof part === 'bigint' && !wantsBigint && isDouble(part)) changes.set(path, Number(part))
     else if (typeof part === 'number' && wantsBigint) {
       const exact = Number.isSafeInteger(part)
         ? BigInt(part)
@@ -56,6 +55,12 @@ export function rejectsBigint(value: unknown, issues: readonly SchemaIssue[]): b
   return [...flattenIssues(issues, [])].some(
     ([path, { expected }]) => typeof partAt(value, path) === 'bigint' && /number/.test(String(expected)),
   )
+}
+
+/** Whether a double has this value, or prints these digits. */
+function isDouble(integer: bigint): boolean {
+  const nearest = Number(integer)
+  return Number.isFinite(nearest) && (BigInt(nearest) === integer || String(nearest) === String(integer))
 }
 
 function bigintsIn(value: unknown): Set<unknown> {

@@ -98,6 +98,7 @@ describe('reading', () => {
     expect(() => rig(schema).read(`{"id":${ID}}`)).toThrow(/^id: .*z\.bigint\(\).*bigNumbers: 'round'/)
     expect(rig(schema, { bigNumbers: 'round' }).read(`{"id":${ID}}`)).toEqual({ id: Number(ID) })
     expect(rig(schema, { bigNumbers: 'bigint' }).read(`{"id":${2 ** 60}}`)).toEqual({ id: 2 ** 60 })
+    expect(rig(schema).read(`{"id":${2n ** 60n}}`)).toEqual({ id: 2 ** 60 })
     expect(rig(z.object({ n: z.int() })).read(`{"id":${ID},"n":1}`)).toEqual({ n: 1 })
   })
 

@@ -1,14 +1,7 @@
 /** Decodes JSON without validating it. The writer's schema matters only if it has Kafka Connect's types. */
 import { isUtf8 } from 'node:buffer'
-import {
-  getOrInsert,
-  isObject,
-  isSameNumber,
-  parseExactJson,
-  readJson,
-  setOwnValue,
-  unsafeIntegerOf,
-} from '@millrace/base'
+import { getOrInsert, isObject, isSameNumber, readJson, setOwnValue, unsafeIntegerOf } from '@millrace/base'
+import { jsonSerde, warnProcess } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber } from '@millrace/schema-formats'
 import { SchemaDocuments } from '@millrace/schema-formats/json'
@@ -27,19 +20,21 @@ export function genericJsonDecoder(writer: SchemaSource): PayloadDecoder<unknown
       /"connect\.\w+"|"(?:org\.apache\.kafka\.connect|io\.debezium)\./.test(text),
     )
   ) {
-    return (bytes, start) => parseExactJson(textOf(bytes, start))
+    const plain = jsonSerde(undefined, { bigNumbers: 'bigint' }, warnProcess)
+    return (bytes, start) => plain.decode(utf8Of(bytes, start))
   }
   const documents = new SchemaDocuments(writer)
   const converter = new ConnectJson(documents)
   return (bytes, start) => {
-    const value = readJson(textOf(bytes, start), { number: (text) => new ExactNumber(text) })
+    const value = readJson(utf8Of(bytes, start).toString(), { number: (text) => new ExactNumber(text) })
     return converter.convert(value, documents.root)
   }
 }
 
-function textOf(bytes: Buffer, start: number): string {
-  if (!isUtf8(bytes.subarray(start))) throw new TypeError('the JSON is not UTF-8')
-  return bytes.toString('utf8', start)
+function utf8Of(bytes: Buffer, start: number): Buffer {
+  const payload = bytes.subarray(start)
+  if (!isUtf8(payload)) throw new TypeError('the JSON is not UTF-8')
+  return payload
 }
 
 class ConnectJson {
