@@ -38,7 +38,7 @@ const BIG_NUMBERS: readonly (BigNumbers | undefined)[] = [undefined, 'bigint', '
 const plainFunctions = new WeakSet<object>()
 
 /** Anything that JSON can hold; a consumer gets `unknown`. */
-export function json(options?: JsonOptions & { readonly '~standard'?: never }): Serde<unknown>
+export function json(): Serde<unknown>
 /**
  * JSON of the schema's type. The schema may validate asynchronously; records keep their order.
  *
@@ -52,7 +52,7 @@ export function json<Schema extends StandardSchema>(
   schema: Schema,
   options?: JsonOptions,
 ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
-/** JSON of type `T` without a check at run time: for trusted topics, when every microsecond counts. */
+/** JSON of type `T` without validation: for trusted topics, when every microsecond counts. @throws ConfigError */
 export function json<T>(options?: JsonOptions): Serde<T>
 export function json(first?: StandardSchema | JsonOptions, second?: JsonOptions): Serde<unknown> {
   const schema = '~standard' in Object(first) ? (first as StandardSchema) : undefined
