@@ -2,9 +2,9 @@
  * Decides which subjects and versions a local schema and its imports correspond to. A local schema names no subjects, so they
  * are found by content. Only `registerImports` writes, and only Confluent's API is used.
  *
- * An import is, in this order: a version that the subject already references; a version of the import's own subject; a version of
- * any other subject; or else a new version of its own subject. Its own subject is the one that earlier versions used for it,
- * and by default its name.
+ * An import is, in this order: a version that the subject already references; a version of the import's own subject; if it is new
+ * to the subject, a version of any other subject; or else a new version of its own subject. Its own subject is the one that earlier
+ * versions used for it, and by default its name.
  */
 import { posix } from 'node:path'
 import { getOrInsert } from '@millrace/base'
@@ -170,19 +170,19 @@ export class SubjectPlanner {
     // A relative name such as `id.json` may belong to another directory's file, whose subject this one must not join.
     const mayBeTaken = earlier === undefined && schema.type === 'JSON' && !URL.canParse(name)
     const subjects = new Set(mayBeTaken ? [name, role, `${plan.subject}/${role}`] : [earlier ?? name])
-    const references = referencesOf(imports)
-    for (const subject of references === null ? [] : subjects) {
-      const stored = { schemaType: schema.type, schema: schema.text, references: references! }
-      const { normalize, signal } = plan
-      const registered = await nullIfNotFound(this.#api.lookUp(subject, stored, { normalize, signal }))
-      if (registered !== null) return { subject, schema, registered: { ...registered, subject }, imports }
-      if (mayBeTaken && !(await this.#exists(subject))) break
-    }
-    const found = await this.#searchRegistry(plan, schema, earlier ?? name)
+    const own = await this.#lookUpImport(plan, { schema, imports }, subjects).catch((error: unknown) => {
+      // The caller may lack permissions on a subject that it doesn't need, because another subject has the import.
+      if (error instanceof RegistryError && error.status === 403) return error
+      throw error
+    })
+    if (own !== null && !(own instanceof Error))
+      return { subject: own.subject, schema, registered: own, imports }
+    const found = earlier === undefined ? await this.#searchRegistry(plan, schema, name) : undefined
     if (found !== undefined) {
       await this.#collectReferences(plan, found, role, new Set())
       return await this.#planRegistered(plan, schema, found)
     }
+    if (own !== null) throw own
     const fingerprint = this.#fingerprintOfLocal(plan, schema)
     let subject = ''
     for (subject of subjects)
@@ -193,6 +193,20 @@ export class SubjectPlanner {
         break
     this.#claims.set(subject, fingerprint)
     return { subject, schema, registered: null, imports }
+  }
+
+  async #lookUpImport(
+    { normalize, signal }: Plan,
+    { schema, imports }: Pick<PlannedSchema, 'schema' | 'imports'>,
+    subjects: Iterable<string>,
+  ): Promise<SchemaVersion | null> {
+    const stored = storedSchemaOf({ schema, imports })
+    if (stored === null) return null
+    for (const subject of subjects) {
+      const found = await nullIfNotFound(this.#api.lookUp(subject, stored, { normalize, signal }))
+      if (found !== null) return { ...found, subject }
+    }
+    return null
   }
 
   async #exists(subject: string): Promise<boolean> {
@@ -256,7 +270,10 @@ export class SubjectPlanner {
 }
 
 /** Returns the schema as a request has it; null if an import is not registered yet. */
-export function storedSchemaOf({ schema, imports }: PlannedSchema): StoredSchema | null {
+export function storedSchemaOf({
+  schema,
+  imports,
+}: Pick<PlannedSchema, 'schema' | 'imports'>): StoredSchema | null {
   const references = referencesOf(imports)
   return references && { schemaType: schema.type, schema: schema.text, references }
 }

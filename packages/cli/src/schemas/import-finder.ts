@@ -5,6 +5,7 @@ import { unescape } from 'node:querystring'
 import { getOrInsert, isDesktopFile } from '@millrace/base'
 import type { SchemaType } from '@millrace/registry'
 import { InvalidSchemaError } from '@millrace/schema-formats'
+import { collectAvroNames } from '@millrace/schema-formats/avro'
 import { declaredNameOf } from '@millrace/schemas/tools'
 import { CliError, usageError } from '../program/cli-error.ts'
 
@@ -20,6 +21,7 @@ interface FinderOptions {
 export class ImportFinder {
   readonly #options: FinderOptions
   readonly #declaredNames = new Map<string, string | null>()
+  readonly #avroNames = new Map<string, readonly string[]>()
   readonly #filesByDir = new Map<string, string[]>()
 
   constructor(options: FinderOptions) {
@@ -35,6 +37,7 @@ export class ImportFinder {
     return (
       this.#findDeclaring(name, dirs) ??
       dirs.map((dir) => join(dir, name)).find((path) => isOtherFile(path, importer)) ??
+      this.#findDeclaring(name, dirs, (path) => this.#avroNamesIn(path).includes(name)) ??
       throwNotFound(name, importer, dirs)
     )
   }
@@ -59,6 +62,13 @@ export class ImportFinder {
       paths[0] ??
       this.#findDeclaring(address, isRelative ? dirs : idDirs)
     if (found !== undefined) return found
+    const fromRoot = join(rootDir, address)
+    if (isRelative && /^[^.].*\//.test(address) && isOtherFile(fromRoot, importer)) {
+      warn(
+        `${importer} uses ${address}, which is not beside it, so ${fromRoot} is used. Add --import-path ${rootDir}.`,
+      )
+      return fromRoot
+    }
     // An absolute URI says nothing about directories. It may mean a file that has no `$id` to prove or disprove it.
     const namesake = idDirs
       .map((dir) => join(dir, basename(address)))
@@ -97,10 +107,14 @@ export class ImportFinder {
   }
 
   /** The file with this Avro name or `$id`, in the first directory that has one. */
-  #findDeclaring(name: string, dirs: readonly string[]): string | undefined {
+  #findDeclaring(
+    name: string,
+    dirs: readonly string[],
+    declares = (path: string): boolean => this.#declaredNameOf(path) === name,
+  ): string | undefined {
     for (const dir of dirs) {
       const files = getOrInsert(this.#filesByDir, dir, () => jsonFilesIn(dir))
-      const paths = files.filter((path) => this.#declaredNameOf(path) === name)
+      const paths = files.filter(declares)
       if (paths.length > 1)
         throw new InvalidSchemaError(
           `${name} is defined in ${paths.join(' and ')}: keep one in that directory`,
@@ -110,17 +124,30 @@ export class ImportFinder {
     return undefined
   }
 
+  /** Includes nested types, and those of a file that is a list of types. */
+  #avroNamesIn(path: string): readonly string[] {
+    return getOrInsert(
+      this.#avroNames,
+      path,
+      () => unlessBroken(() => collectAvroNames(this.#options.readText(path)).defined) ?? [],
+    )
+  }
+
   #declaredNameOf(path: string): string | null {
     const { type, readText } = this.#options
-    if (!this.#declaredNames.has(path))
-      try {
-        this.#declaredNames.set(path, declaredNameOf(type, readText(path)))
-      } catch (error) {
-        // A broken file that nothing imports must not stop the command.
-        if (!(error instanceof CliError)) throw error
-        this.#declaredNames.set(path, null)
-      }
-    return this.#declaredNames.get(path) ?? null
+    return getOrInsert(this.#declaredNames, path, () =>
+      unlessBroken(() => declaredNameOf(type, readText(path))),
+    )
+  }
+}
+
+/** A broken file that nothing imports must not stop the command. */
+function unlessBroken<T>(read: () => T): T | null {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof CliError || error instanceof InvalidSchemaError) return null
+    throw error
   }
 }
 

@@ -79,6 +79,11 @@ class SchemaFileReader {
       const imports = this.#format
         .importsOf(written)
         .map((name) => ({ name, schema: this.read(this.#finder.find(name, path)) }))
+        // One Avro file may define several of the names.
+        .filter(
+          ({ schema }, index, all) =>
+            this.#type !== 'AVRO' || all.findIndex((each) => each.schema === schema) === index,
+        )
       this.#format.canonical(flattenImports({ text: written, imports }), false)
       // Reprint JSON to strip its comments, which other registries reject.
       const text = this.#type === 'PROTOBUF' ? written : printJson(parseJson(written))

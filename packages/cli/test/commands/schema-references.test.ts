@@ -191,6 +191,16 @@ describe('a $ref resolves by its path', () => {
     await expectOwnIds('ids')
   })
 
+  test.each(['parts/cents.json', 'https://shop.example/euros.json'])('or warns: %s', async (ref) => {
+    for (const name of ['parts/cents.json', 'euros.json']) file(`loose/${name}`, '{"type":"integer"}')
+    file('loose/parts/line.json', refs({ price: ref }))
+    const root = file('loose/bill.json', refs({ line: 'parts/line.json' }))
+    expect(await cli(`schema check ${root} --topic loose --allow-new`)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(`uses ${ref}`),
+    })
+  })
+
   test.each([
     ['../v2/money.json', 'uses ../v2/money.json'],
     ['parts/line.json', 'line.json uses money.json'],
@@ -216,4 +226,14 @@ test("a Protobuf import is not replaced by another package's file", async () => 
     code: 0,
     stderr: expect.stringContaining('same package'),
   })
+})
+
+test('an Avro file may define several of the imported types, but two files may not define one', async () => {
+  const types = `[${avroRecord('Left', { n: 'int' })}, ${avroRecord('Right', { n: 'int' })}]`
+  file('several/types.avsc', types)
+  const line = `schema register ${file('several/pair-value.avsc', avroRecord('Pair', { left: 'Left', right: 'Right' }))}`
+  await succeeds(line)
+  expect((await api.version('pair-value', 1)).references).toHaveLength(1)
+  file('several/copy.avsc', types)
+  expect(await fails(1, line)).toContain('keep one')
 })
