@@ -52,7 +52,7 @@ export interface SchemaRegistryOptions extends SubjectOptions, Omit<RegistryHttp
 
 /** Options of `registry.json`. */
 export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSchemaOptions {
-  /** The schemas that a plain JSON Schema names in `$ref`, by that name. */
+  /** The schemas that a plain JSON Schema names in `$ref`, by their `$id` or their path from that schema. */
   readonly references?: Readonly<Record<string, object | boolean | string>> | undefined
 }
 
@@ -124,11 +124,11 @@ export class SchemaRegistry {
   /** Creates a serde from a JSON Schema: an object, its text, or the output of `millrace schema types`. @throws ConfigError */
   json<T = unknown>(schema: JsonSchemaDocument<T> | object | string, options?: RegistryJsonOptions): Serde<T>
   json(schema: object | string, options: RegistryJsonOptions = {}): Serde<unknown> {
-    const standard: StandardSchema & { readonly '~writer'?: StandardSchema } =
-      '~standard' in Object(schema)
-        ? (schema as StandardSchema)
-        : standardSchemaOf(schema, options.references)
     return this.#createSerde('json', options, (warn) => {
+      const standard: StandardSchema & { readonly '~writer'?: StandardSchema } =
+        '~standard' in Object(schema)
+          ? (schema as StandardSchema)
+          : standardSchemaOf(schema, options.references, warn)
       const reading = jsonSerde(standard, options, warn)
       const writing =
         standard['~writer'] === undefined ? reading : jsonSerde(standard['~writer'], options, warn)

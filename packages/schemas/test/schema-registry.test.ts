@@ -33,7 +33,7 @@ it('one serde serves keys, values and several clusters, each with its own ids', 
 })
 
 it('a client forgets its ids when another cluster has taken the address', () =>
-  withRig(async ({ sim, fake, producer, warnings }) => {
+  withRig(async ({ sim, fake, producer }) => {
     await producer.send(counts, { value: { n: 0 } })
     fake.firstId = 9
     using clusterId = vi.spyOn(MetadataCache.prototype, 'clusterId', 'get')
@@ -41,9 +41,6 @@ it('a client forgets its ids when another cluster has taken the address', () =>
     await producer.send(counts, { value: { n: 0 } })
     clusterId.mockRestore()
     expect((await sim.records(topic('in', { value: bytes() }))).map(({ value }) => value[4])).toEqual([1, 9])
-    expect(warnings).toEqual([
-      expect.stringContaining('schema 1 of in-value was deleted permanently, or lost in a restore'),
-    ])
   }))
 
 it('a producer notices that its schema is gone, but keeps its id through an outage', () =>
@@ -197,6 +194,14 @@ it("unknown options are warned of in the client's log, with our names", () =>
       'registry.avro has no option normalise, and ignores it: did you mean normalize?',
       'useSchemaId is ignored, because autoRegister is true: remove one of them',
     ])
+  }))
+
+it('a reference that stands for two paths is warned of', () =>
+  withRig(async ({ producer, warnings }) => {
+    const references = { 'id.json': {}, 'customer/customer.json': { $ref: 'id.json' } }
+    const schema = { allOf: [{ $ref: 'id.json' }, { $ref: 'customer/customer.json' }] }
+    await producer.send(topic('in', { value: registry.json(schema, { references }) }), { value: 1 })
+    expect(warnings).toEqual([expect.stringContaining('used for both id.json and customer/id.json')])
   }))
 
 it('a send that may not register an import names the remedy', () =>

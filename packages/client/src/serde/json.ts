@@ -5,6 +5,7 @@
  */
 import type { JsonPath } from '@millrace/base'
 import { ConfigError } from '../errors.ts'
+import { warnOfUnknownOptions } from '../observe/warnings.ts'
 import { type BigNumbers, FlaggedJson, JsonDecoder } from './json-decoder.ts'
 import { JsonEncoder } from './json-encoder.ts'
 import { convertIntegers, rejectsBigint } from './json-integers.ts'
@@ -64,6 +65,7 @@ export function json(first?: StandardSchema | JsonOptions, second?: JsonOptions)
       `json() takes a Standard Schema or the options ${OPTION_NAMES.join(', ')}, but got an object with ${unknown}`,
     )
   const warnings = new SerdeWarnings(warnProcess)
+  warnOfUnknownOptions({ warn: (_, message) => warnings.warn(message) }, 'json', options ?? {}, OPTION_NAMES)
   const serde = withWarnings(jsonSerde(schema, options ?? {}, warnings.warn), warnings)
   // oxlint-disable-next-line typescript/unbound-method -- the functions only serve as keys
   if (schema === undefined && options === undefined) plainFunctions.add(serde.encode).add(serde.decode)

@@ -1,7 +1,7 @@
 /** Decodes JSON without validating it. The writer's schema matters only if it has Kafka Connect's types. */
 import { isUtf8 } from 'node:buffer'
 import { getOrInsert, isObject, isSameNumber, readJson, setOwnValue, unsafeIntegerOf } from '@millrace/base'
-import { jsonSerde, warnProcess } from '@millrace/client'
+import { jsonSerde, type Warn } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { ExactNumber } from '@millrace/schema-formats'
 import { SchemaDocuments } from '@millrace/schema-formats/json'
@@ -14,13 +14,13 @@ type Schema = Readonly<Record<string, unknown>>
 const DECIMAL = 'org.apache.kafka.connect.data.Decimal'
 const BASE64 = /^[A-Za-z\d+/]*={0,2}$/
 
-export function genericJsonDecoder(writer: SchemaSource): PayloadDecoder<unknown> {
+export function genericJsonDecoder(writer: SchemaSource, warn: Warn): PayloadDecoder<unknown> {
   if (
     ![writer, ...writer.imports].some(({ text }) =>
       /"connect\.\w+"|"(?:org\.apache\.kafka\.connect|io\.debezium)\./.test(text),
     )
   ) {
-    const plain = jsonSerde(undefined, { bigNumbers: 'bigint' }, warnProcess)
+    const plain = jsonSerde(undefined, { bigNumbers: 'bigint' }, warn)
     return (bytes, start) => plain.decode(utf8Of(bytes, start))
   }
   const documents = new SchemaDocuments(writer)

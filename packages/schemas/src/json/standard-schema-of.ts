@@ -1,10 +1,11 @@
 /** Wraps a plain JSON Schema in the Standard Schema validator interface. */
 import { messageOf, stringifyExactJson } from '@millrace/base'
-import { ConfigError, type StandardSchema } from '@millrace/client'
+import { ConfigError, type StandardSchema, type Warn, warnProcess } from '@millrace/client'
 import type { SchemaSource } from '@millrace/registry'
 import { parseJson, printJson } from '@millrace/schema-formats'
 import { SchemaDocuments, buildSchemaGraph } from '@millrace/schema-formats/json'
 import type { LocalSchema } from '../payload-codec.ts'
+import { warnOfAmbiguousReferences } from './ambiguous-references.ts'
 import { JsonDefaults } from './json-defaults.ts'
 import type { RegistrableSchema } from './json-schema-of.ts'
 import { JsonValidator } from './json-validator.ts'
@@ -33,12 +34,13 @@ export interface PlainStandardSchema<T> extends StandardSchema<T> {
 
 /**
  * Compiles a JSON Schema to a Standard Schema. The `format` keyword is not checked.
- * @param references all directly or indirectly referenced schemas, by their name in `$ref`
+ * @param references all directly or indirectly referenced schemas, by their `$id`, their path, or their name in `$ref`
  * @throws ConfigError if the schema is not valid
  */
 export function standardSchemaOf<T = unknown>(
   jsonSchema: JsonSchemaDocument<T> | PlainSchema,
   references: Readonly<Record<string, PlainSchema>> = {},
+  warn: Warn = warnProcess,
 ): PlainStandardSchema<T> {
   try {
     const document = Object(jsonSchema) as Partial<JsonSchemaDocument<T>>
@@ -46,11 +48,13 @@ export function standardSchemaOf<T = unknown>(
       name,
       text: toSchemaText(schema),
     }))
-    return compile({
+    const source = {
       text: toSchemaText(document['~schema'] ?? jsonSchema),
       imports,
       links: document['~links'],
-    })
+    }
+    warnOfAmbiguousReferences(source, warn)
+    return compile(source)
   } catch (error) {
     throw new ConfigError(`the JSON Schema is not valid: ${messageOf(error)}`)
   }
