@@ -5,10 +5,9 @@ import {
   ConfigError,
   MessagingTracer,
   rawTopic,
-  type TopicPattern,
   warnOfUnknownOptions,
 } from '@millrace/client'
-import type { CallOptions, ClientOptions } from '@millrace/client'
+import type { CallOptions, ClientOptions, TopicPattern } from '@millrace/client'
 import {
   commitModeOf,
   CONSUMER_OPTION_NAMES,
