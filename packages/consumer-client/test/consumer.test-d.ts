@@ -36,3 +36,13 @@ it('`message.topic` tells topics of different types apart', async () => {
     expectTypeOf(reader.commit(message)).toEqualTypeOf<Promise<void>>()
   }
 })
+
+it('a pattern has the types of its serdes, and is only for groups', () => {
+  const tables = topic(/^db\./, { value: json<{ op: string }>() })
+  consumer.run(tables, ({ key, value }) => {
+    expectTypeOf(value).toEqualTypeOf<{ op: string }>()
+    expectTypeOf(key).toEqualTypeOf<Buffer | null>()
+  })
+  // @ts-expect-error `read` takes topics by name
+  consumer.read(tables, { from: 'end' })
+})
