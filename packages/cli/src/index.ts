@@ -75,7 +75,7 @@ export type {
   ScramUser,
   TopicDescription,
   TopicListing,
-  TopicPattern,
+  TypedPattern,
   TopicSerdes,
   TransactionDescription,
   TransactionListing,

@@ -138,7 +138,7 @@ export type {
   StandardSchema,
 } from './serde/standard-schema.ts'
 export { rawTopic, topic } from './serde/topic.ts'
-export type { RawTopic, Topic, TopicPattern, TopicSerdes } from './serde/topic.ts'
+export type { RawTopic, Topic, TypedPattern, TopicSerdes } from './serde/topic.ts'
 export type { NodeSecurityReport } from '@millrace/protocol'
 export { mayNameSchema, SCHEMA_HEADERS, schemaHeaderOf } from './serde/schema-header.ts'
 export { registeredSerde, registrationOf, schemaWaits } from './serde/registration.ts'

@@ -7,7 +7,7 @@ import {
   rawTopic,
   warnOfUnknownOptions,
 } from '@millrace/client'
-import type { CallOptions, ClientOptions, TopicPattern } from '@millrace/client'
+import type { CallOptions, ClientOptions, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
   CONSUMER_OPTION_NAMES,
@@ -69,7 +69,7 @@ import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@m
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
-type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TopicPattern<Key, Value>
+type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>
 type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>

@@ -145,5 +145,6 @@ export type {
   TlsOptions,
   TokenLogin,
   Topic,
+  TypedPattern,
   TopicPartition,
 } from '@millrace/client'

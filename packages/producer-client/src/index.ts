@@ -62,4 +62,5 @@ export type {
   TlsOptions,
   TokenLogin,
   Topic,
+  TypedPattern,
 } from '@millrace/client'

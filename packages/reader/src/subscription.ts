@@ -1,6 +1,6 @@
 /** Parses the `topics` argument of a consumer's methods: names, typed topics and patterns. */
 import { isRegExp } from 'node:util/types'
-import { ConfigError, rawTopic, type TopicPattern } from '@millrace/client'
+import { ConfigError, rawTopic, type TypedPattern } from '@millrace/client'
 import type { TopicMatcher } from '@millrace/member'
 import type { ConsumedTopic } from './topic-types.ts'
 
@@ -12,7 +12,7 @@ export interface Subscription<Key, Value> {
   /** Tests whether a topic matches any of the subscription's patterns; null if there are no patterns. */
   readonly pattern: TopicMatcher | null
   /** Returns the serdes of the first typed pattern that a topic matches. */
-  readonly patternSerdesOf?: (topic: string) => TopicPattern<Key, Value> | undefined
+  readonly patternSerdesOf?: (topic: string) => TypedPattern<Key, Value> | undefined
 }
 
 /** Serdes by topic name, in the order of `topics`, without duplicates. @throws ConfigError if there is no topic */
@@ -22,7 +22,7 @@ export function serdesByTopic<Key, Value>(
 ): ReadonlyMap<string, ConsumedTopic<Key, Value>> {
   const given = (Array.isArray(topics) ? topics : [topics]) as readonly (string | ConsumedTopic<Key, Value>)[]
   if (given.length === 0) throw new ConfigError(`${method} needs a topic`)
-  if (given.some(isTopicPattern))
+  if (given.some(isTypedPattern))
     throw new ConfigError(`${method} takes no pattern: name the topics, or use subscribe or run`)
   const typed = given.map((topic) =>
     typeof topic === 'string' ? (rawTopic(topic) as unknown as ConsumedTopic<Key, Value>) : topic,
@@ -37,12 +37,12 @@ export function serdesByTopic<Key, Value>(
 /** Splits a subscription into the named topics and a predicate for the topics that match its patterns. */
 export function parseSubscription<Key, Value>(
   method: string,
-  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value> | TopicPattern<Key, Value>>,
+  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value> | TypedPattern<Key, Value>>,
 ): Subscription<Key, Value> {
   const given = [topics].flat() as unknown[]
-  const typed = given.filter(isTopicPattern) as TopicPattern<Key, Value>[]
+  const typed = given.filter(isTypedPattern) as TypedPattern<Key, Value>[]
   const patterns = [...given.filter((topic) => isRegExp(topic)), ...typed.map(({ pattern }) => pattern)]
-  const named = given.filter((topic) => !isRegExp(topic) && !isTopicPattern(topic)) as (
+  const named = given.filter((topic) => !isRegExp(topic) && !isTypedPattern(topic)) as (
     | string
     | ConsumedTopic<Key, Value>
   )[]
@@ -57,6 +57,6 @@ export function parseSubscription<Key, Value>(
   }
 }
 
-function isTopicPattern(topic: unknown): boolean {
+function isTypedPattern(topic: unknown): boolean {
   return isRegExp((topic as { pattern?: unknown } | null | undefined)?.pattern)
 }

@@ -17,7 +17,7 @@ export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name exte
 export type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>
 
 /** All topics whose names match `pattern`, with their serdes. A group's consumer takes it in place of a topic. */
-export interface TopicPattern<Key, Value> {
+export interface TypedPattern<Key, Value> {
   readonly pattern: RegExp
   readonly key: Serde<Key, never>
   readonly value: Serde<Value, never>
@@ -35,7 +35,7 @@ export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
 export function topic<Key = Buffer | null, Value = Buffer | null>(
   pattern: RegExp,
   serdes?: TopicSerdes<Key, Value, never, never>,
-): TopicPattern<Key, Value>
+): TypedPattern<Key, Value>
 /**
  * Declares a topic with its types. Nothing is sent: the topic need not exist yet.
  *
@@ -59,7 +59,7 @@ export function topic<
 export function topic(
   name: string | RegExp,
   serdes: TopicSerdes<unknown, unknown, never, never> = {},
-): Topic<unknown, unknown, never, never> | TopicPattern<unknown, unknown> {
+): Topic<unknown, unknown, never, never> | TypedPattern<unknown, unknown> {
   const [key, value] = [serdes.key ?? raw(), serdes.value ?? raw()]
   return typeof name === 'object' ? { pattern: name, key, value } : { name, key, value }
 }
