@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createReadStream, fstatSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
+import { setFlagsFromString } from 'node:v8'
 import { withoutUtf8Mark } from '@millrace/base'
 import type { CsvOptions } from '../csv/csv-options.ts'
 import type { CsvReader } from '../csv/csv-reader.ts'
@@ -42,6 +43,7 @@ export interface InputOptions extends CsvOptions {
 /** The limit on an input line, well above any record that a broker accepts by default. */
 const LINE_BYTES_MAX = 128 * 1024 * 1024
 const PEEK_BYTES_MAX = 1024
+const LONG_INPUT_BYTES = 16 * 1024 * 1024
 
 type Batch = Iterable<LineRecord | Promise<LineRecord>>
 
@@ -205,6 +207,9 @@ export class RecordInput {
     for await (const chunk of this.#stream as AsyncIterable<Buffer>) {
       signal?.throwIfAborted()
       if (bytes === 0 && this.#encoding !== BINARY && this.#needsText()) requireText(chunk)
+      // V8 doubles its young generation as long as a process keeps allocating, to 128 MiB, although little data is alive here.
+      if (bytes < LONG_INPUT_BYTES && bytes + chunk.length >= LONG_INPUT_BYTES)
+        setFlagsFromString('--semi-space-growth-factor=1')
       bytes += chunk.length
       if (stats.isFile() && stats.size > 0) this.onProgress(bytes / stats.size)
       yield chunk
