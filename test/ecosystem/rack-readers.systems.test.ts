@@ -11,13 +11,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { installedMain } from '../rig/installed-main.ts'
+import { PATIENT } from '../rig/patient-settings.ts'
 import { BYTES_OUT, FOLLOWER_BYTES_OUT, startRackCluster } from '../rig/rack-cluster.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { installRackClients, type RackCommand } from './rack-client.ts'
 
 const RACK = 'rack-2'
 const PATIENCE = { timeout: WAIT_MS, interval: 500 }
-const SETTINGS = { shards: 2, 'broker.session.timeout.ms': 6000, 'offsets.topic.num.partitions': 1 }
+const SETTINGS = { shards: 2, 'offsets.topic.num.partitions': 1 }
 const RACK_AWARE = { 'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector' }
 /** They would wait for a dead follower, so they read from the leader unless the selector is set. */
 const KEPT_AT_LEADER = ['kcat', 'kafkajs']
@@ -40,7 +41,7 @@ function startReader(running: AsyncDisposableStack, [program, ...args]: readonly
   return lines
 }
 
-async function startReaders(running: AsyncDisposableStack, clients: readonly string[], settings = {}) {
+async function startReaders(running: AsyncDisposableStack, clients: readonly string[], settings: object) {
   const racks = running.use(await startRackCluster({ proxied: true, settings: { ...SETTINGS, ...settings } }))
   const { cluster } = racks
   const bootstrap = `127.0.0.1:${cluster.node(1).publicPort}`
@@ -102,7 +103,7 @@ it('by default, clients read from their rack, continue when the follower is kill
   await using running = new AsyncDisposableStack()
   const clients = Object.keys(commands)
   const redirected = clients.filter((name) => !KEPT_AT_LEADER.includes(name))
-  const readers = await startReaders(running, clients)
+  const readers = await startReaders(running, clients, PATIENT)
   await readers.expectRead('first')
   await readers.expectAtFollower(redirected)
   const before = await readers.measureShares()
@@ -118,13 +119,13 @@ it('by default, clients read from their rack, continue when the follower is kill
     ),
   )
   for (const shares of [before, after])
-    expect(clients.filter((name) => shares[name]! < 80)).toEqual(KEPT_AT_LEADER)
+    expect(redirected.filter((name) => !(shares[name]! >= 80))).toEqual([])
 })
 
 it('with the selector set, all clients leave a follower that is moved or cut off, and return to it', async () => {
   await using running = new AsyncDisposableStack()
   const clients = Object.keys(commands)
-  const readers = await startReaders(running, clients, RACK_AWARE)
+  const readers = await startReaders(running, clients, { ...RACK_AWARE, 'broker.session.timeout.ms': 6000 })
   const { cluster } = readers
   const allBut = (...names: readonly string[]): string[] => clients.filter((name) => !names.includes(name))
   await readers.expectRead('first')

@@ -105,7 +105,7 @@ export const clientWorkarounds = {
     problem:
       'The client asks the leader again, with the same rack, and would be sent to the same follower forever.',
     remedy:
-      'If the client is back after more than 1 s and has read none of the waiting records, the leader serves it for 30 s.',
+      'If the client is back after more than 1 s and has read none of the waiting records, the leader serves it for up to 30 s.',
     clients: "all clients except Millrace's, which leave their rack out instead",
     appliesTo: isThirdPartyClient,
     file: 'broker/src/handlers/replica-selector.ts',

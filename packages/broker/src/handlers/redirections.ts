@@ -11,6 +11,8 @@ const REPEAT_GRACE_MS = 1000
 /** A consumer without records to read that is back sooner than this has not waited at the follower. */
 const FOLLOWER_WAIT_MIN_MS = 50
 const SERVE_MS = 30_000
+/** A consumer that has read from the follower before may only have missed a new record there, so it is soon redirected again. */
+const SERVE_BRIEFLY_MS = 2000
 const ENTRIES_MAX = 20_000
 
 export interface ConsumerPosition {
@@ -23,6 +25,8 @@ export type RedirectDecision = 'redirect' | 'start-serving' | 'serve'
 
 interface Redirection {
   readonly fetchOffset: Offset
+  /** Whether the consumer has advanced since the leader last served it. */
+  readonly hasAdvanced: boolean
   readonly firstMs: number
   lastMs: number
   /** When the leader stops serving the consumer itself. Null unless the consumer has failed to read from the follower. */
@@ -48,14 +52,15 @@ export class Redirections {
     if (isAtSameOffset && (hasRecords || nowMs - last.lastMs < FOLLOWER_WAIT_MIN_MS)) {
       last.lastMs = nowMs
       if (nowMs - last.firstMs < REPEAT_GRACE_MS) return 'redirect'
-      last.serveEndMs = nowMs + SERVE_MS
+      last.serveEndMs = nowMs + (last.hasAdvanced ? SERVE_BRIEFLY_MS : SERVE_MS)
       return 'start-serving'
     }
     if (this.#newer.size >= ENTRIES_MAX / 2 && !this.#newer.has(key)) {
       this.#older = this.#newer
       this.#newer = new Map()
     }
-    this.#newer.set(key, { fetchOffset, firstMs: nowMs, lastMs: nowMs, serveEndMs: null })
+    const hasAdvanced = last?.serveEndMs === null && (last.hasAdvanced || !isAtSameOffset)
+    this.#newer.set(key, { fetchOffset, hasAdvanced, firstMs: nowMs, lastMs: nowMs, serveEndMs: null })
     return 'redirect'
   }
 }

@@ -84,6 +84,11 @@ describe('a leader', () => {
     expect(namedAt([0, 500, 1000, 6000], () => ({ hasRecords: false }))).toEqual([2, 2, 2, 2])
   })
 
+  it('serves a consumer only briefly the first time, if it has read from the follower before', () => {
+    const named = namedAt([0, 100, 1100, 3100, 4100, 7000], (nowMs) => ({ fetchOffset: Math.sign(nowMs) }))
+    expect(named).toEqual([2, 2, NO_NODE, 2, NO_NODE, NO_NODE])
+  })
+
   it('holds a consumer that has nothing to read, but comes back without a pause', () => {
     const timesMs = Array.from({ length: 101 }, (_, index) => index * 10)
     expect(namedAt(timesMs, () => ({ hasRecords: false })).slice(-2)).toEqual([2, NO_NODE])
