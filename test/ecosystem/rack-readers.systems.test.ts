@@ -10,6 +10,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { ClusterOptions } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { PATIENT } from '../rig/patient-settings.ts'
 import { BYTES_OUT, FOLLOWER_BYTES_OUT, startRackCluster } from '../rig/rack-cluster.ts'
@@ -18,7 +19,7 @@ import { installRackClients, type RackCommand } from './rack-client.ts'
 
 const RACK = 'rack-2'
 const PATIENCE = { timeout: WAIT_MS, interval: 500 }
-const SETTINGS = { shards: 2, 'offsets.topic.num.partitions': 1 }
+const SETTINGS = { ...PATIENT, shards: 2, 'offsets.topic.num.partitions': 1 }
 const RACK_AWARE = { 'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector' }
 /** They would wait for a dead follower, so they read from the leader unless the selector is set. */
 const KEPT_AT_LEADER = ['kcat', 'kafkajs']
@@ -37,12 +38,19 @@ function startReader(running: AsyncDisposableStack, [program, ...args]: readonly
   const lines: string[] = []
   const child = spawn(program!, args, { stdio: ['ignore', 'pipe', 'ignore'] })
   createInterface(child.stdout).on('line', (line) => lines.push(line))
+  child.on('exit', (code) => lines.push(`the client exited with ${code}`))
   running.defer(() => void child.kill('SIGKILL'))
   return lines
 }
 
-async function startReaders(running: AsyncDisposableStack, clients: readonly string[], settings: object) {
-  const racks = running.use(await startRackCluster({ proxied: true, settings: { ...SETTINGS, ...settings } }))
+async function startReaders(
+  running: AsyncDisposableStack,
+  clients: readonly string[],
+  options: ClusterOptions = {},
+) {
+  const racks = running.use(
+    await startRackCluster({ ...options, settings: { ...SETTINGS, ...options.settings } }),
+  )
   const { cluster } = racks
   const bootstrap = `127.0.0.1:${cluster.node(1).publicPort}`
   const [admin, producer] = [running.use(cluster.admin()), running.use(new Producer({ bootstrap }))]
@@ -103,7 +111,7 @@ it('by default, clients read from their rack, continue when the follower is kill
   await using running = new AsyncDisposableStack()
   const clients = Object.keys(commands)
   const redirected = clients.filter((name) => !KEPT_AT_LEADER.includes(name))
-  const readers = await startReaders(running, clients, PATIENT)
+  const readers = await startReaders(running, clients)
   await readers.expectRead('first')
   await readers.expectAtFollower(redirected)
   const before = await readers.measureShares()
@@ -125,7 +133,7 @@ it('by default, clients read from their rack, continue when the follower is kill
 it('with the selector set, all clients leave a follower that is moved or cut off, and return to it', async () => {
   await using running = new AsyncDisposableStack()
   const clients = Object.keys(commands)
-  const readers = await startReaders(running, clients, { ...RACK_AWARE, 'broker.session.timeout.ms': 6000 })
+  const readers = await startReaders(running, clients, { proxied: true, settings: RACK_AWARE })
   const { cluster } = readers
   const allBut = (...names: readonly string[]): string[] => clients.filter((name) => !names.includes(name))
   await readers.expectRead('first')
