@@ -38,6 +38,11 @@ function isThirdPartyClient({ wire, clientSoftwareName }: ClientInfo): boolean {
   return wire !== 'native' && clientSoftwareName !== NATIVE_CLIENT_NAME
 }
 
+/** aiokafka gives no name. Unlike the other clients that set a rack, it sends version 0 of ApiVersions on each connection. */
+function isAiokafka({ apiVersionsVersion }: ClientInfo): boolean {
+  return apiVersionsVersion === 0
+}
+
 /** @param version such as `v1.21.5`. One in another form, such as `unknown`, counts as older. */
 function isOlderThan(version: string, release: readonly [number, number, number]): boolean {
   const numbers = /^v?(\d+)\.(\d+)\.(\d+)$/.exec(version)?.slice(1).map(Number) ?? [0, 0, 0]
@@ -83,10 +88,8 @@ export const clientWorkarounds = {
     problem:
       'kafkajs and librdkafka 2.0 wait up to five minutes for a dead follower before they ask the leader.',
     remedy: 'The leader names no follower to them, unless `replica.selector.class` is set.',
-    clients:
-      'clients that use Fetch version 11 without a leader epoch, except aiokafka, which is recognized by ApiVersions version 0',
-    appliesTo: ({ apiVersion, apiVersionsVersion }: ClientInfo): boolean =>
-      apiVersion === 11 && apiVersionsVersion !== 0,
+    clients: 'clients that use Fetch version 11 without a leader epoch, except aiokafka',
+    appliesTo: (client: ClientInfo): boolean => client.apiVersion === 11 && !isAiokafka(client),
     file: 'broker/src/handlers/replica-selector.ts',
   },
   recallFromDeadFollower: {
@@ -113,12 +116,13 @@ export const clientWorkarounds = {
   refreshUnknownFollower: {
     title: 'A follower that the consumer does not know yet',
     problem:
-      "kafka-python ignores a follower that is missing from its metadata, such as one that has just restarted. It doesn't refresh " +
+      "kafka-python and aiokafka ignore a follower that is missing from their metadata, such as one that has just restarted. They don't refresh " +
       'the metadata for five minutes.',
     remedy:
       'Before the leader starts to serve such a client, it returns NOT_LEADER_OR_FOLLOWER once, which causes a refresh.',
-    clients: 'kafka-python',
-    appliesTo: ({ clientSoftwareName }: ClientInfo): boolean => clientSoftwareName === 'kafka-python',
+    clients: 'kafka-python, and aiokafka, which is recognized by its ApiVersions version 0',
+    appliesTo: (client: ClientInfo): boolean =>
+      client.clientSoftwareName === 'kafka-python' || isAiokafka(client),
     file: 'broker/src/handlers/replica-selector.ts',
   },
   nameLeaderAsReplica: {

@@ -55,4 +55,6 @@ it('aiokafka may read from a follower, although its fetches look like those of k
   const isKept = (apiVersionsVersion?: number): boolean =>
     clientWorkarounds.keepOldClientAtLeader.appliesTo({ wire: 'kafka', apiVersion: 11, apiVersionsVersion })
   expect([0, 2, undefined].map(isKept)).toEqual([false, true, true])
+  const aiokafka = { wire: 'kafka', apiVersion: 11, apiVersionsVersion: 0 } as const
+  expect(clientWorkarounds.refreshUnknownFollower.appliesTo(aiokafka)).toBe(true)
 })
