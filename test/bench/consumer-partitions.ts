@@ -30,17 +30,22 @@ const records = Number(flags.records)
 const batch = Number(flags.batch)
 
 /** Calls `onRecord` for each record, until `signal` aborts. */
-type Kind = (consumer: Consumer, topics: string[], onRecord: () => void, signal: AbortSignal) => Promise<void>
+type Kind = (
+  consumer: Consumer,
+  topics: string[],
+  onRecord: (message: unknown) => void,
+  signal: AbortSignal,
+) => Promise<void>
 
 const KINDS: Record<string, Kind> = {
   read: async (consumer, topics, onRecord, signal) => {
-    for await (const _ of consumer.read(topics, { from: 'beginning' })) {
-      onRecord()
+    for await (const message of consumer.read(topics, { from: 'beginning' })) {
+      onRecord(message)
       if (signal.aborted) break
     }
   },
   loop: async (consumer, topics, onRecord, signal) => {
-    for await (const _ of consumer.subscribe(topics, { signal })) onRecord()
+    for await (const message of consumer.subscribe(topics, { signal })) onRecord(message)
   },
   run: (consumer, topics, onRecord, signal) => consumer.run(topics, onRecord, { signal }).done,
 }

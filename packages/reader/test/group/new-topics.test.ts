@@ -1,6 +1,6 @@
 /** With `from: 'end'`, old records are skipped, but none of a topic or partition that was created after the consumer started. */
 import { describe, expect, it } from 'vitest'
-import { inSimulation } from '../../../handlers/test/run/run-rig.ts'
+import { inSimulation, sorted } from '../../../handlers/test/run/run-rig.ts'
 
 const ALL = ['0', '1', '2', '3']
 
@@ -30,7 +30,7 @@ function scenario(test) {
       },
       async expectSeen(values) {
         await sim.sleep(12_000)
-        expect(seen.toSorted()).toEqual(values)
+        expect(sorted(seen)).toEqual(values)
       },
     })
   })
@@ -124,6 +124,6 @@ it.each([0, 8000])('a reader without a group skips nothing of topics that appear
     await create('later')
     await create('late')
     await sim.sleep(5000)
-    expect(seen.map((values) => values.toSorted())).toEqual([[...ALL, ...ALL].toSorted(), ['1'], ['2']])
+    expect(seen.map((values) => sorted(values))).toEqual([sorted([...ALL, ...ALL]), ['1'], ['2']])
   }),
 )
