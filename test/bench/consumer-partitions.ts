@@ -71,7 +71,7 @@ async function createAndFill(partitions: number): Promise<string[]> {
 /** @returns microseconds of CPU time for each record */
 async function measure(kind: Kind, topics: string[], restarts: boolean): Promise<number> {
   let usage = process.cpuUsage()
-  const consumer = new Consumer({ bootstrap, group: `group-${groups++}`, sessionTimeoutMs: 120_000 })
+  const consumer = new Consumer({ bootstrap, group: `group-${groups++}`, sessionTimeoutMs: TIMEOUT_MS })
   const stopping = new AbortController()
   let restarting: Promise<unknown> | undefined
   let count = 0

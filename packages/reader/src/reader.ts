@@ -32,6 +32,9 @@ import type { Sink, SinkFactory } from './stream/open-sink.ts'
 import { ReadAheadWatch } from './stream/read-ahead-watch.ts'
 import { PIPE_OPTION_NAMES, StreamPipe, type PipeOptions } from './stream/stream-pipe.ts'
 
+/** A member with more partitions polls their end offsets only once the application has asked for the lag. */
+const POLLED_PARTITIONS_MAX = 256
+
 /** A partition: its number if the reader has one topic, else topic and number. */
 export type PartitionRef = number | TopicPartition
 
@@ -122,7 +125,7 @@ export class Reader<
       isNeeded: () =>
         source === undefined
           ? this.#fetcher.isActive && (this.#wasAskedForLag || this.#delivery.hasWaitingIterator)
-          : this.#cursors.size > 0,
+          : this.#cursors.size > 0 && (this.#wasAskedForLag || this.#cursors.size <= POLLED_PARTITIONS_MAX),
     })
     this.#schemas = new SchemaWaits({
       cluster,
@@ -294,7 +297,8 @@ export class Reader<
    */
   lag(partition?: PartitionRef): number | null {
     this.#wasAskedForLag = true
-    if (this.#fetcher.isActive) this.#endOffsetPoller.start()
+    if (this.#fetcher.isActive || (this.#plan.source !== undefined && this.#cursors.size > 0))
+      this.#endOffsetPoller.start()
     const nowMs = this.#cluster.env.clock.monoMs()
     const cursors =
       partition === undefined

@@ -50,7 +50,7 @@ interface LeaderRequests {
   lastTurn: number
   /** The time since which the leader's responses have had no records. */
   quietSinceMs: number
-  /** The time at which the last fetch for all of a large number of partitions ended. */
+  /** The time from which the next fetch must name all fetchable partitions, even during a backlog. */
   fullFetchAtMs: number
 }
 
@@ -68,8 +68,8 @@ const BRIEF_WAIT_MS = 25
  * So a reader with more partitions than this at one leader works off a backlog with requests for at most this many of them.
  */
 const BACKLOG_PARTITIONS_MAX = 256
-/** During such a backlog, a request for all partitions is still sent after this much time for each of them. */
-const FULL_FETCH_MS_PER_PARTITION = 0.2
+/** During such a backlog, the pause between two requests for all partitions lasts this long for each partition. */
+const FULL_FETCH_PAUSE_MS = { min: 0.2, max: 1 }
 
 /**
  * Refresh the metadata if a leader has returned no records for this long. A leader that is cut off from the cluster doesn't know
@@ -244,7 +244,7 @@ export class Fetcher {
     const { requests, fetchable } = group
     if (!this.#hasFreeSlot(requests) || maxBytes === 0) return this.#maybeFetchExtra(group, maxBytes)
     const { cursors, behind } = fetchable
-    const isFullFetchDue = nowMs - requests.fullFetchAtMs >= cursors.size * FULL_FETCH_MS_PER_PARTITION
+    const isFullFetchDue = nowMs >= requests.fullFetchAtMs
     const isPartial = cursors.size > BACKLOG_PARTITIONS_MAX && behind.size > 0 && !isFullFetchDue
     const chosen = []
     for (const cursor of isPartial ? behind : cursors)
@@ -297,11 +297,12 @@ export class Fetcher {
     targets[0]!.cursor.lastTurn = turn
     for (const { cursor } of targets) cursor.request = targets
     this.#reservedBytes += maxBytes
+    const sentAtMs = this.#env.clock.monoMs()
     void this.#fetch(group, maxBytes, waitMsMax).finally(() => {
       for (const { cursor } of targets) cursor.onRequestEnd(targets)
       requests.inFlight--
       if (!isPartial && targets.length > BACKLOG_PARTITIONS_MAX)
-        requests.fullFetchAtMs = this.#env.clock.monoMs()
+        requests.fullFetchAtMs = nextFullFetchAtMs(targets.length, sentAtMs, this.#env.clock.monoMs())
       if (isBrief) requests.brief--
       if (isExtra) requests.hasExtraFetch = false
       this.#reservedBytes -= maxBytes
@@ -421,6 +422,12 @@ export class Fetcher {
 
 function isCommittedOnceFound({ seekCount, startsNearEnd }: PartitionCursor): boolean {
   return seekCount > 0 || startsNearEnd
+}
+
+/** Within its limits, the pause is ten times the request's duration, so that a slow client or broker spends little time on them. */
+function nextFullFetchAtMs(partitionCount: number, sentAtMs: number, nowMs: number): number {
+  const { min, max } = FULL_FETCH_PAUSE_MS
+  return nowMs + Math.min(max * partitionCount, Math.max(min * partitionCount, 10 * (nowMs - sentAtMs)))
 }
 
 function countOrdinaryFetches({ inFlight, hasExtraFetch }: LeaderRequests): number {
