@@ -1,4 +1,5 @@
 /** The errors of the registry's API, with Confluent's codes. The first three digits are the HTTP status. */
+import { isObject, tryParseJson } from './json-value.ts'
 
 const ERROR_CODES = {
   BAD_REQUEST: 400,
@@ -49,6 +50,11 @@ export class RegistryError extends Error {
   constructor(code: keyof typeof ERROR_CODES, message: string) {
     super(message)
     this.code = code
+  }
+
+  static isInResponse(body: string, code: keyof typeof ERROR_CODES): boolean {
+    const parsed = tryParseJson(body)
+    return isObject(parsed) && parsed['error_code'] === ERROR_CODES[code]
   }
 
   get response(): RegistryResponse {

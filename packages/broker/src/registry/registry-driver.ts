@@ -341,7 +341,8 @@ export class RegistryDriver {
       return handleUnknownOutcome(call, `the leader of _schemas is broker ${leader}: ${response}`)
     const body = response.body.toString()
     if (response.status !== 421) return { status: response.status, body }
-    if (!body.includes(STILL_STARTING)) return `broker ${leader} no longer leads _schemas`
+    if (!RegistryError.isInResponse(body, 'THREAD_STARTING'))
+      return `broker ${leader} no longer leads _schemas`
     deadline.excuse(deadline.elapsedMs - sentAfterMs + BACKOFF.maxMs)
     return `on broker ${leader}, ${STILL_STARTING}`
   }
