@@ -437,6 +437,8 @@ interface Disk {
   /** Names in a directory, sorted. */
   list(path: string): DirEntry[];
   freeBytes(path: string): number;
+  /** The size of the volume that has `path`. Undefined for a disk that has no size, such as a simulated one. */
+  readonly totalBytes?: ((path: string) => number) | undefined;
   /** Undefined if no file can be sent by a `FileSink`. */
   readonly pages?: PageCache | undefined;
 }
@@ -488,6 +490,8 @@ interface Job<Input, Output> {
   readonly pool: 'codec' | 'maintenance' | 'schemas';
   /** `file:` URL of a module that has the function as its default export. */
   readonly module: string;
+  /** Replaces the time limit of the `schemas` pool. */
+  readonly timeoutMs?: number;
   readonly run: (input: Input) => Output | Promise<Output>;
 }
 /** Formats `host:port` for messages and map keys, with brackets around IPv6. */
@@ -2842,9 +2846,11 @@ declare const apis: {
         partitionEpoch: number;
         leadershipRefusal: number;
         isBehind: boolean;
+        bumpsLeaderEpoch: boolean;
       }[];
     }[], readonly {
       readonly partitions: readonly {
+        readonly bumpsLeaderEpoch?: boolean | undefined;
         readonly isBehind?: boolean | undefined;
         readonly leaderEpoch: LeaderEpoch;
         readonly leaderRecoveryState?: number | undefined;
@@ -6091,7 +6097,7 @@ interface SerdeValidation<Out, In = Out> {
 type RawInput = string | Uint8Array | null;
 /** Bytes, text or null, stored as they are. The serde of topics that are given by name only. */
 export declare function raw(): Serde<Buffer | null, RawInput>;
-/** UTF-8 text. */
+/** UTF-8 text. It rejects invalid UTF-8, and a string with half of a surrogate pair. */
 export declare function string(): Serde<string>;
 /** Unconverted bytes. A consumer gets a view of the fetched batch, so copy it if you keep it for long. */
 export declare function bytes(): Serde<Buffer, Uint8Array>;
@@ -6099,6 +6105,10 @@ export declare function bytes(): Serde<Buffer, Uint8Array>;
 export declare function int32(): Serde<number>;
 /** Signed integer, 8 bytes, big-endian, within ±2^53 (what a JavaScript number holds exactly). */
 export declare function int64(): Serde<number>;
+/** Signed integer, 8 bytes, big-endian, as a `bigint` of the full range. */
+export declare function int64(options: {
+  readonly bigint: true;
+}): Serde<bigint>;
 /** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
 export declare function uuid(): Serde<string>;
 /** Options of the serde `json`. */
@@ -6108,6 +6118,14 @@ interface JsonOptions {
    * default, consumers detect an asynchronous schema from their first batch with a valid record.
    */
   readonly async?: boolean | undefined;
+  /**
+   * How consumers get a number that a double can't hold. `bigint`: each integer beyond 2^53 is a `bigint`, and producers accept
+   * any `bigint`. `string`: such integers and longer decimals are strings. `round`: all are the nearest double. By default, an
+   * integer is a `bigint` if a number would have other digits, and a decimal is rounded with a warning.
+   */
+  readonly bigNumbers?: 'bigint' | 'string' | 'round' | undefined;
+  /** If true, producers store NaN, infinities and invalid dates as null, with a warning. By default, they reject them. */
+  readonly allowNaN?: boolean | undefined;
 }
 /** Anything that JSON can hold; a consumer gets `unknown`. */
 export declare function json(): Serde<unknown>;
@@ -6121,8 +6139,8 @@ export declare function json(): Serde<unknown>;
  * ```
  */
 export declare function json<Schema extends StandardSchema>(schema: Schema, options?: JsonOptions): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>;
-/** JSON of type `T` without a check at run time: for trusted topics, when every microsecond counts. */
-export declare function json<T>(): Serde<T>;
+/** JSON of type `T` without validation: for trusted topics, when every microsecond counts. @throws ConfigError */
+export declare function json<T>(options?: JsonOptions): Serde<T>;
 /**
  * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
  *
@@ -6141,6 +6159,12 @@ interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends str
 }
 /** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
 type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>;
+/** All topics whose names match `pattern`, with their serdes. A group's consumer takes it in place of a topic. */
+interface TypedPattern<Key, Value> {
+  readonly pattern: RegExp;
+  readonly key: Serde<Key, never>;
+  readonly value: Serde<Value, never>;
+}
 /** How a topic's keys and values are encoded. */
 interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   /** Default: `raw()`, that is strings, bytes or null. */
@@ -6148,6 +6172,8 @@ interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   /** Default: `raw()`. */
   readonly value?: Serde<Value, ValueInput>;
 }
+/** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
+export declare function topic<Key = Buffer | null, Value = Buffer | null>(pattern: RegExp, serdes?: TopicSerdes<Key, Value, never, never>): TypedPattern<Key, Value>;
 /**
  * Declares a topic with its types. Nothing is sent: the topic need not exist yet.
  *
@@ -6591,7 +6617,7 @@ export declare class Message<Key, Value, Name extends string = string> {
 declare class WriterSchemas<Key, Value> {
   #private;
   private constructor();
-  /** Null for a source that uses no registry. */
+  /** Null for a source that uses no registry. Also sends the warnings of its serdes to this client. */
   static of<Key, Value>(cluster: Cluster, source: MessageSource<Key, Value>): WriterSchemas<Key, Value> | null;
   get isReady(): boolean;
   /** Collects the records' schema ids, up to the first malformed record, and returns a source that decodes them. */
@@ -6690,7 +6716,7 @@ declare class PartitionCursor {
   epochs: readonly EpochStart[];
   /** The offset at which reading began if the start was `end`; −1 for any other start. */
   startOffset: number;
-  /** Whether the application asked to start at `end`. The group member may have chosen a slightly earlier offset. */
+  /** Whether the application asked to start at `end`. For a new partition, the group member chooses an earlier offset. */
   startsNearEnd: boolean;
   /** Whether any record of the partition has been delivered or skipped. */
   hasDelivered: boolean;
@@ -6715,8 +6741,8 @@ declare class PartitionCursor {
   leaderEpoch: LeaderEpoch;
   /** A token for the lookup or fetch in flight; null if another may start. */
   request: object | null;
-  /** Set when a combined offset lookup for several partitions timed out. This partition then gets its own lookup. */
-  isSlow: boolean;
+  /** How many partitions may share this partition's offset lookup. It is lowered each time a combined lookup times out. */
+  lookupSizeMax: number;
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn: number;
   /**
@@ -6745,6 +6771,8 @@ declare class PartitionCursor {
   isSparing: boolean;
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | 'error' | null;
+  /** The reader's set of changed cursors. The fetcher looks only at those. */
+  changes: Set<PartitionCursor> | null;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
   /** The start position that still has to be resolved to an offset; null once the offset is known. */
   get unresolvedStart(): Position | null;
@@ -6764,6 +6792,8 @@ declare class PartitionCursor {
   onReadableEnd(offset: number, atMs: number): void;
   canFetch(nowMs: number): boolean;
   needsOffsetLookup(nowMs: number): boolean;
+  /** Call it after any change that may allow or forbid a fetch or an offset lookup. */
+  markChanged(): void;
   onStartResolved(offset: number): void;
   /** @returns whether the new end is lower than the known one, which means that records were lost */
   onEndResolved(offset: number): boolean;
@@ -6873,6 +6903,8 @@ declare class OpenBatch<Key, Value> {
   nextOffset: number;
   /** Offset of the message at which a loop over this batch exited; −1 if none did. */
   leftAtOffset: number;
+  /** The cursor's `seekCount` when the batch was opened. */
+  readonly seekCount: number;
   constructor(cursor: PartitionCursor, source: MessageSource<Key, Value>, records: RecordReader, stored: StoredBatch, offset?: number, endOffset?: number);
   /** Whether reading or validation of the batch's messages has started. */
   get hasStarted(): boolean;
@@ -6931,6 +6963,19 @@ type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
 type AnyTopic = ConsumedTopic<unknown, unknown>;
 type OneOrMore<T> = T | readonly T[];
 type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
+/** A Node `Writable` or a web `WritableStream`. */
+type Sink = NodeJS.WritableStream | WritableStream;
+/** Opens a sink, or a chain of Node transforms that ends in a sink, such as `[createGzip(), createWriteStream(path)]`. */
+type SinkFactory = () => Sink | readonly Sink[] | Promise<Sink | readonly Sink[]>;
+/** Options of `reader.pipeTo`. */
+interface PipeOptions<Item> {
+  /** Turns a message into the chunk to write, or into null to leave it out. May be async. Default: the message itself. */
+  readonly map?: ((message: Item) => unknown) | undefined;
+  /** With a function that opens the streams: how long after their first message they are ended. Default 60,000. */
+  readonly rotateMs?: number | undefined;
+  /** Whether a stream that you pass in is ended with the reader, and destroyed after an error. Default true, except for stdout and stderr. */
+  readonly end?: boolean | undefined;
+}
 /** A partition: its number if the reader has one topic, else topic and number. */
 type PartitionRef = number | TopicPartition;
 /**
@@ -6968,6 +7013,18 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /** Iterates over whole record batches, which is faster than iterating over messages. */
   batches(): AsyncIterableIterator<Batch>;
   [Symbol.asyncIterator](): AsyncIterator<Item>;
+  /**
+   * Writes the messages to a Node `Writable` or a web `WritableStream`, with backpressure. A message counts as processed only
+   * when its write has succeeded. For transforms such as gzip, and for a sink that stores its data only when it ends, pass a
+   * function that opens the streams. Their messages count when the last stream has finished. They are ended after `rotateMs` and
+   * before a partition is revoked, and opened again for the next message.
+   *
+   * Resolves when the reader has ended and the sink has finished. Rejects if the reader, `map` or a stream fails. The reader then
+   * continues at the first message that was not written.
+   *
+   * @example `await reader.pipeTo(createWriteStream('orders.jsonl'), { map: ({ value }) => JSON.stringify(value) + '\n' })`
+   */
+  pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /** Continues from another position, and drops the partition's prefetched records. */
   seek(partition: PartitionRef, to: Position): void;
   /** Stops delivering these partitions (default: all) until `resume`. */
@@ -7024,6 +7081,11 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   /** Iterates over whole record batches, which is faster than iterating over messages. */
   batches(): AsyncIterableIterator<Batch>;
   [Symbol.asyncIterator](): AsyncIterator<Item>;
+  /**
+   * Writes the messages to a stream, and commits only what the stream has confirmed. See `Reader.pipeTo`. Use it instead of
+   * `pipeline(reader, sink)` and `Readable.from(reader)`, which read ahead, so that commits include buffered messages.
+   */
+  pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /**
    * Commits everything handed out so far, including the current message. With `upTo`, commits only that partition, up
    * to and including that message or batch. Resolves when the group has stored the commit. With several loops, the
@@ -7123,7 +7185,7 @@ interface DeadLettersOptions {
 interface LetterSelection extends CallOptions {
   /** Only the dead letters for which this returns true. It must not be async. */
   readonly filter?: ((letter: DeadLetter) => boolean) | undefined;
-  /** Only this dead letter. The rest of the topic is not read. */
+  /** Only this dead letter. A redrive or discard also covers its duplicates within 20,000 offsets. */
   readonly at?: LetterPlace | undefined;
   /** Includes dead letters that were already redriven, so that a redrive sends them again. Default false. */
   readonly includeRedriven?: boolean | undefined;
@@ -7209,6 +7271,8 @@ interface RedrivePlan {
   readonly otherErrors: number;
   /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
   readonly unreadable: number;
+  /** Dead letters that repeat a message in `letters`, and would count as redriven with it. Absent if there are none. */
+  readonly duplicates?: number;
   /** Dead letters that would be skipped, and are not counted in `letters`. Absent if there are none. */
   readonly held?: HeldLetters;
   /** The end offsets that the plan covers. Pass them to `redrive` to exclude dead letters that arrive later. */
@@ -7335,7 +7399,8 @@ export declare class DeadLetters {
   plan(options?: RedriveOptions): Promise<RedrivePlan>;
   /**
    * Sends dead letters back to be handled again. They keep their original bytes, and their order within each partition. Progress
-   * is recorded in the topic `retry.<group>.redriven`, so later redrives skip these dead letters, with or without a filter.
+   * is recorded in the topic `retry.<group>.redriven`, so later redrives skip these dead letters, with or without a filter. A
+   * message that has several waiting dead letters, as after a consumer's crash, is sent once.
    *
    * After an error or an abort, call `redrive` again to send the rest. Dead letters may be sent twice after a crash, or if two
    * processes redrive at the same time.
@@ -7682,7 +7747,7 @@ interface EncodedRecord {
   readonly bytes: number;
   /** Resolves with the error of an asynchronous validator, if there is one. */
   readonly check: Promise<Error | null> | null;
-  /** Set if the record still lacks a schema id. Await it before sending; it looks up the id and writes it. */
+  /** Set if the record still lacks a schema id. Await it before sending; it writes the id, and may replace the key and value. */
   readonly complete: ((wait: SchemaWait) => Promise<void>) | undefined;
 }
 /**
@@ -8340,6 +8405,7 @@ export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key,
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
+type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>;
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
  * `run` or `subscribe`, which commit the group's progress. Connects on first use.
@@ -8406,7 +8472,7 @@ export declare class Consumer {
    */
   subscribe(topics: OneOrMore<string | RegExp>, options?: SubscribeOptions): GroupReader<Buffer | null, Buffer | null>;
   subscribe<const Topics extends SeveralTopics>(topics: Topics, options?: SubscribeOptions): GroupReader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
-  subscribe<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options?: SubscribeOptions): GroupReader<Key, Value>;
+  subscribe<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], options?: SubscribeOptions): GroupReader<Key, Value>;
   /**
    * Calls a handler for each message, as a member of the consumer's `group`. A message is committed when its handler has
    * returned and all earlier ones of its partition are finished. A handler that throws is retried, and after that
@@ -8427,7 +8493,7 @@ export declare class Consumer {
    */
   run(topics: OneOrMore<string | RegExp>, handler: Handler<Buffer | null, Buffer | null>, options?: RunOptions<Buffer | null, Buffer | null>): Run;
   run<const Topics extends SeveralTopics>(topics: Topics, handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  run<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: NoInfer<RunOptions<Key, Value>>): Run;
+  run<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: NoInfer<RunOptions<Key, Value>>): Run;
   /**
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
@@ -8436,7 +8502,7 @@ export declare class Consumer {
    */
   runBatches(topics: OneOrMore<string | RegExp>, handler: BatchHandler<Buffer | null, Buffer | null>, options?: RunBatchesOptions<Buffer | null, Buffer | null>): Run;
   runBatches<const Topics extends SeveralTopics>(topics: Topics, handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  runBatches<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<BatchHandler<Key, Value>>, options?: NoInfer<RunBatchesOptions<Key, Value>>): Run;
+  runBatches<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<BatchHandler<Key, Value>>, options?: NoInfer<RunBatchesOptions<Key, Value>>): Run;
   /**
    * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
    * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
@@ -8454,7 +8520,7 @@ export declare class Consumer {
    */
   transform(topics: OneOrMore<string | RegExp>, handler: StateHandler<Buffer | null, Buffer | null>, options?: TransformOptions<Buffer | null, Buffer | null>): Run;
   transform<const Topics extends SeveralTopics>(topics: Topics, handler: StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  transform<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<StateHandler<Key, Value>>, options?: NoInfer<TransformOptions<Key, Value>>): Run;
+  transform<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<StateHandler<Key, Value>>, options?: NoInfer<TransformOptions<Key, Value>>): Run;
   /**
    * Aggregates a topic's records by key in tumbling, hopping or session windows of event time, and writes each result
    * exactly once.
@@ -8570,6 +8636,10 @@ interface Requester {
   readonly principal: string;
   /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
   readonly clientSoftwareName?: string;
+  /** The client library's version, from the same request. */
+  readonly clientSoftwareVersion?: string;
+  /** The API version of that request. Missing if the client sent none. */
+  readonly apiVersionsVersion?: number;
   /** Set if the connection was accepted only because `security.transition` is set. Such a requester has all permissions. */
   readonly isTransitional?: true;
   /** Set if this process makes the request for itself. It has all rights. */
@@ -9208,4 +9278,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult };
