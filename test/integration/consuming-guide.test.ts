@@ -10,6 +10,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { compileFunction } from 'node:vm'
+import { createGzip, gunzipSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { Admin } from '@millrace/client'
 import { Consumer, json, onClientEvent, SerdeError, string, topic } from '@millrace/consumer-client'
@@ -348,6 +349,14 @@ example('Node streams', 0, 'only what the sink took is committed', async (code) 
   })
   await expect(run(code, { sink })).rejects.toThrow('the disk is full')
   expect(await committed()).toBe(1)
+})
+
+example('Node streams', 1, 'a close ends the streams, and then commits', async (code) => {
+  const chunks: Buffer[] = []
+  const file = new Writable({ write: (chunk: Buffer, _encoding, done) => done(void chunks.push(chunk)) })
+  const running = run(code, { createGzip, createWriteStream: () => file })
+  await stopWhen(running, () => expect(chunks).not.toEqual([]))
+  expect([String(gunzipSync(Buffer.concat(chunks))), await committed()]).toEqual(['1\n2\n3\n', 3])
 })
 
 example('Health and lag', 0, 'a member is ready while it is in its group', (code) =>
