@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createReadStream, fstatSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
-import { setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { withoutUtf8Mark } from '@millrace/base'
 import type { CsvOptions } from '../csv/csv-options.ts'
 import type { CsvReader } from '../csv/csv-reader.ts'
@@ -44,6 +44,7 @@ export interface InputOptions extends CsvOptions {
 const LINE_BYTES_MAX = 128 * 1024 * 1024
 const PEEK_BYTES_MAX = 1024
 const LONG_INPUT_BYTES = 16 * 1024 * 1024
+const YOUNG_GENERATION_BYTES = 24 * 1024 * 1024
 
 type Batch = Iterable<LineRecord | Promise<LineRecord>>
 
@@ -207,9 +208,7 @@ export class RecordInput {
     for await (const chunk of this.#stream as AsyncIterable<Buffer>) {
       signal?.throwIfAborted()
       if (bytes === 0 && this.#encoding !== BINARY && this.#needsText()) requireText(chunk)
-      // V8 doubles its young generation as long as a process keeps allocating, to 128 MiB, although little data is alive here.
-      if (bytes < LONG_INPUT_BYTES && bytes + chunk.length >= LONG_INPUT_BYTES)
-        setFlagsFromString('--semi-space-growth-factor=1')
+      if (bytes >= LONG_INPUT_BYTES) limitYoungGeneration()
       bytes += chunk.length
       if (stats.isFile() && stats.size > 0) this.onProgress(bytes / stats.size)
       yield chunk
@@ -298,6 +297,20 @@ async function peek(
     yield* chunks
   }
   return { head, text: text() }
+}
+
+let isYoungGenerationLimited = false
+
+/**
+ * V8 doubles its young generation as long as a process keeps allocating, to 128 MiB, although little data is alive here. It also
+ * shrinks it during a pause, and must then be allowed to grow again.
+ */
+function limitYoungGeneration(): void {
+  const size = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
+  const isLarge = size >= YOUNG_GENERATION_BYTES
+  if (isLarge !== isYoungGenerationLimited)
+    setFlagsFromString(`--semi-space-growth-factor=${isLarge ? 1 : 2}`)
+  isYoungGenerationLimited = isLarge
 }
 
 /** False for a pipe. True for a missing file or a directory, so that reading it reports the error. */
