@@ -102,8 +102,8 @@ export class CachedSchemaId {
     })
     // If the cluster was replaced, as in a restore, records that were already queued have carried the earlier id into it.
     const earlier = this.#cached?.outcome
-    if (typeof earlier === 'number' && earlier !== outcome)
-      void this.#session.isSchemaDeleted(earlier, this.#subjectSchema.subject)
+    if (earlier !== undefined && 'id' in earlier && (outcome instanceof Error || outcome.id !== earlier.id))
+      void this.#session.isSchemaDeleted(earlier.id, this.#subjectSchema.subject)
     this.#cached = { outcome, cacheKey: this.#session.cacheKey, atMs: this.#session.nowMs }
     this.#checkedAtMs = this.#cached.atMs
   }

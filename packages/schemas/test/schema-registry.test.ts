@@ -32,8 +32,8 @@ it('one serde serves keys, values and several clusters, each with its own ids', 
     })
 })
 
-it('a client forgets its ids when another cluster has taken the address', () =>
-  withRig(async ({ sim, fake, producer }) => {
+it('a client forgets its ids when another cluster has taken the address, and warns of one that is lost', () =>
+  withRig(async ({ sim, fake, producer, warnings }) => {
     await producer.send(counts, { value: { n: 0 } })
     fake.firstId = 9
     using clusterId = vi.spyOn(MetadataCache.prototype, 'clusterId', 'get')
@@ -41,6 +41,7 @@ it('a client forgets its ids when another cluster has taken the address', () =>
     await producer.send(counts, { value: { n: 0 } })
     clusterId.mockRestore()
     expect((await sim.records(topic('in', { value: bytes() }))).map(({ value }) => value[4])).toEqual([1, 9])
+    expect(warnings).toEqual([expect.stringMatching(/schema 1 of in-value .*lost in a restore/)])
   }))
 
 it('a producer notices that its schema is gone, but keeps its id through an outage', () =>
