@@ -20,8 +20,8 @@ export interface CellStyle extends DateStyle {
   readonly isTypeInferred: boolean
   /** Null if neither the file nor an option tells the separator. */
   readonly decimalSeparator: DecimalSeparator | null
-  /** Where the comma is the decimal separator, files have another delimiter. So 1.234 is a fraction in such a file. */
-  readonly isCommaDelimited: boolean
+  /** If `decimalSeparator` is null, a cell such as 1.234 is a fraction if it has this separator, and otherwise an error. */
+  readonly likelySeparator: DecimalSeparator | null
   readonly isExported: boolean
 }
 
@@ -30,6 +30,7 @@ export const SHORTENED_PROBLEM = 'looks like a long number that a spreadsheet ha
 export const SHORTENED_HINT =
   'Format the column as text in the spreadsheet, and fill it again from its source.'
 
+const EXPORTED_STYLE = { dateOrder: null, twoDigitYearStart: null, isExported: true }
 const TRUE = /^(?:true|t|yes|y|on|1|wahr|ja|vrai|oui|verdadero)$/i
 const FALSE = /^(?:false|f|no|n|off|0|falsch|nein|faux|non|falso)$/i
 const CELL_HINT = (column: string): string =>
@@ -170,7 +171,8 @@ function toNumber(text: string, style: CellStyle, isDeclared: boolean): string {
     )
   }
   if (number === null || other === null || number === other) return (number ?? other)!
-  if (style.isCommaDelimited && text.includes('.')) return number
+  if (style.likelySeparator !== null && text.includes(style.likelySeparator))
+    return style.likelySeparator === '.' ? number : other
   throw new CellError(
     `can mean ${number} or ${other}`,
     `Add --decimal-separator . for ${number}, or --decimal-separator , for ${other}.`,
@@ -192,13 +194,24 @@ function toExactNumber(text: string, kind: 'integer' | 'decimal', style: CellSty
 function toTemporal(
   text: string,
   kind: 'date' | 'time' | 'timestamp' | 'local-timestamp',
-  style: CellStyle,
+  style: DateStyle & Pick<CellStyle, 'isExported'>,
 ): string {
   // The encoder reads ISO 8601's years beyond 9999 itself.
   if (/^[+-]\d{4,}-/.test(text)) return JSON.stringify(text)
   if (kind === 'date') return `"${readDate(text, style)}"`
   if (kind !== 'time') return `"${readTimestamp(text, style, kind === 'local-timestamp')}"`
   return style.isExported && /^-?\d+$/.test(text) ? text : `"${readTime(text)}"`
+}
+
+/** Whether an import would reject or rewrite this text of a date or time field. JSON Schema's `format` allows any text. */
+export function isIrregularTime(text: string, { kind }: ValueShape): boolean {
+  if (kind !== 'date' && kind !== 'time' && kind !== 'timestamp' && kind !== 'local-timestamp') return false
+  try {
+    return toTemporal(text.trim(), kind, EXPORTED_STYLE) !== JSON.stringify(text)
+  } catch (error) {
+    if (error instanceof CellError) return true
+    throw error
+  }
 }
 
 function toSymbol(cell: string, symbols: readonly string[], { isExported }: CellStyle): string {

@@ -6,7 +6,7 @@ import { looksLikeDate } from './cell-date.ts'
 import { quoteCell } from './cell-error.ts'
 import { readNumber } from './cell-number.ts'
 import type { CsvOptions } from './csv-options.ts'
-import { type CsvDialect, type CsvRow, CsvRowParser, isFilled } from './csv-rows.ts'
+import { type CsvDialect, type CsvRow, CsvRowParser, followsEmptyRow, isFilled } from './csv-rows.ts'
 import { isExportedHeader } from './exported-cell.ts'
 
 export interface CsvLayout extends CsvDialect {
@@ -36,6 +36,7 @@ const DELIMITERS = [',', ';', '\t', '|']
 const SAMPLE_ROWS = 200
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLE_LINES_MIN = 20
+const TITLE_ROWS_MAX = 10
 const COLUMNS_MAX = 16_384
 
 /**
@@ -148,6 +149,14 @@ function findHeader({ rows, width }: Candidate, isFieldName: (name: string) => b
       'Name its line with --header-line. If the file has only one column, add --delimiter tab.',
     )
   }
+  const rival = rows.slice(0, TITLE_ROWS_MAX).find((_, index) => index > 0 && isRivalHeader(rows, index))
+  if (rival !== undefined) {
+    throw badLineError(
+      rival.line,
+      `may be the header, and line ${first.line} a title`,
+      `Add --header-line ${rival.line} if it is, or else --header-line ${first.line}.`,
+    )
+  }
   const value = dataCellOf(first, rows[1])
   if (value === undefined) return first
   throw badLineError(
@@ -155,6 +164,18 @@ function findHeader({ rows, width }: Candidate, isFieldName: (name: string) => b
     `has ${quoteCell(value)}, so it looks like data and not like a header`,
     'Name the columns of a file without a header, as in --columns id,name, or name the header with --header-line.',
   )
+}
+
+/** Whether a row looks like the header, although the rows above it have too many cells to be a title for certain. */
+function isRivalHeader(rows: readonly CsvRow[], index: number): boolean {
+  const [row, above, next] = [rows[index]!, rows.slice(0, index), rows[index + 1]]
+  if (next === undefined || !row.cells.every((cell) => isFilled(cell) && kindOf(cell) === 'text'))
+    return false
+  if (above.every(({ cells }) => cells.filter(isFilled).length < row.cells.length - 1)) return true
+  // One empty row sets the title apart, and a column's numbers or dates start only below this row.
+  const startsType = (cell: string, column: number): boolean =>
+    kindOf(cell) !== 'text' && above.every(({ cells }) => kindOf(cells[column] ?? '') !== kindOf(cell))
+  return followsEmptyRow(row, above.at(-1)!) && !followsEmptyRow(next, row) && next.cells.some(startsType)
 }
 
 function isHeaderBelowTitle(title: CsvRow, header: CsvRow, next: CsvRow | undefined): boolean {

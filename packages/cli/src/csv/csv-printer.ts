@@ -10,7 +10,7 @@ import type { RawMessage } from '../records/raw-message.ts'
 import type { DecodedRecord } from '../records/record-decoding.ts'
 import { formatTimestamp, toPrintedRecord } from '../records/record-format.ts'
 import { escapeMultiline } from '../terminal/plain-text.ts'
-import { ANY_SHAPE, isNullable, withoutNull } from './cell-json.ts'
+import { ANY_SHAPE, isIrregularTime, isNullable, withoutNull } from './cell-json.ts'
 import {
   BYTES_PREFIX,
   isRecordColumn,
@@ -223,11 +223,12 @@ function hasFilledCell(tree: ColumnTree, cells: readonly string[]): boolean {
 }
 
 /** Returns null for a string that UTF-8 can't hold. */
-function toCell(json: string, { kind }: ValueShape): string | null {
+function toCell(json: string, shape: ValueShape): string | null {
   if (!json.startsWith('"')) return json
   const text = JSON.parse(json) as string
   if (!text.isWellFormed()) return null
-  return toTextCell(text, TEXT_KINDS.has(kind) ? text.trim() === '' || text === 'null' : looksTyped(text))
+  if (!TEXT_KINDS.has(shape.kind)) return toTextCell(text, looksTyped(text))
+  return toTextCell(text, text.trim() === '' || text === 'null' || isIrregularTime(text, shape))
 }
 
 /** Formats a key, or a value that is not spread over columns. */

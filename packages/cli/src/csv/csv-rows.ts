@@ -93,6 +93,12 @@ export class CsvRowParser {
   }
 }
 
+/** @param previous the last row before `row` that has text */
+export function followsEmptyRow(row: CsvRow, previous: CsvRow): boolean {
+  const distance = row.line - previous.line
+  return distance > 1 && distance > 1 + countLineBreaks(previous.cells.join())
+}
+
 export function isFilled(cell: string): boolean {
   return cell !== '' && cell.trim() !== ''
 }

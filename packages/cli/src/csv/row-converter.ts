@@ -85,7 +85,8 @@ export class RowConverter implements FieldSource {
       (kind === 'any' && style.type !== 'number' && style.type !== 'boolean')
     try {
       if (!this.isEmpty(column) && (isText || cell.trim() !== '')) {
-        if (kind === 'string') this.#warnIfShortened(column)
+        // Without a schema, `TableProfile` rejects such a cell, but an export may really have that number.
+        if (kind === 'string' || (kind === 'any' && style.isExported)) this.#warnIfShortened(column)
         return cellToJson(cell, node.shape, style)
       }
       if (!this.#options.mapping.columns[column]!.isNamed && kind === 'any') return undefined
@@ -122,10 +123,9 @@ export class RowConverter implements FieldSource {
       return null
     }
     if (key.column === null) return this.#encode(buildObject(key, this))
+    if (encoders.key === null) this.#warnIfShortened(key.column)
     if (isRecordColumn) return this.#wholeCell(key)
-    if (encoders.key !== null) return this.#encode(this.jsonOf(key) ?? 'null')
-    this.#warnIfShortened(key.column)
-    return this.#text(key.column)
+    return encoders.key === null ? this.#text(key.column) : this.#encode(this.jsonOf(key) ?? 'null')
   }
 
   #value(): LineRecord['value'] {

@@ -8,6 +8,7 @@ import type { CsvLayout } from './csv-layout.ts'
 import { type CsvOptions, formatOption } from './csv-options.ts'
 import type { CsvRow } from './csv-rows.ts'
 import { totalsError } from './data-rows.ts'
+import { FooterFinder } from './footer-finder.ts'
 
 interface ProfiledColumn {
   readonly column: Column
@@ -18,6 +19,9 @@ interface ProfiledColumn {
   readonly isText: boolean
 }
 
+const SUM_LABEL = /total|\bsum(?:s|m?[ae]n?)?\b|gesamt|^all\b/i
+const NO_VALUE = /^(?:n\/?a|null|none|nan|unknown|[-?])$/i
+
 export class TableProfile {
   readonly #options: CsvOptions
   readonly #isExported: boolean
@@ -25,6 +29,7 @@ export class TableProfile {
   readonly #columns: readonly ProfiledColumn[]
   #lastRow: CsvRow | null = null
   #rowsWithoutFirstCell = 0
+  readonly #footer = new FooterFinder()
 
   constructor(layout: CsvLayout, mapping: ColumnMapping, options: CsvOptions) {
     this.#options = options
@@ -43,6 +48,7 @@ export class TableProfile {
   add(row: CsvRow): void {
     const { line, cells } = row
     this.#lastRow = row
+    this.#footer.add(row)
     if (cells[0] === '') this.#rowsWithoutFirstCell += 1
     for (let index = 0; index < this.#columns.length; index++) {
       const { profile, isText } = this.#columns[index]!
@@ -66,25 +72,32 @@ export class TableProfile {
     // In a file with both separators, the one that is unusual for its delimiter may belong to versions or lists.
     const usual =
       options.decimalSeparator ?? (separators.size < 2 ? null : this.#isCommaDelimited ? '.' : ',')
+    // Files with decimal commas rarely have commas between their cells. In such a file, 1.234 is a fraction, unless another column
+    // has a cell such as "38,40". That may also be a list, so it leaves 1.234 in doubt.
+    const likelySeparator = this.#isCommaDelimited ? (separator ?? '.') : null
+    const proven = likelySeparator === ',' ? null : separator
     return this.#columns.map(({ column, profile, isInferred }) => {
       const isUnusual = usual !== null && (profile.decimalSeparator ?? usual) !== usual
       return {
         type:
           column.type ?? (this.#isExported ? 'exported' : !isInferred || isUnusual ? 'string' : profile.type),
         isTypeInferred: isInferred,
-        decimalSeparator: options.decimalSeparator ?? profile.decimalSeparator ?? separator,
+        decimalSeparator: options.decimalSeparator ?? profile.decimalSeparator ?? proven,
         dateOrder: options.dateOrder ?? profile.dateOrder ?? order,
         twoDigitYearStart: options.twoDigitYearStart ?? null,
-        isCommaDelimited: this.#isCommaDelimited,
+        likelySeparator,
         isExported: this.#isExported,
       }
     })
   }
 
-  /** @throws CliError for a row of units, names or sums among the numbers, and for ids that have lost digits */
+  /** @throws CliError for a row of units, names or sums among the numbers, for notes below the table, and for ids that have lost digits */
   requirePlausible(): void {
     if (this.#isExported) return
-    if (this.#options.skipLines === undefined) this.#requireNoSums()
+    if (this.#options.skipLines === undefined) {
+      this.#requireNoSums()
+      this.#footer.requireNone()
+    }
     const inferred = this.#columns.filter(({ isInferred }) => isInferred)
     for (const { column, profile } of inferred) {
       if (profile.shortenedInteger === null) continue
@@ -100,7 +113,9 @@ export class TableProfile {
     const line = mixed[0]?.profile.firstText?.line
     if (line === undefined || this.#options.skipLines !== undefined) return
     const cells = mixed.flatMap(({ profile: { firstText } }) =>
-      firstText?.line === line && !/\d/.test(firstText.cell) ? firstText.cell : [],
+      firstText?.line === line && !/\d/.test(firstText.cell) && !NO_VALUE.test(firstText.cell)
+        ? firstText.cell
+        : [],
     )
     if (cells.length < 2 || new Set(cells).size === 1) return
     throw badLineError(
@@ -117,7 +132,7 @@ export class TableProfile {
       line,
       cells: [label = ''],
     } = this.#lastRow
-    const isLabel = label === '' ? this.#rowsWithoutFirstCell === 1 : /total|\bsum|gesamt|^all\b/i.test(label)
+    const isLabel = label === '' ? this.#rowsWithoutFirstCell === 1 : SUM_LABEL.test(label)
     if (isLabel && this.#columns.some(({ profile }) => profile.lineOfSum === line))
       throw totalsError(line, 'has the sum of the rows above it')
   }

@@ -31,6 +31,7 @@ const SCHEMAS = {
     properties: {
       orderId: { type: 'integer' },
       note: { type: ['string', 'null'] },
+      at: { type: 'string', format: 'date-time' },
       a: { type: 'object', properties: { city: { type: 'string' } } },
     },
   }),
@@ -165,6 +166,7 @@ test.each([
     ['"note":"","a":{},"x":"-Infinity"', '"a":{"city":"null","next":{"city":"x"}},"x":-1.234,"b":"+/8="'],
   ],
   ['json', ['"note":null,"a":{"zip":"1"},"other":"2"', '"note":"","a":{"city":"-x"}', '"a":{}']],
+  ['json', ['"at":"yesterday"', '"at":"2024-12-31T10:00:00"', '"at":"2024-12-31T10:00:00.50+01:00"']],
 ] as const)('an export with a schema (%s) is imported as the same records', async (format, fields) => {
   const [from, to] = [await createTopic(format), await createTopic(format)]
   const lines = fields.map((rest) => `{"key":-1,"value":{"orderId":-9007199254740993,${rest}}}`)

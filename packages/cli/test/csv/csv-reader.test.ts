@@ -58,6 +58,11 @@ describe('a table without a schema', () => {
     ['two possible delimiters', 'a,b;c\n1,2;3\n', /--delimiter/],
     ['1.234', 'a;b\nx;1.234\n', /line 2 has "1.234" in column "b".*1.234 or 1234.*--decimal-separator/],
     ['1,234', 'a,b\nx,"1,234"\n', /--decimal-separator/],
+    ['1.250 beside a list', 'sizes,kg\n"38,40",1.250\n', /"kg".*1.250 or 1250.*--decimal-separator/],
+    ['1.250 beside a code', 'code,kg\n12.345.678,1.250\n', /"kg".*1.250 or 1250.*--decimal-separator/],
+    ['a title of several cells', 'Sales,Q1,North,,\na,b,c,d,e\nv,w,x,y,z\n', /line 2 .*--header-line 2/],
+    ['a title as wide as the table', 'By,Ann\nFor,Bob\n\nname,n\nx,1\n', /line 4 .*--header-line 4/],
+    ['notes below the table', `${CLEAN},,\nSource: Eurostat,,\nNo warranty,,\n`, /line 5 .*--skip-lines 5-6/],
     ['a rounded id', 'id,b\n1.23457E+18,x\n', /line 2 .*rounded.*--column-type id=number/],
   ])('with %s is rejected with the cause', async (_form, content, message) => {
     await expect(readCsv(content)).rejects.toThrow(message)
@@ -88,8 +93,27 @@ describe('a table without a schema', () => {
 
   test('takes the decimal separator from another column, or from the option', async () => {
     expect((await readCsv('a;b\n1.234;0,5\n')).values).toEqual(['{"a":1234,"b":0.5}'])
+    expect((await readCsv('a,b\n"1,234","0,5"\n')).values).toEqual(['{"a":1.234,"b":0.5}'])
     expect((await readCsv('a;b\n1.234;x\n', '--decimal-separator .')).values).toEqual(['{"a":1.234,"b":"x"}'])
   })
+
+  test.each([
+    ['a last row that starts like "sum"', 'season,id\nWinter,1\nSpring,2\nSummer,3\n', 3],
+    ['two words for "no value" in a row', 'a,b\n1,2\nNULL,N/A\n3,4\n', 3],
+    ['an empty row before a text among numbers', 'a,b\nx,1\n\ny,absent\nz,2\n', 3],
+    ['an empty row after each row', 'a,b\r\r\nx,1\r\r\nAnn Lee,\r\r\n', 2],
+    ['an empty row before a row with only its id', 'a,b\n1,x\n2,y\n\n3,\n', 3],
+    ['a note in a column without a name', 'a,b,c,\nx,y,z,note\nx,y,z,\n', 2],
+  ])('accepts %s', async (_form, content, count) => {
+    expect((await readCsv(content)).values).toHaveLength(count)
+  })
+
+  test.each(['1.23457E+18,7', '7,1.23457E+18'])(
+    'warns if a spreadsheet has made %s of an export',
+    async (cells) => {
+      expect((await readCsv(`__key,id,__offset\n${cells},0\n`)).remarks).toMatch(/line 2 .*has rounded/)
+    },
+  )
 
   test('accepts years as column names, and a first column without a name', async () => {
     expect((await readCsv(',2023,2024\nDE,1,2\n')).values).toEqual(['{"column1":"DE","2023":1,"2024":2}'])
