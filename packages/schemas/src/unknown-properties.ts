@@ -1,6 +1,7 @@
 /**
  * Handles the properties of an object that its Avro record or Protobuf message lacks, which an encoder can't store. A program may
- * drop them on purpose, so they get a warning. A misspelling of a field that is left unset loses data, so it is rejected.
+ * drop them on purpose, so they get a warning. Another spelling of a field that is left unset loses data, so it is rejected. A
+ * name that is only similar, as `county` is to `country`, may mean something else.
  */
 import { nearestName } from '@millrace/base'
 import type { Warn } from '@millrace/client'
@@ -17,8 +18,6 @@ type Properties = Readonly<Record<string, unknown>>
 const REMEMBERED_MAX = 1000
 const WARNINGS_MAX = 20
 const SHOWN_LENGTH_MAX = 100
-/** Shorter names are too often one letter apart by chance, such as `tag` and `tags`. */
-const TYPO_LENGTH_MIN = 5
 
 export class UnknownProperties {
   readonly #owner: string
@@ -58,11 +57,11 @@ export class UnknownProperties {
   #meaningOf(key: string): string | null {
     let meant = this.#meanings.get(key)
     if (meant !== undefined) return meant
-    const find = (matches: (a: string, b: string) => boolean): string | undefined =>
+    const plain = withoutStyle(key)
+    meant =
       this.#known.find(({ name, otherNames = [] }) =>
-        [name, ...otherNames].some((each) => matches(withoutStyle(each), withoutStyle(key))),
-      )?.name
-    meant = find((a, b) => a === b) ?? find(isTypo) ?? null
+        [name, ...otherNames].some((each) => withoutStyle(each) === plain),
+      )?.name ?? null
     if (this.#meanings.size >= REMEMBERED_MAX) this.#meanings.clear()
     this.#meanings.set(key, meant)
     return meant
@@ -83,18 +82,4 @@ export class UnknownProperties {
 /** Makes `order_id`, `order-id` and `OrderID` equal. A leading underscore stays, because `_id` is often private. */
 function withoutStyle(name: string): string {
   return name.replaceAll(/(?!^)[_\- ]/g, '').toLowerCase()
-}
-
-/**
- * Whether one letter is missing or added, or two neighbouring letters are swapped. A replaced letter or another digit often makes
- * another name, as in `userIp` and `address2`.
- */
-function isTypo(one: string, other: string): boolean {
-  const [short, long] = one.length <= other.length ? [one, other] : [other, one]
-  if (long.length < TYPO_LENGTH_MIN || long.length - short.length > 1) return false
-  let at = 0
-  while (at < short.length && short[at] === long[at]) at++
-  if (!/^\p{L}/u.test(long.slice(at))) return false
-  if (short.length < long.length) return short.slice(at) === long.slice(at + 1)
-  return short.slice(at) === `${long[at + 1]}${long[at]}${long.slice(at + 2)}`
 }

@@ -32,6 +32,7 @@ import {
 import { logicalTypeOf } from './logical-type.ts'
 import { isLong } from './long.ts'
 import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
+import { doubtAboutConnectTime } from './time-doubt.ts'
 import { ValueError } from './value-error.ts'
 import { TOP_LEVEL_FIELD, type RawBranch } from './value-style.ts'
 
@@ -200,6 +201,7 @@ class JsonToAvro {
       )
     const misreading = isDecimal ? checkDecimalDefault(type, json as string) : null
     if (misreading?.severity === 'unsafe') throw new ValueError(`${misreading.problem}; ${misreading.remedy}`)
+    if (text === undefined && !this.#isInDefault) this.#checkConnectType(type, json, at)
     const doubt = doubtAbout?.(Number(value))
     if (doubt) {
       const remedy = `write it as text, such as "${text!.print(type.kind === 'int' ? 0 : 0n)}"`
@@ -210,6 +212,21 @@ class JsonToAvro {
     if ((type.kind === 'float' || type.kind === 'double') && !this.#isInDefault)
       this.#checkRounding(type.kind, json, at)
     return value
+  }
+
+  /** Kafka Connect and Debezium may name a type only in `connect.name`. Its JSON is then that of the underlying type. */
+  #checkConnectType(type: AvroType, json: JsonValue, at: string): void {
+    if (type.kind === 'union' || type.properties['connect.name'] === undefined) return
+    // A real amount's bytes can happen to be such text, so it is not rejected.
+    if (typeof json === 'string' && checkDecimalDefault(type, json)?.severity === 'unsafe')
+      this.warnings.push(
+        `${at} is a decimal without a logicalType, so its text is taken for its bytes, not for an amount`,
+      )
+    const doubt = isNumber(json)
+      ? doubtAboutConnectTime(type.properties['connect.name'], Number(String(json)))
+      : undefined
+    if (doubt?.isCertain === true) throw new ValueError(`${String(json)} is implausible: ${doubt.problem}`)
+    if (doubt) this.warnings.push(`${at}: ${doubt.problem}`)
   }
 
   #checkRounding(kind: FloatKind, json: JsonValue, at: string): void {

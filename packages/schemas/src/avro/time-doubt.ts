@@ -26,6 +26,23 @@ const SHORT_DATE = new RegExp(String.raw`^(?:\d\d${MONTH}${DAY}|${YEAR}${MONTH}|
 /** 20241231 and 20241231235959. */
 const LONG_DATE = new RegExp(String.raw`^${YEAR}${MONTH}${DAY}(?:[0-2]\d[0-5]\d[0-5]\d)?$`)
 const UNITS = ['seconds', 'milliseconds', 'microseconds', 'nanoseconds']
+const CONNECT_DATES = new Set<unknown>(['org.apache.kafka.connect.data.Date', 'io.debezium.time.Date'])
+/** The digits of a second that each timestamp has. */
+const CONNECT_TIMESTAMPS = new Map<unknown, number>([
+  ['org.apache.kafka.connect.data.Timestamp', 3],
+  ['io.debezium.time.Timestamp', 3],
+  ['io.debezium.time.MicroTimestamp', 6],
+  ['io.debezium.time.NanoTimestamp', 9],
+])
+
+/** @param name the type's `connect.name` */
+export function doubtAboutConnectTime(name: unknown, count: number): TimeDoubt | undefined {
+  if (CONNECT_DATES.has(name)) return doubtAboutDays(count)
+  const digits = CONNECT_TIMESTAMPS.get(name)
+  const doubt = digits === undefined ? undefined : doubtAboutTimestamp(count, digits)
+  // A time early in 1970 has no other form in this type, so its count must stay possible.
+  return doubt && { ...doubt, isCertain: false }
+}
 
 export function doubtAboutDays(days: number): TimeDoubt | undefined {
   if (Math.abs(days) < 100_000 || Math.abs(days) >= INFINITE_DAYS) return undefined

@@ -8,6 +8,11 @@ const decimal = (scale: number): object => ({ ...logical('bytes', 'decimal'), pr
 const DATE = logical('int', 'date')
 const MILLIS = logical('long', 'timestamp-millis')
 const MICROS = logical('long', 'timestamp-micros')
+const connect = (type: string, name: string): object => ({ type, 'connect.name': name })
+const CONNECT_DECIMAL = {
+  ...connect('bytes', 'org.apache.kafka.connect.data.Decimal'),
+  'connect.parameters': { scale: '2' },
+}
 const withDefault = (type: unknown, fallback: unknown): object => ({
   ...record({}),
   fields: [{ name: 'a', type, default: fallback }],
@@ -26,14 +31,11 @@ describe('the serde', () => {
   ]
   const lines = record({ lines: { type: 'array', items: { ...record({}, 'Line'), fields } } })
 
-  test.each(['order_id', 'OrderID', 'number', 'quantiy', 'qauntity'])(
-    'rejects %s for a field that is left unset',
-    (key) => {
-      expect(() => roundTrip(lines, { lines: [{ [key]: 5 }] })).toThrow(
-        `lines[0].${key}: Line has no such field; did you mean`,
-      )
-    },
-  )
+  test.each(['order_id', 'OrderID', 'number'])('rejects %s for a field that is left unset', (key) => {
+    expect(() => roundTrip(lines, { lines: [{ [key]: 5 }] })).toThrow(
+      `lines[0].${key}: Line has no such field; did you mean`,
+    )
+  })
 
   test.each([{ trace: 1 }, { address2: 'b' }, { orderIp: 'x' }, { order_id: 5, orderId: 5 }])(
     'warns once of %j',
@@ -45,6 +47,16 @@ describe('the serde', () => {
       ])
     },
   )
+
+  test.each([
+    ['county', 'country'],
+    ['emails', 'email'],
+    ['qauntity', 'quantity'],
+  ])('only warns of %s, which is similar to the unset %s', (key, name) => {
+    const [warn, schema] = [vi.fn(), { ...record({}), fields: [{ name, type: 'string', default: '' }] }]
+    expect(roundTrip(schema, { [key]: 'a' }, schema, warn)).toEqual({ [name]: '' })
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(`did you mean ${name}?`)]])
+  })
 
   test('takes an explicit null for a field that is set on purpose', () => {
     const schema = record({ email: ['null', 'string'] })
@@ -137,6 +149,8 @@ describe('JSON input', () => {
     [MILLIS, '1735603200000000'],
     [MILLIS, '"2024-12-31T10:00:00"'],
     [MICROS, '1735603200000'],
+    [['null', connect('int', 'io.debezium.time.Date')], '20241231'],
+    [connect('int', 'org.apache.kafka.connect.data.Date'), '20241231'],
     [logical('int', 'time-millis'), '"24:30"'],
     ['float', '16777217'],
     ['double', '9007199254740993'],
@@ -148,6 +162,9 @@ describe('JSON input', () => {
 
   test.each([
     [DATE, '2932896', '"9999-12-31"'],
+    [connect('int', 'io.debezium.time.Date'), '20088', '20088'],
+    [connect('long', 'io.debezium.time.NanoTimestamp'), '1735603200000000001', '1735603200000000001'],
+    [CONNECT_DECIMAL, '"2"', '"2"'],
     [MILLIS, '0', '"1970-01-01T00:00:00.000Z"'],
     [['null', logical('int', 'time-millis')], '"00:01:00.5"', '60500'],
     [[logical('int', 'time-millis'), 'string'], '"00:01"', '"00:01"'],
@@ -167,6 +184,9 @@ describe('JSON input', () => {
 
   test.each([
     ['float', '3.14159265358979', '3.1415927'],
+    [CONNECT_DECIMAL, '"12.30"', '"12.30"'],
+    [connect('long', 'io.debezium.time.Timestamp'), '1735603200', '1735603200'],
+    [connect('long', 'io.debezium.time.MicroTimestamp'), '1735603200000', '1735603200000'],
     [MILLIS, '2678400000', '"1970-02-01T00:00:00.000Z"'],
     [[record({ id: 'int' }, 'Made'), record({ id: 'int' }, 'Gone')], '{"id":1}', '{"Made":{"id":1}}'],
   ])('for %j takes %s with one warning', (type, json, shown) => {
