@@ -105,6 +105,18 @@ describe('Avro', () => {
     )
   })
 
+  test.for<[type: unknown, value: number, expected: string]>([
+    [{ type: 'int', logicalType: 'date' }, 20_241_231, 'wrong IMPLAUSIBLE_DEFAULT R.a'],
+    [{ type: 'int', 'connect.name': 'io.debezium.time.Date' }, 20_241_231, 'wrong IMPLAUSIBLE_DEFAULT R.a'],
+    [['null', time('timestamp-millis')], 1_735_603_200, 'wrong IMPLAUSIBLE_DEFAULT R.a'],
+    [time('timestamp-millis'), 2_678_400_000, 'doubtful IMPLAUSIBLE_DEFAULT R.a'],
+    [time('timestamp-millis'), 253_402_300_799_999, ''],
+    [time('timestamp-micros'), -1, ''],
+    ['int', 20_241_231, ''],
+  ])('a new %j with the default %j', ([type, value, expected]) => {
+    expect(misreadings(avroFormat, sourceOf(record('R')), withField(type, { default: value }))).toBe(expected)
+  })
+
   test("a reference's defaults are not checked again", () => {
     expect(
       avroFormat.checkDefaults(
@@ -116,6 +128,7 @@ describe('Avro', () => {
   test.for<[type: unknown, value: unknown, spelling: string]>([
     [DECIMAL, '0.00', String.raw`"\u0000"`],
     [['null', DECIMAL], '12.3', String.raw`"\u0004\u00ce"`],
+    [DECIMAL, 'AA==', String.raw`"\u0000"`],
     [DECIMAL, -1, String.raw`"\u009c"`],
     [{ ...DECIMAL, type: 'fixed', name: 'F', size: 2 }, '0', String.raw`"\u0000\u0000"`],
   ])('a decimal %j with the default %j is told the spelling', ([type, value, spelling]) => {

@@ -5,6 +5,7 @@ import { WorkBudget } from '../work-budget.ts'
 import type { ParsedAvro } from './avro-parser.ts'
 import { type AvroField, type AvroType, describeType, formatShortList, isNamed } from './avro-type.ts'
 import { decimalOf } from './logical-type-change.ts'
+import { doubtAboutTime } from './time-doubt.ts'
 
 type Verdict = Omit<Misreading, 'path'>
 
@@ -12,6 +13,8 @@ const STEPS_MAX = 5_000_000
 /** A default nests deeper than its JSON only through the defaults of omitted fields, which can form a cycle. */
 const DEPTH_MAX = 1000
 const QUOTE_LENGTH_MAX = 100
+/** Some converters of Kafka Connect wrote a decimal's default in base64. Only its padding tells it from real bytes. */
+const PADDED_BASE64 = /^(?:[A-Za-z\d+/]{4}){0,25}[A-Za-z\d+/]{2}[A-Za-z\d+/=]=$/
 const NUMBER_AS_TEXT = /^([+-]?\d{1,100})(?:\.(\d{1,100}))?$/
 
 /** Checks the types that the schema itself defines, and not those of its references. */
@@ -35,14 +38,14 @@ export function checkOwnDefaults({ root, imported }: ParsedAvro): Misreading[] {
 
 export class DefaultChecker {
   readonly #budget = new WorkBudget(STEPS_MAX)
-  /** The suspicious decimals in the default that is being checked. */
-  readonly #decimals: Verdict[] = []
+  /** The suspicious decimals and times in the default that is being checked. */
+  readonly #doubts: Verdict[] = []
 
   /** @returns null if the field has a good default, or none */
   check({ type, default: value }: AvroField): Verdict | null {
     if (value === undefined) return null
-    this.#decimals.length = 0
-    if (this.#fits(type, value, 0)) return this.#decimals[0] ?? null
+    this.#doubts.length = 0
+    if (this.#fits(type, value, 0)) return this.#doubts[0] ?? null
     return {
       rule: 'INVALID_DEFAULT',
       severity: 'unsafe',
@@ -54,9 +57,9 @@ export class DefaultChecker {
   #fits(type: AvroType, value: JsonValue | undefined, depth: number): boolean {
     this.#budget.spend(typeof value === 'string' ? 1 + (value.length >> 6) : 1)
     if (value === undefined || depth > DEPTH_MAX) return false
-    const known = this.#decimals.length
+    const known = this.#doubts.length
     const fits = this.#fitsKind(type, value, depth + 1)
-    if (!fits) this.#decimals.length = known
+    if (!fits) this.#doubts.length = known
     return fits
   }
 
@@ -85,7 +88,7 @@ export class DefaultChecker {
         return typeof value === 'string' && this.#fitsBytes(type, value)
       case 'int':
       case 'long':
-        return isInteger(value, type.kind === 'int' ? 32 : 64)
+        return this.#fitsInteger(type, value)
       case 'float':
       case 'double':
         return isNumber(value) || value === 'NaN' || value === 'Infinity' || value === '-Infinity'
@@ -97,10 +100,23 @@ export class DefaultChecker {
     }
   }
 
+  #fitsInteger(type: AvroType, value: JsonValue): boolean {
+    if (!isInteger(value, type.kind === 'int' ? 32 : 64)) return false
+    const doubt = doubtAboutTime(type, Number(printJson(value)))
+    if (doubt !== undefined)
+      this.#doubts.push({
+        rule: 'IMPLAUSIBLE_DEFAULT',
+        severity: doubt.isCertain ? 'unsafe' : 'doubtful',
+        problem: `the default ${quoteDefault(value)} is implausible: ${doubt.problem}`,
+        remedy: "write it as a count of the type's unit",
+      })
+    return true
+  }
+
   #fitsBytes(type: AvroType, text: string): boolean {
     if (/[\u0100-\uFFFF]/.test(text) || (type.kind === 'fixed' && text.length !== type.size)) return false
     const verdict = checkDecimalDefault(type, text)
-    if (verdict !== null) this.#decimals.push(verdict)
+    if (verdict !== null) this.#doubts.push(verdict)
     return true
   }
 }
@@ -113,7 +129,7 @@ export function quoteDefault(value: JsonValue): string {
 /** A decimal's default is its bytes, one per character. So "0.00" is valid, but is 8083333.60. */
 export function checkDecimalDefault(type: AvroType, text: string): Verdict | null {
   const decimal = decimalOf(type)
-  if (decimal === null || !NUMBER_AS_TEXT.test(text)) return null
+  if (decimal === null || !(NUMBER_AS_TEXT.test(text) || PADDED_BASE64.test(text))) return null
   const unscaled = BigInt(`0x${Buffer.from(text, 'latin1').toString('hex')}`)
   const { scale } = decimal
   const digits = String(unscaled).padStart(Math.min(scale, 200) + 1, '0')
@@ -122,7 +138,7 @@ export function checkDecimalDefault(type: AvroType, text: string): Verdict | nul
   return {
     rule: 'DECIMAL_DEFAULT_AS_TEXT',
     // The bytes of a deliberate amount can happen to be digits, as "d" is 1.00 and "2" is 0.50.
-    severity: /\.|^0+$/.test(text) ? 'unsafe' : 'doubtful',
+    severity: /[.=]|^0+$/.test(text) ? 'unsafe' : 'doubtful',
     problem: `a decimal's default is its bytes, so "${text}" is read as ${scale === 0 ? unscaled : amount}`,
     remedy: suggestDefault(type, text),
   }
@@ -135,6 +151,8 @@ function suggestDefault(type: AvroType, value: JsonValue): string {
       ? 'add "null" to the union'
       : 'make the type a union with "null", or change the default'
   const decimal = branches.find((branch) => decimalOf(branch) !== null)
+  if (decimal && typeof value === 'string' && PADDED_BASE64.test(value))
+    return `for the bytes that this base64 stands for, write "default": "${toEscapes(Buffer.from(value, 'base64').toString('hex'))}"`
   const amount = typeof value === 'string' || isNumber(value) ? String(value) : ''
   const spelling = decimal && spellDecimal(decimal, amount)
   if (spelling !== undefined) return `for the amount ${amount}, write "default": "${spelling}"`
@@ -157,7 +175,11 @@ function spellDecimal(type: AvroType, amount: string): string | undefined {
   const size = type.kind === 'fixed' ? type.size : neededBytes
   if (size < neededBytes || size > 200) return undefined
   const hex = BigInt.asUintN(8 * size, unscaled).toString(16)
-  return hex.padStart(2 * size, '0').replaceAll(/../g, String.raw`\u00$&`)
+  return toEscapes(hex.padStart(2 * size, '0'))
+}
+
+function toEscapes(hex: string): string {
+  return hex.replaceAll(/../g, String.raw`\u00$&`)
 }
 
 function isNumber(value: JsonValue): value is number | ExactNumber {

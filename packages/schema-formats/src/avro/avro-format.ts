@@ -13,6 +13,7 @@ export { describeMismatch } from './avro-incompatibilities.ts'
 export { collectAvroNames, parseAvro } from './avro-parser.ts'
 export { type Resolution, resolveAvro } from './avro-resolution.ts'
 export { compareLogicalTypes } from './logical-type-change.ts'
+export { doubtAboutDays, doubtAboutTime, doubtAboutTimestamp, type TimeDoubt } from './time-doubt.ts'
 export { branchName, describeType, isNamed, formatShortList } from './avro-type.ts'
 export type {
   AvroCollection,

@@ -86,6 +86,12 @@ export function decimalOf(type: AvroType): { readonly precision: number; readonl
   return meaning?.kind === 'decimal' ? meaning : null
 }
 
+/** The kind and unit of a time, as Avro or Kafka Connect declares it. */
+export function timeOf(type: AvroType): Extract<Meaning, { unit: string }> | null {
+  const meaning = meaningOf(type)
+  return meaning !== undefined && 'unit' in meaning ? meaning : null
+}
+
 type Effect = LogicalTypeChange['effect'] | null
 
 function effectBetween(wanted: Meaning, written: Meaning): Effect {

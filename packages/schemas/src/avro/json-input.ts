@@ -16,6 +16,7 @@ import {
   branchName,
   checkDecimalDefault,
   describeType,
+  doubtAboutTime,
   formatShortList,
 } from '@millrace/schema-formats/avro'
 import { describeFloat, type FloatKind, roundingOfText, roundingWarning } from '../float-rounding.ts'
@@ -32,7 +33,6 @@ import {
 import { logicalTypeOf } from './logical-type.ts'
 import { isLong } from './long.ts'
 import { DEPTH_MAX, RecordLimits } from './record-limits.ts'
-import { doubtAboutConnectTime } from './time-doubt.ts'
 import { ValueError } from './value-error.ts'
 import { TOP_LEVEL_FIELD, type RawBranch } from './value-style.ts'
 
@@ -222,9 +222,8 @@ class JsonToAvro {
       this.warnings.push(
         `${at} is a decimal without a logicalType, so its text is taken for its bytes, not for an amount`,
       )
-    const doubt = isNumber(json)
-      ? doubtAboutConnectTime(type.properties['connect.name'], Number(String(json)))
-      : undefined
+    if (!isNumber(json)) return
+    const doubt = doubtAboutTime(type, Number(String(json)))
     if (doubt?.isCertain === true) throw new ValueError(`${String(json)} is implausible: ${doubt.problem}`)
     if (doubt) this.warnings.push(`${at}: ${doubt.problem}`)
   }

@@ -1,8 +1,12 @@
 /** Converts between Avro's logical types and raw values of their underlying types. Must match avro-inference.ts. */
-import type { AvroType } from '@millrace/schema-formats/avro'
+import {
+  type AvroType,
+  doubtAboutDays,
+  doubtAboutTimestamp,
+  type TimeDoubt,
+} from '@millrace/schema-formats/avro'
 import { encodeDecimal, decodeDecimal, type DecimalType } from './decimal.ts'
 import { formatDate, parseEpochDays, parseTimeOfDay, parseTimestamp, formatTimestamp } from './iso-time.ts'
-import { doubtAboutDays, doubtAboutTimestamp, type TimeDoubt } from './time-doubt.ts'
 import { builtInTypeOf, ValueError } from './value-error.ts'
 
 /** A logical type's conversions. An omitted member behaves as in the underlying type. */

@@ -1,5 +1,7 @@
 /** Recognizes numbers that are given as a date or a timestamp, but have another unit or are a date's digits. */
 import { looksLikeSeconds } from '@millrace/base'
+import type { AvroType } from './avro-type.ts'
+import { timeOf } from './logical-type-change.ts'
 
 export interface TimeDoubt {
   /** A sentence that does not quote the number. */
@@ -26,22 +28,16 @@ const SHORT_DATE = new RegExp(String.raw`^(?:\d\d${MONTH}${DAY}|${YEAR}${MONTH}|
 /** 20241231 and 20241231235959. */
 const LONG_DATE = new RegExp(String.raw`^${YEAR}${MONTH}${DAY}(?:[0-2]\d[0-5]\d[0-5]\d)?$`)
 const UNITS = ['seconds', 'milliseconds', 'microseconds', 'nanoseconds']
-const CONNECT_DATES = new Set<unknown>(['org.apache.kafka.connect.data.Date', 'io.debezium.time.Date'])
-/** The digits of a second that each timestamp has. */
-const CONNECT_TIMESTAMPS = new Map<unknown, number>([
-  ['org.apache.kafka.connect.data.Timestamp', 3],
-  ['io.debezium.time.Timestamp', 3],
-  ['io.debezium.time.MicroTimestamp', 6],
-  ['io.debezium.time.NanoTimestamp', 9],
-])
+const DIGITS_OF_UNITS: Readonly<Record<string, number>> = { ms: 3, us: 6, ns: 9 }
 
-/** @param name the type's `connect.name` */
-export function doubtAboutConnectTime(name: unknown, count: number): TimeDoubt | undefined {
-  if (CONNECT_DATES.has(name)) return doubtAboutDays(count)
-  const digits = CONNECT_TIMESTAMPS.get(name)
-  const doubt = digits === undefined ? undefined : doubtAboutTimestamp(count, digits)
-  // A time early in 1970 has no other form in this type, so its count must stay possible.
-  return doubt && { ...doubt, isCertain: false }
+/** Checks a count for a type that its logical type or its `connect.name` makes a date or a timestamp. */
+export function doubtAboutTime(type: AvroType, count: number): TimeDoubt | undefined {
+  const time = timeOf(type)
+  if (time?.unit === 'days') return doubtAboutDays(count)
+  if (time?.kind.endsWith('timestamp') !== true) return undefined
+  const doubt = doubtAboutTimestamp(count, DIGITS_OF_UNITS[time.unit]!)
+  // Without a logical type, a time early in 1970 has no form as text, so its count must stay possible.
+  return doubt && { ...doubt, isCertain: doubt.isCertain && time.isStandard }
 }
 
 export function doubtAboutDays(days: number): TimeDoubt | undefined {
