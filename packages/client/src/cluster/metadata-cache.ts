@@ -153,6 +153,8 @@ export class MetadataCache {
     // Change the array in place. A response can have a hint for each partition, and a copy for each would take quadratic time.
     const partitions = known.partitions as PartitionMetadata[]
     partitions[partition] = { ...current, leader, leaderEpoch, shardPort: 0 }
+    // Callers cache what they derive from a topic by its identity.
+    this.#topics.set(topic, { ...known })
     this.#version++
     return true
   }

@@ -113,6 +113,14 @@ describe('metadata cache', () => {
     expect(leaders(cache)).toEqual([[2, 6]])
   })
 
+  it('replaces the topic after a leader hint, because callers cache what they derive from it', () => {
+    const cache = new MetadataCache()
+    cache.update(answer(FIRST, [[1, 5]]))
+    const before = cache.topic('flights')
+    cache.applyLeaderHint({ topic: 'flights', partition: 0, leader: nodeId(2), leaderEpoch: leaderEpoch(6) })
+    expect(cache.topic('flights')).not.toBe(before)
+  })
+
   it('finds partitions in order whatever order they came in', () => {
     const shuffled = answer(FIRST, [
       [1, 1],
