@@ -240,11 +240,7 @@ export class Commits {
     const offsets = [...sent].map(([owned, { offset, leaderEpoch, metadata: fields, sequence }]) => {
       assert(owned.isStarted, 'a commit names a partition that the member does not read')
       assert(sequence > owned.settledSequence, 'an older commit would replace a newer one')
-      const metadata = formatCommitMetadata({
-        ...fields,
-        topic: topicTag(this.#topics.clusterId, owned.topicId),
-        known: this.#topics.summary?.forCommit(owned.topic),
-      })
+      const metadata = formatCommitMetadata({ ...fields, ...this.#topics.commitFieldsOf(owned) })
       return { ...toTopicPartition(owned), topicId: owned.topicId, offset, leaderEpoch, metadata }
     })
     this.#send(

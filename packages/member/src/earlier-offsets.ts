@@ -51,8 +51,7 @@ export class EarlierOffsets {
   /**
    * Chooses where to start reading a partition that has no committed offset. Without a summary that shows it to be new, the
    * partition is probably new if the group has committed offsets for its topic, or for other topics of the same pattern.
-   * That is only a guess, so reading then starts a
-   * short time in the past, rather than at the beginning of a possibly long log.
+   * That is only a guess, so reading then starts a short time in the past, rather than at the beginning of a possibly long log.
    */
   chooseStart(partition: OwnedPartition): 'beginning' | 'default' | { readonly agoMs: number } {
     const { topic, topicId } = partition
@@ -92,7 +91,7 @@ export class EarlierOffsets {
     this.#matchCount ??= this.#watch.subscribed.filter(
       (each) => pattern(each) && !named.includes(each) && this.#hasOffsets(each),
     ).length
-    return this.#summaries.isNewMatch(pattern.source, this.#matchCount)
+    return this.#summaries.isNewMatch(pattern.source, topic, this.#matchCount)
   }
 
   #fetchOffsets(): void {

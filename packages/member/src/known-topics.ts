@@ -1,10 +1,11 @@
 /**
- * What a member with `from: 'end'` found when it started: each named topic's partition count, and how many topics matched its
+ * What a member with `from: 'end'` found when it started: each named topic's partition count, and which topics matched its
  * pattern. Whatever was created later must be read from its beginning, but a member that starts later can't tell that it is new.
  * So members leave this summary in their commit metadata. In the consumer protocol they also append it to their member id, because
  * a group that waits for its only topic has nothing to commit.
  *
- * The text is a list of entries with `~` between them. An entry is `NAME_HASH.ID_HASH.COUNT`, and `ID_HASH` may be empty.
+ * The text is a list of entries with `~` between them. An entry is `NAME_HASH.ID_HASH.COUNT`, and `ID_HASH` may be empty. A
+ * pattern's entry counts the matching topics, and has a Bloom filter of their names in place of `ID_HASH`.
  */
 import { getOrInsert, ZERO_UUID } from '@millrace/base'
 import type { TopicPartition, Uuid } from '@millrace/base'
@@ -21,6 +22,11 @@ const SEPARATOR = '~'
 const ENTRY = /^(\w+)\.(\w*)\.(\d{1,9})$/
 /** Keeps member ids and commit metadata short. Missing topics are listed first. */
 const ENTRIES_MAX = 8
+const FILTER = /^[\da-f]{1,64}$/
+const FILTER_BITS = 251
+const FILTER_HASHES = 6
+/** With more topics than this, the filter takes over one in a thousand new topics for a known one. */
+const FILTER_TOPICS_MAX = 16
 
 /** This member's summary. */
 export class OwnTopicSummary {
@@ -34,14 +40,14 @@ export class OwnTopicSummary {
     this.#states = states
     const exists = (topic: string): boolean => (states.get(topic)?.partitionCount ?? 0) > 0
     const named = new Set(topics)
-    const matching = [...states.keys()].filter(
-      (topic) => !named.has(topic) && exists(topic) && pattern?.(topic),
-    )
+    const matching = [...states.keys()].filter((topic) => exists(topic) && pattern?.(topic))
+    const filter = matching.reduce((bits, topic) => bits | filterBitsOf(topic), 0n).toString(16)
+    const unnamed = matching.filter((topic) => !named.has(topic))
     const ofPattern =
-      pattern?.source === undefined ? [] : [`${patternHash(pattern.source)}..${matching.length}`]
+      pattern?.source === undefined ? [] : [`${patternHash(pattern.source)}.${filter}.${unnamed.length}`]
     const missing = topics.filter((topic) => !exists(topic))
     this.#awaited = [...ofPattern, ...missing.map((topic) => this.#entryOf(topic))].slice(0, ENTRIES_MAX)
-    this.#existing = [...topics.filter(exists), ...matching]
+    this.#existing = [...topics.filter(exists), ...unnamed]
   }
 
   appendTo(memberId: string): string {
@@ -84,12 +90,23 @@ export class GroupTopicSummaries {
   }
 
   /**
-   * Whether a matching topic without offsets is new. It is if the group has offsets for as many matching topics as a member with
-   * the same pattern found at its start.
+   * Whether a matching topic without offsets is new. It is if a member with the same pattern did not find it at its start. If that
+   * member's filter is too full to tell, it is enough that the group has offsets for as many topics as the member found.
    */
-  isNewMatch(source: string, topicsWithOffsets: number): boolean {
-    return this.#entries.get(patternHash(source))?.some(({ count }) => count <= topicsWithOffsets) === true
+  isNewMatch(source: string, topic: string, topicsWithOffsets: number): boolean {
+    const bits = filterBitsOf(topic)
+    const isNewFor = ({ idHash: filter, count }: Entry): boolean =>
+      (FILTER.test(filter) && (BigInt(`0x${filter}`) & bits) !== bits) ||
+      (count > FILTER_TOPICS_MAX && count <= topicsWithOffsets)
+    return this.#entries.get(patternHash(source))?.some(isNewFor) === true
   }
+}
+
+function filterBitsOf(topic: string): bigint {
+  let bits = 0n
+  for (let seed = 0; seed < FILTER_HASHES; seed++)
+    bits |= 1n << BigInt(Number.parseInt(topicHash(`${seed} ${topic}`), 36) % FILTER_BITS)
+  return bits
 }
 
 function idHashOf(topicId: Uuid): string {

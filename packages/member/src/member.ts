@@ -7,7 +7,7 @@
  * Must not know: sockets, messages, promises, wall time.
  */
 import { assert, type LeaderEpoch, partitionName, type TopicPartition } from '@millrace/base'
-import { formatCommitMetadata, topicTag } from '@millrace/protocol'
+import { formatCommitMetadata } from '@millrace/protocol'
 import { ClassicProtocol } from './classic/classic-protocol.ts'
 import { Commits } from './commits.ts'
 import type { MemberConfig } from './config.ts'
@@ -182,7 +182,7 @@ export class Member {
     const partition = this.#owned.get(partitionName(read))!
     return {
       leaderEpoch: partition.epochAt(offset, read),
-      metadata: formatCommitMetadata({ topic: topicTag(this.#topics.clusterId, partition.topicId) }),
+      metadata: formatCommitMetadata(this.#topics.commitFieldsOf(partition)),
     }
   }
 

@@ -4,7 +4,7 @@
  */
 import { getOrInsert, partitionName, ZERO_UUID } from '@millrace/base'
 import type { TopicPartition, Uuid } from '@millrace/base'
-import { ErrorCode } from '@millrace/protocol'
+import { type CommitMetadata, ErrorCode, topicTag } from '@millrace/protocol'
 import type { MemberFailure } from './effect.ts'
 import type { TopicState } from './event.ts'
 import { OwnTopicSummary } from './known-topics.ts'
@@ -76,6 +76,11 @@ export class TopicWatch {
     if (this.#markedNew.has(partitionName({ topic, partition }))) return true
     const first = this.#initialStates?.get(topic)
     return first === undefined || partition >= first.partitionCount || this.isRecreated(topic, first.topicId)
+  }
+
+  /** What the commit metadata of an owned partition says about the member's topics. */
+  commitFieldsOf({ topic, topicId }: { topic: string; topicId: Uuid }): CommitMetadata {
+    return { topic: topicTag(this.clusterId, topicId), known: this.summary?.forCommit(topic) }
   }
 
   /** Records which partitions the group leader saw being created, possibly before this member joined. */

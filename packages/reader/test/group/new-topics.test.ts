@@ -1,6 +1,7 @@
 /** With `from: 'end'`, old records are skipped, but none of a topic or partition that was created after the consumer started. */
 import { describe, expect, it } from 'vitest'
 import { inSimulation, sorted } from '../../../handlers/test/run/run-rig.ts'
+import { Producer } from '../../../producer-client/src/index.ts'
 
 const ALL = ['0', '1', '2', '3']
 
@@ -68,6 +69,44 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
         await expectSeen(ALL)
       }),
   )
+
+  it('skips nothing of a matching topic that has replaced another while it was stopped', () =>
+    scenario(async ({ admin, start, create, expectSeen }) => {
+      await admin.createTopics([{ name: 'last' }])
+      await (await start(/^(la|ord)/, protocol)).close()
+      await admin.deleteTopics(['last'])
+      await create('late')
+      await start(/^(la|ord)/, protocol)
+      await expectSeen(ALL)
+    }))
+
+  it('skips the old records of a matching topic whose offsets were deleted', () =>
+    scenario(async ({ sim, admin, producer, start, create, expectSeen }) => {
+      await admin.createTopics([{ name: 'last' }])
+      await producer.send('last', { value: 'older', timestamp: 1 })
+      const first = await start(/^(la|ord)/, protocol)
+      await create('late')
+      await sim.sleep(70_000)
+      await first.close()
+      await admin.deleteGroupOffsets('billing', [{ topic: 'last', partition: 0 }])
+      await start(/^(la|ord)/, protocol)
+      await expectSeen(ALL)
+    }))
+
+  it('skips nothing of a topic created while it was stopped, if it commits in transactions', () =>
+    scenario(async ({ sim, consumer, send, start, create, expectSeen }) => {
+      const first = consumer({ groupProtocol: protocol, sessionTimeoutMs: undefined })
+      const reader = first.subscribe(['orders', 'late'], { from: 'end', commit: 'manual' })
+      await reader.connect()
+      await send('orders', ['0'])
+      await using producer = new Producer({ bootstrap: sim.bootstrap, transactionalId: 'billing' })
+      const { value: message } = await reader.messages().next()
+      await producer.transaction((transaction) => transaction.addOffsets(reader.offsets(message)))
+      await first.close()
+      await create('late')
+      await start(['orders', 'late'], protocol)
+      await expectSeen(ALL)
+    }))
 
   it('skips nothing of partitions added while it was stopped', () =>
     scenario(async ({ sim, admin, start, send, expectSeen }) => {
