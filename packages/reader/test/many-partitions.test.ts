@@ -1,4 +1,5 @@
 /** The work for a batch, a commit or a failure does not grow with the number of partitions. These tests count operations. */
+import { offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { afterEach, expect, it, vi } from 'vitest'
 import { OwnedPartition } from '../../member/src/owned-partition.ts'
@@ -54,6 +55,29 @@ it('a backlog in a few partitions is fetched without naming the others each time
   const sizes = cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions.length)
   expect(sizes.length).toBeGreaterThanOrEqual(30)
   expect(sizes.filter((size) => size > 1).length).toBeLessThan(5)
+  await consumer.close()
+})
+
+it('waits at the broker for a backlog that is not ready, as in tiered storage', async () => {
+  const rig = await filled(0)
+  const { cluster } = rig
+  cluster.intercept('Fetch', async ({ topics, maxWaitMs }) => {
+    await new Promise<void>((resolve) => cluster.env.timers.after(1 + maxWaitMs, resolve))
+    const pending = { highWatermark: offset(9), lastStableOffset: offset(9), records: new Uint8Array() }
+    return {
+      responses: topics.map(({ topic, topicId, partitions }) => ({
+        topic,
+        topicId,
+        partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, ...pending })),
+      })),
+    }
+  })
+  const consumer = rig.consumer()
+  const reader = consumer.read('flights', { from: { offset: 0 } })
+  await cluster.until(reader.connect())
+  void reader.messages().next()
+  await cluster.advance(3000)
+  expect(cluster.requests('Fetch').length).toBeLessThan(40)
   await consumer.close()
 })
 

@@ -338,7 +338,7 @@ export class Fetcher {
 
   /** Never rejects: failures are recorded in the cursors. */
   async #fetch(
-    { endpoint, requests, targets, isExtra }: LeaderFetch,
+    { endpoint, requests, targets, isPartial, isExtra }: LeaderFetch,
     maxBytes: number,
     waitMsMax: number,
   ): Promise<void> {
@@ -375,6 +375,9 @@ export class Fetcher {
       onAnswered?.(responses.firstWithRecords !== undefined)
       this.#outcomes.onResponse(targets, response, responses, memory)
       this.#maybeRefreshQuietLeader(requests, responses)
+      // A backlog may not be ready, as in tiered storage. Partial fetches don't wait, so repeating them would be a busy loop.
+      if (isPartial && responses.firstWithRecords === undefined && targets.every(isBehind))
+        requests.fullFetchAtMs = -Infinity
     } catch (error) {
       if (signal.aborted) return
       this.#outcomes.onFetchFailed(targets, error as Error)
@@ -428,6 +431,10 @@ function isCommittedOnceFound({ seekCount, startsNearEnd }: PartitionCursor): bo
 function nextFullFetchAtMs(partitionCount: number, sentAtMs: number, nowMs: number): number {
   const { min, max } = FULL_FETCH_PAUSE_MS
   return nowMs + Math.min(max * partitionCount, Math.max(min * partitionCount, 10 * (nowMs - sentAtMs)))
+}
+
+function isBehind({ cursor }: FetchTarget): boolean {
+  return cursor.fetchOffset < cursor.readableEnd
 }
 
 function countOrdinaryFetches({ inFlight, hasExtraFetch }: LeaderRequests): number {
