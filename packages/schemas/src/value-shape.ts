@@ -9,6 +9,8 @@ export type ValueShape =
   | { readonly kind: ScalarKind }
   /** `isSinglePrecision` is absent for JSON Schema, whose numbers have any precision. */
   | { readonly kind: 'float'; readonly isSinglePrecision?: boolean }
+  /** An integer with `unitsPerSecond` is a time of day, counted from midnight. */
+  | { readonly kind: 'integer'; readonly unitsPerSecond?: number }
   | { readonly kind: 'enum'; readonly symbols: readonly string[] }
   | { readonly kind: 'array'; readonly items: ValueShape }
   | { readonly kind: 'map'; readonly values: ValueShape }
@@ -19,7 +21,6 @@ export type ValueShape =
 type ScalarKind =
   | 'null'
   | 'boolean'
-  | 'integer'
   | 'decimal'
   | 'string'
   | 'bytes'
@@ -36,6 +37,8 @@ interface RecordShape {
   readonly otherFields: ValueShape | null
   /** For Protobuf: an omitted field without `implicitJson` is unset, which JSON input may also write as null. */
   readonly omitsNull?: true
+  /** For `confluent.type.Decimal`: `value` is the unscaled number in base64, and `scale` the number of its decimals. */
+  readonly isDecimal?: boolean
 }
 
 interface UnionShape {

@@ -33,7 +33,7 @@ export function jsonConditionOf(filter: string): JsonCondition | null {
     steps.push(name ?? single ?? double ?? (every === undefined ? Number(index) : WILDCARD))
     rest = rest.slice(all.length)
   }
-  if (steps.length > 0 && rest.trim() === '') return anyAt(steps, ({ isUnset }) => isUnset !== true)
+  if (steps.length > 0 && rest.trim() === '') return anyAt(steps, ({ isOmitted }) => isOmitted !== true)
   const [, operator, wanted] = COMPARISON.exec(rest) ?? []
   if (steps.length === 0 || operator === undefined || wanted === undefined)
     throw new FilterError(
@@ -82,8 +82,9 @@ function createComparison(operator: string, wanted: Literal): (found: TypedValue
     case '>=':
       return (found) => wanted.order(found) >= 0
     case '~':
-      return ({ value, isUnset }) =>
-        isUnset !== true && textOf(value).toLowerCase().includes(wanted.text.toLowerCase())
+      return ({ value, isOmitted }) =>
+        !(isOmitted === true && value === null) &&
+        textOf(value).toLowerCase().includes(wanted.text.toLowerCase())
     case '!=':
       return (found) => !wanted.isEqualTo(found)
     default:

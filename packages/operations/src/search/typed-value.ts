@@ -2,6 +2,9 @@
 import { isObject, readJson } from '@millrace/base'
 import type { ValueShape } from '@millrace/schemas/tools'
 
+/** Converting bytes to digits takes more than linear time. */
+const DECIMAL_BYTES_MAX = 1000
+
 export const WILDCARD = Symbol('[*]')
 export type PathSegment = string | number | typeof WILDCARD
 
@@ -9,8 +12,8 @@ export interface TypedValue {
   readonly value: unknown
   /** Undefined if no schema describes the value. */
   readonly shape: ValueShape | undefined
-  /** Set for a Protobuf field that has no value. It compares as null. */
-  readonly isUnset?: true
+  /** Set for a Protobuf field that the record omits. Its value is then its default, or null. */
+  readonly isOmitted?: true
 }
 
 /** A JSON number as it was written, because it may have more digits than a double holds. */
@@ -42,7 +45,16 @@ export function printValue(value: unknown): string {
 export function valuesAt(root: TypedValue, path: readonly PathSegment[]): TypedValue[] {
   let found = [root]
   for (const step of path) found = found.flatMap((parent) => childrenOf(parent, step))
-  return found.map(selectBranch)
+  return found.map((each) => unpackDecimal(selectBranch(each)))
+}
+
+function unpackDecimal(typed: TypedValue): TypedValue {
+  if (typed.shape?.kind !== 'record' || typed.shape.isDecimal !== true || !isObject(typed.value)) return typed
+  const { value = '', scale = 0 } = typed.value as { value?: string; scale?: number }
+  const bytes = Buffer.from(value, 'base64')
+  if (bytes.length > DECIMAL_BYTES_MAX) return typed
+  const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`))
+  return { value: `${unscaled}e${-scale}`, shape: { kind: 'decimal' } }
 }
 
 function childrenOf(parent: TypedValue, step: PathSegment): TypedValue[] {
@@ -70,8 +82,9 @@ function membersOf({ value, shape }: TypedValue, step: PathSegment): TypedValue[
     if (Object.hasOwn(value, name))
       return [{ value: members[name], shape: field?.shape ?? shape.otherFields ?? undefined }]
     if (field === undefined) return []
-    if (field.implicitJson !== null) return [{ value: parseValue(field.implicitJson), shape: field.shape }]
-    return shape.omitsNull === true ? [{ value: null, shape: undefined, isUnset: true }] : []
+    if (field.implicitJson !== null)
+      return [{ value: parseValue(field.implicitJson), shape: field.shape, isOmitted: true }]
+    return shape.omitsNull === true ? [{ value: null, shape: undefined, isOmitted: true }] : []
   })
 }
 

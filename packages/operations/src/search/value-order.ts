@@ -24,12 +24,14 @@ export class Literal {
   readonly #isNumber: boolean
   readonly #decimal: Decimal | null
   readonly #instant: Instant | null
+  readonly #secondOfDay: number
 
   constructor(value: unknown) {
     this.text = textOf(value)
     this.#isNumber = isNumber(value)
     this.#decimal = parseDecimal(this.text)
-    this.#instant = parseInstant(this.text)
+    this.#instant = this.#isNumber ? instantOfCount(this.text) : parseInstant(this.text)
+    this.#secondOfDay = parseTimeOfDay(this.text)
   }
 
   /** A string equals only the same text, so that "007" is not 7. */
@@ -42,6 +44,8 @@ export class Literal {
     const { value, shape } = typed
     if (typeof value !== 'string' && !isNumber(value)) return Number.NaN
     const text = textOf(value)
+    if (shape?.kind === 'integer' && shape.unitsPerSecond !== undefined && this.#decimal === null)
+      return compare(Number(text), Math.round(this.#secondOfDay * shape.unitsPerSecond))
     if (isTime(typed)) {
       const instant = parseInstant(text)
       if (instant && this.#instant)
@@ -108,6 +112,21 @@ function parseInstant(text: string): Instant | null {
   const [, date, minute = '00:00', seconds = '0', zone = 'Z'] = INSTANT.exec(text) ?? []
   const minuteMs = Date.parse(`${date}T${minute}${zone.toUpperCase().replace(/(\d\d)(\d\d)/, '$1:$2')}`)
   return date === undefined || Number.isNaN(minuteMs) ? null : { minuteMs, seconds: Number(seconds) }
+}
+
+/** Reads seconds, milliseconds, microseconds or nanoseconds since 1970. From 1973 on, the number of digits tells them apart. */
+function instantOfCount(text: string): Instant | null {
+  if (!/^\d{9,20}$/.test(text)) return null
+  const fractionDigits = 3 * Math.floor((text.length - 9) / 3)
+  const whole = Number(text.slice(0, text.length - fractionDigits))
+  const seconds = Number(`${whole % 60}.${text.slice(text.length - fractionDigits)}`)
+  return { minuteMs: (whole - (whole % 60)) * 1000, seconds }
+}
+
+/** NaN for other text. */
+function parseTimeOfDay(text: string): number {
+  const [, hours, minutes, seconds = 0] = /^(\d\d?):(\d\d)(?::(\d\d(?:\.\d+)?))?$/.exec(text) ?? []
+  return Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)
 }
 
 function compare<T extends number | string>(one: T, other: T): number {

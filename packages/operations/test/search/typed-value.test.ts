@@ -31,25 +31,26 @@ const avro = await record(
     parts: { type: 'array', items: avroRecord('Part', { count: 'long' }) },
     price: ['null', { type: 'bytes', logicalType: 'decimal', precision: 30, scale: 2 }],
     day: { type: 'int', logicalType: 'date' },
+    opens: { type: 'int', logicalType: 'time-millis' },
     either: ['int', 'long'],
     way: [avroRecord('Card', { fee: 'int' }), avroRecord('Cash', { fee: 'int' })],
   }),
   `{"cents":1250,"id":9007199254740993,"paid":false,"code":"007","note":"","weight":0.1,"tip":null,
     "at":"2024-12-31T23:00:00.000001Z","parts":[{"count":0},{"count":10}],"price":"12345678901234567890.30",
-    "day":"2024-12-31","either":{"long":7},"way":{"Cash":{"fee":3}}}`,
+    "day":"2024-12-31","opens":"09:30:00.5","either":{"long":7},"way":{"Cash":{"fee":3}}}`,
 )
 const protobuf = await record(
   'PROTOBUF',
-  `syntax = "proto3"; import "google/protobuf/timestamp.proto";
+  `syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "confluent/type/decimal.proto";
   message Order {
     message Part { int64 count = 1; }
     enum State { NEW = 0; PAID = 1; }
     int64 cents = 1; uint64 id = 2; bool paid = 3; string code = 4; string note = 5; float weight = 6; optional int64 tip = 7;
     google.protobuf.Timestamp at = 8; repeated Part parts = 9; State state = 10; sint64 order_total = 11; Part main = 12;
-    map<string, int64> stock = 13; double ratio = 14;
+    map<string, int64> stock = 13; double ratio = 14; confluent.type.Decimal price = 15;
   }`,
   `{"cents":1250,"id":9007199254740993,"code":"007","weight":0.1,"at":"2024-12-31T23:00:00.000001Z",
-    "parts":[{},{"count":10}],"orderTotal":-20,"stock":{"pens":100},"ratio":"Infinity"}`,
+    "parts":[{},{"count":10}],"orderTotal":-20,"stock":{"pens":100},"ratio":"Infinity","price":{"value":"+zI=","scale":2}}`,
 )
 
 describe('a JSON condition', () => {
@@ -64,7 +65,7 @@ describe('a JSON condition', () => {
     ['$.id > 9007199254740992', true],
     ['$.paid = false', true],
     ['$.paid != true', true],
-    ['$.paid', true],
+    ['$.cents', true],
     ['$.code = 007', true],
     ['$.code = 7', false],
     ['$.note = ""', true],
@@ -80,6 +81,9 @@ describe('a JSON condition', () => {
     ['$.at < 2025-01-01', true],
     ['$.at >= 2024-12', true],
     ['$.at > 5', false],
+    ['$.at > 1735686000', true],
+    ['$.at < 1735686000001', true],
+    ['$.at = 1735686000000001', true],
     ['$.parts[0].count = 0', true],
     ['$.parts[*].count > 9', true],
     ['$.parts[0][*] = 0', true],
@@ -96,6 +100,10 @@ describe('a JSON condition', () => {
     ['$.price < 12345678901234567890.31', true],
     ['$.day = 2024-12-31', true],
     ['$.day < 2024-12-31T00:00:01Z', true],
+    ['$.opens > 9:30', true],
+    ['$.opens = 09:30:00.5', true],
+    ['$.opens = 34200500', true],
+    ['$.opens > 12:00', false],
     ['$.either > 6', true],
     ['$.either.long = 7', true],
     ['$.either.int', false],
@@ -114,6 +122,10 @@ describe('a JSON condition', () => {
     ['$.stock.inks = 0', false],
     ['$.ratio > 1e300', true],
     ['$.tip', false],
+    ['$.paid', false],
+    ['$.price = -12.3', true],
+    ['$.price > -12.29', false],
+    ['$.price.scale = 2', true],
     ['$.tip ~ null', false],
     ['$.main = null', true],
     ['$.main.count = 0', false],

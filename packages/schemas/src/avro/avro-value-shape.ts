@@ -4,7 +4,7 @@ import { type AvroType, branchName, parseAvro } from '@millrace/schema-formats/a
 import { cachedShapes, lazyField, type SchemaShapes, singleShape, type ValueShape } from '../value-shape.ts'
 import { logicalTypeOf } from './logical-type.ts'
 
-const TEMPORAL_KIND = /^(?:date|timestamp|local-timestamp|time)/
+const TEMPORAL_KIND = /^(?:date|timestamp|local-timestamp)/
 
 export function avroShapes(writer: SchemaSource): SchemaShapes {
   const shapeOf = cachedShapes((type: AvroType): ValueShape => {
@@ -28,11 +28,12 @@ export function avroShapes(writer: SchemaSource): SchemaShapes {
 }
 
 function scalarShapeOf(type: Exclude<AvroType, { kind: 'union' }>): ValueShape {
-  const { isDecimal, text } = logicalTypeOf(type)
+  const { isDecimal, text, parseTime, unitNs } = logicalTypeOf(type)
   if (isDecimal) return { kind: 'decimal' }
+  if (parseTime) return { kind: 'integer', unitsPerSecond: 1e9 / Number(unitNs) }
   if (text) {
     const kind = TEMPORAL_KIND.exec(type.properties['logicalType'] as string)?.[0] ?? 'string'
-    return { kind: kind as 'date' | 'timestamp' | 'local-timestamp' | 'time' | 'string' }
+    return { kind: kind as 'date' | 'timestamp' | 'local-timestamp' | 'string' }
   }
   if (type.kind === 'int' || type.kind === 'long') return { kind: 'integer' }
   if (type.kind === 'float' || type.kind === 'double')

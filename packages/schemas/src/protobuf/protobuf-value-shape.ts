@@ -40,7 +40,8 @@ export function protobufShapes(writer: SchemaSource): SchemaShapes {
       }
       return [field.jsonName, lazyField(() => fieldShapeOf(field), rest)] as const
     })
-    return { kind: 'record', fields: new Map(fields), otherFields: null, omitsNull: true }
+    const isDecimal = message.typeName === 'confluent.type.Decimal'
+    return { kind: 'record', fields: new Map(fields), otherFields: null, omitsNull: true, isDecimal }
   })
   const fieldShapeOf = (field: DescField): ValueShape => {
     const element = field.message
