@@ -29,6 +29,8 @@ export class TableProfile {
   readonly #columns: readonly ProfiledColumn[]
   #lastRow: CsvRow | null = null
   #rowsWithoutFirstCell = 0
+  /** The line of the first row, if that has no digit and no first cell, like a row of units. */
+  #bareFirstLine: number | null = null
   readonly #footer = new FooterFinder()
 
   constructor(layout: CsvLayout, mapping: ColumnMapping, options: CsvOptions) {
@@ -47,6 +49,8 @@ export class TableProfile {
 
   add(row: CsvRow): void {
     const { line, cells } = row
+    if (this.#lastRow === null && cells[0] === '' && !cells.some((cell) => /\d/.test(cell)))
+      this.#bareFirstLine = line
     this.#lastRow = row
     this.#footer.add(row)
     if (cells[0] === '') this.#rowsWithoutFirstCell += 1
@@ -117,7 +121,8 @@ export class TableProfile {
         ? firstText.cell
         : [],
     )
-    if (cells.length < 2 || new Set(cells).size === 1) return
+    const cellsMin = line === this.#bareFirstLine && this.#rowsWithoutFirstCell === 1 ? 1 : 2
+    if (new Set(cells).size < cellsMin) return
     throw badLineError(
       line,
       `has ${cells.slice(0, 3).map(quoteCell).join(', ')} in columns of numbers, so it looks like units or a second header`,

@@ -47,6 +47,7 @@ describe('a table without a schema', () => {
     ['totals', `${CLEAN}Total,,1235.49\n\n`, /line 4 .*totals.*--skip-lines last/],
     ['sums without a label', `${CLEAN},,1235.49\n`, /line 4 has the sum.*--skip-lines last/],
     ['units', 'a,b\nkg,EUR\n1,2\n3,4\n', /line 2 .*units.*--skip-lines 2/],
+    ['one unit', 'id,price,count\n,$,-\n1,2,3\n4,5,6\n', /line 2 .*units.*--skip-lines 2/],
     ['no header', '1,Ann\n2,Bob\n', /line 1 .*looks like data.*--columns/],
     ['a column twice', 'a,b,a\n1,2,3\n', /two columns for the field "a".*--ignore-column 3/],
     ['a long row', 'a,b\n"x\r\ny",1\nSmith, Ann,2\nz,3\n', /line 4 has 3 cells/],

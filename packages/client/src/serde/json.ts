@@ -204,6 +204,7 @@ class JsonCodec implements SerdeValidation<unknown> {
         `${fieldPattern(invalid)} of a JSON record is not valid UTF-8, and is read with U+FFFD in place of the invalid bytes`,
       )
     }
+    if (this.#hasTypes) this.#warnOfRounding(flagged, output)
     if (this.#warnsOfBigint)
       for (const { path, isNumber } of flagged.integers)
         if (!isNumber)
@@ -212,6 +213,18 @@ class JsonCodec implements SerdeValidation<unknown> {
               "To choose, give the serde { bigNumbers: 'bigint' }, 'string' or 'round'",
           )
     return output
+  }
+
+  /** A schema such as `z.coerce.number()` accepts a `bigint`, and makes another number of it. */
+  #warnOfRounding({ integers }: FlaggedJson, output: unknown): void {
+    for (const { path, exact, isNumber } of integers) {
+      const part = partAt(output, path)
+      if (isNumber || typeof part !== 'number' || (Number.isInteger(part) && BigInt(part) === exact)) continue
+      this.#warn(
+        `${fieldPattern(path)} of a JSON record is an integer that a number can't hold, and the schema changes it to a number. ` +
+          "Use z.bigint() in the schema, or give the serde { bigNumbers: 'round' }",
+      )
+    }
   }
 
   /** Whether the schema's output has nothing at the part's place, and no part of its type anywhere else. */

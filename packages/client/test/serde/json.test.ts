@@ -93,6 +93,14 @@ describe('reading', () => {
     expect(warnings).toEqual([expect.stringContaining('the key a.b twice')])
   })
 
+  it('warns if the schema itself turns a large id into a number', () => {
+    const { read, warnings } = rig(z.object({ id: z.coerce.number() }))
+    read(`{"id":${2n ** 60n}}`)
+    expect(warnings).toEqual([])
+    read(`{"id":${ID}}`)
+    expect(warnings).toEqual([expect.stringMatching(/^id .*changes it to a number/)])
+  })
+
   it('a number in the schema rejects a large id and names the remedies', () => {
     const schema = z.object({ id: z.number() })
     expect(() => rig(schema).read(`{"id":${ID}}`)).toThrow(/^id: .*z\.bigint\(\).*bigNumbers: 'round'/)
