@@ -12,9 +12,11 @@ const processWarnings = new Warnings(null)
 /** Warns through `process.emitWarning`, for a serde that no client is known to use. */
 export const warnProcess: Warn = (message) => processWarnings.warn(`serde:${message}`, message)
 
-/** Sends each of a serde's warnings once to the log of every client that uses the serde. */
+/** Sends each of a serde's warnings once to the log of every client that uses the serde at that time. */
 export class SerdeWarnings {
   readonly #messages = new Set<string>()
+  /** The messages that came while the serde had no client. */
+  readonly #unreported: string[] = []
   readonly #known = new WeakSet<Warnings>()
   /** The references are weak, because a serde usually outlives its clients. */
   readonly #clients = new Set<WeakRef<Warnings>>()
@@ -29,17 +31,27 @@ export class SerdeWarnings {
   readonly warn: Warn = (message) => {
     if (this.#messages.has(message) || this.#messages.size >= MESSAGES_MAX) return
     this.#messages.add(message)
-    if (this.#clients.size === 0) this.#withoutClient?.(message)
-    for (const client of this.#clients) client.deref()?.warn(`serde:${message}`, message)
+    for (const client of this.#clients) {
+      try {
+        if (client.deref() === undefined) this.#clients.delete(client)
+        else client.deref()!.warn(`serde:${message}`, message)
+      } catch {
+        // The log of a client that has ended may throw, as in an earlier simulation. That must not fail another client's record.
+        this.#clients.delete(client)
+      }
+    }
+    if (this.#clients.size > 0) return
+    this.#unreported.push(message)
+    this.#withoutClient?.(message)
   }
 
-  /** Reports the earlier and all later warnings to this client. */
+  /** Reports all later warnings to this client, and the earlier ones that no client has got. */
   reportTo(client: Warnings): void {
     if (this.#known.has(client)) return
     this.#known.add(client)
     for (const other of this.#clients) if (other.deref() === undefined) this.#clients.delete(other)
     this.#clients.add(new WeakRef(client))
-    for (const message of this.#messages) client.warn(`serde:${message}`, message)
+    for (const message of this.#unreported.splice(0)) client.warn(`serde:${message}`, message)
   }
 }
 

@@ -27,7 +27,7 @@ it('twenty workspaces share one thread, and none sees the schemas of another', a
   const clients = users.map((user) => new SchemaClient({ url: `http://127.0.0.1:${port}/${user}` }))
   const records = [{ key: null, value: Buffer.of(0, 0, 0, 0, 1, 0), headers: [] }]
   const shown = clients.map(async (client) => {
-    const [fields] = await client.decode('orders', records)
+    const [fields] = await client.decode('orders', records, '')
     await client.close()
     return fields?.value?.json
   })

@@ -99,8 +99,8 @@ it.each([
   ['map has returned nothing', source().map(() => undefined)],
   ['flatMap must return an array', source().flatMap(() => 'ab')],
   ['no tariff', source().filter(() => Promise.reject(new Error('no tariff')))],
-  ['field users holds a value of type Set', source().map(() => ({ users: new Set([1]) }))],
-  ['field cents holds NaN', source().map(() => ({ cents: NaN }))],
+  ['users: JSON would lose the content of this Set', source().map(() => ({ users: new Set([1]) }))],
+  ['cents: JSON would turn NaN into null', source().map(() => ({ cents: NaN }))],
   ['keyBy has returned null', source().keyBy('k', () => null)],
   ['keyBy must not be async', source().keyBy('k', async () => 'b')],
   [

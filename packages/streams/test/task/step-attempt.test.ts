@@ -43,7 +43,7 @@ it('calls onLate instead, and writes its output once', () =>
   withUncountable(async ({ sim, admin, start, values, warnings }) => {
     const onLate = async (record, output, { id, number }) => {
       await sim.sleep(1)
-      output.send(results, { key: record.key, value: { ...record, id } })
+      output.send(results, { key: record.key, value: { ...record, id, header: undefined } })
       if (number === 1) throw new Error('try again')
     }
     const run = start(billing, { onLate, retry: { backoffMs: 1 } })
