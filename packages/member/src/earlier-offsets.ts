@@ -86,12 +86,19 @@ export class EarlierOffsets {
   }
 
   #isNewMatch(topic: string): boolean {
-    const { pattern, topics: named } = this.#outbox.config
+    const { group, pattern, topics: named } = this.#outbox.config
     if (pattern?.source === undefined || named.includes(topic) || this.#hasOffsets(topic)) return false
     this.#matchCount ??= this.#watch.subscribed.filter(
       (each) => pattern(each) && !named.includes(each) && this.#hasOffsets(each),
     ).length
-    return this.#summaries.isNewMatch(pattern.source, topic, this.#matchCount)
+    if (this.#summaries.isNewMatch(pattern.source, topic, this.#matchCount)) return true
+    // While no topic has offsets, the group is only starting, and all its topics are old.
+    if (this.#matchCount > 0 && this.#summaries.hasFullFilter(pattern.source))
+      this.#outbox.warn(
+        'unknown-match',
+        `group ${group} has no offsets for topic ${topic} and maybe others, and can't tell whether they are new, so it starts at their end. If they were created while the group was stopped, reset their offsets to the beginning`,
+      )
+    return false
   }
 
   #fetchOffsets(): void {

@@ -100,6 +100,11 @@ export class GroupTopicSummaries {
       (count > FILTER_TOPICS_MAX && count <= topicsWithOffsets)
     return this.#entries.get(patternHash(source))?.some(isNewFor) === true
   }
+
+  /** Whether a member with this pattern found so many topics that its filter may take a new topic for a known one. */
+  hasFullFilter(source: string): boolean {
+    return this.#entries.get(patternHash(source))?.some(({ count }) => count > FILTER_TOPICS_MAX) === true
+  }
 }
 
 function filterBitsOf(topic: string): bigint {

@@ -80,6 +80,16 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       await expectSeen(ALL)
     }))
 
+  it('warns if it has too many topics to tell whether a matching one is new', () =>
+    scenario(async ({ admin, start, warnings }) => {
+      await admin.createTopics(Array.from({ length: 17 }, (_, at) => ({ name: `la${at}`, partitions: 1 })))
+      await (await start(/^la/, protocol)).close()
+      expect(warnings).toEqual([])
+      await admin.deleteGroupOffsets('billing', [{ topic: 'la3', partition: 0 }])
+      await start(/^la/, protocol)
+      expect(warnings.join()).toMatch(/no offsets for topic la3 .* reset their offsets/)
+    }))
+
   it('skips the old records of a matching topic whose offsets were deleted', () =>
     scenario(async ({ sim, admin, producer, start, create, expectSeen }) => {
       await admin.createTopics([{ name: 'last' }])
