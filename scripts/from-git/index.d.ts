@@ -7022,7 +7022,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
    * Resolves when the reader has ended and the sink has finished. Rejects if the reader, `map` or a stream fails. The reader then
    * continues at the first message that was not written.
    *
-   * @example `await reader.pipeTo(createWriteStream('orders.jsonl'), { map: ({ value }) => JSON.stringify(value) + '\n' })`
+   * @example `await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })`
    */
   pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /** Continues from another position, and drops the partition's prefetched records. */
