@@ -1,6 +1,6 @@
 /** Keeps a serde from registering a version under which records would be misread. */
 import { coveredVersions } from '@millrace/registry'
-import type { SubjectSchema } from './cached-schema-id.ts'
+import type { SubjectSchema } from './subject-options.ts'
 import { flattenImports } from './flatten-imports.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { nullIfNotFound, RegistryError } from './registry-error.ts'

@@ -3,28 +3,14 @@ import { asBuffer } from '@millrace/base'
 import type { SchemaWait } from '@millrace/client'
 import { reviewAutoRegistration } from './auto-register-review.ts'
 import { readPrefixId } from './framing.ts'
-import type { LocalSchema } from './payload-codec.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { nullIfNotFound, RegistryError } from './registry-error.ts'
 import type { RegistrySession } from './registry-session.ts'
 import { requireNoWriterRules } from './rule-set.ts'
 import { SCHEMA_FORMATS } from './schema-formats.ts'
-import type { SubjectOptions } from './subject-options.ts'
+import type { SubjectSchema } from './subject-options.ts'
 import { registerImports, storedSchemaOf, SubjectPlanner } from './subject-planner.ts'
 import { fetchWriteTarget, type WriteTarget } from './write-target.ts'
-
-export interface SubjectSchema extends Pick<
-  SubjectOptions,
-  'useLatestVersion' | 'useSchemaId' | 'latestCompatibilityStrict'
-> {
-  readonly subject: string
-  readonly schema: LocalSchema
-  readonly recordName: string | null
-  readonly normalize: boolean
-  readonly autoRegister: boolean
-  /** Serdes of older releases lack it. */
-  readonly allowMisreads?: boolean | undefined
-}
 
 /** How long sends fail with the registry's cached rejection before the lookup is tried again. */
 const REJECTION_CACHE_MS = 1000

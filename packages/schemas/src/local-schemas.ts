@@ -1,6 +1,6 @@
 import { registrationOf } from '@millrace/client'
 import type { Serde, SerdeSite } from '@millrace/client'
-import type { SubjectSchema } from './cached-schema-id.ts'
+import type { SubjectSchema } from './subject-options.ts'
 import type { SchemaRegistration } from './schema-registration.ts'
 
 /** Lists a typed topic's key and value schemas. Empty if `value` is not a topic, so any module export may be passed. */

@@ -1,7 +1,7 @@
 /** A typed client for Confluent's Schema Registry API, over HTTP or a cluster's connections. It caches nothing. */
 import { nodeClientEnv } from '@millrace/base/node'
 import type { CallOptions } from '@millrace/client'
-import type { SchemaReference, SchemaSource, SchemaType } from '@millrace/registry'
+import type { SchemaSource } from '@millrace/registry'
 import type { SchemaId } from './framing.ts'
 import { HttpTransport } from './http-transport.ts'
 import type { RegistryHttpOptions } from './http-transport.ts'
@@ -9,22 +9,9 @@ import { RegistryCalls } from './registry-calls.ts'
 import type { RegistryCallOptions, RegistryLimits } from './registry-calls.ts'
 import { clusterTransport } from './registry-transport.ts'
 import type { RegistryCluster } from './registry-transport.ts'
-import { StoredSources } from './stored-sources.ts'
+import { type SchemaVersion, type StoredSchema, StoredSources } from './stored-sources.ts'
 
-export interface StoredSchema {
-  readonly schemaType: SchemaType
-  readonly schema: string
-  readonly references: readonly SchemaReference[]
-  readonly metadata?: unknown
-  readonly ruleSet?: unknown
-}
-
-export interface SchemaVersion extends StoredSchema {
-  readonly subject: string
-  readonly version: number
-  readonly id: number
-  readonly guid?: string
-}
+export type { SchemaVersion, StoredSchema }
 
 export interface RegistryConfig {
   readonly compatibilityLevel?: string

@@ -15,7 +15,7 @@ import { keyTextOf } from './generic/generic-format.ts'
 import type { RegistrySession } from './registry-session.ts'
 import type { SerdeFormat } from './serde-format.ts'
 import { CachedSchemaId } from './cached-schema-id.ts'
-import type { SubjectSchema } from './cached-schema-id.ts'
+import type { SubjectSchema } from './subject-options.ts'
 import { subjectOf } from './subject-options.ts'
 import type { SubjectOptions } from './subject-options.ts'
 

@@ -1,16 +1,34 @@
 /** Fetches the references of registered schemas, even soft-deleted ones. It keeps what it has fetched, so use one per task. */
 import type { CallOptions } from '@millrace/client'
 import { linkedSourceOf, SCHEMA_LIMITS } from '@millrace/registry'
-import type { SchemaReference, SchemaSource, SchemaTree } from '@millrace/registry'
-import type { RegistryApi, SchemaVersion, StoredSchema } from './registry-api.ts'
+import type { SchemaReference, SchemaSource, SchemaTree, SchemaType } from '@millrace/registry'
 import { RegistryError } from './registry-error.ts'
 
+export interface StoredSchema {
+  readonly schemaType: SchemaType
+  readonly schema: string
+  readonly references: readonly SchemaReference[]
+  readonly metadata?: unknown
+  readonly ruleSet?: unknown
+}
+
+export interface SchemaVersion extends StoredSchema {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  readonly guid?: string
+}
+
+interface VersionSource {
+  version(subject: string, version: number, options: CallOptions & { deleted: true }): Promise<SchemaVersion>
+}
+
 export class StoredSources {
-  readonly #api: RegistryApi
+  readonly #api: VersionSource
   readonly #options: CallOptions
   readonly #versions = new Map<string, SchemaVersion>()
 
-  constructor(api: RegistryApi, options: CallOptions) {
+  constructor(api: VersionSource, options: CallOptions) {
     this.#api = api
     this.#options = options
   }

@@ -1,5 +1,6 @@
 /** The subject name strategies, and the options for registering a producer's schema. */
 import { ConfigError, requireBetween, type Warn } from '@millrace/client'
+import type { LocalSchema } from './payload-codec.ts'
 
 /** Where a schema is used. */
 export interface SubjectPlace {
@@ -94,4 +95,17 @@ export function subjectOf(strategy: SubjectStrategy, place: SubjectPlace): strin
   const subject: unknown = strategy === 'record' ? recordName : strategy(place)
   if (typeof subject === 'string' && subject !== '') return subject
   throw new ConfigError(`the function in subject has returned no name for the ${field} of topic ${topic}`)
+}
+
+export interface SubjectSchema extends Pick<
+  SubjectOptions,
+  'useLatestVersion' | 'useSchemaId' | 'latestCompatibilityStrict'
+> {
+  readonly subject: string
+  readonly schema: LocalSchema
+  readonly recordName: string | null
+  readonly normalize: boolean
+  readonly autoRegister: boolean
+  /** Serdes of older releases lack it. */
+  readonly allowMisreads?: boolean | undefined
 }

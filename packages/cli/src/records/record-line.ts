@@ -7,7 +7,6 @@ import { compactJson, jsonArrayElements, jsonObjectEntries } from './json-text.t
 import { parseDateTime } from './date-time.ts'
 import { encodeFirstValid, encodeUserInput, NO_ENCODERS, type RecordEncoders } from './record-encoding.ts'
 import type { JsonBytes } from './record-format.ts'
-import type { EncodedPart, RecordRecoder } from './record-recoder.ts'
 
 /** The largest record that the producer is set up for. Topics accept less by default. */
 export const RECORD_BYTES_MAX = 32 * 1024 * 1024
@@ -21,6 +20,30 @@ export interface LineRecord {
   readonly timestamp?: number
 }
 
+export interface EncodedPart {
+  readonly part: keyof RecordEncoders
+  /** The JSON text of `decoded.key` or `decoded.value`. */
+  readonly decoded?: string | undefined
+  readonly checksum?: string | undefined
+  /** Whether the line has only `decoded` for this part. */
+  readonly isMissing?: boolean
+  /** Whether the line has a `value` field. */
+  readonly hasValue?: boolean
+  /** Set if the line gives JSON or plain text in place of stored bytes. Returns what is stored for that. */
+  readonly encodeInput?: (() => LineRecord['value']) | undefined
+}
+
+/** Decides what is stored for keys and values that are encoded already: see `RecordRecoder`. */
+interface Recoder {
+  mustEncode(part: keyof RecordEncoders): boolean
+  recode(
+    record: LineRecord,
+    parts: readonly EncodedPart[],
+    lineNumber: number,
+    sourceTopic?: string,
+  ): Promise<LineRecord>
+}
+
 export interface LineFormat {
   /** Separates the key from the value. If null, the whole line is the value. */
   readonly keySeparator: string | null
@@ -29,7 +52,7 @@ export interface LineFormat {
   /** Whether each line is a JSON object with `value`, and optionally `key`, `headers`, `partition` and `timestamp`. */
   readonly json: boolean
   readonly encoders?: RecordEncoders
-  readonly recoder?: RecordRecoder
+  readonly recoder?: Recoder
   readonly onUnencoded?: (part: keyof RecordEncoders, lineNumber: number) => void
   readonly onUnknownField?: (name: string, lineNumber: number) => void
 }

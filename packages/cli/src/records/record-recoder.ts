@@ -10,7 +10,7 @@ import { isUnsafeInteger } from '../csv/cell-number.ts'
 import { canonicalJson, canonicalNumber, decodedChecksum } from './decoded-checksum.ts'
 import type { Notices } from './notices.ts'
 import { encodeFirstValid, encodeUserInput, type RecordEncoders } from './record-encoding.ts'
-import { badLineError, type LineRecord, schemaErrorFactory } from './record-line.ts'
+import { badLineError, type EncodedPart, type LineRecord, schemaErrorFactory } from './record-line.ts'
 
 type Part = keyof RecordEncoders
 type Content = LineRecord['value']
@@ -20,19 +20,6 @@ type StoredRecord = Parameters<RecordSchemas['encoderForRecord']>[1]
 interface GivenRecord extends LineRecord {
   /** The topic that the record was printed from. */
   readonly sourceTopic: string | undefined
-}
-
-export interface EncodedPart {
-  readonly part: Part
-  /** The JSON text of `decoded.key` or `decoded.value`. */
-  readonly decoded?: string | undefined
-  readonly checksum?: string | undefined
-  /** Whether the line has only `decoded` for this part. */
-  readonly isMissing?: boolean
-  /** Whether the line has a `value` field. */
-  readonly hasValue?: boolean
-  /** Set if the line gives JSON or plain text in place of stored bytes. Returns what is stored for that. */
-  readonly encodeInput?: (() => Content) | undefined
 }
 
 export interface RecoderOptions {

@@ -223,8 +223,9 @@ class JsonToAvro {
         `${at} is a decimal without a logicalType, so its text is taken for its bytes, not for an amount`,
       )
     if (!isNumber(json)) return
-    const doubt = doubtAboutTime(type, Number(String(json)))
-    if (doubt?.isCertain === true) throw new ValueError(`${String(json)} is implausible: ${doubt.problem}`)
+    const text = String(json)
+    const doubt = doubtAboutTime(type, Number(text))
+    if (doubt?.isCertain === true) throw new ValueError(`${text} is implausible: ${doubt.problem}`)
     if (doubt) this.warnings.push(`${at}: ${doubt.problem}`)
   }
 
