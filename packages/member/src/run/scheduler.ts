@@ -45,6 +45,14 @@ export type AttemptOutcome =
 /** Called when a queue has drained. @param hasGaps whether throttling left unfinished jobs below finished ones */
 type OnDrained = (queue: PartitionQueue, hasGaps: boolean) => void
 
+/**
+ * With more queues than this, changing the queue for every task would miss the CPU's caches each time. A queue then keeps its turn
+ * for a few tasks, but only while they are quick, so that slow handlers are still shared fairly.
+ */
+const CACHED_QUEUES_MAX = 256
+const TURN_TASKS_MAX = 64
+const TURN_MS_MAX = 0.2
+
 export class Scheduler<Work extends Job> {
   /** While true, no task starts. Set while the member's session may have expired. */
   isSuspended = false
@@ -65,6 +73,9 @@ export class Scheduler<Work extends Job> {
   /** The tasks that were skipped when picking a circuit breaker probe, oldest first. Some may have started since. */
   readonly #tasksSkippedByProbes: Task<Work>[] = []
   #fillingTask: Task<Work>
+  /** How many tasks the first awake queue has had in its turn, and since when. */
+  #turnTaskCount = 0
+  #turnStartMs = 0
   #isExclusiveTaskRunning = false
   #hasQueueOverBudget = false
   #isPaused = false
@@ -314,7 +325,7 @@ export class Scheduler<Work extends Job> {
 
   #takeNewTask(nowMs: number): Task<Work> | null {
     const task = this.#fillingTask
-    this.#fillTask(task)
+    this.#fillTask(task, nowMs)
     if (task.jobs.length === 0) return null
     if (!task.isFull) {
       task.dueMs = Math.min(task.dueMs, nowMs + this.#config.batchWaitMs)
@@ -327,7 +338,7 @@ export class Scheduler<Work extends Job> {
     return task
   }
 
-  #fillTask(task: Task<Work>): void {
+  #fillTask(task: Task<Work>, nowMs: number): void {
     const awake = this.#awakeQueues
     if (this.#hasQueueOverBudget && this.#budget.bytes < this.#budget.bytesMax * this.#budget.share) {
       this.#hasQueueOverBudget = false
@@ -338,10 +349,17 @@ export class Scheduler<Work extends Job> {
       if ((queue.isDraining || !this.#isPaused) && !this.#awaitsClosedQueue(queue)) queue.fillTask(task)
       if (queue.isOverBudget) this.#hasQueueOverBudget = true
       if (task.isFull && (awake.length === 1 || queue.isDraining)) return
+      if (task.isFull && awake.length > CACHED_QUEUES_MAX && this.#extendTurn(nowMs)) return
+      this.#turnTaskCount = 0
       awake.shift()
       if (task.isFull) awake.push(queue)
       else queue.isAwake = false
     }
+  }
+
+  #extendTurn(nowMs: number): boolean {
+    if (this.#turnTaskCount++ === 0) this.#turnStartMs = nowMs
+    return this.#turnTaskCount < TURN_TASKS_MAX && nowMs - this.#turnStartMs < TURN_MS_MAX
   }
 
   #awaitsClosedQueue({ name }: PartitionQueue): boolean {

@@ -43,3 +43,27 @@ it('a partition that is being handed over gets the free places first, so that th
   }
   expect(started).toEqual(['leaving', 'leaving', 'leaving'])
 })
+
+it.each([
+  [256, 0, 1],
+  [257, 0, 64],
+  [257, 5, 2],
+])(
+  'with %i busy partitions and tasks of %i ms, each partition in turn gets %i tasks',
+  (count, taskMs, turn) => {
+    const limits = { concurrency: 1, aheadMax: 1000, waitingBytesMax: Infinity, isSequential: false }
+    const scheduler = new Scheduler({ ...limits, batchSize: 1, batchWaitMs: 0 }, () => {})
+    const kind = {}
+    for (let name = 0; name < count; name++) {
+      let offset = 0
+      scheduler.wake(scheduler.addQueue(name, { next: () => new Job(offset++, null, 1, kind) }))
+    }
+    const started = Array.from({ length: count * turn + 1 }, (_, index) => {
+      const task = scheduler.nextTask(index * taskMs)
+      const { name } = task.jobs[0].queue
+      scheduler.onSettled(task, { kind: 'finished' })
+      return name
+    })
+    expect(started).toEqual(started.map((_, index) => Math.floor(index / turn) % count))
+  },
+)
