@@ -18,6 +18,7 @@ import { ListedPlaces } from './listed-places.ts'
 import { mismatches } from './observation.ts'
 import type { Broker, Library, Programs } from './program.ts'
 import { runProgram } from './run-program.ts'
+import { withSafeReconnect } from './safe-reconnect.ts'
 import { Surface } from './surface.ts'
 
 const { KAFKAJS_PROGRAMS = '', KAFKAJS_PRINT } = process.env
@@ -32,7 +33,10 @@ export interface Outcome {
 export const programs = await loadPrograms()
 export const titles = programs.map(([title]) => title)
 export const runsAllPrograms = KAFKAJS_PROGRAMS === ''
-export const surfaces = { kafkajs: new Surface(kafkajs), ours: new Surface(ours as unknown as Library) }
+export const surfaces = {
+  kafkajs: new Surface(withSafeReconnect(kafkajs)),
+  ours: new Surface(ours as unknown as Library),
+}
 export const libraryDifferences = new ListedPlaces(LIBRARY_DIFFERENCES)
 /** The outcomes on Apache Kafka. */
 export const comparison = new Comparison('kafka-4.2.0-kafkajs.json', new Map())
