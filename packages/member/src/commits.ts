@@ -119,8 +119,10 @@ export class Commits {
       const owned = this.#owned.get(partitionName(each))
       const topicId = owned?.isStarted === true ? owned.topicId : each.topicId
       const leaderEpoch = owned?.epochAt(each.offset) ?? NO_LEADER_EPOCH
-      const metadata =
-        each.metadata ?? formatCommitMetadata({ topic: topicTag(this.#topics.clusterId, topicId) })
+      const topic = topicTag(this.#topics.clusterId, topicId)
+      // The summary would list another member's topic as missing. Without a tag, it would pass for the application's metadata.
+      const known = owned && topic && this.#topics.summary?.forCommit(each.topic)
+      const metadata = each.metadata ?? formatCommitMetadata({ topic, known })
       return { ...each, topicId, leaderEpoch, metadata }
     })
     this.#calls.add({ commitId, askedAtMs: this.#outbox.nowMs, needs: new Map(), given })

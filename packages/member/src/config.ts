@@ -25,6 +25,11 @@ export interface MemberConfig {
   readonly pattern: TopicMatcher | null
   /** Returns additional topic names at each metadata refresh. The member subscribes to those topics that exist. */
   readonly foundTopics?: (() => readonly string[]) | undefined
+  /**
+   * Whether to warn if this topic starts at its end although the group has offsets for others. Set by a caller that expands its
+   * patterns into `topics`, because the member then can't tell a new topic from one that was added to the subscription.
+   */
+  readonly warnsOfSkipIn?: ((topic: string) => boolean) | undefined
   readonly assignors: readonly AssignorName[]
   /** Assignors that the application supplies. If set, `assignors` is ignored. */
   readonly customAssignors?: AssignorOffers | undefined

@@ -59,6 +59,11 @@ export class EarlierOffsets {
     const known = this.#topics
     if (known === null) return 'default'
     if (this.#summaries.isNewPartition(partition, topicId) || this.#isNewMatch(topic)) return 'beginning'
+    if (known.size > 0 && !this.#hasOffsets(topic) && config.warnsOfSkipIn?.(topic))
+      this.#outbox.warn(
+        'unknown-topic',
+        `group ${config.group} has offsets, but none for topic ${topic} and maybe others, so it starts at the topic's end. If the topic was created while the group was stopped, its first records are skipped: reset its offsets to the beginning`,
+      )
     if (!this.#isAssignedByCoordinator) return 'default'
     const mayBeNew = this.#hasOffsets(topic) || (known.size > 0 && !config.topics.includes(topic))
     if (mayBeNew) return { agoMs: nowMs - this.#sinceMs + LOOK_BACK_MS }

@@ -33,7 +33,7 @@ export interface MemberDriverOptions {
   readonly group: ResolvedGroupOptions
   readonly subscription: Pick<
     MemberConfig,
-    'topics' | 'pattern' | 'foundTopics' | 'commit' | 'rebalanceTimeoutMs'
+    'topics' | 'pattern' | 'foundTopics' | 'warnsOfSkipIn' | 'commit' | 'rebalanceTimeoutMs'
   > & {
     readonly customAssignors?: CustomAssignors | undefined
   }

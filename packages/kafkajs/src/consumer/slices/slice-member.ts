@@ -69,7 +69,13 @@ export class SliceMember {
     this.#member = new GroupMember({
       cluster,
       group: resolveGroupOptions(consumer),
-      subscription: { ...joining, topics: [...topics.keys()], pattern: null, commit: 'manual' },
+      subscription: {
+        ...joining,
+        topics: [...topics.keys()],
+        pattern: null,
+        warnsOfSkipIn: (topic) => topics.get(topic) === 'end',
+        commit: 'manual',
+      },
       subscribe: { from: 'end', onRevoked: (partitions) => listener.onRevoked(partitions) },
       waitTimeout: new WaitTimeout(Infinity),
       lane: `${lane}-group`,

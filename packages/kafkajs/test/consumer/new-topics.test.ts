@@ -1,0 +1,60 @@
+/** Without `fromBeginning`, a restarted group reads what was created while it was stopped, or warns that it doesn't. */
+import { describe, expect, test } from 'vitest'
+import { inSimulation } from './consumer-rig.ts'
+
+describe.each([
+  ['automatically', true, undefined],
+  ['with commitOffsets', false, undefined],
+  ['with its own metadata', false, 'mine'],
+])('a group that commits %s', (_, autoCommit, metadata) => {
+  async function runOnce({ sim, consumer, send }, topic) {
+    const seen = []
+    const one = await consumer({ topic, fromBeginning: false })
+    await one.run({
+      autoCommit,
+      async eachMessage({ topic: name, partition, message }) {
+        seen.push(String(message.value))
+        const offset = String(Number(message.offset) + 1)
+        if (!autoCommit) await one.commitOffsets([{ topic: name, partition, offset, metadata }])
+      },
+    })
+    await send(1)
+    await sim.sleep(2000)
+    await one.disconnect()
+    return seen
+  }
+
+  if (metadata === undefined)
+    test('reads a partition that was added while it was stopped', () =>
+      inSimulation(async (rig) => {
+        await runOnce(rig, 'orders')
+        await rig.admin.createPartitions([{ name: 'orders', totalPartitions: 2 }])
+        await rig.sim.sleep(1000)
+        await rig.producer.send('orders', { value: 'first', partition: 1, timestamp: 1 })
+        expect(await runOnce(rig, 'orders')).toContain('first')
+        expect(rig.logged).toEqual([])
+      }))
+
+  test('warns if it starts at the end of a topic that it did not have before', () =>
+    inSimulation(async (rig) => {
+      await runOnce(rig, /^ord/)
+      await runOnce(rig, /^ord/)
+      expect(rig.logged).toEqual([])
+      await rig.admin.createTopics([{ name: 'orders-eu' }])
+      await rig.producer.send('orders-eu', { value: 'first' })
+      expect(await runOnce(rig, /^ord/)).toEqual(['0'])
+      expect(rig.logged).toEqual([expect.stringMatching(/none for topic orders-eu.*reset its offsets/)])
+    }))
+})
+
+test('a group that adds a topic with fromBeginning is not warned', () =>
+  inSimulation(async ({ sim, admin, consumer, logged }) => {
+    await admin.createTopics([{ name: 'refunds' }])
+    for (const subscription of [{ fromBeginning: false }, { topic: 'refunds' }]) {
+      const one = await consumer(subscription)
+      await one.run({ eachMessage: async () => {} })
+      await sim.sleep(2000)
+      await one.disconnect()
+    }
+    expect(logged).toEqual([])
+  }))
