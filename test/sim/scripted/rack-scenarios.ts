@@ -24,6 +24,7 @@ interface Asked {
 const RACK = rackOf(2, 3)
 /** A sync takes a random part of this time. */
 const HANG_MS = 3_600_000
+const DAY_MS = 86_400_000
 
 /** The topic `data` on three brokers, with the record `first`. */
 class Stage {
@@ -187,6 +188,41 @@ function lagging(stage: Stage): void {
   stage.requireNamed(2)
 }
 
+function fullDisk(stage: Stage): void {
+  const { cluster, client } = stage
+  const { disk } = cluster.node(2).machine
+  const seen = client.follow('data')
+  cluster.world.runFor(200)
+  disk.setCapacity(disk.usedBytes())
+  for (let count = 2; count < 10; count++) {
+    client.produce('data', ['x'.repeat(100_000)])
+    cluster.world.runUntil(() => seen.length === count, 1000, 'the reader to get the record')
+    cluster.world.runFor(500)
+  }
+  stage.requireLeaderOnly()
+  disk.setCapacity(null)
+  requireAllInSync(cluster)
+  cluster.world.runFor(3000)
+  stage.requireNamed(2)
+}
+
+function clockJumps(stage: Stage): void {
+  const { cluster, client } = stage
+  const by = new ThirdPartyClient(cluster, 'reader', OLD_FRANZ_GO)
+  const seen = client.follow('data')
+  for (const [offset, jumpMs] of [DAY_MS, -2 * DAY_MS, DAY_MS].entries()) {
+    cluster.node(1).machine.clock.jumpWall(jumpMs)
+    cluster.node(2).machine.clock.jumpWall(-jumpMs)
+    stage.requireNamed(2, { offset, by })
+    client.produce('data', [String(offset)])
+    cluster.world.runFor(2000)
+    assert(stage.fetch(2, { offset }).records!.length > 0, 'the follower has stopped serving')
+  }
+  assert(seen.join() === 'first,0,1,2', `read: ${seen.join()}`)
+  cluster.node(1).machine.clock.jumpWall(-DAY_MS)
+  stage.requireNamed(-1, { offset: 2, by })
+}
+
 function cutOffFollower(stage: Stage): void {
   const { cluster } = stage
   for (const other of [cluster.node(1), ...cluster.controllers]) {
@@ -277,6 +313,8 @@ export const rackScenarios: readonly ScriptedScenario[] = [
   scenario('rack-transactions', 'a follower hides open and aborted transactions', transactions),
   scenario('rack-no-reset', 'only the leader says that an offset is out of range', noReset),
   scenario('rack-lagging', 'readers leave a follower with a hanging disk', lagging),
+  scenario('rack-full-disk', 'readers leave a follower with a full disk, and return', fullDisk),
+  scenario('rack-clock-jumps', 'wall clocks do not affect the choice of a replica', clockJumps),
   scenario('rack-cut-off', 'a follower without its leader or a controller serves nobody', cutOffFollower),
   scenario('rack-unreachable', 'a reader soon leaves a follower that does not answer', unreachable),
   scenario(

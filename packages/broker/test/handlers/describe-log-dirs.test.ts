@@ -31,6 +31,14 @@ describe('DescribeLogDirs', () => {
     expect(usableBytes).toBeLessThan(totalBytes)
   })
 
+  it('still has the replicas if the volume cannot be queried', async () => {
+    await using fixture = await ShardFixture.open({ topics: { a: 1 } })
+    fixture.broker.faulty.faults.failVolumeQueries = 'EIO'
+    expect((await fixture.send('DescribeLogDirs', { topics: null })).results).toMatchObject([
+      { errorCode: 0, totalBytes: -1, usableBytes: -1, topics: [{ name: 'a' }] },
+    ])
+  })
+
   it('leaves out what was not asked for, and what is not here', async () => {
     await using fixture = await ShardFixture.open({ topics: { a: 2 } })
     const topics = [

@@ -7,12 +7,13 @@ export interface DiskFaults {
   /** errno name that every write of a file under this path part gets. */
   failWrites: string | null
   failSyncs: string | null
+  failVolumeQueries: string | null
   /** Only files with this text in their path are affected. */
   path: string
 }
 
 export class FaultyDisk {
-  readonly faults: DiskFaults = { failWrites: null, failSyncs: null, path: '' }
+  readonly faults: DiskFaults = { failWrites: null, failSyncs: null, failVolumeQueries: null, path: '' }
   readonly disk: Disk
   writes = 0
   reads = 0
@@ -37,6 +38,13 @@ export class FaultyDisk {
             throw new DiskError(failWrites, paths.get(file)!, 'write')
           if (paths.get(file)!.endsWith('.log')) this.writes++
           return real.pwritev(file, chunks, position)
+        },
+      },
+      totalBytes: {
+        value: (path: string) => {
+          const { failVolumeQueries } = this.faults
+          if (failVolumeQueries !== null) throw new DiskError(failVolumeQueries, path, 'query the volume of')
+          return real.totalBytes!(path)
         },
       },
       pread: {
