@@ -29,8 +29,11 @@ export interface PayloadCodec<Out, In = Out> {
 
 /** What the command line and the dashboard do with a registered schema. */
 export interface FormatTools {
-  /** The decoder returns one line of JSON, which `jsonEncoder` can encode again without loss. */
-  jsonDecoder(writer: SchemaSource): PayloadDecoder<string>
+  /**
+   * The decoder returns one line of JSON, which `jsonEncoder` can encode again without loss.
+   * @param warn is called for the first exception: a Protobuf record with a field or enum value that its own schema lacks
+   */
+  jsonDecoder(writer: SchemaSource, warn?: Warn): PayloadDecoder<string>
   /**
    * Returns a function that validates JSON text and encodes it as a payload.
    * @param message for Protobuf, the name of the message type to encode. Default: the schema's first message.

@@ -1,10 +1,11 @@
 /** Shows any record as JSON, and encodes JSON for a topic. For the command line and the dashboard. */
 import { messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import { abortable, schemaHeaderOf, type Warn } from '@millrace/client'
+import { abortable, schemaHeaderOf, type Warn, warnProcess } from '@millrace/client'
 import type { SchemaType } from '@millrace/registry'
 import { loadFormatTools } from './format-tools.ts'
 import { type FramedPayload, parseFrame, encodeIdPrefix, type SchemaId } from './framing.ts'
+import type { FormatTools } from './payload-codec.ts'
 import type { RegistryApi, SchemaVersion } from './registry-api.ts'
 import { isOwnerUnknown } from './registry-calls.ts'
 import { isNotFound } from './registry-error.ts'
@@ -192,8 +193,11 @@ export class RecordSchemas {
     // If a record has its schema id in a header, Protobuf's message indexes are in that header too. The encoder puts the indexes
     // at the start of the new payload, so strip them off in that case.
     const indexBytes = frame.bytes.length - record[part]!.length
+    let loss = schemaType === 'PROTOBUF' ? findDecodingLoss(tools, writer, frame) : undefined
     const encode = (json: string): Uint8Array => {
       requireNoWriterRules(frame.id, writer.ruleSet)
+      if (loss !== undefined) (this.#onWarning ?? warnProcess)(loss)
+      loss = undefined
       return Buffer.concat([prefix, payloadOf(json).subarray(indexBytes)])
     }
     return {
@@ -236,6 +240,21 @@ function decodePart(record: RecordParts, part: KeyOrValue, found: SchemasById): 
   } catch (error) {
     return { json: null, problem: `the ${part} does not fit schema ${frame.id}: ${messageOf(error)}` }
   }
+}
+
+/** Returns the warning about a part of the record that its JSON lacks. */
+function findDecodingLoss(
+  tools: FormatTools,
+  { source }: WriterSchema,
+  frame: FramedPayload,
+): string | undefined {
+  let loss: string | undefined
+  try {
+    tools.jsonDecoder(source, (warning) => (loss = warning))(frame.bytes, frame.start)
+  } catch {
+    // A corrupt record has no JSON to edit. It must still be possible to replace its content.
+  }
+  return loss
 }
 
 /** Treats schema id 0 as no schema: ids start at 1, and a small int64 also starts with five zero bytes. */

@@ -18,7 +18,7 @@ const ANSWERS: Record<string, unknown> = {
   },
 }
 
-function rig() {
+function rig(onWarning?: (warning: string) => void) {
   const world = { requests: 0, nowMs: 0, failure: null as Error | RegistryResponse | null }
   const send = async ({ path }: RegistryRequest): Promise<RegistryResponse> => {
     world.requests += 1
@@ -30,7 +30,7 @@ function rig() {
     )
   }
   const api = new RegistryApi({ name: 'it', addressCount: 1, send }, nodeClientEnv(), { retries: false })
-  const schemas = new RecordSchemas(api, { nowMs: () => world.nowMs })
+  const schemas = new RecordSchemas(api, { nowMs: () => world.nowMs, ...(onWarning && { onWarning }) })
   const shown = async (topic: string, ...keys: Buffer[]) => {
     const records = keys.map((key) => ({ key, value: null, headers: [] }))
     const decode = await schemas.prepare(topic, records)
@@ -112,4 +112,18 @@ test('an edit keeps the Protobuf message and the id in the header', async () => 
   const record: RecordParts = { key: null, value: Buffer.of(8, 5), headers: [header] }
   const encoder = await rig().schemas.encoderForRecord('a', record, 'value')
   expect(encoder?.encode('{"b":6}')).toEqual(Buffer.of(8, 6))
+})
+
+test.each([
+  ['a field that its schema lacks', Buffer.of(8, 5, 16, 7), [expect.stringContaining('field 2 of B')]],
+  ['only known fields', Buffer.of(8, 5), []],
+  ['corrupt bytes', Buffer.of(10, 99), []],
+])('an edit of a Protobuf record with %s warns of what it loses', async (_name, value, expected) => {
+  const warnings: string[] = []
+  const header = { key: '__value_schema_id', value: Buffer.of(1, ...Buffer.alloc(16, 7), 2, 2) }
+  const { schemas } = rig((warning) => warnings.push(warning))
+  const encoder = await schemas.encoderForRecord('a', { key: null, value, headers: [header] }, 'value')
+  expect(warnings).toEqual([])
+  for (let count = 0; count < 2; count++) expect(encoder?.encode('{"b":6}')).toEqual(Buffer.of(8, 6))
+  expect(warnings).toEqual(expected)
 })

@@ -132,14 +132,20 @@ export class JsonEncoder {
     const kind = kindOf(value)
     const hasFields = Object.keys(value).length > 0
     if (kind === 'Object' || (hasFields && !(kind in REMEDIES))) {
-      if (!hasHiddenState(value)) {
+      const hidden = hiddenStateOf(value)
+      if (hidden === null) {
+        this.#checkInherited(value, walk)
         const { constructor } = (Object.getPrototypeOf(value) ?? {}) as object
         if (kind === 'Object' && typeof constructor === 'function' && !('toJSON' in value))
           this.#plainClasses.add(constructor)
         return true
       }
       const name = value.constructor.name
-      if (hasFields) this.#warn(walk, `is a ${name}, whose private fields and getters are not stored`)
+      if (hasFields)
+        this.#warn(
+          walk,
+          `is a ${name}, whose private fields and getters are not stored${hidden && `, such as ${hidden}`}`,
+        )
       else this.#reject(walk, value, `JSON would turn this ${name} into {}. Give its class a toJSON method`)
     } else if (kind === 'Map' && (value as Map<unknown, unknown>).size === 0)
       this.#warn(walk, `is a Map, which will be rejected once it has entries. ${REMEDIES[kind]}`)
@@ -148,6 +154,19 @@ export class JsonEncoder {
       this.#reject(walk, value, `JSON would lose the content of this ${kind}. ${remedy}`)
     }
     return hasFields
+  }
+
+  /** Only warns, because a prototype often holds defaults. It names one property, because the keys may be data. */
+  #checkInherited(value: object, { path, ...walk }: Walk): void {
+    for (const key in value) {
+      if (Object.hasOwn(value, key)) continue
+      const item = (value as Record<string, unknown>)[key]
+      if (item !== undefined && typeof item !== 'function')
+        return this.#warn(
+          { ...walk, path: [...path, key] },
+          'is inherited, and only own properties are stored',
+        )
+    }
   }
 
   #warnOfDate(walk: Walk): void {
@@ -183,6 +202,8 @@ function isPlainData(value: object, key: string, depth: number, isKnown: IsKnown
 
 function hasPlainFields(value: object, depth: number, isKnown: IsKnown): boolean {
   for (const name in value) {
+    // In a `for...in` loop, V8 optimizes this call away, but not `Object.hasOwn`.
+    if (!Object.prototype.hasOwnProperty.call(value, name)) return false
     const item = (value as Record<string, unknown>)[name]
     if (typeof item === 'string') continue
     if (typeof item === 'number') {
@@ -215,19 +236,22 @@ function kindOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1)
 }
 
-const hidesState = new WeakMap<object, boolean>()
+const hiddenStates = new WeakMap<object, string | null>()
 
-/** Whether the object's class has getters or private fields. Only the class's source text shows the latter. */
-function hasHiddenState(value: object): boolean {
+/**
+ * Finds the getters and private fields of the object's class. Only the class's source text shows the latter.
+ * @returns a getter's name, an empty string for a private field, or null if there is neither
+ */
+function hiddenStateOf(value: object): string | null {
   const prototype = Object.getPrototypeOf(value) as object | null
-  if (prototype === null || Object.getPrototypeOf(prototype) === null) return false
-  let hides = hidesState.get(prototype)
-  if (hides === undefined) {
-    hides =
-      Object.values(Object.getOwnPropertyDescriptors(prototype)).some((each) => 'get' in each) ||
-      /\bthis\.#/.test(String(prototype.constructor)) ||
-      hasHiddenState(prototype)
-    hidesState.set(prototype, hides)
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return null
+  let hidden = hiddenStates.get(prototype)
+  if (hidden === undefined) {
+    hidden =
+      Object.entries(Object.getOwnPropertyDescriptors(prototype)).find(([, each]) => 'get' in each)?.[0] ??
+      hiddenStateOf(prototype) ??
+      (/\bthis\.#/.test(String(prototype.constructor)) ? '' : null)
+    hiddenStates.set(prototype, hidden)
   }
-  return hides
+  return hidden
 }

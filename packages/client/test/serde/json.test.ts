@@ -187,6 +187,46 @@ describe('writing', () => {
     expect(() => serde.encode(Object.assign(new Point(), { x: NaN }))).toThrow('x: JSON would turn NaN')
   })
 
+  class Priced extends Point {
+    get total(): number {
+      return 2 * this.x
+    }
+  }
+
+  it.each([
+    ['an inherited property', Object.create({ total: 1 })],
+    [
+      'a property that is inherited from an instance',
+      Object.create(Object.assign(new Point(), { total: 1 }), { x: { value: 1, enumerable: true } }),
+    ],
+    [
+      'an inherited getter',
+      Object.assign(
+        Object.create({
+          get total() {
+            return 1
+          },
+        }),
+        { x: 1 },
+      ),
+    ],
+    ["a class's getter", new Priced()],
+    ["a base class's getter", new (class extends Priced {})()],
+  ])('%s is left out with a warning that names it', (_name, part) => {
+    const { serde, warnings } = rig()
+    serde.encode(new Point())
+    expect(serde.encode({ a: [part] })).toBe(JSON.stringify({ a: [part] }))
+    expect(warnings).toEqual([expect.stringMatching(/^a\.\*.*total/)])
+  })
+
+  it('inherited methods and overridden defaults need no warning', () => {
+    const { serde, warnings } = rig()
+    const value: unknown = Object.assign(Object.create({ n: 0, absent: undefined, print: () => '' }), {
+      n: 1,
+    })
+    expect([serde.encode(value), warnings]).toEqual(['{"n":1}', []])
+  })
+
   it('a value that contains itself is rejected with its field', () => {
     const value: Record<string, unknown> = {}
     value['self'] = [value]

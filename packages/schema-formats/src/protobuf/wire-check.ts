@@ -21,6 +21,8 @@ interface WireCheckResult {
   weight: number
   /** Whether the record contains a `google.protobuf.Any` whose content could not be checked. */
   hasOpaqueAny: boolean
+  /** Names the first field, or value of a closed enum, that the schema lacks. Set only by a check with a registry. */
+  unknownPart: string | undefined
 }
 
 interface FieldLayout {
@@ -107,6 +109,7 @@ export function findMatchingMessages(messages: readonly DescMessage[], payload: 
 class WireCheck implements WireCheckResult {
   weight = 0
   hasOpaqueAny = false
+  unknownPart: string | undefined
   readonly #payload: Uint8Array
   readonly #reader: BinaryReader
   readonly #registry: Registry | undefined
@@ -142,8 +145,10 @@ class WireCheck implements WireCheckResult {
       const declared = layout.slots.get(number)
       const slot = declared ?? this.#findExtension(layout, number)
       if (declared === undefined) undeclared++
-      if (slot === undefined) reader.skip(wireType, number, SCHEMA_LIMITS.depthMax)
-      else {
+      if (slot === undefined) {
+        reader.skip(wireType, number, SCHEMA_LIMITS.depthMax)
+        if (this.#registry !== undefined) this.unknownPart ??= `field ${number} of ${layout.message.typeName}`
+      } else {
         if (!acceptsWireType(slot, wireType)) throw wireTypeError(slot)
         if (slot.keyWireType !== null) this.#checkMapEntry(slot, depth)
         else
@@ -169,7 +174,14 @@ class WireCheck implements WireCheckResult {
   #checkValue(slot: FieldLayout, wireType: WireType, depth: number, isMerging: boolean): void {
     const reader = this.#reader
     if (slot.message === undefined) {
+      const start = reader.pos
       this.weight += this.#skip(wireType) * slot.byteWeight
+      if (this.#registry !== undefined && slot.field.enum?.open === false && slot.keyWireType === null)
+        this.unknownPart ??= findUnknownEnumValue(
+          slot.field,
+          wireType,
+          this.#payload.subarray(start, reader.pos),
+        )
       return
     }
     slot.layout ??= layoutOf(slot.message)
@@ -213,8 +225,20 @@ class WireCheck implements WireCheckResult {
       check.checkMessage(layoutOf(content), value.length, depth + 1, false)
       this.weight += check.weight
       this.hasOpaqueAny ||= check.hasOpaqueAny
+      this.unknownPart ??= check.unknownPart
     }
   }
+}
+
+/** protobuf-es treats a number that a closed enum lacks as an unknown field. */
+function findUnknownEnumValue(field: Field, wireType: WireType, bytes: Uint8Array): string | undefined {
+  const reader = new BinaryReader(bytes)
+  if (wireType === WireType.LengthDelimited) reader.uint32()
+  while (reader.pos < reader.len) {
+    const number = reader.int32()
+    if (field.enum!.value[number] === undefined) return `value ${number} of ${field.toString()}`
+  }
+  return undefined
 }
 
 function layoutOf(message: DescMessage): MessageLayout {

@@ -12,6 +12,7 @@ import {
   formatShortList,
 } from '@millrace/schema-formats/avro'
 import { describeFloat, roundingToFloat, roundingWarning } from '../float-rounding.ts'
+import { inheritedEntryCheck } from '../inherited-entries.ts'
 import { UnknownProperties } from '../unknown-properties.ts'
 import { avscEncoder, avscPrimitive, avscRecordWriter, type Tap, type ValueWriter } from './avsc-types.ts'
 import { rawDefaultValueOf } from './json-input.ts'
@@ -97,7 +98,8 @@ class WriterFactory {
     if (type.kind === 'union') return this.#unionWriter(type, at)
     if (type.kind === 'record') return getOrInsert(this.#namedWriters, type, () => this.#recordWriter(type))
     if (type.kind === 'enum') return getOrInsert(this.#namedWriters, type, () => enumWriter(type))
-    if ('items' in type) return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items, at))
+    if ('items' in type)
+      return this.#collectionWriter(type.kind === 'map', this.writerFor(type.items, at), at)
     const writeRaw = scalarWriter(type)
     if (this.#warn === null) return writeRaw
     if (type.kind === 'float') return withFloatCheck(writeRaw, at, this.#warn)
@@ -159,11 +161,13 @@ class WriterFactory {
     }
   }
 
-  #collectionWriter(isMap: boolean, write: ValueWriter): ValueWriter {
+  #collectionWriter(isMap: boolean, write: ValueWriter, at: string): ValueWriter {
+    const checkInherited = isMap && this.#warn ? inheritedEntryCheck(at, this.#warn) : null
     return (tap, value) => {
       // Reject a JavaScript `Map`: `Object.keys` doesn't see its entries, so it would be encoded as empty.
       if (isMap ? !isOrdinaryObject(value) : !Array.isArray(value))
         throw ValueError.mismatch(isMap ? 'a plain object' : 'an array', value)
+      checkInherited?.(value as object)
       const keys = isMap ? Object.keys(value as object) : null
       const count = (keys ?? (value as unknown[])).length
       this.#limits.enter(0)

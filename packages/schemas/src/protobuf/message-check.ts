@@ -7,6 +7,7 @@ import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt'
 import { getOrInsert } from '@millrace/base'
 import type { Warn } from '@millrace/client'
 import { SCHEMA_LIMITS } from '@millrace/registry'
+import { inheritedEntryCheck } from '../inherited-entries.ts'
 import { UnknownProperties } from '../unknown-properties.ts'
 import { isJsonStructField, scalarTypeOf } from './message-shape.ts'
 import { checkMapKey, checkText, enumCheck, scalarCheck, wrongTypeError } from './scalar-check.ts'
@@ -98,8 +99,10 @@ class CheckFactory {
         for (const item of list) check(item, depth)
       }
     if (member.fieldKind !== 'map') return check
+    const checkInherited = inheritedEntryCheck(member.toString(), this.#warn)
     return (map, depth) => {
       if (!isObject(map)) throw wrongTypeError(member, 'a plain object')
+      checkInherited(map)
       for (const key of Object.keys(map)) {
         checkMapKey(member, key)
         check(map[key], depth)
@@ -129,23 +132,31 @@ class CheckFactory {
     if (scalar !== undefined) return scalarCheck(field, scalar, this.#warn)
     if (field.enum !== undefined) return enumCheck(field, field.enum)
     if (!isJsonStructField(field)) return this.messageCheck(field.message!, field)
+    const checkInherited = inheritedEntryCheck(field.toString(), this.#warn)
     return (value, depth) => {
       if (!isObject(value)) throw wrongTypeError(field, 'a plain object')
-      this.#checkStructValue(field, value, depth)
+      this.#checkStructValue(field, value, depth, checkInherited)
     }
   }
 
   /** Each JSON level is encoded as two nested Protobuf messages, so it counts twice toward the decoders' depth limit. */
-  #checkStructValue(field: DescField, value: unknown, depth: number): void {
+  #checkStructValue(
+    field: DescField,
+    value: unknown,
+    depth: number,
+    checkInherited: (map: object) => void,
+  ): void {
     const isContainer = Array.isArray(value) || isObject(value)
     if (depth + Number(isContainer) > SCHEMA_LIMITS.depthMax) throw tooDeepError(field)
-    if (Array.isArray(value)) for (const item of value) this.#checkStructValue(field, item, depth + 2)
-    else if (isObject(value))
+    if (Array.isArray(value))
+      for (const item of value) this.#checkStructValue(field, item, depth + 2, checkInherited)
+    else if (isObject(value)) {
+      checkInherited(value)
       for (const key of Object.keys(value)) {
         checkText(field, key)
-        this.#checkStructValue(field, value[key], depth + 2)
+        this.#checkStructValue(field, value[key], depth + 2, checkInherited)
       }
-    else if (typeof value === 'string') checkText(field, value)
+    } else if (typeof value === 'string') checkText(field, value)
     else if (value === undefined)
       this.#warn(
         `${field.toString()} contains undefined, which consumers get as null: leave the property out`,

@@ -21,18 +21,25 @@ const DECODING_COST_MAX = 64_000_000
 /** The last bytes of the float and of the double -0. */
 const NEGATIVE_ZERO = Buffer.of(0, 0, 0, 0x80)
 
-export function jsonDecoder(writer: SchemaSource): PayloadDecoder<string> {
+export function jsonDecoder(writer: SchemaSource, warn: Warn = warnProcess): PayloadDecoder<string> {
+  let hasWarned = false
   const loaded = loadProto(writer)
   const indexes = new MessageIndexes(loaded.desc)
   let opaque: FileRegistry | undefined
   return (bytes, start) => {
     const { message, skipBytes } = indexes.read(bytes.subarray(start))
     const body = bytes.subarray(start + skipBytes)
-    const { weight, hasOpaqueAny } = checkWireFormat(message, body, loaded.registry)
+    const { weight, hasOpaqueAny, unknownPart } = checkWireFormat(message, body, loaded.registry)
     if (weight > DECODING_COST_MAX) throw new Error('the record is too large to show when it is decoded')
     const registry = hasOpaqueAny ? (opaque ??= loadWithOpaqueAny(writer)) : loaded.registry
     const type = registry.getMessage(message.typeName) ?? message
     const json = toJson(type, textValidatingDecoder(type)(body), { registry })
+    if (unknownPart !== undefined && !hasWarned) {
+      hasWarned = true
+      warn(
+        `a record has the ${unknownPart}, which its schema lacks. Its JSON leaves that out, so encoding the JSON loses it`,
+      )
+    }
     return body.includes(NEGATIVE_ZERO) ? printJson(withSignedZeros(json)) : JSON.stringify(json)
   }
 }

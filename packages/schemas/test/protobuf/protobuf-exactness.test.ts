@@ -166,3 +166,36 @@ describe('JSON input', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('M.ratio is a float')]])
   })
 })
+
+describe('a record with more than its schema defines', () => {
+  const source = proto2(`import "google/protobuf/any.proto";
+    message M {
+      optional E e = 1; repeated E list = 2 [packed = true]; repeated M lines = 3; map<int32, M> by_id = 4;
+      optional google.protobuf.Any detail = 5; extensions 10 to 11;
+    }
+    extend M { optional int32 extra = 10; }
+    enum E { A = 0; B = 1; }`)
+
+  function warningsFor(body: string): unknown[] {
+    const warn = vi.fn()
+    const decode = tools.jsonDecoder(source, warn)
+    for (let count = 0; count < 2; count++) decode(Buffer.from(`00${body}`, 'hex'), 0)
+    return warn.mock.calls.flat()
+  }
+
+  test.each([
+    ['field 9 of M', '4801'],
+    ['field 11 of M', '5801'],
+    ['field 9 of M', '1a024801'],
+    ['field 9 of M', '2206080112024801'],
+    ['field 9 of M', '2a080a022f4d12024801'],
+    ['value 7 of field M.e', '0807'],
+    ['value 7 of field M.list', '12020107'],
+  ])('is shown with one warning of the %s (%s)', (part, body) => {
+    expect(warningsFor(body)).toEqual([expect.stringContaining(part)])
+  })
+
+  test('known fields, enum values and extensions need no warning', () => {
+    expect(warningsFor('0801120200011a005001')).toEqual([])
+  })
+})
