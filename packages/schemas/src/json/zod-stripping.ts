@@ -81,7 +81,26 @@ function stripUnknownKeys(
     copy ??= { ...value }
     copy[name] = kept
   }
-  return copy ?? given
+  if (copy === undefined) return given
+  if (Object.getPrototypeOf(value) !== Object.prototype) warnOfInherited(all, value, path, warn)
+  return copy
+}
+
+/** The encoder warns of these too, but it only gets the copy, which lacks the prototype. */
+function warnOfInherited(
+  all: readonly ZodDefinition[],
+  value: object,
+  path: readonly string[],
+  warn: Warn,
+): void {
+  for (const { shape } of all)
+    for (const name in shape) {
+      const item: unknown = Object.hasOwn(value, name) ? undefined : Reflect.get(value, name)
+      if (item !== undefined && typeof item !== 'function')
+        warn(
+          `${[...path, name].join('.')} of a JSON record is a getter or is inherited, and only own properties are stored`,
+        )
+    }
 }
 
 function propertySchemaOf(

@@ -31,3 +31,19 @@ test.each<[string, z.ZodType, unknown, unknown]>([
   expect(stored).toEqual(expected)
   expect(schema.safeParse(stored).data).toEqual(schema.safeParse(value).data)
 })
+
+test('a getter that the schema declares is warned of, because the stripped copy lacks it', () => {
+  class Order {
+    readonly lines = [1]
+    get total(): number {
+      return this.lines.length
+    }
+    get undeclared(): number {
+      return this.total
+    }
+  }
+  const order = z.object({ lines: z.array(z.int()), total: z.int().optional(), note: z.string().optional() })
+  const warnings: string[] = []
+  createKeyStripper(z.object({ order }), (warning) => warnings.push(warning))({ order: new Order() })
+  expect(warnings).toEqual([expect.stringMatching(/^order\.total of a JSON record is a getter/)])
+})
