@@ -31,9 +31,8 @@ const FILTER_TOPICS_MAX = 16
 /** This member's summary. */
 export class OwnTopicSummary {
   readonly #states: ReadonlyMap<string, TopicState>
-  /** The entries for the pattern and the missing topics. */
-  readonly #awaited: readonly string[]
-  readonly #existing: readonly string[]
+  /** Includes existing topics, because deleting a topic also deletes the commits that carry its own entry. */
+  readonly #entries: readonly string[]
 
   /** @param states the topics as the member's first metadata refresh found them */
   constructor({ topics, pattern }: MemberConfig, states: ReadonlyMap<string, TopicState>) {
@@ -46,18 +45,18 @@ export class OwnTopicSummary {
     const ofPattern =
       pattern?.source === undefined ? [] : [`${patternHash(pattern.source)}.${filter}.${unnamed.length}`]
     const missing = topics.filter((topic) => !exists(topic))
-    this.#awaited = [...ofPattern, ...missing.map((topic) => this.#entryOf(topic))].slice(0, ENTRIES_MAX)
-    this.#existing = [...topics.filter(exists), ...unnamed]
+    const existing = [...topics.filter(exists), ...unnamed].slice(0, ENTRIES_MAX / 2)
+    const ofTopics = [...missing, ...existing].map((topic) => this.#entryOf(topic))
+    this.#entries = [...ofPattern, ...ofTopics].slice(0, ENTRIES_MAX)
   }
 
   appendTo(memberId: string): string {
-    const existing = this.#existing.slice(0, ENTRIES_MAX / 2).map((topic) => this.#entryOf(topic))
-    return [memberId, ...[...this.#awaited, ...existing].slice(0, ENTRIES_MAX)].join(SEPARATOR)
+    return [memberId, ...this.#entries].join(SEPARATOR)
   }
 
   /** The text to commit with an offset of this topic. */
   forCommit(topic: string): string {
-    return [...new Set([this.#entryOf(topic), ...this.#awaited])].join(SEPARATOR)
+    return [...new Set([this.#entryOf(topic), ...this.#entries])].join(SEPARATOR)
   }
 
   #entryOf(topic: string): string {

@@ -70,6 +70,19 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       }),
   )
 
+  it.each([[['orders', 'late']], [/^(lat|ord)/]])(
+    'with %s skips nothing of a topic that was deleted and created again while it was stopped',
+    (topics) =>
+      scenario(async ({ admin, start, create, expectSeen }) => {
+        await admin.createTopics([{ name: 'late', partitions: 4 }])
+        await (await start(topics, protocol)).close()
+        await admin.deleteTopics(['late'])
+        await create('late')
+        await start(topics, protocol)
+        await expectSeen(ALL)
+      }),
+  )
+
   it('skips nothing of a matching topic that has replaced another while it was stopped', () =>
     scenario(async ({ admin, start, create, expectSeen }) => {
       await admin.createTopics([{ name: 'last' }])
