@@ -20,6 +20,15 @@ export interface CsvLayout extends CsvDialect {
   readonly rowWidth: number
   /** The first row above the header that has text. */
   readonly title: CsvRow | null
+  /** Set if the header was chosen only for being first, because the rows below it are text too. */
+  readonly guess: HeaderGuess | null
+}
+
+interface HeaderGuess {
+  /** What speaks against the header. */
+  readonly doubt: string | null
+  /** The line that is the header if the first one is a title. */
+  readonly nextLine: number
 }
 
 interface Candidate {
@@ -38,6 +47,10 @@ const SAMPLE_BYTES = 64 * 1024
 const SAMPLE_LINES_MIN = 20
 const TITLE_ROWS_MAX = 10
 const COLUMNS_MAX = 16_384
+const EMAIL_OR_UUID =
+  /^(?:[\w.+-]{1,64}@[\w-]{1,63}\.[\w.-]{2,190}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i
+const COMMON_NAME =
+  /^(?:(?:first|last|full|user)?[ _]?name|id|key|value|code|type|title|status|description|category|e-?mail|phone|address|city|country|company|department|role)$/i
 
 /**
  * @param head whole lines from the start of the file
@@ -77,12 +90,15 @@ export function detectLayout(
       headerLine: 0,
       firstLine,
       title: null,
+      guess: null,
     }
   const isFirst = options.headerLine !== undefined || isExportedHeader(rows[0]!.cells)
   const { line, cells } = isFirst ? rows[0]! : findHeader(table, isFieldName)
   if (cells.length > COLUMNS_MAX) throw badLineError(line, `has more than ${COLUMNS_MAX} columns`)
   const title = line === rows[0]!.line ? null : rows[0]!
-  return { ...dialect, names: cells.map((name) => name.trim()), headerLine: line, firstLine: line, title }
+  const names = cells.map((name) => name.trim())
+  const guess = isFirst || title !== null || names.some(isFieldName) ? null : guessOf(rows)
+  return { ...dialect, names, headerLine: line, firstLine: line, title, guess }
 }
 
 /** Returns the first lines of the text. */
@@ -157,13 +173,30 @@ function findHeader({ rows, width }: Candidate, isFieldName: (name: string) => b
       `Add --header-line ${rival.line} if it is, or else --header-line ${first.line}.`,
     )
   }
-  const value = dataCellOf(first, rows[1])
+  const value = dataCellOf(first, rows[1]) ?? dataTextOf(first, rows[1])
   if (value === undefined) return first
   throw badLineError(
     first.line,
     `has ${quoteCell(value)}, so it looks like data and not like a header`,
     'Name the columns of a file without a header, as in --columns id,name, or name the header with --header-line.',
   )
+}
+
+/** @returns null if a column of numbers or dates shows that the first row is not data */
+function guessOf([header, ...rows]: readonly CsvRow[]): HeaderGuess | null {
+  const [names, next] = [header!.cells, rows[0]]
+  if (next === undefined || next.cells.some((cell) => kindOf(cell) !== 'text')) return null
+  const guess = { doubt: null, nextLine: next.line }
+  if (names.some((name) => COMMON_NAME.test(name))) return guess
+  if (next.cells.some((cell) => COMMON_NAME.test(cell)))
+    return { ...guess, doubt: `line ${next.line} looks more like one` }
+  for (const { line, cells } of rows) {
+    const repeated = cells.filter((cell, index) => isFilled(cell) && cell === names[index])
+    // A row that repeats all names comes from joining files.
+    if (repeated.length > 0 && repeated.length < names.filter(isFilled).length)
+      return { ...guess, doubt: `line ${line} also has ${quoteCell(repeated[0]!)} in the same column` }
+  }
+  return guess
 }
 
 /** Whether a row looks like the header, although the rows above it have too many cells to be a title for certain. */
@@ -194,6 +227,15 @@ function dataCellOf({ cells }: CsvRow, next: CsvRow | undefined): string | undef
     if (kind === 'text' || (index > 0 && /^(?:19|20)\d\d$/.test(cell))) return false
     return next === undefined || kind === kindOf(next.cells[index] ?? '')
   })
+}
+
+/** Returns an email address, UUID or boolean that has another one below it. */
+function dataTextOf({ cells }: CsvRow, next: CsvRow | undefined): string | undefined {
+  return cells.find((cell, index) =>
+    [EMAIL_OR_UUID, /^(?:true|false)$/i].some(
+      (form) => form.test(cell) && form.test(next?.cells[index] ?? ''),
+    ),
+  )
 }
 
 function kindOf(cell: string): 'number' | 'date' | 'text' {

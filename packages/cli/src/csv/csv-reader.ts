@@ -84,6 +84,7 @@ export class CsvReader {
     const { types, warnings } = profile.describe(styles)
     const shown = [...types.slice(0, TYPES_SHOWN_MAX), ...(types.length > TYPES_SHOWN_MAX ? ['…'] : [])]
     if (types.length > 0) this.#notices.info('types', `columns: ${shown.join(', ')}`)
+    this.#reportGuess(table.layout)
     for (const warning of warnings) this.#notices.warn(warning, warning)
     const converter = this.#createConverter(table, styles)
     function* convert(rows: Iterable<CsvRow>): Generator<LineRecord> {
@@ -135,6 +136,15 @@ export class CsvReader {
       yield rows.read(null)
     }
     return { layout, mapping, headProfile, batches: batches() }
+  }
+
+  #reportGuess({ guess, headerLine }: CsvLayout): void {
+    if (guess === null) return
+    const { doubt, nextLine } = guess
+    this.#notices[doubt === null ? 'info' : 'warn'](
+      'header',
+      `line ${headerLine} is taken as the header${doubt === null ? '' : `, but ${doubt}`}; if it is a record, add --columns, and if it is a title, --header-line ${nextLine}`,
+    )
   }
 
   #reportLayout(layout: CsvLayout, mapping: ColumnMapping, text: Buffer): void {

@@ -49,6 +49,8 @@ describe('a table without a schema', () => {
     ['units', 'a,b\nkg,EUR\n1,2\n3,4\n', /line 2 .*units.*--skip-lines 2/],
     ['one unit', 'id,price,count\n,$,-\n1,2,3\n4,5,6\n', /line 2 .*units.*--skip-lines 2/],
     ['no header', '1,Ann\n2,Bob\n', /line 1 .*looks like data.*--columns/],
+    ['addresses and no header', 'Ann,ann@a.org\nBob,bob@b.org\n', /line 1 .*looks like data.*--columns/],
+    ['flags and no header', 'Ann,true\nBob,false\n', /line 1 .*looks like data.*--columns/],
     ['a column twice', 'a,b,a\n1,2,3\n', /two columns for the field "a".*--ignore-column 3/],
     ['a long row', 'a,b\n"x\r\ny",1\nSmith, Ann,2\nz,3\n', /line 4 has 3 cells/],
     ['only long rows', 'id,name\n1,Smith, Ann\n', /line 2 has 3 cells/],
@@ -114,6 +116,20 @@ describe('a table without a schema', () => {
     async (cells) => {
       expect((await readCsv(`__key,id,__offset\n${cells},0\n`)).remarks).toMatch(/line 2 .*has rounded/)
     },
+  )
+
+  test.each([
+    ['Ann,Berlin\nBob,Paris\n', /^columns: Ann .*\nline 1 is taken as the header.*--columns/],
+    ['Ann,Berlin\nBob,Paris\nEve,Berlin\n', /line 1 is taken as the header, but line 3 also has "Berlin"/],
+    ['Staff, Berlin\nName,City\nAnn,Paris\n', /line 1 is taken as the header, but line 2 .*--header-line 2/],
+  ])('says which line of the text table %j it takes as the header', async (content, remark) => {
+    expect((await readCsv(content)).remarks).toMatch(remark)
+    expect((await readCsv(content, '--header-line 1')).remarks).not.toContain('header')
+  })
+
+  test.each([CLEAN, 'name,type\nname,text\nid,int\n', 'true,predicted\ncat,dog\n'])(
+    'has no doubt about the header of %j',
+    async (content) => expect((await readCsv(content)).remarks).not.toContain('header, but'),
   )
 
   test('accepts years as column names, and a first column without a name', async () => {
