@@ -11,6 +11,7 @@ import type { CsvOptions } from '../csv/csv-options.ts'
 import type { CsvReader } from '../csv/csv-reader.ts'
 import { CliError } from '../program/cli-error.ts'
 import { createElementParser } from './array-element.ts'
+import { InputFile } from './input-file.ts'
 import { formatHint, requireText } from './input-format.ts'
 import { type ArrayElement, JsonArraySplitter } from './json-array.ts'
 import { CARRIAGE_RETURN, readLineBatches, NEWLINE } from './line-reader.ts'
@@ -58,6 +59,7 @@ interface ReadState {
 export class RecordInput {
   readonly #options: InputOptions
   readonly #notices: Notices
+  #file: InputFile | null = null
   #encoders = NO_ENCODERS
   #parse: LineParser
   #csv: CsvReader | null = null
@@ -204,8 +206,12 @@ export class RecordInput {
     const { file } = this.#options
     const stats = file === undefined ? fstatSync(0) : statSync(file)
     this.#stream = file === undefined ? process.stdin : createReadStream(file)
+    // The kernel's files have no size, and differ with each read.
+    if (this.#isValidatingFile && file !== undefined && stats.size > 0)
+      this.#file ??= new InputFile(file, this.#notices)
+    const chunks: AsyncIterable<Buffer> = this.#file?.verify(this.#stream) ?? this.#stream
     let bytes = 0
-    for await (const chunk of this.#stream as AsyncIterable<Buffer>) {
+    for await (const chunk of chunks) {
       signal?.throwIfAborted()
       if (bytes === 0 && this.#encoding !== BINARY && this.#needsText()) requireText(chunk)
       if (bytes >= LONG_INPUT_BYTES) limitYoungGeneration()

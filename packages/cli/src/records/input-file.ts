@@ -1,0 +1,44 @@
+/** The file of `produce --file`, which is read once to check it and again to send it. Notices if it changes in between. */
+import { crc32 } from 'node:zlib'
+import { CliError } from '../program/cli-error.ts'
+import type { Notices } from './notices.ts'
+
+export class InputFile {
+  readonly #path: string
+  readonly #notices: Notices
+  /** What the first complete pass has read. */
+  #checked: { readonly bytes: number; readonly checksum: number } | null = null
+
+  constructor(path: string, notices: Notices) {
+    this.#path = path
+    this.#notices = notices
+  }
+
+  /** Passes the chunks on. @throws CliError if they don't start with the bytes of the first complete pass */
+  async *verify(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    const checked = this.#checked
+    const checkedBytes = checked?.bytes ?? Infinity
+    let [bytes, checksum] = [0, 0]
+    for await (const chunk of chunks) {
+      if (bytes < checkedBytes) checksum = crc32(chunk.subarray(0, checkedBytes - bytes), checksum)
+      bytes += chunk.length
+      if (bytes >= checkedBytes && checksum !== checked?.checksum) throw this.#changedError('changed')
+      if (bytes > checkedBytes)
+        this.#notices.warn(
+          'growing',
+          `${this.#path} is still growing; its new lines are sent unchecked, and the last one may be incomplete`,
+        )
+      yield chunk
+    }
+    if (checked === null) this.#checked = { bytes, checksum }
+    else if (bytes < checkedBytes) throw this.#changedError('truncated')
+  }
+
+  #changedError(change: 'changed' | 'truncated'): CliError {
+    return new CliError(
+      'FILE',
+      `${this.#path} was ${change} while it was read`,
+      'Wait until the file is complete, or read a copy of it.',
+    )
+  }
+}
