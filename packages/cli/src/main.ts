@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The CLI's entry point. Handles `--version` itself, and passes all other commands to `runProgram`. */
+import { writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isNodeTooOld, REQUIRED_NODE_VERSION, formatVersion } from './version.ts'
 
@@ -11,6 +12,18 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.stderr.write(`error: the output can't be written: ${error.message}\n`)
   process.exit(1)
 })
+// Node ignores that a write to a file was short, so a disk that fills during the last write would cut the output without an error.
+// `writeFileSync` goes on to write the rest, which fails.
+if (process.stdout.constructor.name === 'SyncWriteStream') {
+  process.stdout._write = (chunk: Buffer | string, encoding, done): void => {
+    try {
+      writeFileSync(1, chunk, typeof chunk === 'string' ? encoding : null)
+    } catch (error) {
+      return done(error as Error)
+    }
+    done()
+  }
+}
 // Ignore write errors on stderr: a closed stderr must not fail the command.
 process.stderr.on('error', () => {})
 

@@ -1,7 +1,11 @@
-/** How the processes of `produce` and `consume` end on signals and closed pipes. */
+/** How the processes of `produce` and `consume` end on signals, closed pipes and full disks. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempDisposableSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { startEmbeddedServer } from '@millrace/server'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../test/rig/from-sources.ts'
@@ -32,10 +36,32 @@ test('a reader that closes the pipe ends consume without an error', async () => 
 test('Ctrl-C ends a produce that waits for input with 130, and what it had read is stored', async () => {
   await cli('topic create typed')
   const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'typed'])
+  const stderr = text(child.stderr)
   child.stdin.write('x\n')
   expect((await cli('consume typed --max 1')).stdout).toBe('x\n')
   child.kill('SIGINT')
   expect(await once(child, 'exit')).toEqual([130, null])
+  // On a slow machine, the acknowledgement may come too late.
+  expect(await stderr).toMatch(
+    /interrupted after (?:1 record was stored\n|0 records were stored; 1 more may)/,
+  )
+})
+
+test.runIf(process.platform === 'linux')('consume fails if only a part of its last write fits', async () => {
+  await cli('topic create large')
+  await runCli(['produce', 'large'], { input: 'x'.repeat(5000) })
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-full-'))
+  const command = [process.execPath, ...FROM_SOURCES, MAIN, 'consume', 'large', '--exit-at-end']
+  const child = spawn(
+    'sh',
+    ['-c', 'ulimit -f 1; exec "$@" > "$0"', join(directory.path, 'out'), ...command],
+    {
+      env: { ...process.env, NODE_DISABLE_COMPILE_CACHE: '1' },
+    },
+  )
+  const stderr = text(child.stderr)
+  expect(await once(child, 'exit')).toEqual([1, null])
+  expect(await stderr).toContain("the output can't be written")
 })
 
 test('Ctrl-C ends a command that cannot reach the cluster', async () => {

@@ -38,7 +38,7 @@ export default defineCommand<Options>({
     if (options.file === undefined && process.stdin.isTTY) {
       output.info('type one record per line; Ctrl-D ends')
     }
-    const { withProducer } = await import('../connection/producer-session.ts')
+    const { sendUntilInterrupted, withProducer } = await import('../connection/producer-session.ts')
     let bar = new ProgressBar('checking', output.format === 'text')
     const printing = (method: 'info' | 'warn') => (remark: string) => {
       bar.clear()
@@ -60,7 +60,10 @@ export default defineCommand<Options>({
       bar.clear()
       bar = new ProgressBar('producing', output.format === 'text')
       startedMs = performance.now()
-      return await producer.sendMany(topic, input.records(), { signal })
+      return await sendUntilInterrupted(producer, () => producer.sendMany(topic, input.records()), {
+        signal,
+        warn: printing('warn'),
+      })
     }).finally(() => {
       bar.clear()
       input.close()

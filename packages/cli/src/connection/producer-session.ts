@@ -1,7 +1,8 @@
 /** Opens and closes a command's producer, and converts its errors to `CliError`. */
 import type { Command } from 'commander'
 import { Option } from 'commander'
-import type { Producer } from '@millrace/producer-client'
+import { formatCount, plural } from '@millrace/base'
+import type { Producer, SendManyResult } from '@millrace/producer-client'
 import { clientOptions, connectEagerly, withClientErrors, withClusterErrors } from './client-session.ts'
 import { interruptSignalIfAny } from '../program/interrupt.ts'
 import { type ConnectionOptions, integerParser } from '../options/options.ts'
@@ -69,6 +70,35 @@ export async function withProducer<Result>(
       await closeProducer(producer)
     }
   })
+}
+
+/**
+ * Runs a `sendMany`. Ctrl-C closes the producer instead of aborting the call, because only then does the call report how
+ * many records were stored.
+ */
+export async function sendUntilInterrupted(
+  producer: Producer,
+  send: () => Promise<SendManyResult>,
+  { signal, warn }: { readonly signal: AbortSignal; readonly warn: (message: string) => void },
+): Promise<SendManyResult> {
+  const { SendManyError } = await import('@millrace/producer-client')
+  signal.throwIfAborted()
+  const close = (): void => void closeProducer(producer)
+  signal.addEventListener('abort', close)
+  try {
+    return await send()
+  } catch (error) {
+    if (!signal.aborted || !(error instanceof SendManyError)) throw error
+    const { recordCount } = error.stored
+    const unknown =
+      error.failedCount === 0 ? '' : `; ${formatCount(error.failedCount)} more may have been stored`
+    warn(
+      `interrupted after ${plural(recordCount, 'record')} ${recordCount === 1 ? 'was' : 'were'} stored${unknown}`,
+    )
+    throw signal.reason
+  } finally {
+    signal.removeEventListener('abort', close)
+  }
 }
 
 /** Flushes and closes the producer. After Ctrl-C it waits only briefly. */
