@@ -1,7 +1,8 @@
 /** How the processes of `produce` and `consume` end on signals, closed pipes and full disks. */
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempDisposableSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -45,6 +46,27 @@ test('Ctrl-C ends a produce that waits for input with 130, and what it had read 
   expect(await stderr).toMatch(
     /interrupted after (?:1 record was stored\n|0 records were stored; 1 more may)/,
   )
+})
+
+test.runIf(process.platform === 'linux')('SIGTERM ends a produce whose named pipe is idle', async () => {
+  await cli('topic create piped')
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-pipe-'))
+  const pipe = join(directory.path, 'pipe')
+  execFileSync('mkfifo', [pipe])
+  const child = spawn(process.execPath, [...FROM_SOURCES, MAIN, 'produce', 'piped', '--file', pipe])
+  await using writer = await open(pipe, 'w')
+  await writer.write('x\n')
+  expect((await cli('consume piped --max 1')).stdout).toBe('x\n')
+  child.kill('SIGTERM')
+  expect(await once(child, 'exit')).toEqual([143, null])
+})
+
+test.runIf(process.platform === 'linux')('produce reads a pipe whose writer has already ended', async () => {
+  await cli('topic create substituted')
+  const command = [process.execPath, ...FROM_SOURCES, MAIN, 'produce', 'substituted', '--file', '/dev/stdin']
+  const child = spawn('sh', ['-c', 'echo x | "$@"', 'sh', ...command])
+  expect(await once(child, 'exit')).toEqual([0, null])
+  expect((await cli('consume substituted --exit-at-end')).stdout).toBe('x\n')
 })
 
 test.runIf(process.platform === 'linux')('consume fails if only a part of its last write fits', async () => {

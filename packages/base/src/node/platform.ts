@@ -91,6 +91,10 @@ export const platform = {
     // O_EXLOCK | O_NONBLOCK
     return process.platform === 'darwin' ? 0x20 | 0x4 : null
   },
+  /** Whether a socket can read a named pipe, and waits for its first writer instead of seeing its end. */
+  get pollsNamedPipes(): boolean {
+    return isLinux() && isNode()
+  },
   /** Whether a file's mode tells which users may read it. */
   get hasFileModes(): boolean {
     return !isWindows()

@@ -1,7 +1,17 @@
 /** The file of `produce --file`, which is read once to check it and again to send it. Notices if it changes in between. */
+import { constants, createReadStream, openSync, type Stats } from 'node:fs'
+import { Socket } from 'node:net'
+import type { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
+import { platform } from '@millrace/base/node/platform'
 import { CliError } from '../program/cli-error.ts'
 import type { Notices } from './notices.ts'
+
+/** A file stream would block a thread while a pipe is idle, and Node can't exit before that read returns. */
+export function openInput(path: string, stats: Stats): Readable {
+  if (!stats.isFIFO() || !platform.pollsNamedPipes) return createReadStream(path)
+  return new Socket({ fd: openSync(path, constants.O_RDONLY | constants.O_NONBLOCK), writable: false })
+}
 
 export class InputFile {
   readonly #path: string

@@ -11,7 +11,7 @@ import type { CsvOptions } from '../csv/csv-options.ts'
 import type { CsvReader } from '../csv/csv-reader.ts'
 import { CliError } from '../program/cli-error.ts'
 import { createElementParser } from './array-element.ts'
-import { InputFile } from './input-file.ts'
+import { InputFile, openInput } from './input-file.ts'
 import { formatHint, requireText } from './input-format.ts'
 import { type ArrayElement, JsonArraySplitter } from './json-array.ts'
 import { CARRIAGE_RETURN, readLineBatches, NEWLINE } from './line-reader.ts'
@@ -205,7 +205,7 @@ export class RecordInput {
   async *#readBytes(signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
     const { file } = this.#options
     const stats = file === undefined ? fstatSync(0) : statSync(file)
-    this.#stream = file === undefined ? process.stdin : createReadStream(file)
+    this.#stream = file === undefined ? process.stdin : openInput(file, stats)
     // The kernel's files have no size, and differ with each read.
     if (this.#isValidatingFile && file !== undefined && stats.size > 0)
       this.#file ??= new InputFile(file, this.#notices)
