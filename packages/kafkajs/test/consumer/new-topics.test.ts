@@ -58,3 +58,36 @@ test('a group that adds a topic with fromBeginning is not warned', () =>
     }
     expect(logged).toEqual([])
   }))
+
+test.each([1, 2])(
+  'a handler that outlives its topic commits nothing for the next one (concurrency %i)',
+  (limit) =>
+    inSimulation(async ({ sim, admin, consumer, send, committed }) => {
+      const one = await consumer({ sessionTimeout: 30_000 })
+      const recreated = Promise.withResolvers()
+      const outcomes = []
+      await send(50)
+      await one.run({
+        autoCommit: false,
+        partitionsConsumedConcurrently: limit,
+        async eachBatch({ batch: { topic, partition, messages } }) {
+          if (messages.length === 50) await recreated.promise
+          const offset = String(messages.length)
+          await one.commitOffsets([{ topic, partition, offset }]).then(
+            () => outcomes.push(offset),
+            (error) => outcomes.push(error.type),
+          )
+        },
+      })
+      await sim.sleep(1000)
+      await admin.deleteTopics(['orders'])
+      await admin.createTopics([{ name: 'orders', partitions: 1 }])
+      await sim.sleep(15_000)
+      recreated.resolve()
+      await sim.sleep(2000)
+      expect(await committed()).not.toBe(50)
+      await send(3)
+      await sim.sleep(5000)
+      expect([outcomes, await committed()]).toEqual([['UNKNOWN_MEMBER_ID', '3'], 3])
+    }),
+)

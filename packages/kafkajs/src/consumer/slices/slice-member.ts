@@ -5,7 +5,7 @@
  * Owns: the order in which partitions are served. Must not know: handlers, retries, when to commit.
  */
 import { ZERO_UUID } from '@millrace/base'
-import { LoopTurn, partitionName } from '@millrace/client'
+import { LoopTurn, MillraceError, partitionName } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ExplicitOffset, MemberIdentity } from '@millrace/member'
 import {
@@ -179,13 +179,19 @@ export class SliceMember {
 
   /**
    * Commits exactly these offsets. Concurrent calls are committed in call order.
-   * @throws MillraceError `PARTITION_LOST` if the group has rebalanced without this member
+   * @throws MillraceError `PARTITION_LOST` if the group has rebalanced without this member, or an offset is from a lost partition
    */
   async commit(offsets: readonly Omit<ExplicitOffset, 'topicId'>[]): Promise<void> {
     const cluster = this.#cluster
     for (const each of offsets)
       if (this.bufferOf(each) === undefined && cluster.metadata.topic(each.topic) === undefined)
         await cluster.topic(each.topic, cluster.scope())
+    const stale = offsets.find((each) => this.#isOfLostSlice(each))
+    if (stale !== undefined)
+      throw new MillraceError(
+        'PARTITION_LOST',
+        `the commit was not stored: this member lost ${partitionName(stale)} during its handler, or the topic was deleted`,
+      )
     await this.#member.driver.commitOffsets(
       offsets.map((each) => ({ ...each, topicId: cluster.metadata.topic(each.topic)?.topicId ?? ZERO_UUID })),
     )
@@ -197,6 +203,16 @@ export class SliceMember {
     this.#wake?.()
     // Use a timeout of 1 ms. With 0, the member would log a timeout warning even if no slice is in progress.
     return this.#member.close(1)
+  }
+
+  /** A commit names its topic only by name. If that topic was recreated, such an offset would skip the new topic's records. */
+  #isOfLostSlice(given: Omit<ExplicitOffset, 'topicId'>): boolean {
+    for (const { buffer, firstOffset, endOffset } of this.#inProgress.keys()) {
+      if (!buffer.isDropped || partitionName(buffer) !== partitionName(given)) continue
+      const isBack = this.bufferOf(given)?.topicId === buffer.topicId
+      if (!isBack && given.offset >= firstOffset && given.offset <= endOffset) return true
+    }
+    return false
   }
 
   #waitForChange(): Promise<void> {
