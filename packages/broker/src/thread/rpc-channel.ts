@@ -42,6 +42,7 @@ type Implementation<T> = { [Name in keyof T]: (argument: Argument<T[Name]>) => u
 
 type Frame =
   | { readonly kind: 'call'; readonly id: number; readonly name: string; readonly argument: unknown }
+  | { readonly kind: 'notification'; readonly name: string; readonly argument: unknown }
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown }
   | {
       readonly kind: 'failure'
@@ -70,7 +71,7 @@ interface PendingCall {
 export class RpcChannel<Remote extends CallTable<Remote>, Local extends CallTable<Local>> {
   readonly #port: Port
   readonly #timers: Timers
-  readonly #local: Implementation<Local>
+  readonly #local: Readonly<Record<string, (argument: unknown) => unknown>>
   readonly #onClose: () => void
   readonly #pendingCalls = new Map<number, PendingCall>()
   #outbox: Frame[] = []
@@ -81,7 +82,7 @@ export class RpcChannel<Remote extends CallTable<Remote>, Local extends CallTabl
   constructor(port: Port, timers: Timers, local: Implementation<Local>, onClose: () => void = () => {}) {
     this.#port = port
     this.#timers = timers
-    this.#local = local
+    this.#local = local as Record<string, (argument: unknown) => unknown>
     this.#onClose = onClose
     port.listen(
       (message) => this.#onFrames(message as Frame[]),
@@ -101,6 +102,18 @@ export class RpcChannel<Remote extends CallTable<Remote>, Local extends CallTabl
       this.#pendingCalls.set(id, { resolve, reject })
       this.#send({ kind: 'call', id, name, argument }, transfer)
     }) as Promise<Result<Remote[Name]>>
+  }
+
+  /**
+   * A call without a response, in order with the other calls. It is dropped if the port has closed. No caller can receive an
+   * error, so one that the other side throws is uncaught there.
+   */
+  notify<Name extends keyof Remote & string>(
+    name: Name,
+    argument: Argument<Remote[Name]>,
+    transfer: readonly Transfer[] = [],
+  ): void {
+    this.#send({ kind: 'notification', name, argument }, transfer)
   }
 
   close(): void {
@@ -132,6 +145,10 @@ export class RpcChannel<Remote extends CallTable<Remote>, Local extends CallTabl
 
   #onFrames(frames: readonly Frame[]): void {
     for (const frame of frames) {
+      if (frame.kind === 'notification') {
+        this.#local[frame.name]!(frame.argument)
+        continue
+      }
       if (frame.kind === 'call') {
         void this.#handleCall(frame.id, frame.name, frame.argument)
         continue
@@ -145,9 +162,8 @@ export class RpcChannel<Remote extends CallTable<Remote>, Local extends CallTabl
   }
 
   async #handleCall(id: number, name: string, argument: unknown): Promise<void> {
-    const implementation = this.#local as Record<string, (argument: unknown) => unknown>
     try {
-      const value = await implementation[name]!(argument)
+      const value = await this.#local[name]!(argument)
       if (value instanceof WithTransfer)
         this.#send({ kind: 'answer', id, value: value.value }, value.transfer)
       else this.#send({ kind: 'answer', id, value }, [])

@@ -8,6 +8,7 @@ import type { Port } from '../../src/thread/port.ts'
 interface Adder {
   add(numbers: readonly [number, number]): number
   fill(bytes: number): Uint8Array
+  append(value: number): readonly number[]
   fail(code: string): void
   never(argument: undefined): void
 }
@@ -31,6 +32,7 @@ function joined() {
     },
   }
   const handed: Uint8Array[] = []
+  const appended: number[] = []
   const near = new RpcChannel<Adder, Nothing>(counting, nodeTimers, { nothing() {} })
   const far = new RpcChannel<Nothing, Adder>(threadPort(port2), nodeTimers, {
     add: ([a, b]) => a + b,
@@ -38,6 +40,10 @@ function joined() {
       const memory = new Uint8Array(bytes).fill(7)
       handed.push(memory)
       return new WithTransfer(memory, [memory.buffer])
+    },
+    append(value) {
+      appended.push(value)
+      return [...appended]
     },
     fail(code) {
       throw Object.assign(new Error(`it failed: ${code}`), { code })
@@ -54,6 +60,19 @@ describe('Calls', () => {
     const answers = await Promise.all(Array.from({ length: 100 }, (_, i) => near.call('add', [i, 1])))
     expect(answers).toEqual(Array.from({ length: 100 }, (_, i) => i + 1))
     expect(messages).toHaveLength(1)
+  })
+
+  it('delivers notifications in order with calls, and drops them after the port has closed', async () => {
+    const { near, messages } = joined()
+    near.notify('append', 1)
+    const appended = near.call('append', 2)
+    near.notify('append', 3)
+    expect(await appended).toEqual([1, 2])
+    expect(await near.call('append', 4)).toEqual([1, 2, 3, 4])
+    near.close()
+    near.notify('append', 5)
+    await new Promise<void>((resolve) => nodeTimers.endOfTurn(resolve))
+    expect(messages).toHaveLength(2)
   })
 
   it('hands memory over instead of copying it', async () => {
