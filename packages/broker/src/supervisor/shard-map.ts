@@ -1,6 +1,6 @@
 /**
- * Maps this broker's partitions to shards. A new partition goes to the shard with the fewest. It stays there as long as
- * this broker has a replica, leader or not, because moving it would mean closing and recovering its log.
+ * Maps this broker's partitions to shards. A new replica goes to the shard that `ShardAssignment` names, unless that one is
+ * full. It stays there as long as this broker has it, leader or not.
  *
  * Must not know: what a shard is.
  * Invariants: each of this broker's replicas in the last image has one shard. No two shards use the same directory.
@@ -10,6 +10,7 @@ import type { MetadataImage, TopicImage } from '@millrace/metadata'
 import { partitionName } from '@millrace/storage'
 import type { TopicPartition } from '@millrace/storage'
 import type { ShardPlacement } from '../shard/shard-control.ts'
+import { ShardAssignment } from './shard-assignment.ts'
 
 interface PlacedTopic {
   readonly name: string
@@ -19,6 +20,8 @@ interface PlacedTopic {
 
 export class ShardMap {
   readonly #nodeId: NodeId
+  readonly #replicasMax: number
+  readonly #assignment: ShardAssignment
   readonly #partitionCountByShard: number[]
   readonly #topics = new Map<Uuid, PlacedTopic>()
   /**
@@ -27,7 +30,10 @@ export class ShardMap {
    */
   readonly #pendingRemovals = new Map<string, number>()
 
-  constructor(nodeId: NodeId, shardCount: number) {
+  /** @param replicasMax how many replicas fit on one shard */
+  constructor(nodeId: NodeId, shardCount: number, replicasMax = Infinity) {
+    this.#replicasMax = replicasMax
+    this.#assignment = new ShardAssignment(shardCount)
     this.#nodeId = nodeId
     this.#partitionCountByShard = Array.from({ length: shardCount }, () => 0)
   }
@@ -44,7 +50,7 @@ export class ShardMap {
 
   /** @returns the placements that are new since the last image */
   update(image: MetadataImage): ShardPlacement[] {
-    for (const topicId of this.#topics.keys()) {
+    for (const topicId of this.#assignment.topicIds()) {
       if (image.topics.byId(topicId) === undefined) this.#removeTopic(topicId)
     }
     return [...image.topics.values()].flatMap((topic) => this.#updateTopic(topic))
@@ -75,12 +81,14 @@ export class ShardMap {
     const { name } = topic
     const shards = this.#topics.get(topic.id)?.shards ?? new Map<number, number>()
     const placements: ShardPlacement[] = []
+    const assigned = this.#assignment.update(topic)
     for (const [partition, { replicas }] of topic.partitions.entries()) {
       const isOwn = replicas.includes(this.#nodeId)
       const shard = shards.get(partition)
       if (isOwn && shard === undefined) {
         const chosen =
-          this.#pendingRemovals.get(partitionName({ topic: name, partition })) ?? this.#leastLoadedShard()
+          this.#pendingRemovals.get(partitionName({ topic: name, partition })) ??
+          this.#unlessFull(assigned[partition]!)
         this.#partitionCountByShard[chosen]!++
         shards.set(partition, chosen)
         placements.push({ topicId: topic.id, partition, shard: chosen })
@@ -95,6 +103,7 @@ export class ShardMap {
   }
 
   #removeTopic(topicId: Uuid): void {
+    this.#assignment.remove(topicId)
     const topic = this.#topics.get(topicId)
     if (topic === undefined) return
     for (const [partition, shard] of topic.shards) this.#removePartition(topic.name, partition, shard)
@@ -106,7 +115,8 @@ export class ShardMap {
     this.#pendingRemovals.set(partitionName({ topic, partition }), shard)
   }
 
-  #leastLoadedShard(): number {
-    return this.#partitionCountByShard.indexOf(Math.min(...this.#partitionCountByShard))
+  #unlessFull(shard: number): number {
+    const counts = this.#partitionCountByShard
+    return counts[shard]! < this.#replicasMax ? shard : counts.indexOf(Math.min(...counts))
   }
 }

@@ -21,6 +21,7 @@ import type { BrokerConfig, ShardConfig } from '../config.ts'
 import { ControllerRoute } from '../controller/controller-route.ts'
 import { ControllerLink } from '../controller/controller-link.ts'
 import type { ForwardedApi } from '../controller-channel.ts'
+import { replicasMax } from '../heap-shares.ts'
 import { BrokerStoppedError } from '../lifecycle/broker-registration-error.ts'
 import { BrokerLifecycle } from '../lifecycle/broker-lifecycle.ts'
 import type { LifecycleState } from '../lifecycle/broker-lifecycle.ts'
@@ -113,7 +114,7 @@ export class Supervisor {
     const route = controllerRoute(options, OLD_CONTROLLER_GRACE_MS)
     this.#controller = new ControllerLink({ env, config, quorum, route })
     this.#options = options
-    this.#shardMap = new ShardMap(config.nodeId, count)
+    this.#shardMap = new ShardMap(config.nodeId, count, replicasMax(config.shardHeapBytes ?? Infinity))
     this.#image = metadata.current().image
     this.#ports = new BrokerPorts(env.net, config, this.#slots)
     const checkpoints = new CheckpointWriter(directory, env.log)

@@ -22,6 +22,26 @@ describe('ShardMap', () => {
     expect(map.update(metadata.image).map(({ shard }) => shard)).toEqual([1, 2])
   })
 
+  it('passes over a full shard', () => {
+    const metadata = new LocalMetadata()
+    const map = new ShardMap(NODE, 2, 1)
+    metadata.createTopic('flights', 1)
+    const { id } = metadata.image.topics.byName('flights')!
+    map.update(metadata.image)
+    metadata.commit([partitionRecord(id, 1, nodeId(9))])
+    map.update(metadata.image)
+    metadata.commit([
+      metadataRecord('PartitionChangeRecord', {
+        topicId: id,
+        partitionId: 1,
+        leader: NO_NODE,
+        replicas: [NODE],
+      }),
+    ])
+    map.update(metadata.image)
+    expect(shardsOf(map)).toEqual([0, 1])
+  })
+
   it('never moves a partition that stays', () => {
     const metadata = new LocalMetadata()
     const map = new ShardMap(NODE, 2)
