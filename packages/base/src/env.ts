@@ -37,6 +37,18 @@ export interface Env {
   readonly openObjectStore?: ((config: ObjectStoreConfig) => ObjectStore) | undefined
   /** The release that connections report to their peers. Undefined in the simulator. */
   readonly softwareVersion?: string | undefined
+  /**
+   * Only the simulator has this, in place of worker threads. `onEnd` runs at once when the thread ends, unless its process does too.
+   * @unpublished
+   */
+  readonly startThread?: ((name: string, onEnd: () => void) => SimulatedThread) | undefined
+}
+
+export interface SimulatedThread {
+  /** The thread's code is whatever this `Env` calls back. */
+  readonly env: Env
+  /** Ends the thread, and closes its sockets and files. */
+  terminate(): void
 }
 
 /** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */

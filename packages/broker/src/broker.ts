@@ -45,7 +45,8 @@ export interface Broker {
 }
 
 export function createBroker(env: Env, config: BrokerConfig, connections: BrokerDependencies): Broker {
-  const schemas = config.ownsProcess === true || config.shards + config.jobThreads.codec > 0 ? 1 : 0
+  const shardThreads = env.startThread === undefined ? config.shards : 0
+  const schemas = config.ownsProcess === true || shardThreads + config.jobThreads.codec > 0 ? 1 : 0
   const jobs = new PooledJobs({ threads: { ...config.jobThreads, schemas }, logger: env.log })
   const schemaJobs = schemas > 0 ? jobs : env.jobs
   let loading: Promise<Supervisor> | null = null
@@ -108,11 +109,12 @@ export async function preloadInlineShard(): Promise<void> {
 
 /** Imports only the launcher in use: with worker threads, the main thread does not need a shard's code. */
 async function createShardLauncher(env: Env, config: BrokerConfig, jobs: PooledJobs): Promise<ShardLauncher> {
-  if (config.shards > 0) {
+  if (config.shards > 0 && env.startThread === undefined) {
     const { ThreadLauncher } = await import('./node/thread-launcher.ts')
     return new ThreadLauncher(env.timers, env.log, jobs)
   }
-  const { InlineLauncher } = await importInlineLauncher()
+  const { InlineLauncher, SimulatedLauncher } = await importInlineLauncher()
+  if (config.shards > 0) return new SimulatedLauncher(env, env.startThread!)
   const { codec, maintenance } = config.jobThreads
   return new InlineLauncher(codec + maintenance > 0 ? { ...env, jobs } : env)
 }

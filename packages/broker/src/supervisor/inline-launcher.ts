@@ -1,8 +1,12 @@
-/** Runs a broker's only shard on the calling thread: embedded clusters, small machines, the simulator. */
+/** Runs a broker's shards on the calling thread: embedded clusters, small machines, the simulator. */
 import type { Env } from '@millrace/base'
 import type { ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
 import { Shard } from '../shard/shard.ts'
+import { memoryChannel } from '../thread/memory-channel.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
+
+// Exported here so that `preloadInlineShard` loads it too.
+export { SimulatedLauncher } from './simulated-launcher.ts'
 
 export class InlineLauncher implements ShardLauncher<InlineShard> {
   readonly #env: Env
@@ -15,11 +19,21 @@ export class InlineLauncher implements ShardLauncher<InlineShard> {
     return new InlineShard(this.#env, start, supervisor)
   }
 
-  /** Does nothing: an inline shard has no peers. */
-  connect(): void {}
+  connect(a: InlineShard, b: InlineShard): void {
+    const [first, second] = memoryChannel(this.#env, this.#env)
+    a.connectPeer(b.index, first)
+    b.connectPeer(a.index, second)
+  }
 }
 
 class InlineShard extends Shard implements LaunchedShard {
+  readonly index: number
+
+  constructor(env: Env, start: ShardStartOptions, supervisor: SupervisorCalls) {
+    super(env, start, supervisor)
+    this.index = start.shard
+  }
+
   async kill(): Promise<void> {
     await this.drain()
     await this.close()

@@ -131,6 +131,15 @@ it('a leader that one shard has lost is lost for all others', async () => {
   rmSync(path, { recursive: true })
 })
 
+it('shards on one thread forward requests to each other', async () => {
+  const launcher = new InlineLauncher(nodeEnv({ log: silentLog }))
+  const broker = await start({ shards: 3 }, { launcher })
+  broker.metadata.createTopic('flights', 3)
+  const client = await broker.connect()
+  for (const index of [0, 1, 2]) await produceTo(client, 'flights', index, batchOf([`v${index}`]))
+  expect(await readBack(client, 'flights', 3)).toEqual([['v0'], ['v1'], ['v2']])
+})
+
 it('a shard that is busy with a slow call still gets its lease renewed', async () => {
   const [begun, done] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   let renewals = 0

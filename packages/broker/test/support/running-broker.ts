@@ -94,12 +94,13 @@ export class RunningBroker {
   /** In a new folder, or again in one that has been used. */
   static async start(
     changes: Partial<BrokerConfig> = {},
-    { metadata, path }: Pick<PartsOptions, 'metadata' | 'path'> = {},
+    { metadata, path, launcher }: Pick<PartsOptions, 'metadata' | 'path' | 'launcher'> = {},
     log: Logger = silentLog,
   ): Promise<RunningBroker> {
     const parts = await brokerParts(changes, {
       ...(metadata !== undefined && { metadata }),
       ...(path !== undefined && { path }),
+      ...(launcher !== undefined && { launcher }),
       log,
     })
     parts.quorum.elect(NODE)

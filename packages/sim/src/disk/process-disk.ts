@@ -1,6 +1,7 @@
 /** One process's view of a machine's disk. Calls throw once the process is dead, and writes are traced. */
-import type { Disk } from '@millrace/base'
+import type { Disk, FileId } from '@millrace/base'
 import type { Incarnation } from '../kernel/incarnation.ts'
+import type { Scheduler } from '../kernel/scheduler.ts'
 import { EventKind, type Trace } from '../kernel/trace.ts'
 import type { SimDisk } from './sim-disk.ts'
 
@@ -41,6 +42,36 @@ export function createProcessDisk(disk: SimDisk, owner: Incarnation, trace: Trac
       load: (file, position, length, done) => diskIfAlive().pages.load(file, position, length, done),
       drop: (file, position, length) => diskIfAlive().pages.drop(file, position, length),
       detach: (file, position) => diskIfAlive().pages.detach(file, position),
+    },
+  }
+}
+
+/** A further thread's view. Completions run on that thread, and its files are closed when it ends, as a Node worker's are. */
+export function createThreadDisk(machineDisk: SimDisk, owner: Incarnation, scheduler: Scheduler): Disk {
+  const disk = createProcessDisk(machineDisk, owner, scheduler.trace)
+  const pages = disk.pages!
+  const opened = new Set<FileId>()
+  owner.onDeath(() => machineDisk.onThreadDeath(opened))
+  const onThread =
+    <Result extends unknown[]>(done: (...result: Result) => void) =>
+    (...result: Result): void =>
+      void scheduler.schedule(0, EventKind.sync, owner, () => done(...result))
+  return {
+    ...disk,
+    open(path, mode) {
+      const file = disk.open(path, mode)
+      opened.add(file)
+      return file
+    },
+    close(file) {
+      disk.close(file)
+      opened.delete(file)
+    },
+    sync: (file, done) => disk.sync(file, onThread(done)),
+    syncDir: (path, done) => disk.syncDir(path, onThread(done)),
+    pages: {
+      ...pages,
+      load: (file, position, length, done) => pages.load(file, position, length, onThread(done)),
     },
   }
 }

@@ -161,6 +161,11 @@ export class SimDisk implements Disk {
     this.#callsUntilStop = Infinity
   }
 
+  /** Closes the files of a thread that has ended. Their running syncs go on. */
+  onThreadDeath(files: Iterable<FileId>): void {
+    for (const file of files) this.#open.delete(file)
+  }
+
   /** Replaces the disk with an empty one. @returns a function that puts the old one back; call it while no process runs */
   wipe(): () => void {
     const former = this.#root

@@ -19,12 +19,13 @@ export interface SimEnvOptions {
   readonly disk: Disk
   readonly openObjectStore: (config: ObjectStoreConfig) => ObjectStore
   readonly log: SimLog
+  readonly startThread: Env['startThread']
   /** Called when the process stops itself. */
   readonly onHalt: (reason: string) => void
 }
 
 export function createSimEnv(options: SimEnvOptions): Env {
-  const { scheduler, owner, clock, rng, net, disk, openObjectStore, log, onHalt } = options
+  const { scheduler, owner, clock, rng, net, disk, openObjectStore, log, startThread, onHalt } = options
   return {
     clock: {
       monoMs() {
@@ -42,6 +43,7 @@ export function createSimEnv(options: SimEnvOptions): Env {
     net,
     disk,
     openObjectStore,
+    startThread,
     jobs: createSimJobRunner(scheduler, rng.fork('jobs'), owner),
     host: {
       halt(reason) {

@@ -4,7 +4,7 @@ import { storeAtUrl } from '../bucket/prefixed-store.ts'
 import { ProcessStore } from '../bucket/process-store.ts'
 import type { SimBucket } from '../bucket/sim-bucket.ts'
 import type { CrashMode } from '../disk/crash-mode.ts'
-import { createProcessDisk } from '../disk/process-disk.ts'
+import { createProcessDisk, createThreadDisk } from '../disk/process-disk.ts'
 import { SimDisk, type SimDiskOptions } from '../disk/sim-disk.ts'
 import { Incarnation } from '../kernel/incarnation.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
@@ -14,6 +14,7 @@ import type { SimLog } from '../kernel/sim-log.ts'
 import { EventKind } from '../kernel/trace.ts'
 import type { Machine } from '../net/machine.ts'
 import type { Network } from '../net/network.ts'
+import { SimThread } from './sim-thread.ts'
 
 /** The program of a process, such as `startNode(env, …)`, a client or a test. */
 export type ProcessMain = (env: Env) => void | Promise<void>
@@ -49,7 +50,9 @@ export class SimNode {
   readonly #options: SimNodeOptions
   readonly #scheduler: Scheduler
   readonly #machine: Machine
+  readonly #threads = new Set<SimThread>()
   #startCount = 0
+  #threadCount = 0
   #boots = 0
   #incarnation: Incarnation | null = null
   #env: Env | null = null
@@ -93,6 +96,11 @@ export class SimNode {
     return this.#startCount
   }
 
+  /** The threads that the running process has started, and that have not ended. */
+  get threads(): SimThread[] {
+    return [...this.#threads]
+  }
+
   /** Starts a process, and runs `main` in a new event. If `main` rejects, the simulation fails. */
   start(main: ProcessMain): void {
     if (this.#incarnation !== null) throw new Error(`${this.name} is running`)
@@ -101,7 +109,8 @@ export class SimNode {
     this.#startCount += 1
     const incarnation = new Incarnation(this.name, this.#startCount, this.#options.nextIncarnationId())
     this.#incarnation = incarnation
-    const env = this.#createEnv(incarnation)
+    const disk = createProcessDisk(this.disk, incarnation, this.#scheduler.trace)
+    const env = this.#createEnv(incarnation, disk, String(incarnation.number))
     this.#env = env
     this.#scheduler.schedule(0, EventKind.start, incarnation, () => this.#reportMainFailure(main(env)))
   }
@@ -129,16 +138,16 @@ export class SimNode {
 
   /** Like SIGSTOP: the process's events wait, but its kernel still receives bytes. */
   pause(): void {
-    if (this.#incarnation !== null) this.#scheduler.pause(this.#incarnation)
+    for (const each of this.#incarnations()) this.#scheduler.pause(each)
   }
 
   resume(): void {
-    if (this.#incarnation !== null) this.#scheduler.resume(this.#incarnation)
+    for (const each of this.#incarnations()) this.#scheduler.resume(each)
   }
 
   /** Simulates a slow CPU: each event keeps the process busy for `eventMs`. 0 is normal speed. */
   setEventMs(eventMs: number): void {
-    if (this.#incarnation !== null) this.#incarnation.eventMs = eventMs
+    for (const each of this.#incarnations()) each.eventMs = eventMs
   }
 
   /**
@@ -163,20 +172,45 @@ export class SimNode {
     this.#scheduler.schedule(0, EventKind.task, this.#incarnation, () => task(env))
   }
 
-  #createEnv(owner: Incarnation): Env {
+  /** The main thread and all others. */
+  #incarnations(): Incarnation[] {
+    if (this.#incarnation === null) return []
+    return [this.#incarnation, ...this.threads.map(({ incarnation }) => incarnation)]
+  }
+
+  #startThread(name: string, onEnd: () => void): SimThread {
+    const scheduler = this.#scheduler
+    const owner = new Incarnation(this.name, this.#startCount, this.#options.nextIncarnationId())
+    const disk = createThreadDisk(this.disk, owner, scheduler)
+    this.#threadCount += 1
+    const env = this.#createEnv(owner, disk, `thread/${this.#threadCount}`)
+    const thread = new SimThread(name, env, owner, scheduler)
+    this.#threads.add(thread)
+    owner.onDeath(() => {
+      this.#threads.delete(thread)
+      if (this.isAlive) onEnd()
+    })
+    return thread
+  }
+
+  /** @param stream names the random streams of this `Env` */
+  #createEnv(owner: Incarnation, disk: Disk, stream: string): Env {
     const { scheduler, network, bucket, rng, log } = this.#options
-    const bucketRng = rng.fork(`bucket/${owner.number}`)
-    const disk: Disk = createProcessDisk(this.disk, owner, scheduler.trace)
+    const bucketRng = rng.fork(`bucket/${stream}`)
     return createSimEnv({
       scheduler,
       owner,
       clock: this.clock,
-      rng: rng.fork(`life/${owner.number}`),
+      rng: rng.fork(`life/${stream}`),
       net: network.createNet(this.#machine, owner),
       disk,
       openObjectStore: ({ url }) =>
         storeAtUrl(new ProcessStore({ bucket, scheduler, owner, rng: bucketRng }), url),
       log,
+      startThread: (name, onEnd) => {
+        owner.assertAlive()
+        return this.#startThread(name, onEnd)
+      },
       onHalt: (reason) => {
         this.halts.push(reason)
         this.kill()
@@ -212,6 +246,7 @@ export class SimNode {
     this.#incarnation = null
     this.#env = null
     this.#scheduler.kill(incarnation)
+    for (const thread of this.threads) thread.terminate()
   }
 
   /** A machine's monotonic clock starts anywhere in the first hour. */
