@@ -4,8 +4,9 @@
  * Owns: one pipe to each peer. Must not know: how requests are split into slices.
  * Invariant: memory that crosses to another thread is either a copy or permanently transferred.
  */
-import type { Timers } from '@millrace/base'
+import type { BufferPool, Timers } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
+import type { StagedWrites } from '@millrace/partition'
 import { DeferredResponse } from '@millrace/protocol'
 import type {
   ApiName,
@@ -19,16 +20,12 @@ import type {
 import type { CoordinatorPeers, ForwardedCoordinatorCall } from '../coordinator/runtime/coordinator-router.ts'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
-import { RpcChannel, WithTransfer, nullIfPortClosed } from '../thread/rpc-channel.ts'
+import { RpcChannel, nullIfPortClosed } from '../thread/rpc-channel.ts'
 import type { Port } from '../thread/port.ts'
+import { type ProduceCalls, ProduceLink } from './produce-link.ts'
 import { SliceContext } from './slice-context.ts'
 import type { SliceOrigin } from './slice-context.ts'
-import {
-  copyProduceForTransfer,
-  wrapFetchForTransfer,
-  restoreProduceBuffers,
-  recordBytes,
-} from './slice-records.ts'
+import { wrapFetchForTransfer, recordBytes } from './slice-records.ts'
 
 export type SlicedApi = ApiNameOn<'broker', 'partition-shard' | 'every-shard'>
 
@@ -39,7 +36,7 @@ interface Slice<N extends SlicedApi = SlicedApi> {
   readonly origin: SliceOrigin
 }
 
-interface PeerCalls {
+interface PeerCalls extends ProduceCalls {
   answer(slice: Slice): ResponseInputOf<SlicedApi>
   /** Makes the forwarded request with this id stop waiting and respond with the data that is available. */
   hurry(id: number): void
@@ -92,16 +89,14 @@ class TransferredRecords {
 
 export interface ShardPeersOptions {
   readonly timers: Timers
+  readonly pool: BufferPool
   readonly handlers: HandlersOf<SlicedApi, RequestContext>
   readonly unsentRecords: UnsentRecords
   readonly coordinators: ShardCoordinators
   /** Runs a request forwarded by another shard, and charges the time to the client's quota. */
   readonly timed: <Result>(requester: RequestContext['requester'], work: () => Result) => Result
-  /**
-   * Called after each forwarded request, to write the appends that the request has staged. Otherwise they would wait until this
-   * shard next reads from a socket.
-   */
-  onStaged(): void
+  /** Appends that a forwarded request has staged must be written, or they would wait until this shard next reads from a socket. */
+  readonly stagedWrites: StagedWrites
   /** Called when another shard needs the memory that this shard's stalled clients hold. */
   onPressure(): void
 }
@@ -109,6 +104,7 @@ export interface ShardPeersOptions {
 export class ShardPeers implements CoordinatorPeers {
   readonly #options: ShardPeersOptions
   readonly #peers = new Map<number, RpcChannel<PeerCalls, PeerCalls>>()
+  readonly #produceLinks = new Map<number, ProduceLink>()
   #nextSliceId = 0
 
   constructor(options: ShardPeersOptions) {
@@ -121,37 +117,56 @@ export class ShardPeers implements CoordinatorPeers {
     const { timers, unsentRecords, coordinators } = this.#options
     const inFlight = new Map<number, SliceContext>()
     const transferred = new TransferredRecords(unsentRecords)
-    this.#peers.set(
-      shard,
-      new RpcChannel<PeerCalls, PeerCalls>(
-        port,
-        timers,
-        {
-          answer: async (slice) => {
-            const response = await this.#handleSlice(slice, inFlight)
-            if (slice.api !== 'Fetch') return response
-            transferred.add(recordBytes(response as ResponseInputOf<'Fetch'>))
-            return wrapFetchForTransfer(response as ResponseInputOf<'Fetch'>)
-          },
-          hurry: (id) => inFlight.get(id)?.hurry(),
-          signalPressure: () => this.#options.onPressure(),
-          written: (bytes) => transferred.remove(bytes),
-          askCoordinator: (slice) => coordinators.handleForwardedCall(slice),
-          coordinatorPartitions: (topic) => coordinators.activePartitions(topic),
-          connectionClosed: (connectionId) => coordinators.onConnectionClosed(connectionId),
+    const produceLink = this.#newProduceLink(() => channel)
+    const channel: RpcChannel<PeerCalls, PeerCalls> = new RpcChannel<PeerCalls, PeerCalls>(
+      port,
+      timers,
+      {
+        answer: async (slice) => {
+          const response = await this.#handleSlice(slice, inFlight)
+          if (slice.api !== 'Fetch') return response
+          transferred.add(recordBytes(response as ResponseInputOf<'Fetch'>))
+          return wrapFetchForTransfer(response as ResponseInputOf<'Fetch'>)
         },
-        () => {
-          transferred.onPeerLost()
-          coordinators.onShardLost(shard)
-        },
-      ),
+        ...produceLink.calls,
+        hurry: (id) => inFlight.get(id)?.hurry(),
+        signalPressure: () => this.#options.onPressure(),
+        written: (bytes) => transferred.remove(bytes),
+        askCoordinator: (slice) => coordinators.handleForwardedCall(slice),
+        coordinatorPartitions: (topic) => coordinators.activePartitions(topic),
+        connectionClosed: (connectionId) => coordinators.onConnectionClosed(connectionId),
+      },
+      () => {
+        transferred.onPeerLost()
+        coordinators.onShardLost(shard)
+      },
     )
+    this.#peers.set(shard, channel)
+    this.#produceLinks.set(shard, produceLink)
+  }
+
+  #newProduceLink(channel: () => RpcChannel<PeerCalls, PeerCalls>): ProduceLink {
+    const { timers, pool, handlers, timed, stagedWrites } = this.#options
+    return new ProduceLink({
+      timers,
+      pool,
+      channel,
+      handle: (request, origin) => {
+        const result = timed(origin.requester, () =>
+          handlers.Produce(request, new SliceContext(origin, null)),
+        )
+        stagedWrites.scheduleWrite()
+        return toResponsePromise<'Produce'>(result)
+      },
+      writeStaged: () => stagedWrites.writeAll(),
+    })
   }
 
   /** Closes the channel to a shard, which fails all pending calls to it. */
   disconnect(shard: number): void {
     this.#peers.get(shard)?.close()
     this.#peers.delete(shard)
+    this.#produceLinks.delete(shard)
   }
 
   close(): void {
@@ -194,14 +209,14 @@ export class ShardPeers implements CoordinatorPeers {
   ): RemoteSlice<N> {
     const peer = this.#peers.get(shard)
     if (peer === undefined) return { answer: Promise.resolve(null), hurry() {} }
+    if (api === 'Produce') {
+      const answer = this.#produceLinks.get(shard)!.send(request as RequestOf<'Produce'>, context)
+      return { answer: answer as RemoteSlice<N>['answer'], hurry() {} }
+    }
     const id = this.#nextSliceId++
     const { requester, receivedAtMs } = context
-    const copy =
-      api === 'Produce'
-        ? copyProduceForTransfer(request as RequestOf<'Produce'>)
-        : new WithTransfer(request, [])
-    const slice = { api, id, request: copy.value, origin: { requester, receivedAtMs } } as Slice
-    const answer = peer.call('answer', slice, copy.transfer) as Promise<ResponseInputOf<N>>
+    const slice = { api, id, request, origin: { requester, receivedAtMs } } as Slice
+    const answer = peer.call('answer', slice) as Promise<ResponseInputOf<N>>
     const onResponse = (response: ResponseInputOf<N>): ResponseInputOf<N> => {
       const bytes = api === 'Fetch' ? recordBytes(response as ResponseInputOf<'Fetch'>) : 0
       if (bytes > 0) context.afterWritten(() => void peer.call('written', bytes).catch(nullIfPortClosed))
@@ -221,10 +236,8 @@ export class ShardPeers implements CoordinatorPeers {
     inFlight.set(id, context)
     try {
       const handler = this.#options.handlers[api] as unknown as Handler<N, RequestContext>
-      const body =
-        api === 'Produce' ? (restoreProduceBuffers(request as RequestOf<'Produce'>) as RequestOf<N>) : request
-      const result = this.#options.timed(origin.requester, () => handler(body, context))
-      this.#options.onStaged()
+      const result = this.#options.timed(origin.requester, () => handler(request, context))
+      this.#options.stagedWrites.scheduleWrite()
       return await toResponsePromise(result)
     } finally {
       inFlight.delete(id)

@@ -1,39 +1,10 @@
-/**
- * Moves record bytes between shards. Requests carry copies, because the originals are in a connection's receive buffer.
- * Responses hand over the memory itself, which then belongs to the shard that asked.
- */
-import { asBuffer, isBytes, ownedCopy } from '@millrace/base'
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+/** Moves fetched records between shards. Responses hand over the memory itself, which then belongs to the shard that asked. */
+import { isBytes } from '@millrace/base'
+import type { ResponseInputOf } from '@millrace/protocol'
 import { WithTransfer } from '../thread/rpc-channel.ts'
 
-type ProduceRequest = RequestOf<'Produce'>
 type FetchResponse = ResponseInputOf<'Fetch'>
 type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
-
-export function copyProduceForTransfer(request: ProduceRequest): WithTransfer<ProduceRequest> {
-  const transfer: ArrayBuffer[] = []
-  const topicData = mapBatches(request, (records) => {
-    const copy = ownedCopy(records)
-    transfer.push(copy.buffer as ArrayBuffer)
-    return copy
-  })
-  return new WithTransfer({ ...request, topicData }, transfer)
-}
-
-/** Restores the `Buffer`s, which arrive from another thread as plain `Uint8Array`s. */
-export function restoreProduceBuffers(request: ProduceRequest): ProduceRequest {
-  return { ...request, topicData: mapBatches(request, asBuffer) }
-}
-
-function mapBatches(request: ProduceRequest, map: (records: Buffer) => Buffer): ProduceRequest['topicData'] {
-  return request.topicData.map((topic) => ({
-    ...topic,
-    partitionData: topic.partitionData.map(({ index, records }) => ({
-      index,
-      records: records === null ? null : map(records),
-    })),
-  }))
-}
 
 /** Wraps a response so that the pooled memory of its records is transferred to the shard that asked. */
 export function wrapFetchForTransfer(response: FetchResponse): WithTransfer<FetchResponse> {

@@ -72,7 +72,8 @@ export class ShardRequests {
       unsentRecords: this.#unsentRecords,
       coordinators: this.coordinators,
       timed: (requester, work) => this.clientQuotas.runAndChargeTime(requester, work),
-      onStaged: () => storage.stagedWrites.scheduleWrite(),
+      pool,
+      stagedWrites: storage.stagedWrites,
       onPressure: () => this.server.closeStalled(STALLED_MS),
     })
     const handlers = brokerHandlers(local, {
