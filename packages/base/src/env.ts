@@ -377,11 +377,19 @@ export interface Disk {
 /** Identifies an open file to a `FileSink`. Valid until the next call of a `Disk` method. */
 export type FileHandle = { readonly '~brand': 'FileHandle' }
 
+/** Lets another thread open a file, and check that it got the same one. */
+export interface FileAddress {
+  readonly path: string
+  /** No other file has this identity while the file is open. */
+  readonly identity: string
+}
+
 /** The operating system's cache of file content, from which a `FileSink` sends. Failures throw a `DiskError`. */
 export interface PageCache {
   /** Whether a `FileSink` may send this file. False on file systems where `detach` does not work. */
   canSend(file: FileId): boolean
   handleOf(file: FileId): FileHandle
+  addressOf(file: FileId): FileAddress
   /** Whether these bytes can be read without waiting for the disk. */
   has(file: FileId, position: number, length: number): boolean
   /** Reads these bytes into the cache, on another thread. It never fails: the read that follows reports any error. */

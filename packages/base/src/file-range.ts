@@ -9,7 +9,8 @@ import { type Disk, DiskError, type FileId } from './env.ts'
 
 export class FileRange {
   readonly disk: Disk
-  readonly file: FileId
+  /** Valid between `beginUse` and `endUse`. */
+  file: FileId
   readonly position: number
   readonly length: number
   /**
@@ -17,6 +18,8 @@ export class FileRange {
    * incompatible between two client packages.
    */
   kept: Buffer | 'lost' | null = null
+  /** Runs in `keep`, before the file changes. Set while another thread has borrowed the range. */
+  onKept: (() => void) | null = null
 
   constructor(disk: Disk, file: FileId, position: number, length: number) {
     this.disk = disk
@@ -32,8 +35,20 @@ export class FileRange {
 
   /** Copies the bytes into memory. Call it before the file is truncated or closed. */
   keep(): void {
-    this.kept ??= this.bytes(0, this.length) ?? 'lost'
+    if (this.kept !== null) return
+    this.kept = this.bytes(0, this.length) ?? 'lost'
+    this.onKept?.()
   }
+
+  /**
+   * Call this before using `file` or `bytes`, and `endUse` in the same callback. It matters if another thread owns the file.
+   * @returns false if the range can't be used now. `onReady` runs when it is worth trying again.
+   */
+  beginUse(_onReady: () => void): boolean {
+    return true
+  }
+
+  endUse(): void {}
 
   /** @returns the bytes in `[start, end)` of the range, which never change; null if they can't be read */
   bytes(start: number, end: number): Buffer | null {

@@ -61,7 +61,7 @@ export const clientWorkarounds = {
     clients: '@platformatic/kafka, and clients that give no name',
     appliesTo: ({ wire, clientSoftwareName }: ClientInfo): boolean =>
       wire !== 'native' && (!clientSoftwareName || clientSoftwareName === 'platformatic-kafka'),
-    file: 'broker/src/handlers/fetch-read.ts',
+    file: 'broker/src/fetch/fetch-read.ts',
   },
   hideEmptyBatches: {
     title: 'Empty batches at the end of a log',

@@ -58,6 +58,17 @@ export function verificationsMax(heapBytes: number): number {
   return clamp((heapBytes * 0.05) / 2500, 1000, 100_000)
 }
 
+/**
+ * How many partitions the consumers' fetches may have while they wait, and in the sessions that are kept between requests. Each
+ * takes about 400 bytes.
+ */
+export function fetchPartitionsMax(heapBytes: number): { readonly waiting: number; readonly cached: number } {
+  return {
+    waiting: clamp((heapBytes * 0.25) / 400, 0, 1_000_000),
+    cached: clamp((heapBytes * 0.05) / 400, 0, 1_000_000),
+  }
+}
+
 /** The memory for indexes of aborted transactions. Their entries lie outside the heap. */
 export function txnIndexBytesMax(heapBytes: number): number {
   return Math.min(heapBytes * 0.1, 256 * 2 ** 20)

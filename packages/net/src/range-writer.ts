@@ -3,8 +3,8 @@
  *
  * Owns: the chunks not yet passed to the connection, and their callbacks. Must not know: requests, what the files hold.
  * Invariants: a file range is passed to the kernel only while the connection has no pending bytes, because the range would
- * overtake them. Whenever chunks are queued, a write or a page cache load is in progress, and the writer continues when that
- * operation completes. Each callback runs exactly once.
+ * overtake them. Whenever chunks are queued, a write, a page cache load or a wait for a borrowed range is in progress, and the
+ * writer continues when that completes. Each callback runs exactly once.
  */
 import { type Chunk, type Conn, DiskError, FileRange, type FileSink } from '@millrace/base'
 
@@ -124,8 +124,13 @@ export class RangeWriter {
   #sendRange(range: FileRange): boolean {
     while (this.#rangeBytesSent < range.length) {
       if (this.#conn.pendingBytes > 0) return false
-      const mayGoOn = range.isInFile ? this.#sendfileStep(range) : this.#copyFromFile(range, range.length)
-      if (!mayGoOn) return false
+      if (!range.beginUse(this.#resume)) return false
+      try {
+        if (!(range.isInFile ? this.#sendfileStep(range) : this.#copyFromFile(range, range.length)))
+          return false
+      } finally {
+        range.endUse()
+      }
     }
     this.#rangeBytesSent = 0
     return true

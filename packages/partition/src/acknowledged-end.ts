@@ -22,11 +22,14 @@ interface ReadableWaiter {
 
 export class AcknowledgedEnd {
   readonly #deadlines: Deadlines
+  readonly #onAdvanced: () => void
   readonly #waits = new Set<ReadableWaiter>()
   #endOffset = 0 as Offset
 
-  constructor(deadlines: Deadlines) {
+  /** @param onAdvanced runs before a producer gets its response */
+  constructor(deadlines: Deadlines, onAdvanced: () => void = () => {}) {
     this.#deadlines = deadlines
+    this.#onAdvanced = onAdvanced
   }
 
   get endOffset(): Offset {
@@ -34,7 +37,9 @@ export class AcknowledgedEnd {
   }
 
   onAcknowledged(endOffset: Offset): void {
-    if (endOffset > this.#endOffset) this.#endOffset = endOffset
+    if (endOffset <= this.#endOffset) return
+    this.#endOffset = endOffset
+    this.#onAdvanced()
   }
 
   /** Resolves when everything acknowledged so far can be read, or on timeout. */

@@ -1,21 +1,53 @@
 /**
- * Tells waiting fetches how many bytes have become readable. Readers of committed records wait for the last stable offset,
- * and all others for the high watermark.
+ * Tells the watchers of a partition that a fetch would now get another result, and how many bytes have become readable.
+ * Readers of committed records wait for the last stable offset, and all others for the high watermark.
  *
- * Owns: the bytes between these two offsets. Must not know: what moves them.
+ * Owns: the watches, and the bytes between these two offsets. Must not know: what moves them, which fetches wait.
+ * Invariant: the first change after `watch` is always reported. A watch ends by itself, so nobody has to cancel it.
  */
 import type { Offset } from '@millrace/base'
-import type { FetchWait } from './fetch-wait.ts'
 import { WrittenBytes } from './written-bytes.ts'
 
+interface WatchedPartition {
+  readonly topic: string
+  readonly index: number
+}
+
+/** One watcher stands for all fetches of a shard that have the same isolation level. */
+export interface FetchWatcher {
+  readonly isCommittedOnly: boolean
+  /**
+   * Must not read the partition during the call.
+   * @param bytes the bytes that have become readable; Infinity if waiting fetches must read again anyway
+   */
+  onChange(partition: WatchedPartition, bytes: number): void
+}
+
+interface Watch {
+  /** The watch ends when this many more bytes have been reported. */
+  bytesLeft: number
+  /** Whether a change was reported since the last `watch`. Further changes then matter only if they bring bytes. */
+  hasReported: boolean
+}
+
 export class FetchNotifier {
-  readonly #waits: ReadonlySet<FetchWait>
+  readonly #partition: WatchedPartition
+  /** Allocated at first use, because most replicas have no consumers. */
+  #watches: Map<FetchWatcher, Watch> | null = null
   /** The bytes between the last stable offset and the high watermark; null while the two are equal. */
   #unstable: WrittenBytes | null = null
   #lastStableOffset = 0 as Offset
 
-  constructor(waits: ReadonlySet<FetchWait>) {
-    this.#waits = waits
+  constructor(partition: WatchedPartition) {
+    this.#partition = partition
+  }
+
+  /** Reports the next change, and then all newly readable bytes until there have been `bytes` of them. */
+  watch(watcher: FetchWatcher, bytes: number): void {
+    const watch = (this.#watches ??= new Map()).get(watcher)
+    if (watch === undefined) return void this.#watches.set(watcher, { bytesLeft: bytes, hasReported: false })
+    watch.bytesLeft = Math.max(watch.bytesLeft, bytes)
+    watch.hasReported = false
   }
 
   /** @param bytes the size of the records that the high watermark has just passed; 0 if it has not moved */
@@ -29,9 +61,28 @@ export class FetchNotifier {
       stableBytes = hasMoved ? unstable.takeBelow(lastStableOffset) : 0
       if (lastStableOffset === highWatermark) this.#unstable = null
     } else if (hasMoved) stableBytes ||= 1
-    for (const wait of this.#waits) {
-      const readable = wait.isCommittedOnly ? stableBytes : bytes
-      if (readable > 0) wait.onReadable(readable)
+    this.#report(bytes, stableBytes)
+  }
+
+  /** Reports a change that makes nothing readable. */
+  invalidate(): void {
+    this.#report(0, 0)
+  }
+
+  /** Makes the waiting fetches read the partition again. */
+  wake(): void {
+    this.#report(Infinity, Infinity)
+  }
+
+  #report(bytes: number, stableBytes: number): void {
+    if (this.#watches === null || this.#watches.size === 0) return
+    for (const [watcher, watch] of this.#watches) {
+      const readable = watcher.isCommittedOnly ? stableBytes : bytes
+      if (readable === 0 && watch.hasReported) continue
+      watch.hasReported = true
+      watch.bytesLeft -= readable
+      if (watch.bytesLeft <= 0 && readable > 0) this.#watches.delete(watcher)
+      watcher.onChange(this.#partition, readable)
     }
   }
 }

@@ -1,7 +1,7 @@
 export { Append, type RequiredAcks, type VerificationFailure } from './append.ts'
 export { BatchValidator } from './batch-validator.ts'
 export { type Deadline, Deadlines } from './deadlines.ts'
-export { FetchWait } from './fetch-wait.ts'
+export type { FetchWatcher } from './fetch-notifier.ts'
 export type { CommitWaiter } from './internal-appends.ts'
 export type { PartitionObserver } from './partition-observer.ts'
 export type { TransactionMarker } from './partition-transactions.ts'

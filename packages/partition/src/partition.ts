@@ -2,7 +2,7 @@
  * The client-facing side of a partition with a replica on this shard: appends in order, reads below the high watermark, and
  * waiting requests. Leadership, commits and replication belong to the replica (`ReplicaDriver`).
  *
- * Owns: the order of appends (validation included), waiting produce requests, the set of waiting fetches. Must not know:
+ * Owns: the order of appends (validation included), waiting produce requests, the watches of fetches. Must not know:
  * requests, connections, other shards.
  * Invariants: batches reach the log in the order of the `append` calls, and only in the leader epoch that accepted them.
  * The exception is a batch that waits for its transaction's coordinator, which other producers may overtake.
@@ -30,12 +30,11 @@ import type { Append } from './append.ts'
 import { isSchemaError, rejectInvalidBatch } from './batch-rejection.ts'
 import { EarlyAppends } from './early-appends.ts'
 import type { BatchValidator } from './batch-validator.ts'
-import type { FetchWait } from './fetch-wait.ts'
 import { RemoteLog, type RemoteLogDependencies } from './remote-log.ts'
 import type { RepairServices } from './repair/repair-dependencies.ts'
 import { ReplicaRepair } from './repair/replica-repair.ts'
 import type { SchemaValidator } from './schemas/schema-validator.ts'
-import { FetchNotifier } from './fetch-notifier.ts'
+import { FetchNotifier, type FetchWatcher } from './fetch-notifier.ts'
 import { StagedAppends } from './staged-appends.ts'
 import type { StagedWrites } from './staged-writes.ts'
 import { ValidationQueue } from './validation-queue.ts'
@@ -94,8 +93,6 @@ export class Partition implements ReplicaEvents {
   readonly transactions: PartitionTransactions
   readonly remote: RemoteLog | null
   readonly repair: ReplicaRepair
-  /** The fetches that wait for records. Each wait adds and removes itself. */
-  readonly fetchWaits = new Set<FetchWait>()
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
   #verificationQueue: VerificationQueue | null = null
@@ -107,7 +104,7 @@ export class Partition implements ReplicaEvents {
   #settings: TopicSettings
   /** Bytes written above the high watermark. They are reported to waiting fetches when the high watermark passes them. */
   readonly #uncommittedBytes = new WrittenBytes()
-  readonly #fetchNotifier = new FetchNotifier(this.fetchWaits)
+  readonly #fetchNotifier = new FetchNotifier(this)
   readonly #observers: PartitionObserver[] = []
   #closed = false
   #closeErrorCode: number | null = null
@@ -142,7 +139,7 @@ export class Partition implements ReplicaEvents {
         this.#notLeaderMessage,
       ),
     )
-    this.#acknowledged = new AcknowledgedEnd(replicas.deadlines)
+    this.#acknowledged = new AcknowledgedEnd(replicas.deadlines, () => this.#fetchNotifier.invalidate())
     const { remote } = options.dependencies
     this.remote = remote === undefined ? null : new RemoteLog(this, remote)
     if (this.remote !== null) this.addObserver(this.remote)
@@ -326,7 +323,8 @@ export class Partition implements ReplicaEvents {
     this.#image = image
     this.replica.update(image, settings)
     if (settings === null && this.replica.isTiered !== isTiered) this.replica.reconfigure(this.#settings)
-    if (!this.replica.isInSync) this.wakeFetches()
+    if (this.replica.isInSync) this.#fetchNotifier.invalidate()
+    else this.wakeFetches()
     if (image.leaderEpoch !== leaderEpoch) this.#earlyAppends.reset()
     if (this.isLed) this.#releaseEarlyAppends()
     else if (image.leaderEpoch !== leaderEpoch && image.leader !== this.#nodeId)
@@ -404,9 +402,14 @@ export class Partition implements ReplicaEvents {
     return errorCode === ErrorCode.NONE && remoteDeletion !== false ? await remoteDeletion : errorCode
   }
 
-  /** Completes the waiting fetches with the data that is available. */
+  /** See `FetchNotifier.watch`. */
+  watch(watcher: FetchWatcher, bytes: number): void {
+    this.#fetchNotifier.watch(watcher, bytes)
+  }
+
+  /** Makes the waiting fetches read this partition again. */
   wakeFetches(): void {
-    for (const wait of this.fetchWaits) wait.complete()
+    this.#fetchNotifier.wake()
   }
 
   /** Fails all pending requests with `errorCode`, because this shard no longer has the partition. */
@@ -433,7 +436,7 @@ export class Partition implements ReplicaEvents {
     this.transactions.onRoleChanged()
     this.#verificationQueue?.clear(this.#closeErrorCode ?? ErrorCode.NOT_LEADER_OR_FOLLOWER)
     for (const observer of this.#observers) observer.onLeadershipLost?.()
-    if (role === 'leader') return
+    if (role === 'leader') return this.#fetchNotifier.invalidate()
     this.#acknowledged.reset()
     this.#validationQueue.clear((append) => append.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, null))
     this.wakeFetches()

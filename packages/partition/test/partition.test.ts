@@ -4,7 +4,6 @@ import { silentLog } from '@millrace/base/node'
 import type { LeaderEpoch } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { CompressionType } from '@millrace/record'
-import { FetchWait } from '../src/fetch-wait.ts'
 import { WaitingBytes } from '../src/waiting-bytes.ts'
 import { batchOf } from './support/batches.ts'
 import { NODE } from './support/node.ts'
@@ -313,26 +312,44 @@ describe('a partition', () => {
   })
 })
 
-describe('waiting fetches', () => {
-  it('hear of what consumers may read, not of what is only written', () => {
+describe('the watchers of fetches', () => {
+  function watch(rig: PartitionRig, bytes: number): number[] {
+    const changes: number[] = []
+    rig.partition.watch({ isCommittedOnly: false, onChange: (_, readable) => changes.push(readable) }, bytes)
+    return changes
+  }
+
+  it('hear of an acknowledgement at once, and of its bytes when consumers may read them', () => {
     const rig = new PartitionRig({ 'flush.policy': 'commit' })
-    let completed = false
-    void new FetchWait(1, 1000, [rig.partition], rig.deadlines, () => (completed = true))
-    rig.append(batchOf(['a']))
-    rig.write()
+    const changes = watch(rig, 1)
+    for (const value of ['a', 'b']) {
+      rig.append(batchOf([value]), 1)
+      rig.write()
+    }
+    expect(changes).toEqual([0])
     rig.time.endTurn()
-    expect(completed).toBe(false)
     rig.flushed()
-    rig.time.endTurn()
-    expect(completed).toBe(true)
+    expect(changes).toHaveLength(2)
+    expect(changes[1]).toBeGreaterThanOrEqual(batchOf(['a']).length)
   })
 
-  it('are answered when the partition leaves this shard', () => {
+  it('hear of appends until they have the bytes that they wait for, and of none afterwards', () => {
+    const rig = new PartitionRig({ 'flush.policy': 'os' })
+    const size = batchOf(['a']).length
+    const changes = watch(rig, size + 1)
+    for (const value of ['a', 'b', 'c']) {
+      rig.append(batchOf([value]), -1)
+      rig.write()
+      rig.time.endTurn()
+    }
+    expect(changes).toEqual([size, size])
+  })
+
+  it('are woken when the partition leaves this shard', () => {
     const rig = new PartitionRig()
-    let completed = false
-    void new FetchWait(1, 1000, [rig.partition], rig.deadlines, () => (completed = true))
+    const changes = watch(rig, 1000)
     rig.partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    expect(completed).toBe(true)
+    expect(changes.at(-1)).toBe(Infinity)
   })
 })
 

@@ -26,7 +26,7 @@ describe('the list of APIs', () => {
     const parts = Object.keys(route).toSorted()
     switch (apiOf(name).servedBy.broker) {
       case 'partition-shard':
-        return expect(parts.filter((part) => part !== 'slice' && part !== 'parks')).toEqual([
+        return expect(parts.filter((part) => part !== 'slice')).toEqual([
           'merge',
           route.splitByShard === undefined ? 'partitions' : 'splitByShard',
         ])

@@ -1,7 +1,7 @@
 /** Bugs in reads from followers (KIP-392). */
 import type { Mutant } from './mutant.ts'
 
-const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const FETCH = 'packages/broker/src/fetch/fetch-read.ts'
 const READER = 'packages/broker/src/handlers/replica-selector.ts'
 const REDIRECTIONS = 'packages/broker/src/handlers/redirections.ts'
 const REPLICA = 'packages/replication/src/partition-replica.ts'
@@ -37,8 +37,8 @@ export const rackMutants: readonly Mutant[] = [
     edits: [
       {
         file: FETCH,
-        find: 'return this.isCommittedOnly ? partition',
-        replace: 'return partition.isLed && this.isCommittedOnly ? partition',
+        find: 'return this.#isCommittedOnly ? partition',
+        replace: 'return partition.isLed && this.#isCommittedOnly ? partition',
       },
     ],
   },

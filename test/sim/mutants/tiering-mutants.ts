@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts'
 import { restoreMutants } from './restore-mutants.ts'
 
 const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
-const FETCH = 'packages/broker/src/handlers/fetch-read.ts'
+const FETCH = 'packages/broker/src/fetch/fetch-read.ts'
 const OWN_RECORDS = 'packages/replication/src/log-match.ts'
 const FOLLOWER = 'packages/replication/src/roles/follower.ts'
 const LOCAL_RETENTION = 'packages/tiering/src/replica/local-retention.ts'

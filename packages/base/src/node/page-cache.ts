@@ -7,7 +7,8 @@
 import fs from 'node:fs'
 import { dirname } from 'node:path'
 import { getSystemErrorName } from 'node:util'
-import { DiskError, type FileHandle, type FileId, type PageCache } from '../env.ts'
+import { getOrInsert } from '../collections.ts'
+import { DiskError, type FileAddress, type FileHandle, type FileId, type PageCache } from '../env.ts'
 import type { OpenFile } from './descriptor-cache.ts'
 import type { SendfileAddon } from './sendfile-addon.ts'
 import { SyncLimiter } from './sync-limiter.ts'
@@ -18,6 +19,11 @@ export interface OpenFiles {
   withDescriptor<T>(id: FileId, operation: string, use: (descriptor: number) => T): T
   /** Keeps the file's descriptor open, even if the file is closed, until the returned function is called. */
   pinFile(id: FileId): () => void
+}
+
+interface Inode {
+  readonly device: bigint
+  readonly identity: string
 }
 
 /** Limits concurrent page cache loads, so that fsyncs don't queue behind them in the thread pool. */
@@ -42,8 +48,8 @@ export class NodePageCache implements PageCache {
   readonly #addon: SendfileAddon
   readonly #files: OpenFiles
   readonly #limiter = new SyncLimiter(CONCURRENT_LOADS_MAX)
-  readonly #devices = new WeakMap<OpenFile, number>()
-  readonly #canSendByDevice = new Map<number, boolean>()
+  readonly #inodes = new WeakMap<OpenFile, Inode>()
+  readonly #canSendByDevice = new Map<bigint, boolean>()
   #loads = 0
 
   constructor(addon: SendfileAddon, files: OpenFiles) {
@@ -52,17 +58,16 @@ export class NodePageCache implements PageCache {
   }
 
   canSend(id: FileId): boolean {
-    const file = this.#files.fileOf(id)
-    let device = this.#devices.get(file)
-    if (device === undefined) {
-      device = this.#files.withDescriptor(id, 'stat', (descriptor) => fs.fstatSync(descriptor).dev)
-      this.#devices.set(file, device)
-    }
+    const { device } = this.#inodeOf(id)
     return this.#canSendByDevice.get(device) ?? this.#probeSendfile(id, device)
   }
 
   handleOf(id: FileId): FileHandle {
     return this.#files.withDescriptor(id, 'send', (descriptor) => descriptor as unknown as FileHandle)
+  }
+
+  addressOf(id: FileId): FileAddress {
+    return { path: this.#files.fileOf(id).path, identity: this.#inodeOf(id).identity }
   }
 
   has(id: FileId, position: number, length: number): boolean {
@@ -103,7 +108,16 @@ export class NodePageCache implements PageCache {
       throw new DiskError(getSystemErrorName(result), this.#files.fileOf(id).path, 'detach sent pages of')
   }
 
-  #probeSendfile(id: FileId, device: number): boolean {
+  #inodeOf(id: FileId): Inode {
+    return getOrInsert(this.#inodes, this.#files.fileOf(id), () => {
+      const { dev, ino } = this.#files.withDescriptor(id, 'stat', (descriptor) =>
+        fs.fstatSync(descriptor, { bigint: true }),
+      )
+      return { device: dev, identity: `${dev} ${ino}` }
+    })
+  }
+
+  #probeSendfile(id: FileId, device: bigint): boolean {
     const result = this.#files.withDescriptor(id, 'open the directory of', () => {
       const dir = fs.openSync(dirname(this.#files.fileOf(id).path), 'r')
       try {

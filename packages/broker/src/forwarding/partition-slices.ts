@@ -38,7 +38,7 @@ export function splitRequestByShard<N extends PartitionedApi>(
   const slices = new Map<number, RequestOf<N>>()
   for (const [shard, own] of topicsByShard) {
     const slice = withField(request as Struct, fields.topics, own) as RequestOf<N>
-    slices.set(shard, route.slice?.(slice, topicsByShard.size) ?? slice)
+    slices.set(shard, route.slice?.(slice) ?? slice)
   }
   return slices
 }

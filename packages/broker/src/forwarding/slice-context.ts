@@ -11,9 +11,7 @@ export class SliceContext implements RequestContext {
   readonly requester: Requester
   readonly receivedAtMs: number
   readonly connection: Connection | null
-  readonly #onHurry: (() => void)[] = []
   readonly #releases: (() => void)[] = []
-  #hurried = false
 
   /** @param connection null: the client is connected to another shard */
   constructor({ requester, receivedAtMs }: SliceOrigin, connection: Connection | null) {
@@ -31,21 +29,6 @@ export class SliceContext implements RequestContext {
     for (const release of this.#releases) release()
   }
 
-  /** Does nothing. When the client disconnects, the shard that has its connection calls `hurry` instead. */
+  /** Does nothing, because a slice ends by itself even if its client is gone. */
   onClosed(_callback: () => void): void {}
-
-  /**
-   * Runs `callback` when the response to another slice of the same request is ready, or when the client disconnects. The handler
-   * should then respond at once.
-   */
-  onHurry(callback: () => void): void {
-    if (this.#hurried) callback()
-    else this.#onHurry.push(callback)
-  }
-
-  hurry(): void {
-    if (this.#hurried) return
-    this.#hurried = true
-    for (const callback of this.#onHurry) callback()
-  }
 }

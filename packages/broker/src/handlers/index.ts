@@ -58,6 +58,7 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof describeLogDirsHandler>[0] &
   Parameters<typeof schemaRegistryHandler>[0] &
   Parameters<typeof scrubHandler>[0] &
+  Parameters<typeof listOffsetsHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
     /** The whole configuration, so that a handler can read any key. */
     readonly config: ShardConfig
@@ -65,7 +66,6 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
       'Backup' | 'CutBackup' | 'RestoreTopic' | 'RestorePartitions',
       RequestContext
     >
-    readonly replicaServing: Parameters<typeof fetchHandler>[1]
   }
 
 export type LocalHandlers = HandlersOf<
@@ -77,7 +77,7 @@ export type LocalHandlers = HandlersOf<
 export function localHandlers(dependencies: HandlerDependencies): LocalHandlers {
   return {
     Produce: produceHandler(dependencies),
-    Fetch: fetchHandler(dependencies, dependencies.replicaServing),
+    Fetch: fetchHandler(dependencies),
     ListOffsets: listOffsetsHandler(dependencies),
     Metadata: closeIfMetadataStale(dependencies, metadataHandler(dependencies)),
     FindCoordinator: closeIfMetadataStale(dependencies, findCoordinatorHandler(dependencies)),

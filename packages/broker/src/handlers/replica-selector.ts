@@ -59,7 +59,7 @@ export class ReplicaSelector {
     claimedEpoch: LeaderEpoch,
   ): NodeId | 'stale-metadata' {
     const cluster = this.#cluster
-    if (this.#isInClientRack || !this.#allowsFollowers(partition)) return NO_NODE
+    if (!this.mayRedirect(partition)) return NO_NODE
     const sameRack = partition.replica
       .readableFollowers(position.fetchOffset)
       .filter((id) => cluster.image.brokers.get(id)?.rack === this.#rack && cluster.takesReaders(id))
@@ -72,6 +72,11 @@ export class ReplicaSelector {
     if (clientWorkarounds.recallFromDeadFollower.appliesTo(this.#requester))
       cluster.onStickyRedirect(partition, follower)
     return follower
+  }
+
+  /** Whether the leader would send the consumer to a suitable follower, if there is one. */
+  mayRedirect(partition: Partition): boolean {
+    return !this.#isInClientRack && this.#allowsFollowers(partition)
   }
 
   /** Whether the local follower may serve the consumer. A follower that is disconnected from its leader may not. */

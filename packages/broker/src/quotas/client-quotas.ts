@@ -21,7 +21,6 @@ import { mapResponse, type MaybeDeferred, type Requester } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 import { apiOf, ErrorCode, NO_RESPONSE, createErrorResponse } from '@millrace/protocol'
 import type { ApiName, DecodedRequest, ResponseInputOf } from '@millrace/protocol'
-import { recordBytes } from '../forwarding/slice-records.ts'
 import type { QuotaConfig } from '../keys/quota-keys.ts'
 import { type HeldRequest, HeldRequests, producedBytes } from './held-requests.ts'
 import { budgetName, type QuotaRule, QuotaRules } from './quota-rules.ts'
@@ -435,6 +434,12 @@ function dispatchThrottled(
 /** Whether the client supports KIP-219, and pauses by itself for the response's throttle time. */
 function supportsClientThrottling({ api, version }: DecodedRequest): boolean {
   return version >= apiOf(api).clientThrottlesFrom
+}
+
+function recordBytes({ responses }: ResponseInputOf<'Fetch'>): number {
+  let bytes = 0
+  for (const { partitions } of responses) for (const { records } of partitions) bytes += records?.length ?? 0
+  return bytes
 }
 
 function isSameSender(one: Requester, other: Requester): boolean {

@@ -11,6 +11,9 @@ import { SaslAuthenticator } from '@millrace/login'
 import type { ListenerConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
+import { ConsumerFetches } from '../fetch/consumer-fetches.ts'
+import { LocalSource, type LocalSourceDependencies } from '../fetch/local-source.ts'
+import { PartitionWatches } from '../fetch/partition-watches.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
 import { Redirections } from '../handlers/redirections.ts'
@@ -44,6 +47,7 @@ export class ShardRequests {
   readonly #storage: ShardStorage
   readonly #replicaServing: ReplicaServing
   readonly #unsentRecords: UnsentRecords
+  readonly #consumerFetches: ConsumerFetches
   readonly #producerIds: ProducerIds
   readonly #verifier: TransactionVerifier
 
@@ -65,11 +69,16 @@ export class ShardRequests {
       this.brokerRequests,
       this.coordinators.markerHold,
     )
+    const reads = this.#readDependencies()
+    const watches = new PartitionWatches()
+    this.#consumerFetches = this.#newConsumerFetches(reads, watches)
     const local = this.#localHandlers()
     this.peers = new ShardPeers({
       timers: env.timers,
       handlers: local,
-      unsentRecords: this.#unsentRecords,
+      disk: env.disk,
+      reads,
+      watches,
       coordinators: this.coordinators,
       timed: (requester, work) => this.clientQuotas.runAndChargeTime(requester, work),
       pool,
@@ -77,7 +86,7 @@ export class ShardRequests {
       onPressure: () => this.server.closeStalled(STALLED_MS),
     })
     const handlers = brokerHandlers(local, {
-      shards: config.shards > 1 ? { topics, pool, peers: this.peers } : null,
+      shards: config.shards > 1 ? { topics, peers: this.peers } : null,
       coordinators: this.coordinators,
       deadlines,
       controller: this.#newControllerChannel(),
@@ -86,6 +95,7 @@ export class ShardRequests {
     })
     this.logins = new SaslAuthenticator(env, { image: () => cluster.image, node: config.security })
     this.dispatch = createDispatch('broker', handlers, [
+      this.#consumerFetches.sessionStep,
       this.clientQuotas.createDispatchStep(permissionStep(permissions)),
     ])
     this.server = new Server({
@@ -127,8 +137,8 @@ export class ShardRequests {
     this.backups.drain()
     this.coordinators.close()
     metadataWaits.drain()
+    this.#consumerFetches.drain()
     this.#unsentRecords.completeAllWaits()
-    for (const partition of this.#storage.host.partitions()) partition.wakeFetches()
     await closed
   }
 
@@ -139,6 +149,37 @@ export class ShardRequests {
   ): Promise<Endpoint> {
     this.logins.prepareListener(name, security)
     return this.server.listen({ host, port, name, security, ...shared })
+  }
+
+  #readDependencies(): LocalSourceDependencies {
+    const { env, config, topics, pool, cluster } = this.#context
+    return {
+      logger: env.log,
+      config,
+      topics,
+      pool,
+      cluster,
+      unsentRecords: this.#unsentRecords,
+      redirections: new Redirections(env.clock),
+      isDraining: () => this.#context.isDraining,
+    }
+  }
+
+  #newConsumerFetches(reads: LocalSourceDependencies, watches: PartitionWatches): ConsumerFetches {
+    const { env, config, topics, cluster, permissions, deadlines } = this.#context
+    const local = new LocalSource(reads, watches.onChange)
+    return new ConsumerFetches({
+      clock: env.clock,
+      timers: env.timers,
+      heapBytes: config.shardHeapBytes ?? Infinity,
+      topics,
+      cluster,
+      permissions,
+      deadlines,
+      watches,
+      sourceOf: (shard) => (shard === topics.ownShard ? local : this.peers.fetchSource(shard)),
+      writeStaged: () => this.#storage.stagedWrites.writeAll(),
+    })
   }
 
   #localHandlers(): LocalHandlers {
@@ -154,9 +195,8 @@ export class ShardRequests {
       cluster,
       permissions,
       deadlines,
-      unsentRecords: this.#unsentRecords,
+      consumerFetches: this.#consumerFetches,
       compactionOf: (partition) => this.#storage.cleaner.compactionState(partition),
-      redirections: new Redirections(env.clock),
       replicaServing: this.#replicaServing,
       backupHandlers: this.backups.handlers,
       verifier: this.#verifier,
@@ -168,7 +208,6 @@ export class ShardRequests {
       groupsTopic: this.coordinators.groups.topic,
       transactionsTopic: this.coordinators.transactions.topic,
       transactions: this.coordinators.transactions,
-      isDraining: () => this.#context.isDraining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
       scrub: (request) => supervisor.scrub(request),
       describeSecurity: () => supervisor.describeSecurity(),

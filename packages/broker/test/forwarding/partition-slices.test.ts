@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { NO_LEADER_EPOCH, offset, ZERO_UUID } from '@millrace/base'
-import type { Offset, Uuid } from '@millrace/base'
+import { offset, ZERO_UUID } from '@millrace/base'
+import type { Uuid } from '@millrace/base'
 import { ErrorCode, routeOf } from '@millrace/protocol'
 import type { RequestOf } from '@millrace/protocol'
 import { splitRequestByShard } from '../../src/forwarding/partition-slices.ts'
@@ -113,45 +113,5 @@ describe('merge', () => {
     const topics = Array.from({ length: 100_000 }, () => ({ name: 'flights', partitions }))
     const merged = routeOf('ListOffsets').merge!([{ topics }, { topics }])
     expect(merged.topics.map((topic) => topic.partitions.length)).toEqual([200_000])
-  })
-})
-
-describe('a fetch over several shards', () => {
-  const request: RequestOf<'Fetch'> = {
-    clusterId: null,
-    replicaId: -1 as RequestOf<'Fetch'>['replicaId'],
-    replicaState: { replicaId: -1 as RequestOf<'Fetch'>['replicaId'], replicaEpoch: -1 },
-    maxWaitMs: 500,
-    minBytes: 100,
-    maxBytes: 1001,
-    isolationLevel: 0,
-    sessionId: 0,
-    sessionEpoch: -1,
-    forgottenTopicsData: [],
-    rackId: '',
-    readableFeatureLevel: 0,
-    topics: [
-      {
-        topic: 't0',
-        topicId: ZERO_UUID,
-        partitions: [0, 1].map((partition) => ({
-          partition,
-          currentLeaderEpoch: NO_LEADER_EPOCH,
-          fetchOffset: 0 as Offset,
-          lastFetchedEpoch: NO_LEADER_EPOCH,
-          logStartOffset: -1 as Offset,
-          partitionMaxBytes: 1000,
-          replicaDirectoryId: ZERO_UUID,
-          highWatermark: -1 as Offset,
-          fetchId: -1,
-        })),
-      },
-    ],
-  }
-
-  it('never returns much more than it was allowed, and never waits for more than it asked for', () => {
-    const slices = [...splitRequestByShard('Fetch', request, tableOf([[OWN, 1]]))!.values()]
-    expect(slices.map(({ maxBytes }) => maxBytes)).toEqual([501, 501])
-    expect(slices.map(({ minBytes }) => minBytes)).toEqual([50, 50])
   })
 })

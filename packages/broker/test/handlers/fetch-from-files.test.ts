@@ -1,5 +1,6 @@
 /** Large answers, which are sent from the segments' files. */
 import { once } from 'node:events'
+import { renameSync, unlinkSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { setImmediate as turn } from 'node:timers/promises'
 import { type FileRange, offset } from '@millrace/base'
@@ -115,18 +116,64 @@ describe.runIf(process.platform === 'linux')('over real sockets', () => {
 })
 
 describe.runIf(process.platform === 'linux')('a large fetch', () => {
-  it('is copied for a connection that sends no files, and for the connection of another shard', async () => {
-    const { ranges } = watchRanges()
+  it('is copied only for a connection that sends no files, on any shard', async () => {
+    const { ranges, unreleased } = watchRanges()
     await using two = await TwoShards.open()
     for (const partition of [0, 1]) await two.first.produce('t', partition, batchOf([LARGE]))
-    await two.first.fetch('t', 0, 0)
+    for (const partition of [0, 1]) await two.first.fetch('t', partition, 0)
     expect(ranges()).toHaveLength(0)
     const { responses } = await two.first.send('Fetch', fetchOf([0, 1]), {
       version: 12,
       connection: plainConnection(),
     })
     expect(responses[0]!.partitions.map(({ records }) => soundBatches(records!))).toEqual([1, 1])
-    expect(ranges()).toHaveLength(1)
+    expect(ranges()).toHaveLength(2)
+    await expect.poll(unreleased).toEqual([])
+  })
+
+  describe('from the file of another shard', () => {
+    async function fetchWhile(change: (two: TwoShards, range: FileRange) => unknown) {
+      const { ranges, unreleased } = watchRanges()
+      await using two = await TwoShards.open()
+      await two.second.produce('t', 1, batchOf([LARGE]))
+      const { responses } = await two.first.send('Fetch', fetchOf([1]), {
+        version: 12,
+        connection: plainConnection(),
+        beforeWrite: () => change(two, ranges()[0]!),
+      })
+      const { records } = responses[0]!.partitions[0]!
+      expect([soundBatches(records!), records!.includes(LARGE)]).toEqual([1, true])
+      await expect.poll(unreleased).toEqual([])
+    }
+    const pathOf = ({ disk, file }: FileRange): string => disk.pages!.addressOf(file).path
+
+    it('has the old bytes if the owner changes the file before its recall has arrived', () =>
+      fetchWhile((_, range) => {
+        const path = pathOf(range)
+        range.keep()
+        writeFileSync(path, Buffer.alloc(range.length, 0xee))
+      }))
+
+    it('has the old bytes if compaction has put another file in its place', () =>
+      fetchWhile((_, range) => {
+        const path = pathOf(range)
+        writeFileSync(`${path}.swap`, Buffer.alloc(range.length, 0xee))
+        renameSync(`${path}.swap`, path)
+      }))
+
+    it('arrives if the file has lost its name', () => fetchWhile((_, range) => unlinkSync(pathOf(range))))
+
+    it('arrives if the topic is deleted', () =>
+      fetchWhile(async (two, range) => {
+        two.broker.metadata.deleteTopic('t')
+        await expect.poll(() => range.isInFile).toBe(false)
+      }))
+
+    it('arrives if the owner dies, and its successor changes the file', () =>
+      fetchWhile((two, range) => {
+        two.join()
+        writeFileSync(pathOf(range), Buffer.alloc(range.length, 0xee))
+      }))
   })
 
   it('reads nothing of cold pages until another thread has loaded them, while other requests go on', async () => {

@@ -422,15 +422,6 @@ describe('Fetch', () => {
     expect(unknown.partitions[0]!.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_ID)
   })
 
-  it('has no sessions: a full request is answered without one, one that relies on a session is refused', async () => {
-    await using fixture = await ShardFixture.open({ topics: { t: 1 } })
-    const body = { maxWaitMs: 0, minBytes: 1, topics: [] }
-    const opening = await fixture.send('Fetch', { ...body, sessionId: 0, sessionEpoch: 0 }, { version: 12 })
-    expect(opening).toMatchObject({ errorCode: 0, sessionId: 0 })
-    const relying = await fixture.send('Fetch', { ...body, sessionId: 7, sessionEpoch: 1 }, { version: 12 })
-    expect(relying.errorCode).toBe(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
-  })
-
   it('has null aborted transactions for plain readers and an empty list for committed ones', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 } })
     await fixture.produce('t', 0, batchOf(['a']))

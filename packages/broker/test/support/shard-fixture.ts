@@ -112,6 +112,8 @@ export interface SendOptions {
   readonly unread?: boolean
   /** Gets what has to run when the client has taken the answer; until then its memory stays in use. */
   readonly taken?: (() => void)[]
+  /** Runs when the response is ready, before its file ranges are read. */
+  readonly beforeWrite?: (() => unknown) | undefined
   /** That of the answer; Kafka's when left out. */
   readonly wire?: 'kafka' | 'native'
 }
@@ -199,10 +201,19 @@ export class ShardFixture implements AsyncDisposable {
       moreToCome = false,
       unread = false,
       taken,
+      beforeWrite,
       wire = 'kafka',
     }: SendOptions = {},
   ): Promise<ResponseOf<N>> {
-    const options = { version, connection, moreToCome, unread, wire, ...(taken !== undefined && { taken }) }
+    const options = {
+      version,
+      connection,
+      moreToCome,
+      unread,
+      wire,
+      beforeWrite,
+      ...(taken !== undefined && { taken }),
+    }
     const response = await this.trySend(api, body, options)
     assert(response !== null, `${api} was not answered`)
     return response
@@ -217,6 +228,7 @@ export class ShardFixture implements AsyncDisposable {
       moreToCome = false,
       unread = false,
       taken,
+      beforeWrite,
       wire = 'kafka',
     }: SendOptions = {},
   ): Promise<ResponseOf<N> | null> {
@@ -246,9 +258,10 @@ export class ShardFixture implements AsyncDisposable {
         ? [encodeKafkaResponse, decodeKafkaResponse]
         : [encodeNativeResponse, decodeNativeResponse]
     const chunks = encode(api, version, 1, answer as ResponseInputOf<N>)
-    const bytes = Buffer.concat(
-      chunks.map((chunk) => (chunk instanceof FileRange ? chunk.bytes(0, chunk.length)! : chunk)),
-    )
+    await beforeWrite?.()
+    const parts: Uint8Array[] = []
+    for (const chunk of chunks) parts.push(chunk instanceof FileRange ? await bytesOf(chunk) : chunk)
+    const bytes = Buffer.concat(parts)
     const release = (): void => releases.forEach((callback) => callback())
     if (taken !== undefined) taken.push(release)
     else if (!unread) release()
@@ -306,6 +319,17 @@ export class ShardFixture implements AsyncDisposable {
       directoryRemoved: async ({ path }) => void this.removedFolders.push(path),
     }
   }
+}
+
+async function bytesOf(range: FileRange): Promise<Buffer> {
+  for (;;) {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    if (range.beginUse(resolve)) break
+    await promise
+  }
+  const bytes = range.bytes(0, range.length)!
+  range.endUse()
+  return bytes
 }
 
 interface FetchChoices {

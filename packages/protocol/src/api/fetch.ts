@@ -19,7 +19,6 @@ import {
   uuid,
 } from '../schema/field.ts'
 import { clusterAction, clusterActions, topicActions, topicAction } from '../schema/resource.ts'
-import { mergeEndpoints, mergeTopics } from '../schema/route.ts'
 import { clusterBootstrapFields } from './cluster-bootstrap-fields.ts'
 
 /** Kafka rejects an unauthorized follower fetch with an error for each partition. */
@@ -29,7 +28,7 @@ const REPLICA_FETCH_ACTION = {
 }
 
 /** Whether the request claims to be from a replica. That includes the debugging id −2, which may read from followers. */
-function isFromReplica(request: { replicaId: number; replicaState: { replicaId: number } }): boolean {
+export function isFromReplica(request: { replicaId: number; replicaState: { replicaId: number } }): boolean {
   return request.replicaId !== NO_NODE || request.replicaState.replicaId !== NO_NODE
 }
 
@@ -43,7 +42,7 @@ function createPartitionError(partitionIndex: number, errorCode: number) {
 export const fetch = defineApi({
   key: 1,
   name: 'Fetch',
-  servedBy: { broker: 'partition-shard', controller: 'quorum' },
+  servedBy: { broker: 'any-shard', controller: 'quorum' },
   versions: '0-18',
   flexible: '12+',
   served: '4-18',
@@ -237,26 +236,6 @@ export const fetch = defineApi({
       }),
       { versions: '16+', tag: 0, default: [], ignorable: true },
     ),
-  },
-  route: {
-    partitions: { topics: 'topics', name: 'topic', partitions: 'partitions', index: 'partition' },
-    parks: true,
-    slice: (slice, sliceCount) => ({
-      ...slice,
-      maxBytes: Math.ceil(slice.maxBytes / sliceCount),
-      // Each slice (the part of the request for one shard) waits for an equal share of `minBytes`. Once the slices
-      // together have `minBytes`, at least one of them has its share. So a response may be early, but never late.
-      minBytes: Math.ceil(slice.minBytes / sliceCount),
-    }),
-    merge: (shardResponses) => ({
-      errorCode: shardResponses.find(({ errorCode = 0 }) => errorCode !== 0)?.errorCode,
-      responses: mergeTopics(
-        shardResponses.flatMap(({ responses }) => responses),
-        'partitions',
-        ({ topic, topicId }) => `${topic} ${topicId}`,
-      ),
-      nodeEndpoints: mergeEndpoints(shardResponses),
-    }),
   },
   resources: (request, { listener }) => {
     if (listener === 'broker' && !isFromReplica(request)) return topicActions('Read', request.topics)

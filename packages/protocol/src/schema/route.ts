@@ -3,7 +3,7 @@
 /** The part of a node that handles an API, for each kind of listener. A listener that is left out does not serve it. */
 export interface ServedBy {
   readonly broker?:
-    /** The shard that received the request. */
+    /** The shard that received the request. Its handler may ask other shards, as that of Fetch does. */
     | 'any-shard'
     /** The shards that own the named partitions. Needs `route.partitions` or `route.splitByShard`, and `route.merge`. */
     | 'partition-shard'
@@ -58,10 +58,8 @@ export interface Route<Request, Response, Partitions = PartitionFields> {
   readonly partitions?: Partitions
   /** Splits a request into one sub-request per shard. For requests whose layout `partitions` can't describe. */
   readonly splitByShard?: (request: Request, shardOf: ShardLookup) => Map<number, Request>
-  /** Adjusts the sub-request (slice) for one shard, for example to divide a byte limit by `sliceCount`. */
-  readonly slice?: (slice: Request, sliceCount: number) => Request
-  /** Whether the per-shard sub-requests may wait for data, as in Fetch. All stop waiting once one of them is ready. */
-  readonly parks?: true
+  /** Adjusts the sub-request (slice) for one shard. */
+  readonly slice?: (slice: Request) => Request
   /** Returns the coordinator key, such as the group id. Null if this version has several keys and needs `split`. */
   readonly key?: (request: Request, version: number) => string | null
   /** Splits a request with several coordinator keys into sub-requests, by partition of the coordinator's topic. */

@@ -38,6 +38,7 @@ export function createProcessDisk(disk: SimDisk, owner: Incarnation, trace: Trac
     pages: {
       canSend: (file) => diskIfAlive().pages.canSend(file),
       handleOf: (file) => diskIfAlive().pages.handleOf(file),
+      addressOf: (file) => diskIfAlive().pages.addressOf(file),
       has: (file, position, length) => diskIfAlive().pages.has(file, position, length),
       load: (file, position, length, done) => diskIfAlive().pages.load(file, position, length, done),
       drop: (file, position, length) => diskIfAlive().pages.drop(file, position, length),

@@ -89,6 +89,7 @@ export class SimDisk implements Disk {
     this.pages = createSimPageCache({
       rng: options.rng,
       fileOf: (id) => this.#requireOpen(id, 'read').file,
+      pathOf: (id) => this.#requireOpen(id, 'read').path,
       appendZeros: (id, bytes) => this.#appendZeros(id, bytes),
       scheduleCompletion: (done) => this.#scheduleCompletion(done),
     })

@@ -1,4 +1,5 @@
 /** The page cache of a simulated disk. Pages are missing at random, and a load takes as long as a sync. */
+import { getOrInsert } from '@millrace/base'
 import type { FileHandle, FileId, PageCache, Rng } from '@millrace/base'
 import type { SimFile } from './sim-file.ts'
 
@@ -6,6 +7,8 @@ export interface SimPagesOptions {
   readonly rng: Rng
   /** @throws DiskError if the file is not open */
   fileOf(id: FileId): SimFile
+  /** The path by which the file was opened. */
+  pathOf(id: FileId): string
   /** Appends zeros to the file, with all the faults of a write. */
   appendZeros(id: FileId, bytes: number): void
   /** Runs `done` after the disk's latency, unless the process dies first. */
@@ -18,12 +21,19 @@ const BLOCK_BYTES = 512
 export function createSimPageCache({
   rng,
   fileOf,
+  pathOf,
   appendZeros,
   scheduleCompletion,
 }: SimPagesOptions): PageCache {
+  const identities = new WeakMap<SimFile, string>()
+  let lastIdentity = 0
   return {
     canSend: () => true,
     handleOf: (id) => fileOf(id) as unknown as FileHandle,
+    addressOf: (id) => ({
+      path: pathOf(id),
+      identity: getOrInsert(identities, fileOf(id), () => String(++lastIdentity)),
+    }),
     has(id) {
       fileOf(id)
       return rng.below(CACHE_MISS_ONE_IN) > 0

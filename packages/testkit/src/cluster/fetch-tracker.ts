@@ -13,6 +13,7 @@ export interface TopicIdPartition extends TopicPartition {
 }
 
 type Heartbeat = Extract<ServedRequest['request'], { api: 'ConsumerGroupHeartbeat' }>['body']
+type Fetch = Extract<ServedRequest['request'], { api: 'Fetch' }>['body']
 
 export class FetchTracker {
   readonly #addresses: ReadonlySet<string>
@@ -23,6 +24,8 @@ export class FetchTracker {
   readonly #ownedByMember = new Map<string, string>()
   /** For each client and partition, the value of `#requestCount` at the last Fetch request. */
   readonly #lastFetch = new Map<string, number>()
+  /** The partitions in each connection's fetch session, as keys of `#lastFetch`. */
+  readonly #sessions = new Map<string, Set<string>>()
 
   /** @param bootstrap the addresses of all brokers */
   constructor(bootstrap: string) {
@@ -49,11 +52,23 @@ export class FetchTracker {
     if (request.api === 'SyncGroup') this.#lastRebalance.set(request.body.groupId, this.#requestCount)
     if (request.api === 'ConsumerGroupHeartbeat' && this.#updateAssignment(request.body))
       this.#lastRebalance.set(request.body.groupId, this.#requestCount)
-    if (request.api !== 'Fetch') return
-    for (const { topic, topicId, partitions } of request.body.topics) {
-      for (const { partition } of partitions)
-        this.#lastFetch.set(keyOf(requester.clientId ?? '', topic || topicId, partition), this.#requestCount)
-    }
+    if (request.api === 'Fetch') this.#onFetch(request.body, requester)
+  }
+
+  /** An incremental request (KIP-227) also fetches the partitions of its connection's earlier requests. */
+  #onFetch(
+    { sessionEpoch, topics, forgottenTopicsData }: Fetch,
+    requester: ServedRequest['requester'],
+  ): void {
+    const clientId = requester.clientId ?? ''
+    const connection = `${formatEndpoint(requester.local)} ${formatEndpoint(requester.remote)}`
+    const fetched = (sessionEpoch > 0 ? this.#sessions.get(connection) : undefined) ?? new Set<string>()
+    if (sessionEpoch === 0) this.#sessions.set(connection, fetched)
+    for (const { topic, topicId, partitions } of topics)
+      for (const { partition } of partitions) fetched.add(keyOf(clientId, topic || topicId, partition))
+    for (const { topic, topicId, partitions } of forgottenTopicsData)
+      for (const partition of partitions) fetched.delete(keyOf(clientId, topic || topicId, partition))
+    for (const key of fetched) this.#lastFetch.set(key, this.#requestCount)
   }
 
   /** @returns whether the member joins, leaves, or reports other partitions than before */

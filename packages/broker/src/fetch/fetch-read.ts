@@ -1,32 +1,31 @@
 /**
- * One pass over the partitions of a fetch request: what can be read now, within the request's limits.
+ * One pass over this shard's partitions of a fetch: what can be read now, within the request's limits.
  *
  * Owns: the pooled memory and the file ranges of the records read, until `release`. Must not know: waiting, connections.
+ * Invariant: a partition without enough records is watched from the moment of its read.
  */
-import { NO_NODE, NO_OFFSET, ZERO_UUID } from '@millrace/base'
-import type { BufferPool, FileRange, Offset } from '@millrace/base'
+import { FileRange, NO_NODE, NO_OFFSET, ZERO_UUID } from '@millrace/base'
+import type { BufferPool, Offset } from '@millrace/base'
 import { SCHEMAS_TOPIC } from '@millrace/metadata'
-import type { RequestContext, Requester } from '@millrace/net'
+import type { Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
-import type { PartitionRead } from '@millrace/partition'
+import type { FetchWatcher, PartitionRead } from '@millrace/partition'
 import type { AbortedTransaction as IndexedAbort, RangeReadOptions, RangeRead } from '@millrace/storage'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import { leaderPartitionOrError } from '../view/topic-table.ts'
 import type { BrokerAddress } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
-import { withoutAbortedBatches } from './aborted-batches.ts'
-import { extendLastBatchToEnd, mustHideEmptyBatch } from './empty-tail.ts'
-import { LeaderHints } from './leader-hints.ts'
-import { ReplicaSelector, type ReplicaSelectorDependencies } from './replica-selector.ts'
+import { withoutAbortedBatches } from '../handlers/aborted-batches.ts'
+import { extendLastBatchToEnd, mustHideEmptyBatch } from '../handlers/empty-tail.ts'
+import { LeaderHints } from '../handlers/leader-hints.ts'
+import { ReplicaSelector, type ReplicaSelectorDependencies } from '../handlers/replica-selector.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
+import { partitionError } from './failed-read.ts'
+import { NO_RECORDS } from './fetch-source.ts'
+import type { FetchPosition, FetchSlice, PartitionResponse, SliceRead } from './fetch-source.ts'
 
 type AbortedTransaction = Pick<IndexedAbort, 'producerId' | 'firstOffset'>
-type FetchRequest = RequestOf<'Fetch'>
-type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
-type TopicResponse = ResponseInputOf<'Fetch'>['responses'][number]
-type PartitionResponse = TopicResponse['partitions'][number]
 
 export interface FetchReadDependencies extends ReplicaSelectorDependencies {
   readonly topics: TopicTable
@@ -39,19 +38,16 @@ export interface FetchReadDependencies extends ReplicaSelectorDependencies {
   }
 }
 
-export interface FetchReadOptions {
-  /**
-   * The position in the request's partition list at which reading starts, as a fraction of the list's length: 0
-   * ≤ `rotation` < 1.
-   */
-  readonly rotation: number
+export type PartitionFilter = Pick<ReadonlySet<Partition>, 'has'>
+
+interface FetchReadOptions {
   /** The partitions that are read even if their records are not in the page cache, so that the read blocks on the disk. */
-  readonly mayBlock: Pick<ReadonlySet<Partition>, 'has'>
+  readonly mayBlock: PartitionFilter
+  readonly watcher: FetchWatcher
 }
 
-const NO_RECORDS = Buffer.alloc(0)
 const NONE_ABORTED: readonly AbortedTransaction[] = []
-const READ_COMMITTED = 1
+const NOT_READ = partitionError(-1, ErrorCode.UNKNOWN_SERVER_ERROR)
 /** The replica id of tools such as `kafka-replica-verification`. They read this replica even if it is not the leader. */
 export const DEBUGGING_CONSUMER = -2
 /** Before this version, Kafka's followers serve no consumers (KIP-392). */
@@ -62,26 +58,21 @@ const FOLLOWER_FETCH_MIN_VERSION = 11
  */
 const LEADER_HINT_MIN_VERSION = 16
 
-export class FetchRead {
-  /** One response per topic, in request order. */
-  readonly responses: readonly TopicResponse[]
-  /** The partitions read so far, on which the fetch may wait for more records. A repeated partition is read only once. */
+export class FetchRead implements SliceRead {
+  readonly responses: PartitionResponse[]
+  readonly isCacheable: boolean[]
+  /** The partitions read so far. A repeated partition is read only once. */
   readonly partitions = new Set<Partition>()
   /** The reads that were left out, because their bytes are not in the page cache. */
   readonly cold = new Map<Partition, RangeReadOptions>()
-  /** Bytes of records read. */
   bytes = 0
-  /**
-   * Whether the response must be sent without waiting. True if a partition has an error, a diverging epoch, a
-   * preferred replica, cold records, or more records than fit.
-   */
-  mustAnswer: boolean
-  readonly isCommittedOnly: boolean
+  mustAnswer = false
 
+  readonly #isCommittedOnly: boolean
   readonly #dependencies: FetchReadDependencies
   readonly #requester: Requester
   readonly #apiVersion: number
-  readonly #mayBlock: FetchReadOptions['mayBlock']
+  readonly #mayBlock: PartitionFilter
   /** The minimum size of a read that is sent directly from its file. Null if the connection can't send files. */
   readonly #rangeBytesMin: number | null
   readonly #isReplica: boolean
@@ -98,110 +89,89 @@ export class FetchRead {
   #lacksMemory = false
   /** A limit or the end of a segment stopped a read before the partition's end. */
   #hasMoreRecords = false
+  /** The last response that `#endOfLogResponse` found to be cacheable. */
+  #cacheable: PartitionResponse | null = null
 
   constructor(
-    request: FetchRequest,
-    { requester, connection }: RequestContext,
-    { rotation, mayBlock }: FetchReadOptions,
+    slice: FetchSlice,
+    { mayBlock, watcher }: FetchReadOptions,
     dependencies: FetchReadDependencies,
   ) {
+    const { requester, replicaId, positions } = slice
     const { apiVersion } = requester
     this.#dependencies = dependencies
     this.#requester = requester
     this.#apiVersion = apiVersion
     this.#mayBlock = mayBlock
-    this.#rangeBytesMin = connection?.sendsFiles === true ? dependencies.config.rangeBytesMin : null
-    this.isCommittedOnly = request.isolationLevel === READ_COMMITTED
-    this.#isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
-    this.#wantsEndOffset = request.minBytes === 0
-    const readerId = Math.min(request.replicaId, request.replicaState.replicaId)
-    this.#isDebuggingConsumer = readerId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWER_FETCH_MIN_VERSION
+    this.#rangeBytesMin = slice.sendsFiles ? dependencies.config.rangeBytesMin : null
+    this.#isCommittedOnly = slice.isCommittedOnly
+    this.#isReplica = replicaId >= 0
+    this.#wantsEndOffset = slice.minBytes === 0
+    this.#isDebuggingConsumer = replicaId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWER_FETCH_MIN_VERSION
     this.#sendsLeaderHints = apiVersion >= LEADER_HINT_MIN_VERSION
     const isConsumer = !this.#isReplica && !this.#isDebuggingConsumer
     this.#replicaSelector = isConsumer
-      ? ReplicaSelector.forConsumer(request.rackId, requester, dependencies)
+      ? ReplicaSelector.forConsumer(slice.rackId, requester, dependencies)
       : null
-    this.#rotation = rotation
-    this.#bytesLeft = Math.min(request.maxBytes, dependencies.unsentRecords.responseBytesMax)
-    this.mustAnswer = request.topics.length === 0
-    this.responses = this.#readTopics(request.topics, rotation)
+    this.#rotation = slice.rotation
+    this.#bytesLeft = Math.min(slice.maxBytes, dependencies.unsentRecords.responseBytesMax)
+    this.responses = positions.map(() => NOT_READ)
+    this.isCacheable = positions.map(() => false)
+    this.#readPositions(slice, watcher)
     if (this.#hasMoreRecords && this.bytes > 0) this.mustAnswer = true
+    dependencies.unsentRecords.add(this.bytes)
   }
 
-  /** Records are available, but there is no memory for them until other responses have been sent. */
   get isBlockedOnMemory(): boolean {
     return this.#lacksMemory && this.bytes === 0 && !this.mustAnswer
   }
 
-  /** Addresses of the leaders that the responses name. */
   get nodeEndpoints(): BrokerAddress[] {
     return this.#hints?.endpoints ?? []
   }
 
-  recordBytesOut(): void {
+  onSent(): void {
     for (const { partition, bytes } of this.#reads) {
       partition.traffic.bytesOut += bytes
       if (this.#isFollowerRead(partition)) partition.traffic.followerBytesOut += bytes
     }
   }
 
-  /** Returns the memory of the records to the pool. */
-  release(): void {
-    for (const { read } of this.#reads) read.release()
+  release(isMemoryTransferred = false): void {
+    if (this.#reads.length === 0) return
+    for (const { read } of this.#reads)
+      if (!isMemoryTransferred || read.records instanceof FileRange) read.release()
     this.#reads.length = 0
+    this.#dependencies.unsentRecords.remove(this.bytes)
   }
 
-  /** Reads in rotated order, but responds in the order of the request. */
-  #readTopics(topics: FetchRequest['topics'], rotation: number): TopicResponse[] {
-    const first = Math.floor(rotation * topics.length)
-    const partitionRotation = (rotation * topics.length) % 1
-    const responses: TopicResponse[] = topics.map(({ topic, topicId }) => ({
-      topic,
-      topicId,
-      partitions: [],
-    }))
-    for (let step = 0; step < topics.length; step++) {
-      const position = (first + step) % topics.length
-      const { topic, topicId, partitions } = topics[position]!
-      const entry = this.#dependencies.topics.find(topic, topicId)
-      const unknown =
-        topicId === ZERO_UUID ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.UNKNOWN_TOPIC_ID
-      const read = this.#readPartitions(entry, unknown, partitions, partitionRotation)
-      responses[position] = { topic, topicId, partitions: read }
+  /** Reads in rotated order, but responds in the order of the slice. */
+  #readPositions({ positions, rotation, minBytes }: FetchSlice, watcher: FetchWatcher): void {
+    const first = Math.floor(rotation * positions.length)
+    for (let step = 0; step < positions.length; step++) {
+      const at = (first + step) % positions.length
+      const request = positions[at]!
+      const topic = this.#dependencies.topics.find(request.topic, request.topicId)
+      if (topic === undefined) {
+        const isNamed = request.topicId === ZERO_UUID
+        const errorCode = isNamed ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.UNKNOWN_TOPIC_ID
+        this.responses[at] = this.#errorResponse(request, errorCode)
+        continue
+      }
+      const partition = this.#readablePartitionOrError(topic, request)
+      const isReadable = typeof partition !== 'number'
+      const response = isReadable
+        ? this.#readPartition(partition, request)
+        : this.#errorResponse(request, partition)
+      const isError = response.errorCode !== ErrorCode.NONE
+      if (isReadable && !isError && response.records!.length < Math.max(1, minBytes))
+        partition.watch(watcher, minBytes)
+      this.responses[at] = isError ? this.#withLeaderHint(topic, request, response) : response
+      this.isCacheable[at] = response === this.#cacheable
     }
-    return responses
   }
 
-  #readPartitions(
-    topic: TopicEntry | undefined,
-    unknownTopicError: number,
-    requested: readonly PartitionRequest[],
-    rotation: number,
-  ): PartitionResponse[] {
-    const first = Math.floor(rotation * requested.length)
-    const responses = requested.map(placeholderResponse)
-    for (let step = 0; step < requested.length; step++) {
-      const position = (first + step) % requested.length
-      const request = requested[position]!
-      const partition =
-        topic === undefined ? unknownTopicError : this.#readablePartitionOrError(topic, request)
-      const response =
-        typeof partition === 'number'
-          ? this.#errorResponse(request, partition)
-          : this.#readPartition(partition, request)
-      responses[position] =
-        response.errorCode === ErrorCode.NONE || topic === undefined
-          ? response
-          : this.#withLeaderHint(topic, request, response)
-    }
-    return responses
-  }
-
-  #withLeaderHint(
-    topic: TopicEntry,
-    request: PartitionRequest,
-    response: PartitionResponse,
-  ): PartitionResponse {
+  #withLeaderHint(topic: TopicEntry, request: FetchPosition, response: PartitionResponse): PartitionResponse {
     if (this.#replicaSelector !== null && response.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
       const leader = this.#replicaSelector.leaderToRedirectTo(
         topic,
@@ -219,7 +189,7 @@ export class FetchRead {
 
   #readablePartitionOrError(
     topic: TopicEntry,
-    { partition, currentLeaderEpoch }: PartitionRequest,
+    { partition, currentLeaderEpoch }: FetchPosition,
   ): Partition | number {
     // Reject a request that claims to come from a replica. Millrace's own followers use the native protocol and never get
     // here.
@@ -235,7 +205,7 @@ export class FetchRead {
     return this.#replicaSelector !== null && !partition.isLed
   }
 
-  #readPartition(partition: Partition, request: PartitionRequest): PartitionResponse {
+  #readPartition(partition: Partition, request: FetchPosition): PartitionResponse {
     const positionError = this.#checkPosition(partition, request)
     if (this.#isFollowerRead(partition)) {
       // Only the leader may make a consumer reset its offset.
@@ -256,7 +226,7 @@ export class FetchRead {
   }
 
   /** Validates the fetch offset and last fetched epoch. @returns null if the read may proceed, or else the response to send */
-  #checkPosition(partition: Partition, request: PartitionRequest): PartitionResponse | null {
+  #checkPosition(partition: Partition, request: FetchPosition): PartitionResponse | null {
     const { fetchOffset, lastFetchedEpoch } = request
     const { log, logStartOffset } = partition
     // Unlike Kafka, include the log start offset in the error response. Otherwise the client has to ask for that offset
@@ -301,7 +271,7 @@ export class FetchRead {
    * Returns OFFSET_OUT_OF_RANGE, unless this broker may be fenced. In that case the fetch offset may be valid on a new leader,
    * and the consumer must not reset it.
    */
-  #beyondLogEndResponse(request: PartitionRequest): PartitionResponse {
+  #beyondLogEndResponse(request: FetchPosition): PartitionResponse {
     const isUnfenced = !this.#dependencies.cluster.mayBeFenced
     return this.#errorResponse(
       request,
@@ -310,10 +280,10 @@ export class FetchRead {
   }
 
   #readableEndOffset(partition: Partition): Offset {
-    return this.isCommittedOnly ? partition.lastStableOffset : partition.highWatermark
+    return this.#isCommittedOnly ? partition.lastStableOffset : partition.highWatermark
   }
 
-  #readLog(partition: Partition, request: PartitionRequest): PartitionResponse {
+  #readLog(partition: Partition, request: FetchPosition): PartitionResponse {
     const endOffset = this.#readableEndOffset(partition)
     const atLeastOneBatch = this.bytes === 0
     const maxBytes = Math.max(0, Math.min(this.#bytesLeft, request.partitionMaxBytes))
@@ -342,7 +312,7 @@ export class FetchRead {
   /** While remote records are being downloaded, the partition's response is empty and has no error. */
   #readRemote(
     partition: Partition,
-    request: PartitionRequest,
+    request: FetchPosition,
     maxBytes: number,
     endOffset: Offset,
   ): PartitionResponse {
@@ -361,7 +331,7 @@ export class FetchRead {
         this.partitions.delete(partition)
         return this.#readLog(partition, { ...request, fetchOffset: read.nextOffset })
       case 'ok': {
-        const aborted = this.isCommittedOnly && read.records.length > 0 ? read.aborted : NONE_ABORTED
+        const aborted = this.#isCommittedOnly && read.records.length > 0 ? read.aborted : NONE_ABORTED
         return this.#buildRecordsResponse(
           partition,
           request,
@@ -375,7 +345,7 @@ export class FetchRead {
   /** @returns null if the records have to be read into memory */
   #readFileRange(
     partition: Partition,
-    request: PartitionRequest,
+    request: FetchPosition,
     options: RangeReadOptions,
   ): PartitionResponse | null {
     const { ranges } = partition.log
@@ -389,7 +359,7 @@ export class FetchRead {
     const read = ranges.read(options, mayExceed, this.#dependencies.config.verifiesRanges)
     if (read === null) return null
     const { records, nextOffset } = read
-    const aborted = this.isCommittedOnly
+    const aborted = this.#isCommittedOnly
       ? partition.abortedTransactions(options.offset, nextOffset)
       : NONE_ABORTED
     if (
@@ -408,7 +378,7 @@ export class FetchRead {
 
   #readIntoMemory(
     partition: Partition,
-    request: PartitionRequest,
+    request: FetchPosition,
     maxBytes: number,
     endOffset: Offset,
   ): PartitionResponse {
@@ -441,7 +411,7 @@ export class FetchRead {
       if (fits) read = this.#replaceRecords(read, [extended])
       records = fits ? read.records : NO_RECORDS
     }
-    const isListed = this.isCommittedOnly && records.length > 0
+    const isListed = this.#isCommittedOnly && records.length > 0
     const aborted = isListed ? partition.abortedTransactions(request.fetchOffset, nextOffset) : NONE_ABORTED
     if (aborted === null) {
       read.release()
@@ -452,7 +422,7 @@ export class FetchRead {
 
   #buildRecordsResponse(
     partition: Partition,
-    request: PartitionRequest,
+    request: FetchPosition,
     { read, records, aborted }: ReadRecords,
     hasMore: boolean,
   ): PartitionResponse {
@@ -472,7 +442,7 @@ export class FetchRead {
     return this.#successResponse(partition, request, records, aborted)
   }
 
-  /** Concatenates `runs` and releases `read`. The result is pooled memory, because another shard may add it to its own pool. */
+  /** Concatenates `runs` and releases `read`. The result is pooled memory, because it may move to another shard and back. */
   #replaceRecords(read: PooledRecords, runs: readonly Buffer[]): PooledRecords {
     const { pool } = this.#dependencies
     const buffer = pool.take(runs.reduce((bytes, run) => bytes + run.length, 0))
@@ -503,11 +473,7 @@ export class FetchRead {
    * - a follower reports no end offset while it has records above its high watermark that may be committed.
    * @param reportedEnd replaces the partition's high watermark and last stable offset
    */
-  #endOfLogResponse(
-    partition: Partition,
-    request: PartitionRequest,
-    reportedEnd?: Offset,
-  ): PartitionResponse {
+  #endOfLogResponse(partition: Partition, request: FetchPosition, reportedEnd?: Offset): PartitionResponse {
     if (this.#mayBeStaleLeader(partition))
       return this.#errorResponse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     const response = this.#successResponse(partition, request, NO_RECORDS)
@@ -515,7 +481,12 @@ export class FetchRead {
       ? !partition.replica.awaitsHighWatermark
       : partition.isHighWatermarkCurrent
     const end = isCurrent || this.#isDebuggingConsumer ? reportedEnd : NO_OFFSET
-    return end === undefined ? response : { ...response, highWatermark: end, lastStableOffset: end }
+    if (end !== undefined) return { ...response, highWatermark: end, lastStableOffset: end }
+    // Which replica serves a consumer depends on other brokers and on time, and the partition reports neither.
+    const isServedHere = partition.isLed && this.#replicaSelector?.mayRedirect(partition) !== true
+    if (isServedHere && !partition.hasUncommittedAcks && !this.#dependencies.cluster.mayBeFenced)
+      this.#cacheable = response
+    return response
   }
 
   #mayBeStaleLeader(partition: Partition): boolean {
@@ -528,7 +499,7 @@ export class FetchRead {
   /** A leader that may have been replaced still serves committed records, but does not report the end offset. */
   #successResponse(
     partition: Partition,
-    request: PartitionRequest,
+    request: FetchPosition,
     records: Buffer | FileRange,
     aborted = NONE_ABORTED,
   ): PartitionResponse {
@@ -539,16 +510,16 @@ export class FetchRead {
       highWatermark: mayBeStaleLeader ? NO_OFFSET : partition.highWatermark,
       lastStableOffset: mayBeStaleLeader ? NO_OFFSET : partition.lastStableOffset,
       logStartOffset: partition.logStartOffset,
-      abortedTransactions: this.isCommittedOnly
+      abortedTransactions: this.#isCommittedOnly
         ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
         : null,
       records,
     }
   }
 
-  #errorResponse(request: PartitionRequest, errorCode: number): PartitionResponse {
+  #errorResponse(request: FetchPosition, errorCode: number): PartitionResponse {
     this.mustAnswer = true
-    return { partitionIndex: request.partition, errorCode, highWatermark: NO_OFFSET, records: NO_RECORDS }
+    return partitionError(request.partition, errorCode)
   }
 }
 
@@ -567,13 +538,4 @@ interface SuccessfulRead {
   readonly read: PooledRecords | RangeRead
   readonly partition: Partition
   readonly bytes: number
-}
-
-function placeholderResponse({ partition }: PartitionRequest): PartitionResponse {
-  return {
-    partitionIndex: partition,
-    errorCode: ErrorCode.NONE,
-    highWatermark: NO_OFFSET,
-    records: NO_RECORDS,
-  }
 }

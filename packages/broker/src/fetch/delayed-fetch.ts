@@ -1,0 +1,289 @@
+/**
+ * One fetch of a consumer, from its arrival to its response. It reads the stale partitions of its session on their shards. If that
+ * brings too little, it waits until the session reports enough bytes or the deadline passes, and reads again. It waits on the
+ * connection's shard only, so other shards do nothing for it until one of its partitions changes.
+ *
+ * Must not know: where sessions are kept, whether a source is another thread.
+ * Invariants: `onDone` runs exactly once. Each read with records is released exactly once.
+ */
+import { getOrInsert, NO_NODE, type Timers } from '@millrace/base'
+import type { Permissions, RequestContext } from '@millrace/net'
+import type { Deadline, Deadlines } from '@millrace/partition'
+import { ErrorCode, topicAction } from '@millrace/protocol'
+import type { MemoryWait } from '../unsent-records.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import type { TopicTable } from '../view/topic-table.ts'
+import { failedRead, partitionError } from './failed-read.ts'
+import { fullResponses, incrementalResponses, recordReport } from './fetch-session.ts'
+import type { CachedPartition, FetchSession } from './fetch-session.ts'
+import type { FetchRequest, FetchResponse, FetchSlice, FetchSource, SliceRead } from './fetch-source.ts'
+import type { PartitionWatches } from './partition-watches.ts'
+import { FINAL_EPOCH, type SessionUse } from './session-cache.ts'
+
+export interface DelayedFetchDependencies {
+  readonly topics: TopicTable
+  readonly cluster: Pick<ClusterView, 'mayBeFenced' | 'shardPort'>
+  readonly permissions: Pick<Permissions, 'authorizerFor' | 'hasAuthorizer'>
+  readonly watches: PartitionWatches
+  readonly timers: Timers
+  readonly deadlines: Deadlines
+  /** @returns undefined while that shard is down */
+  sourceOf(shard: number): FetchSource | undefined
+}
+
+export interface DelayedFetchOptions {
+  readonly request: FetchRequest
+  readonly context: RequestContext
+  readonly use: SessionUse
+  readonly rotation: number
+  readonly mayWait: boolean
+  /** @param response null if the client is gone */
+  onDone(response: FetchResponse | null): void
+}
+
+interface CompletedRead {
+  readonly shard: number
+  readonly partitions: readonly CachedPartition[]
+  readonly read: SliceRead
+}
+
+/**
+ * Cap on `minBytes`. A fetch has to read the records to find out whether there are enough, and a delayed fetch later
+ * reads them all again. With a large `minBytes` these repeated reads would hold up all other clients.
+ */
+const MIN_BYTES_MAX = 1024 * 1024
+const SHARD_PORT_MIN_VERSION = 17
+
+export class DelayedFetch {
+  readonly #dependencies: DelayedFetchDependencies
+  readonly #options: DelayedFetchOptions
+  readonly #session: FetchSession
+  readonly #minBytes: number
+  /** The partitions that this fetch has read. The client already knows the responses of all others. */
+  readonly #readPartitions = new Set<CachedPartition>()
+  #reads: CompletedRead[] = []
+  #pendingReads = 0
+  #state: 'reading' | 'waiting' | 'woken' | 'done' = 'reading'
+  #isFirstRead = true
+  #mayWaitForRecords: boolean
+  #mayWaitForMemory: boolean
+  #isAbandoned = false
+  #isDenied = false
+  /** The bytes that have yet to become readable before the next read. */
+  #missingBytes = 0
+  #deadline: Deadline | null = null
+  #memoryWait: MemoryWait | null = null
+
+  constructor(dependencies: DelayedFetchDependencies, options: DelayedFetchOptions) {
+    const { request, use, mayWait } = options
+    this.#dependencies = dependencies
+    this.#options = options
+    this.#session = use.slot.session
+    this.#minBytes = Math.min(request.minBytes, request.maxBytes, MIN_BYTES_MAX)
+    this.#mayWaitForRecords = mayWait && request.maxWaitMs > 0 && this.#session.size > 0
+    this.#mayWaitForMemory = mayWait
+  }
+
+  /** The response may be ready before this call returns. */
+  start(): void {
+    this.#session.onReadable = (bytes) => this.#onReadable(bytes)
+    // Another shard may have acknowledged a record whose change has not arrived here yet. The cached end offset would hide
+    // that record from a client that knows of it.
+    let pending = 1
+    const onCurrent = (): void => void (--pending === 0 && this.#read())
+    for (const shard of this.#session.shards) {
+      const source = this.#dependencies.sourceOf(shard)
+      if (source === undefined || source.isCurrent) continue
+      pending++
+      source.whenCurrent(onCurrent)
+    }
+    onCurrent()
+  }
+
+  /** Responds with what is available, because the shard is about to stop. */
+  complete(): void {
+    this.#mayWaitForMemory = false
+    this.#stopWaiting()
+  }
+
+  /** Ends the fetch without a response, because the client is gone. */
+  abandon(): void {
+    this.#isAbandoned = true
+    if (this.#state === 'waiting' || this.#state === 'woken') this.#finish(null)
+  }
+
+  #stopWaiting(): void {
+    this.#mayWaitForRecords = false
+    if (this.#state === 'waiting' || this.#state === 'woken') this.#read()
+  }
+
+  #onReadable(bytes: number): void {
+    this.#missingBytes -= bytes
+    if (this.#state === 'waiting' && this.#memoryWait === null && this.#missingBytes <= 0) this.#wake()
+  }
+
+  /** Reads at the end of the turn, so that the response includes other partitions that become readable in this turn. */
+  #wake(): void {
+    this.#state = 'woken'
+    this.#dependencies.timers.endOfTurn(() => this.#state === 'woken' && this.#read())
+  }
+
+  #read(): void {
+    this.#state = 'reading'
+    this.#memoryWait?.abandon()
+    this.#memoryWait = null
+    this.#missingBytes = this.#minBytes
+    // A leader that may have been replaced must not report end offsets. No partition reports that, because it depends on time.
+    if (this.#dependencies.cluster.mayBeFenced) this.#session.invalidateAll()
+    const byShard = this.#groupByShard(this.#session.takeStale())
+    const total = [...byShard.values()].reduce((sum, { length }) => sum + length, 0)
+    this.#pendingReads = byShard.size + 1
+    for (const [shard, partitions] of byShard) {
+      const slice = this.#sliceOf(partitions, partitions.length / total)
+      const onRead = (read: SliceRead): void => {
+        this.#reads.push({ shard, partitions, read })
+        this.#onReadCompleted()
+      }
+      const source = this.#dependencies.sourceOf(shard)
+      if (source === undefined) onRead(failedRead(slice, ErrorCode.NOT_LEADER_OR_FOLLOWER))
+      else source.read(slice, onRead)
+    }
+    this.#onReadCompleted()
+  }
+
+  /** An unknown partition stays on this shard, because any shard can report that it is unknown. */
+  #groupByShard(stale: ReadonlySet<CachedPartition>): Map<number, CachedPartition[]> {
+    const { topics, watches, permissions } = this.#dependencies
+    const { request, context } = this.#options
+    // The permission step has checked a request without a session. It can't check partitions that a request doesn't list.
+    const needsCheck = permissions.hasAuthorizer && request.sessionEpoch !== FINAL_EPOCH
+    const permit = needsCheck ? permissions.authorizerFor(context.requester) : null
+    const byShard = new Map<number, CachedPartition[]>()
+    for (const cached of stale) {
+      this.#readPartitions.add(cached)
+      const denial = permit?.errorFor(topicAction('Read', cached)) ?? ErrorCode.NONE
+      if (denial !== ErrorCode.NONE) {
+        this.#isDenied = true
+        this.#session.onRead(cached, partitionError(cached.partition, denial), false)
+        continue
+      }
+      const topic = topics.find(cached.topic, cached.topicId)
+      const shard = topics.shardOf(topic, cached.partition)
+      if (shard >= 0) watches.add(cached, topic!.name)
+      getOrInsert(byShard, shard < 0 ? topics.ownShard : shard, () => []).push(cached)
+    }
+    for (const shard of byShard.keys()) this.#session.shards.add(shard)
+    return byShard
+  }
+
+  /** @param share the slice's fraction of the response's byte limit */
+  #sliceOf(positions: readonly CachedPartition[], share: number): FetchSlice {
+    const { request, context, rotation } = this.#options
+    const { replicaId, replicaState } = request
+    return {
+      requester: context.requester,
+      positions,
+      maxBytes: Math.ceil(request.maxBytes * share),
+      minBytes: request.minBytes === 0 ? 0 : Math.max(1, this.#minBytes),
+      isCommittedOnly: this.#session.isCommittedOnly,
+      rackId: request.rackId,
+      replicaId: replicaId === NO_NODE ? replicaState.replicaId : replicaId,
+      rotation,
+      sendsFiles: context.connection?.sendsFiles === true,
+      isFirstRead: this.#isFirstRead,
+    }
+  }
+
+  #onReadCompleted(): void {
+    if (--this.#pendingReads > 0) return
+    let bytes = 0
+    let mustAnswer = this.#isDenied
+    for (const { partitions, read } of this.#reads) {
+      bytes += read.bytes
+      mustAnswer ||= read.mustAnswer
+      for (const [at, cached] of partitions.entries())
+        this.#session.onRead(cached, read.responses[at]!, read.isCacheable[at]!)
+    }
+    if (this.#isAbandoned) return this.#finish(null)
+    const isEnough = mustAnswer || bytes >= this.#minBytes || (bytes > 0 && !this.#isFirstRead)
+    const blocked =
+      bytes > 0 || mustAnswer ? undefined : this.#reads.find(({ read }) => read.isBlockedOnMemory)
+    const blockedSource = blocked === undefined ? undefined : this.#dependencies.sourceOf(blocked.shard)
+    this.#isFirstRead = false
+    if (blockedSource !== undefined && this.#mayWaitForMemory) this.#waitForMemory(blockedSource)
+    else if (!isEnough && this.#mayWaitForRecords) this.#waitForRecords(bytes)
+    else this.#finish(this.#buildResponse())
+  }
+
+  #waitForRecords(availableBytes: number): void {
+    const { deadlines } = this.#dependencies
+    this.#discardReads()
+    this.#state = 'waiting'
+    this.#deadline ??= deadlines.after(this.#options.request.maxWaitMs, () => this.#stopWaiting())
+    this.#onReadable(availableBytes)
+  }
+
+  /** This wait has its own time limit, and the read after it is the last. */
+  #waitForMemory(source: FetchSource): void {
+    this.#discardReads()
+    this.#state = 'waiting'
+    this.#mayWaitForMemory = false
+    if (this.#deadline !== null) this.#dependencies.deadlines.cancel(this.#deadline)
+    this.#memoryWait = source.whenMemoryAvailable(() => this.#stopWaiting())
+  }
+
+  #buildResponse(): FetchResponse {
+    const { request, context, use } = this.#options
+    this.#addShardPorts()
+    const changed = request.sessionEpoch === FINAL_EPOCH ? [] : [...this.#readPartitions].filter(recordReport)
+    const responses =
+      use.listed === null ? incrementalResponses(changed) : fullResponses(request.topics, use.listed)
+    const reads = this.#takeReads()
+    for (const read of reads) {
+      if (read.bytes === 0) continue
+      read.onSent()
+      context.afterWritten(() => read.release())
+    }
+    const leaders = reads.flatMap(({ nodeEndpoints }) => nodeEndpoints)
+    const nodeEndpoints = leaders.filter(
+      ({ nodeId }, at) => leaders.findIndex((one) => one.nodeId === nodeId) === at,
+    )
+    return { responses, nodeEndpoints }
+  }
+
+  /** Tells our own clients which partitions they could read without a forward between shards. */
+  #addShardPorts(): void {
+    const { topics, cluster } = this.#dependencies
+    const { requester } = this.#options.context
+    if (requester.wire !== 'native' || requester.apiVersion < SHARD_PORT_MIN_VERSION) return
+    for (const { shard, partitions } of this.#reads) {
+      const shardPort = shard === topics.ownShard ? 0 : cluster.shardPort(shard, requester)
+      if (shardPort !== 0)
+        for (const cached of partitions) cached.response = { ...cached.response!, shardPort }
+    }
+  }
+
+  /** Removes the records from the session, which may outlive them. Their partitions are stale anyway. */
+  #takeReads(): SliceRead[] {
+    const completed = this.#reads
+    this.#reads = []
+    for (const { partitions, read } of completed) {
+      if (read.bytes === 0) continue
+      for (const [at, cached] of partitions.entries()) if (!read.isCacheable[at]!) cached.response = null
+    }
+    return completed.map(({ read }) => read)
+  }
+
+  #discardReads(): void {
+    for (const read of this.#takeReads()) if (read.bytes > 0) read.release()
+  }
+
+  #finish(response: FetchResponse | null): void {
+    this.#state = 'done'
+    this.#session.onReadable = null
+    this.#discardReads()
+    this.#memoryWait?.abandon()
+    if (this.#deadline !== null) this.#dependencies.deadlines.cancel(this.#deadline)
+    this.#options.onDone(response)
+  }
+}

@@ -1,0 +1,84 @@
+/** How a consumer's fetch reads partitions, whether they are on the shard of its connection or on another one. */
+import type { Uuid } from '@millrace/base'
+import type { Requester } from '@millrace/net'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { MemoryWait } from '../unsent-records.ts'
+import type { BrokerAddress } from '../view/cluster-view.ts'
+
+export type FetchRequest = RequestOf<'Fetch'>
+export type FetchResponse = ResponseInputOf<'Fetch'>
+export type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
+export type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
+
+/** A topic as a request names it: by id from version 13 on, and by name before. */
+export interface FetchedTopic {
+  readonly topic: string
+  readonly topicId: Uuid
+}
+
+/** Where a consumer reads in one partition. */
+export interface FetchPosition
+  extends
+    FetchedTopic,
+    Pick<
+      PartitionRequest,
+      'partition' | 'currentLeaderEpoch' | 'fetchOffset' | 'lastFetchedEpoch' | 'partitionMaxBytes'
+    > {}
+
+/** The part of a fetch that one shard reads. It is cloneable. */
+export interface FetchSlice {
+  readonly requester: Requester
+  readonly positions: readonly FetchPosition[]
+  readonly maxBytes: number
+  /** The partitions are watched until this many bytes have become readable. */
+  readonly minBytes: number
+  readonly isCommittedOnly: boolean
+  readonly rackId: string
+  /** −1 for a consumer. */
+  readonly replicaId: number
+  /** The position in `positions` at which reading starts, as a fraction of the list's length: 0 ≤ `rotation` < 1. */
+  readonly rotation: number
+  /** Whether the connection can send a `FileRange`. */
+  readonly sendsFiles: boolean
+  /** False if the fetch has waited. The records that it waited for were just written, so they are in the page cache. */
+  readonly isFirstRead: boolean
+}
+
+/** The cloneable part of a `SliceRead`. */
+export interface SliceResult {
+  /** One response for each position of the slice. */
+  readonly responses: readonly PartitionResponse[]
+  /** For each position, whether its response stays correct until the partition reports a change. It has no records then. */
+  readonly isCacheable: readonly boolean[]
+  /** Bytes of records read. */
+  readonly bytes: number
+  /** A partition has an error, a diverging epoch, a preferred replica, cold records, or more records than fit. */
+  readonly mustAnswer: boolean
+  /** Records are available, but there is no memory for them until other responses have been sent. */
+  readonly isBlockedOnMemory: boolean
+  /** Addresses of the leaders that the responses name. */
+  readonly nodeEndpoints: readonly BrokerAddress[]
+}
+
+export interface SliceRead extends SliceResult {
+  /** Reports that the records go to the client. */
+  onSent(): void
+  /**
+   * Frees the records. If there are any, call it exactly once, after they were written or discarded.
+   * @param isMemoryTransferred their pooled memory has moved to another thread
+   */
+  release(isMemoryTransferred?: boolean): void
+}
+
+export interface FetchSource {
+  /** Reads what is available, without waiting for appends. Calls `onRead` exactly once, possibly during this call. */
+  read(slice: FetchSlice, onRead: (read: SliceRead) => void): void
+  /** See `UnsentRecords.whenMemoryAvailable`. */
+  whenMemoryAvailable(onDone: () => void): MemoryWait
+  /** Whether this shard has received all changes that the source's partitions have reported so far. */
+  readonly isCurrent: boolean
+  /** Calls `callback` once this shard has received those changes. */
+  whenCurrent(callback: () => void): void
+}
+
+export const NO_RECORDS: Buffer = Buffer.alloc(0)

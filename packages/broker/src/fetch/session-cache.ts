@@ -1,0 +1,173 @@
+/**
+ * The fetch sessions that a shard keeps between requests, and their protocol (KIP-227). Unlike in Kafka, a session belongs to
+ * its connection. It ends with it, and no other client can use or close it.
+ *
+ * Owns: the sessions of each connection, their ids and epochs. Must not know: how a fetch reads or waits.
+ * Invariants: a session serves one request at a time. The kept sessions never have more than `partitionsMax` partitions.
+ */
+import type { Clock } from '@millrace/base'
+import type { Connection } from '@millrace/net'
+import { ErrorCode } from '@millrace/protocol'
+import { FetchSession, type ListedPartitions } from './fetch-session.ts'
+import type { FetchRequest } from './fetch-source.ts'
+import type { PartitionWatches } from './partition-watches.ts'
+
+/** The id of the session in which the full requests of a client without KIP-227 are compared. */
+export const NO_SESSION = 0
+/** A request with this epoch uses no session. */
+export const FINAL_EPOCH = -1
+const INITIAL_EPOCH = 0
+const INT32_MAX = 0x7fffffff
+const TOPIC_ID_MIN_VERSION = 13
+const SESSIONS_PER_CONNECTION_MAX = 8
+/** A session's own memory, as a number of partitions. */
+const SESSION_PARTITIONS = 4
+/** A session that was unused for this long may be evicted for another one, as in Kafka. */
+const EVICTABLE_AFTER_MS = 120_000
+
+/** One request's use of a session. */
+export interface SessionUse {
+  readonly slot: SessionSlot
+  /** The session id for the response. */
+  readonly id: number
+  /** Null for an incremental request. */
+  readonly listed: ListedPartitions | null
+}
+
+export class SessionSlot {
+  readonly session: FetchSession
+  readonly usesTopicIds: boolean
+  id = NO_SESSION
+  nextEpoch = 1
+  /** Null unless the cache keeps the session. */
+  connection: Connection | null = null
+  /** The partitions that the session counts for in the cache. */
+  countedPartitions = 0
+  isInUse = true
+  usedAtMs = 0
+  /** What the cached responses depend on besides the partitions, and when they were all last read. */
+  conditions = ''
+  readAllAtMs = -Infinity
+
+  constructor(session: FetchSession, usesTopicIds: boolean) {
+    this.session = session
+    this.usesTopicIds = usesTopicIds
+  }
+}
+
+export class SessionCache {
+  readonly #clock: Pick<Clock, 'monoMs'>
+  readonly #watches: PartitionWatches
+  readonly #partitionsMax: number
+  readonly #byConnection = new Map<Connection, Map<number, SessionSlot>>()
+  /** The kept sessions, least recently used first. */
+  readonly #slots = new Set<SessionSlot>()
+  #partitions = 0
+  #lastId = NO_SESSION
+
+  constructor(clock: Pick<Clock, 'monoMs'>, watches: PartitionWatches, partitionsMax: number) {
+    this.#clock = clock
+    this.#watches = watches
+    this.#partitionsMax = partitionsMax
+  }
+
+  /** Applies a request to its session. Call `release` when the request has its response. @returns an error code if it is rejected */
+  acquire(request: FetchRequest, version: number, connection: Connection | null): SessionUse | number {
+    const { sessionId, sessionEpoch } = request
+    const usesTopicIds = version >= TOPIC_ID_MIN_VERSION
+    const slots = connection === null ? undefined : this.#byConnection.get(connection)
+    const named = sessionId === NO_SESSION ? undefined : slots?.get(sessionId)
+    if (sessionEpoch !== INITIAL_EPOCH && sessionEpoch !== FINAL_EPOCH)
+      return this.#acquireIncremental(request, usesTopicIds, named)
+    if (named !== undefined) this.#evict(named)
+    const last = sessionEpoch === FINAL_EPOCH ? slots?.get(NO_SESSION) : undefined
+    const isReused = last !== undefined && !last.isInUse && last.usesTopicIds === usesTopicIds
+    const slot = isReused ? last : new SessionSlot(new FetchSession(this.#watches), usesTopicIds)
+    slot.isInUse = true
+    const listed = slot.session.replaceAll(request.topics)
+    if (sessionEpoch === INITIAL_EPOCH) slot.id = this.#lastId = (this.#lastId % INT32_MAX) + 1
+    const isKept = connection !== null && this.#keep(slot, connection)
+    return { slot, id: isKept ? slot.id : NO_SESSION, listed }
+  }
+
+  release({ slot }: SessionUse): void {
+    slot.isInUse = false
+    if (slot.connection === null) slot.session.close()
+  }
+
+  #acquireIncremental(
+    request: FetchRequest,
+    usesTopicIds: boolean,
+    slot: SessionSlot | undefined,
+  ): SessionUse | number {
+    if (slot === undefined) return ErrorCode.FETCH_SESSION_ID_NOT_FOUND
+    // A client that doesn't wait for the last response may have dropped it. This error makes it start over.
+    if (slot.isInUse || request.sessionEpoch !== slot.nextEpoch) return ErrorCode.INVALID_FETCH_SESSION_EPOCH
+    if (slot.usesTopicIds !== usesTopicIds) return ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR
+    slot.session.update(request)
+    if (!this.#keep(slot, slot.connection!)) return ErrorCode.FETCH_SESSION_ID_NOT_FOUND
+    slot.isInUse = true
+    slot.nextEpoch = (slot.nextEpoch % INT32_MAX) + 1
+    if (slot.session.size > 0) return { slot, id: slot.id, listed: null }
+    this.#evict(slot)
+    return { slot, id: NO_SESSION, listed: null }
+  }
+
+  /** Adds a session, or updates its size. @returns false if it does not fit, and is not kept */
+  #keep(slot: SessionSlot, connection: Connection): boolean {
+    const partitions = slot.session.size + SESSION_PARTITIONS
+    this.#slots.delete(slot)
+    slot.usedAtMs = this.#clock.monoMs()
+    if (!this.#makeRoom(partitions - slot.countedPartitions, slot.usedAtMs)) {
+      if (slot.connection !== null) this.#evict(slot)
+      return false
+    }
+    this.#partitions += partitions - slot.countedPartitions
+    slot.countedPartitions = partitions
+    this.#slots.add(slot)
+    if (slot.connection === null) this.#addToConnection(slot, connection)
+    return true
+  }
+
+  #makeRoom(partitions: number, nowMs: number): boolean {
+    if (this.#partitions + partitions <= this.#partitionsMax) return true
+    for (const oldest of this.#slots) {
+      if (nowMs - oldest.usedAtMs < EVICTABLE_AFTER_MS) return false
+      this.#evict(oldest)
+      if (this.#partitions + partitions <= this.#partitionsMax) return true
+    }
+    return false
+  }
+
+  #addToConnection(slot: SessionSlot, connection: Connection): void {
+    const slots = this.#byConnection.get(connection) ?? this.#trackConnection(connection)
+    const replaced =
+      slots.get(slot.id) ??
+      (slots.size < SESSIONS_PER_CONNECTION_MAX
+        ? undefined
+        : [...slots.values()].reduce((oldest, other) => (other.usedAtMs < oldest.usedAtMs ? other : oldest)))
+    if (replaced !== undefined) this.#evict(replaced)
+    slot.connection = connection
+    slots.set(slot.id, slot)
+  }
+
+  #trackConnection(connection: Connection): Map<number, SessionSlot> {
+    const slots = new Map<number, SessionSlot>()
+    this.#byConnection.set(connection, slots)
+    connection.whenClosed(() => {
+      for (const slot of slots.values()) this.#evict(slot)
+      this.#byConnection.delete(connection)
+    })
+    return slots
+  }
+
+  /** A session that is in use ends when its request has a response. */
+  #evict(slot: SessionSlot): void {
+    this.#byConnection.get(slot.connection!)!.delete(slot.id)
+    this.#slots.delete(slot)
+    this.#partitions -= slot.countedPartitions
+    slot.countedPartitions = 0
+    slot.connection = null
+    if (!slot.isInUse) slot.session.close()
+  }
+}
