@@ -9,41 +9,72 @@ import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
 import { freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
-import { type Usage, usageOf, used } from '../rig/system.ts'
+import {
+  sentBytesAt,
+  type SentBytes,
+  threadsOf,
+  type ThreadUsage,
+  type Usage,
+  usageOf,
+  used,
+} from '../rig/system.ts'
 
 const run = promisify(execFile)
+const TICK_SECONDS = 0.01
 
 /** A running cluster, seen from outside. */
 export interface Target extends AsyncDisposable {
   readonly client: ClientOptions & { readonly bootstrap: string }
   /** Process ids of all nodes, including controllers. */
   readonly pids: readonly number[]
+  readonly brokerPids: readonly number[]
+  /** Asks each broker. Only this checkout's Millrace says, and only with the option `metrics`. */
+  readonly sentBytes?: (() => Promise<SentBytes[]>) | undefined
 }
 
-async function millrace(
-  flush: 'os' | 'commit',
-  commit?: string,
-  more: Record<string, number> = {},
-): Promise<Target> {
+export interface TargetOptions {
+  /** A single broker is its own controller. Default: 3 */
+  readonly brokers?: 1 | 3
+  readonly metrics?: boolean
+  /** For Millrace. A system's own settings win. */
+  readonly settings?: Settings
+}
+
+type Settings = Readonly<Record<string, string | number>>
+
+async function millrace(own: Settings, commit: string | undefined, options: TargetOptions): Promise<Target> {
+  const { brokers = 3, metrics = false, settings } = options
+  const http: string[] = []
+  if (metrics && commit === undefined)
+    while (http.length < brokers) http.push(`127.0.0.1:${await freePort()}`)
   const cluster = await Cluster.start({
     main: installedMain(commit),
-    settings: { 'log.flush.policy': flush, ...more },
+    brokers,
+    combined: brokers === 1,
+    settings: { ...settings, ...own },
+    ownSettings: new Map(http.map((address, index) => [1 + index, { 'http.listeners': address }])),
   })
   return {
     client: { bootstrap: cluster.bootstrap },
     pids: cluster.nodes.map(({ pid }) => pid),
+    brokerPids: cluster.brokers.map(({ pid }) => pid),
+    sentBytes: http.length === 0 ? undefined : () => Promise.all(http.map(sentBytesAt)),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }
 }
 
-async function kafka(): Promise<Target> {
+async function kafka({ brokers = 3 }: TargetOptions): Promise<Target> {
   const data = join(root, '.cache/kafka-cluster')
   const env = { ...process.env, KAFKA_PORT: String(await freePort([0, 1, 10, 11, 20, 21])), KAFKA_DATA: data }
   const script = join(root, 'scripts/kafka')
-  const { stdout } = await run(script, ['up', '--nodes', '3'], { env })
+  const { stdout } = await run(script, ['up', '--nodes', String(brokers)], { env })
+  const pids = Array.from({ length: brokers }, (_, index) =>
+    Number(readFileSync(join(data, `node${1 + index}/pid`), 'utf8')),
+  )
   return {
     client: { bootstrap: stdout.trim(), wire: 'kafka' },
-    pids: [1, 2, 3].map((node) => Number(readFileSync(join(data, `node${node}/pid`), 'utf8'))),
+    pids,
+    brokerPids: pids,
     async [Symbol.asyncDispose]() {
       await run(script, ['down'], { env })
       rmSync(data, { recursive: true, force: true })
@@ -51,30 +82,36 @@ async function kafka(): Promise<Target> {
   }
 }
 
-const systems = new Map<string, () => Promise<Target>>([
-  ['kafka', kafka],
-  ['millrace', () => millrace('os')],
-  ['millrace-commit', () => millrace('commit')],
-  ['millrace-linger', () => millrace('commit', undefined, { 'replica.linger.ms': 8 })],
+const NAMED_SETTINGS = new Map<string, Settings>([
+  ['millrace', { 'log.flush.policy': 'os' }],
+  ['millrace-commit', { 'log.flush.policy': 'commit' }],
+  ['millrace-linger', { 'log.flush.policy': 'commit', 'replica.linger.ms': 8 }],
 ])
 
-/** @param name `kafka`, `millrace` (flush policy `os`), `millrace-commit` or one of the two with `@COMMIT`, or `millrace-linger` */
-export function startTarget(name: string): Promise<Target> {
-  if (name.startsWith('millrace@')) return millrace('os', name.slice('millrace@'.length))
-  if (name.startsWith('millrace-commit@')) return millrace('commit', name.slice('millrace-commit@'.length))
-  const system = systems.get(name)
-  if (system !== undefined) return system()
-  throw new Error(
-    `no system '${name}'; there are: ${[...systems.keys()].join(', ')}, millrace[-commit]@COMMIT`,
-  )
+/**
+ * @param name `kafka`, or Millrace's settings, joined by `+` and optionally followed by `@COMMIT`. A setting is `KEY=VALUE`,
+ * or a name in `NAMED_SETTINGS`.
+ */
+export function startTarget(name: string, options: TargetOptions = {}): Promise<Target> {
+  if (name === 'kafka') return kafka(options)
+  const [settings = '', commit] = name.split('@')
+  const entries = settings.split('+').flatMap((setting) => {
+    const [, key, value] = /^(.+?)=(.*)$/.exec(setting) ?? []
+    const named = key === undefined ? NAMED_SETTINGS.get(setting) : { [key]: value! }
+    if (named !== undefined) return Object.entries(named)
+    const known = [...NAMED_SETTINGS.keys()].join(', ')
+    throw new Error(`no system '${name}'; there are kafka, and with an optional @COMMIT: ${known}, KEY=VALUE`)
+  })
+  return millrace(Object.fromEntries(entries), commit, options)
 }
 
 /** A topic that the brokers lead in turn. It is deleted afterwards, so that no later load waits for its pages to be written. */
-export async function newTopic({ client }: Target, name: string, partitions = 3): Promise<AsyncDisposable> {
-  const admin = new Admin(client)
-  const configs = { 'min.insync.replicas': '2', 'file.delete.delay.ms': '0' }
+export async function newTopic(target: Target, name: string, partitions = 3): Promise<AsyncDisposable> {
+  const admin = new Admin(target.client)
+  const brokers = target.brokerPids.length
+  const configs = { 'min.insync.replicas': String(Math.min(2, brokers)), 'file.delete.delay.ms': '0' }
   const assignments = Array.from({ length: partitions }, (_, partition) =>
-    [0, 1, 2].map((step) => 1 + ((partition + step) % 3)),
+    target.brokerPids.map((_pid, step) => 1 + ((partition + step) % brokers)),
   )
   await admin.createTopics([{ name, assignments, configs }])
   return {
@@ -95,11 +132,39 @@ export function usedSince(before: readonly Usage[], pids: readonly number[]) {
   return { userSeconds, cpuSeconds: userSeconds + systemSeconds, rssMb }
 }
 
+/** @returns a function that gives the CPU time which each living thread of a process has used since this call */
+export function threadMeter(pid: number): () => ThreadUsage[] {
+  const before = new Map(threadsOf(pid).map(({ id, cpuNs }) => [id, cpuNs]))
+  return () => threadsOf(pid).map((now) => ({ ...now, cpuNs: now.cpuNs - (before.get(now.id) ?? 0) }))
+}
+
+/** @returns a function that gives the CPU seconds which the processes have used since this call */
+export function cpuMeter(pids: readonly number[]): () => number {
+  const meters = pids.map((pid) => {
+    const [before, threads] = [usageOf(pid), threadMeter(pid)]
+    return () => {
+      const livingSeconds = threads().reduce((sum, { cpuNs }) => sum + cpuNs, 0) / 1e9
+      // Only the process's own counters include threads that have ended, but each of the two can be a tick ahead.
+      return Math.max(livingSeconds, usedSince([before], [pid]).cpuSeconds - 2 * TICK_SECONDS)
+    }
+  })
+  return () => meters.reduce((sum, meter) => sum + meter(), 0)
+}
+
 /** @returns a function that gives the cores which the nodes have used since this call */
 export function coreMeter({ pids }: Pick<Target, 'pids'>): () => number {
-  const before = pids.map(usageOf)
   const startedMs = performance.now()
-  return () => usedSince(before, pids).cpuSeconds / ((performance.now() - startedMs) / 1000)
+  const cpuSeconds = cpuMeter(pids)
+  return () => {
+    // Reading the counters takes time, so the clock is read first at both ends.
+    const seconds = (performance.now() - startedMs) / 1000
+    return cpuSeconds() / seconds
+  }
+}
+
+/** The resident memory of all nodes together. */
+export function memoryMb({ pids }: Pick<Target, 'pids'>): number {
+  return pids.reduce((sum, pid) => sum + usageOf(pid).rssMb, 0)
 }
 
 /** Waits until the nodes are nearly idle, for 2 s at most. They still create or delete files after they have answered. */

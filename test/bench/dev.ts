@@ -45,10 +45,14 @@ async function startDev(main: string): Promise<Target> {
   })
   const exit = once(child, 'exit')
   for await (const line of createInterface(child.stdout)) {
-    const { bootstrap, nodes } = JSON.parse(line) as { bootstrap: string; nodes: { pid: number }[] }
+    const { bootstrap, nodes } = JSON.parse(line) as {
+      bootstrap: string
+      nodes: { pid: number; role: string }[]
+    }
     return {
       client: { bootstrap },
       pids: nodes.map(({ pid }) => pid),
+      brokerPids: nodes.filter(({ role }) => role === 'broker').map(({ pid }) => pid),
       async [Symbol.asyncDispose]() {
         child.kill('SIGTERM')
         await exit
@@ -68,6 +72,7 @@ async function start(system: string): Promise<Target> {
   return {
     client: { bootstrap: cluster.bootstrap },
     pids: cluster.nodes.map(({ pid }) => pid),
+    brokerPids: cluster.brokers.map(({ pid }) => pid),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }
 }

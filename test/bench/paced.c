@@ -3,10 +3,11 @@
  *
  *   paced BOOTSTRAP TOPIC RECORDS BYTES PARTITIONS RECORDS_PER_SECOND [property value]...
  *
- * One thread sends at the given pace with linger 5 ms and acks=all, another reads the fresh topic from its start; each record
+ * One thread sends at the given pace with linger 5 ms and acks=all, another reads from the topic's end; each record
  * carries the moment at which it was due, so that a producer that is held up counts, too (no coordinated omission).
  * The first tenth warms up. Prints one JSON line: records read, failures, and percentiles in ms until a record is read and
- * until it is acknowledged.
+ * until it is acknowledged. Says `paced: sending` on stderr when the first record is due.
+ * Properties are the producer's, except `read.partitions`: the reader takes that many, though only PARTITIONS get records.
  * Build: gcc -O2 paced.c -lrdkafka -lpthread -o paced
  */
 #include <librdkafka/rdkafka.h>
@@ -19,7 +20,7 @@
 struct stream {
   const char *bootstrap, *topic;
   long records;
-  int bytes, partitions;
+  int bytes, partitions, read_partitions;
   double per_second;
   char **properties;
   int property_count;
@@ -63,6 +64,21 @@ static void on_delivery(rd_kafka_t *client, const rd_kafka_message_t *message, v
     stream->acknowledgements_ms[stream->acknowledged++] = (seconds_now() - due) * 1000;
 }
 
+/* Tries again, because the partitions of a new topic may have no leader yet. */
+static rd_kafka_topic_partition_list_t *end_offsets(rd_kafka_t *client, const struct stream *stream) {
+  for (double deadline = seconds_now() + 60; seconds_now() < deadline; nanosleep(&(struct timespec){0, 50000000}, NULL)) {
+    rd_kafka_topic_partition_list_t *ends = rd_kafka_topic_partition_list_new(stream->partitions);
+    for (int partition = 0; partition < stream->partitions; partition++)
+      rd_kafka_topic_partition_list_add(ends, stream->topic, partition)->offset = RD_KAFKA_OFFSET_END;
+    int is_complete = !rd_kafka_offsets_for_times(client, ends, 10000);
+    for (int i = 0; i < ends->cnt; i++) is_complete &= !ends->elems[i].err && ends->elems[i].offset >= 0;
+    if (is_complete) return ends;
+    rd_kafka_topic_partition_list_destroy(ends);
+  }
+  fprintf(stderr, "paced: no end offsets of %s\n", stream->topic);
+  exit(1);
+}
+
 static void *read_all(void *argument) {
   struct stream *stream = argument;
   rd_kafka_conf_t *conf = rd_kafka_conf_new();
@@ -71,8 +87,9 @@ static void *read_all(void *argument) {
   rd_kafka_t *client = open_client(RD_KAFKA_CONSUMER, conf);
   rd_kafka_topic_t *topic = rd_kafka_topic_new(client, stream->topic, NULL);
   rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
-  for (int partition = 0; partition < stream->partitions; partition++)
-    rd_kafka_consume_start_queue(topic, partition, RD_KAFKA_OFFSET_BEGINNING, queue);
+  rd_kafka_topic_partition_list_t *ends = end_offsets(client, stream);
+  for (int i = 0; i < ends->cnt; i++) rd_kafka_consume_start_queue(topic, ends->elems[i].partition, ends->elems[i].offset, queue);
+  for (int idle = stream->partitions; idle < stream->read_partitions; idle++) rd_kafka_consume_start_queue(topic, idle, 0, queue);
   stream->is_reading = 1;
   double deadline = seconds_now() + stream->records / stream->per_second + 60;
   while (stream->read + stream->failed < stream->records && seconds_now() < deadline) {
@@ -95,12 +112,16 @@ static void send_all(struct stream *stream) {
   set_property(conf, "acks", "all");
   set_property(conf, "linger.ms", "5");
   for (int i = 0; i + 1 < stream->property_count; i += 2)
-    set_property(conf, stream->properties[i], stream->properties[i + 1]);
+    if (strcmp(stream->properties[i], "read.partitions") != 0) set_property(conf, stream->properties[i], stream->properties[i + 1]);
   rd_kafka_conf_set_opaque(conf, stream);
   rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
   rd_kafka_t *client = open_client(RD_KAFKA_PRODUCER, conf);
   rd_kafka_topic_t *topic = rd_kafka_topic_new(client, stream->topic, NULL);
   char *value = calloc(1, stream->bytes);
+  const struct rd_kafka_metadata *metadata;
+  /* Connecting is not measured. If this fails, the producer keeps trying by itself. */
+  if (!rd_kafka_metadata(client, 0, topic, &metadata, 10000)) rd_kafka_metadata_destroy(metadata);
+  fputs("paced: sending\n", stderr);
   double start = seconds_now();
   for (long i = 0; i < stream->records; i++) {
     double due = start + i / stream->per_second;
@@ -134,6 +155,8 @@ int main(int argc, char **argv) {
   struct stream stream = {.bootstrap = argv[1], .topic = argv[2], .records = atol(argv[3]), .bytes = atoi(argv[4]),
                           .partitions = atoi(argv[5]), .per_second = atof(argv[6]), .properties = argv + 7,
                           .property_count = argc - 7};
+  for (int i = 7; i + 1 < argc; i += 2)
+    if (strcmp(argv[i], "read.partitions") == 0) stream.read_partitions = atoi(argv[i + 1]);
   if (stream.bytes < (int)sizeof(double)) stream.bytes = sizeof(double);
   stream.latencies_ms = calloc(stream.records, sizeof(double));
   stream.acknowledgements_ms = calloc(stream.records, sizeof(double));

@@ -15,6 +15,10 @@ export class Samples {
       cells.set(column, [...(cells.get(column) ?? []), value])
   }
 
+  rows(): string[] {
+    return [...this.#cells.keys()]
+  }
+
   median(row: string, column: string): number {
     return medianOf(this.#values(row, column))
   }

@@ -10,16 +10,15 @@
  * replicas first. Kafka warms up four times as long, because its compiler needs that. `--ids 0` leaves out the ids.
  * Takes about 9 minutes. Needs a JDK.
  */
-import { execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { execFile } from 'node:child_process'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
-import { downloadKafka, kafkaJars, type KafkaVersion } from '../rig/java.ts'
+import type { KafkaVersion } from '../rig/java.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { requireLinux, usageOf } from '../rig/system.ts'
 import { newTopic, startTarget, type Target, usedSince } from './cluster-target.ts'
+import { JavaProcess } from './java-process.ts'
 import { Samples, short } from './samples.ts'
 import { IDS_IN_FLIGHT, useNewIds } from './transactional-ids.ts'
 
@@ -47,17 +46,9 @@ const producerCounts = flags.producers.split(',').map(Number)
 const idCounts = flags.ids.split(',').map(Number).filter(Boolean)
 
 /** The Java client's process. */
-class JavaLoad implements AsyncDisposable {
-  readonly #child
-  readonly #answers: AsyncIterator<string>
-
+class JavaLoad extends JavaProcess {
   constructor(version: KafkaVersion) {
-    downloadKafka(version)
-    const options = ['-Xmx400m', '-XX:+UseSerialGC', '-cp', `${kafkaJars(version)}/*`]
-    this.#child = spawn('java', [...options, join(import.meta.dirname, 'TransactionLoad.java')], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    })
-    this.#answers = createInterface(this.#child.stdout)[Symbol.asyncIterator]()
+    super(join(import.meta.dirname, 'TransactionLoad.java'), version, 400)
   }
 
   rate(target: Target, duration: number, producers: number) {
@@ -70,17 +61,7 @@ class JavaLoad implements AsyncDisposable {
 
   async #ask<T>(command: string, target: Target, duration: number, count: number): Promise<T> {
     const words = [command, target.client.bootstrap, await freshTopic(target), PARTITIONS, RECORD_BYTES]
-    this.#child.stdin.write(`${[...words, duration, count].join(' ')}\n`)
-    const answer = await this.#answers.next()
-    if (answer.done === true) throw new Error('the Java client ended')
-    if (!/^[[{]/.test(answer.value)) throw new Error(`the Java client says: ${answer.value}`)
-    return JSON.parse(answer.value) as T
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
-    this.#child.kill('SIGKILL')
-    await once(this.#child, 'exit')
+    return this.ask([...words, duration, count])
   }
 }
 

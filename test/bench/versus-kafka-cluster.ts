@@ -2,7 +2,7 @@
  * A replicated cluster of Millrace (3 controllers + 3 brokers) and one of Apache Kafka (3 combined nodes) under the
  * same load, interleaved in one run on this machine.
  *
- *   node --conditions=source test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit,limit]
+ *   node --conditions=source test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit,bare-node]
  *     [--partitions 3,48] [--loads REGEXP] [--scale 1] [--seconds 20] [--warm-up-seconds 300]
  *
  * RF 3, min.insync.replicas 2, acks=all. `--loads` chooses among these, by name:
@@ -13,19 +13,21 @@
  *
  * `kafka` and `millrace` leave the flush to the system, as Kafka does; `millrace-commit` acknowledges what is on the
  * disks of all in-sync replicas, and `millrace-linger` adds `replica.linger.ms=8` to that.
- * `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. `limit` does only the system
- * calls that a paced load needs (limit.c). A cluster first repeats each load until its rounds stop improving, but starts
+ * `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. `bare-node` does only the system
+ * calls that a paced load needs (bare-node/). A cluster first repeats each load until its rounds stop improving, but starts
  * no round after `--warm-up-seconds`: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
  * turns. Prints medians with their range, then ratios. Exits with 1 if a system clearly takes more CPU than
  * its older commit in the same run, or has a clearly lower rate or higher median latency.
  *
  * `--save` stores the results, from which `pnpm docs:generate` makes the manual's table and chart.
  */
-import { cpus, tmpdir } from 'node:os'
+import { cpus } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf } from '../rig/system.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
+import { BareCluster } from './bare-node/bare-cluster.ts'
 import { coreMeter, newTopic, settled, startTarget, type Target, usedSince } from './cluster-target.ts'
+import type { PacedResult } from './paced-load.ts'
 import { REPLICATED } from './results/comparisons.ts'
 import { requireStoredArguments, saveResults } from './results/stored-results.ts'
 import { Samples, short } from './samples.ts'
@@ -44,7 +46,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
     rounds: { type: 'string', default: '3' },
     save: { type: 'boolean', default: false },
-    systems: { type: 'string', default: 'kafka,millrace,millrace-commit,limit' },
+    systems: { type: 'string', default: 'kafka,millrace,millrace-commit,bare-node' },
     partitions: { type: 'string', default: '3,48' },
     loads: { type: 'string', default: '.' },
     scale: { type: 'string', default: '1' },
@@ -56,13 +58,6 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 interface LoadResult {
   readonly records: number
   readonly seconds: number
-}
-
-interface PacedResult {
-  readonly p50Ms: number
-  readonly p99Ms: number
-  readonly ackP50Ms: number
-  readonly ackP99Ms: number
 }
 
 /** A topic that exists for one measurement. */
@@ -81,7 +76,7 @@ interface Load {
   /** The figures that fall while a cluster warms up, and that must not rise since an older commit. */
   readonly costs: readonly string[]
   measure(place: Place): Promise<Figures>
-  measureLimit?(partitions: number): Promise<Figures>
+  measureBare?(bare: BareCluster, partitions: number): Promise<Figures>
 }
 
 interface Row {
@@ -96,7 +91,7 @@ function unpaced(client: keyof typeof CLIENTS, bytes: number, records: number): 
     compared: ['records/s', 'nodes CPU s/GB', 'of it user'],
     costs: ['nodes CPU s/GB'],
     async measure({ target, topic, partitions }) {
-      const produce = (program: string, count: number, size: number): Promise<LoadResult> => {
+      const produce = (program: 'load' | 'light', count: number, size: number): Promise<LoadResult> => {
         const numbers = [count, size, partitions].map(String)
         return jsonOf([
           compiled(program),
@@ -128,25 +123,23 @@ function unpaced(client: keyof typeof CLIENTS, bytes: number, records: number): 
 
 /** Sends and reads records of 1 KB. */
 function paced(rate: number, seconds: number): Load {
-  const numbers = (partitions: number) => [rate * seconds, 1024, partitions, rate].map(String)
+  const records = rate * seconds
+  async function figuresOf(nodes: Pick<Target, 'pids'>, running: Promise<PacedResult>): Promise<Figures> {
+    // Like the latencies, the CPU leaves out the first tenth, in which the clients connect.
+    const [result, cores] = await Promise.all([running, delay(seconds * 100).then(() => coreMeter(nodes))])
+    return pacedFigures(result, cores())
+  }
   return {
     name: `paced ${rate}/s`,
     compared: [...LATENCIES, 'nodes cores'],
     // An overloaded cluster uses all cores in every round, and only its latency shows that it improves.
     costs: ['nodes cores', 'acknowledged p50 ms'],
-    async measure({ target, topic, partitions }) {
-      const [result, cores] = await Promise.all([
-        jsonOf<PacedResult>([compiled('paced'), target.client.bootstrap, topic, ...numbers(partitions)]),
-        // Like the latencies, the CPU leaves out the first tenth, in which the clients connect.
-        delay((seconds * 1000) / 10).then(() => coreMeter(target)),
-      ])
-      return pacedFigures(result, cores())
+    measure({ target, topic, partitions }) {
+      const numbers = [records, 1024, partitions, rate].map(String)
+      return figuresOf(target, jsonOf([compiled('paced'), target.client.bootstrap, topic, ...numbers]))
     },
-    async measureLimit(partitions) {
-      const command = [compiled('limit'), tmpdir(), ...numbers(partitions)]
-      const result = await jsonOf<PacedResult & { readonly cores: number }>(command)
-      return pacedFigures(result, result.cores)
-    },
+    measureBare: (bare, partitions) =>
+      figuresOf(bare, bare.paced({ records, bytes: 1024, partitions, rate })),
   }
 }
 
@@ -193,7 +186,7 @@ function chosenRows(): readonly Row[] {
 }
 
 function printRatios(samples: Samples, rows: readonly Row[], system: string, base: string): void {
-  const shared = rows.filter(({ load }) => load.measureLimit !== undefined || base !== 'limit')
+  const shared = rows.filter(({ load }) => load.measureBare !== undefined || base !== 'bare-node')
   if (shared.length > 0) console.log(`\n${system} ÷ ${base}`)
   for (const { name, load } of shared) {
     const ratios = load.compared.map((column) => {
@@ -224,7 +217,7 @@ async function main(): Promise<void> {
   const names = flags.systems.split(',')
   await using running = new AsyncDisposableStack()
   const targets = new Map<string, Target>()
-  for (const name of names.filter((each) => each !== 'limit')) {
+  for (const name of names.filter((each) => each !== 'bare-node')) {
     const target = running.use(await startTarget(name))
     targets.set(name, target)
     // The paced loads come last, because other loads make the engines discard compiled code.
@@ -237,19 +230,20 @@ async function main(): Promise<void> {
           Number(flags['warm-up-seconds']),
         )
   }
+  const bare = names.includes('bare-node') ? running.use(await BareCluster.start()) : null
   for (let round = 0; round < Number(flags.rounds); round++)
     for (const row of rows) {
       for (const [system, target] of targets)
         samples.add(`${row.name}, ${system}`, await measureOnNewTopic(target, row))
-      if (names.includes('limit') && row.load.measureLimit !== undefined)
-        samples.add(`${row.name}, limit`, await row.load.measureLimit(row.partitions))
+      if (bare !== null && row.load.measureBare !== undefined)
+        samples.add(`${row.name}, bare-node`, await row.load.measureBare(bare, row.partitions))
     }
   samples.print(`acks=all, RF 3, ${cpus().length} cores shared with the client`)
   const [first = '', ...others] = targets.keys()
   for (const name of others) printRatios(samples, rows, name, first)
   if (others.includes('millrace') && names.includes('millrace-commit'))
     printRatios(samples, rows, 'millrace-commit', 'millrace')
-  if (names.includes('limit')) for (const name of targets.keys()) printRatios(samples, rows, name, 'limit')
+  if (bare !== null) for (const name of targets.keys()) printRatios(samples, rows, name, 'bare-node')
   for (const name of names) if (name.includes('@')) checkCosts(samples, rows, name)
   if (flags.save) saveResults(REPLICATED, samples)
 }

@@ -29,7 +29,7 @@ export interface RunningSystem {
   stop(): Promise<void>
 }
 
-interface SentBytes {
+export interface SentBytes {
   readonly all: number
   readonly bySendfile: number
 }
@@ -69,11 +69,28 @@ export function usageOf(pid: number): Usage {
   }
 }
 
-/** The CPU time of a process's living threads. `usageOf` counts in ticks of 10 ms, which is too coarse for short loads. */
+export interface ThreadUsage {
+  readonly id: number
+  readonly name: string
+  readonly cpuNs: number
+}
+
+/** The living threads of a process. `usageOf` counts in ticks of 10 ms, which is too coarse for short loads. */
+export function threadsOf(pid: number): ThreadUsage[] {
+  return readdirSync(`/proc/${pid}/task`).flatMap((id) => {
+    const read = (file: string): string => readFileSync(`/proc/${pid}/task/${id}/${file}`, 'utf8')
+    try {
+      return { id: Number(id), name: read('comm').trim(), cpuNs: Number.parseInt(read('schedstat')) }
+    } catch (error) {
+      const hasEnded = ['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code!)
+      if (hasEnded) return []
+      throw error
+    }
+  })
+}
+
 export function cpuNanosecondsOf(pid: number): number {
-  return readdirSync(`/proc/${pid}/task`)
-    .map((thread) => Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8')))
-    .reduce((sum, nanoseconds) => sum + nanoseconds, 0)
+  return threadsOf(pid).reduce((sum, { cpuNs }) => sum + cpuNs, 0)
 }
 
 export function used(before: Usage, after: Usage): { userSeconds: number; systemSeconds: number } {
@@ -141,7 +158,8 @@ export function millrace(flush: 'os' | 'commit', settings: readonly string[] = [
   }
 }
 
-async function sentBytesAt(address: string): Promise<SentBytes> {
+/** @param address a broker's `http.listeners` */
+export async function sentBytesAt(address: string): Promise<SentBytes> {
   const text = await (await fetch(`http://${address}/metrics`)).text()
   const value = (name: string): number =>
     Number(new RegExp(`^millrace_network_${name}_bytes_total\\S* (\\S+)`, 'm').exec(text)?.[1])
@@ -205,11 +223,11 @@ export function systemsNamed(names: string): System[] {
 }
 
 /** Builds a C program of this folder once per change of its source; says what to install where that fails. */
-export function compiled(name: 'light' | 'limit' | 'load' | 'paced' | 'replay' | 'steady'): string {
+export function compiled(name: 'light' | 'load' | 'paced' | 'replay' | 'steady'): string {
   const folder = join(root, '.cache/bench')
   mkdirSync(folder, { recursive: true })
   const binary = join(folder, name)
-  const libraries = ['light', 'limit', 'replay'].includes(name) ? ['-lpthread'] : ['-lrdkafka', '-lpthread']
+  const libraries = ['light', 'replay'].includes(name) ? ['-lpthread'] : ['-lrdkafka', '-lpthread']
   try {
     execFileSync('gcc', ['-O2', join(root, `test/bench/${name}.c`), ...libraries, '-o', binary], {
       stdio: 'pipe',
@@ -223,9 +241,15 @@ export function compiled(name: 'light' | 'limit' | 'load' | 'paced' | 'replay' |
 }
 
 /** Runs a program that prints one JSON line, pinned when asked. */
-export async function jsonOf<T>(command: readonly string[], pin?: string): Promise<T> {
+export async function jsonOf<T>(
+  command: readonly string[],
+  pin?: string,
+  onStderr?: (text: string) => void,
+): Promise<T> {
   const [program, ...args] = pin === undefined ? command : ['taskset', '-c', pin, ...command]
-  const { stdout } = await run(program!, args)
+  const running = run(program!, args)
+  if (onStderr !== undefined) running.child.stderr!.on('data', onStderr)
+  const { stdout } = await running
   return JSON.parse(stdout) as T
 }
 
