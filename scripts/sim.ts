@@ -7,7 +7,7 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, pipelines, transactions, security, schemas, tiering, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, pipelines, transactions, security, schemas, tiering, seven shards, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
@@ -20,11 +20,13 @@
  *   with --tiering                     the same for clusters with a bucket, which are lost and restored
  *   with --restores                    the same for clusters on one bucket, whose operator restores, takes over and moves them
  *   with --consumer-protocol           only fresh seeds with groups of KIP-848 (with --minutes; they are the seeds from 3000000000 on)
+ *   with --shards N                    gives every broker N shard threads, in all modes but --replay
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
  * Exit code: 0 without violations, 1 with some, 2 for invalid arguments.
  */
+import { shardsArgument, withShards } from '../test/sim/cluster/shard-plan.ts'
 import { PROTOCOL_SEEDS_FROM } from '../test/sim/run/seed-ranges.ts'
 import { drawScenario, drawSchemaScenario } from '../test/sim/run/draw-scenario.ts'
 import { runScenario } from '../test/sim/run/run-scenario.ts'
@@ -76,6 +78,8 @@ const CHECKED_TIERING_SEEDS: SeedRange = { from: 9, to: 19 }
 const KNOWN_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_003 }
 const KNOWN_PROTOCOL_TRANSACTION_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_001 }
 const CHECKED_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_004, to: 3_000_000_011 }
+const CHECKED_SHARD_SEEDS: SeedRange = { from: 1, to: 8 }
+const FEW_SHARD_SEEDS: SeedRange = { from: 1, to: 2 }
 const DRAWS = {
   seeds: drawScenario,
   schemas: drawSchemaScenario,
@@ -93,6 +97,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     seeds: { type: 'string' },
     minutes: { type: 'string' },
     workers: { type: 'string', default: '2' },
+    shards: { type: 'string' },
     replay: { type: 'string' },
     known: { type: 'boolean', default: false },
     check: { type: 'boolean', default: false },
@@ -116,7 +121,8 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
 })
 const workers = countOf('--workers', values.workers)
 
-process.exitCode = (await main()) ? 0 : 1
+const isOk = values.shards === undefined ? main() : withShards(countOf('--shards', values.shards), main)
+process.exitCode = (await isOk) ? 0 : 1
 
 async function main(): Promise<boolean> {
   const modes = ['seed', 'seeds', 'known', 'minutes', 'replay', 'scripted'] as const
@@ -196,10 +202,10 @@ async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
 }
 
 function argumentsOf({ seed, config }: Scenario): string {
-  if (config.tiering !== undefined) return `--tiering --seed ${seed}`
-  if (config.schemas !== undefined) return `--schemas --seed ${seed}`
-  if (config.security !== undefined) return `--security --seed ${seed}`
-  return `${config.transactions === undefined ? '' : '--transactions '}--seed ${seed}`
+  const mode = (['tiering', 'schemas', 'security', 'transactions'] as const).find(
+    (each) => config[each] !== undefined,
+  )
+  return `${shardsArgument()}${mode === undefined ? '' : `--${mode} `}--seed ${seed}`
 }
 
 async function batch(
@@ -311,9 +317,19 @@ async function check(range: SeedRange): Promise<boolean> {
     await huntRude('pipelines', PIPELINE_SEEDS),
     await huntRude('corruption', seedsOf('corruption', CHECKED_CORRUPTION_SEEDS)),
     await huntRude('restores', seedsOf('restores', CHECKED_RESTORE_SEEDS)),
+    await withShards(7, checkShards),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),
+  ].every(Boolean)
+}
+
+async function checkShards(): Promise<boolean> {
+  return [
+    await batch('seeds', CHECKED_SHARD_SEEDS),
+    await batch('transactions', FEW_SHARD_SEEDS),
+    await batch('tiering', FEW_SHARD_SEEDS),
+    await huntRude('rude', seedsOf('rude', FEW_SHARD_SEEDS)),
   ].every(Boolean)
 }
 

@@ -1,4 +1,5 @@
 /** Seeds of applications that misbehave, one after the other in this process. */
+import { shardsArgument } from '../../test/sim/cluster/shard-plan.ts'
 import { drawCorruptionPlan, runCorruptionSeed } from '../../test/sim/corruption/corruption-run.ts'
 import { pipelineMutants } from '../../test/sim/mutants/pipeline-mutants.ts'
 import { drawPipelinePlan } from '../../test/sim/pipelines/pipeline-plan.ts'
@@ -84,7 +85,7 @@ export async function huntRude(cast: Cast, seeds: Iterable<number>): Promise<boo
     if (violations.size > 0) failed += 1
     for (const [promise, text] of violations) {
       counts.set(promise, (counts.get(promise) ?? 0) + 1)
-      console.log(`--${cast} --seed ${seed}: [${promise}] ${text}`)
+      console.log(`${shardsArgument()}--${cast} --seed ${seed}: [${promise}] ${text}`)
     }
   }
   const kinds = [...counts]

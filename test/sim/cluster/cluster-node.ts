@@ -5,7 +5,7 @@
  * Invariants: a process that exits by itself is restarted a second later, unless the node must stay down. Such an exit
  * is a violation unless its disk was damaged or full.
  */
-import { DiskError, NO_NODE, type Env } from '@millrace/base'
+import { DiskError, NO_NODE, type Env, type Rng } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { type LoadedConfig, type RunningNode, startNode, StartupError } from '@millrace/server'
 import { type CrashMode, EventKind, type SimNode, type World } from '@millrace/sim'
@@ -35,6 +35,7 @@ export class ClusterNode {
   readonly plan: NodePlan
   readonly machine: SimNode
   readonly #options: ClusterNodeOptions
+  readonly #shardRng: Rng
   #files: MetadataFiles
   #syncObstacle: () => string | null = () => 'starting'
   #running: RunningNode | null = null
@@ -59,6 +60,7 @@ export class ClusterNode {
     this.#options = options
     this.plan = options.plan
     this.machine = options.machine
+    this.#shardRng = options.world.rng(`shards/${options.plan.name}`)
     this.#files = this.#newFiles()
   }
 
@@ -138,6 +140,13 @@ export class ClusterNode {
   kill(): void {
     this.hasEndedUncleanly = true
     this.#end()
+  }
+
+  /** Kills one of its shard threads, or the process if it has none. Either way, `start` may follow. */
+  killShard(): void {
+    const { threads } = this.machine
+    if (threads.length === 0) return this.kill()
+    threads[this.#shardRng.below(threads.length)]!.terminate()
   }
 
   powerCut(mode: CrashMode): void {

@@ -28,6 +28,7 @@ export function clusterTarget(cluster: SimCluster): FaultTarget {
     setEventMs: (node, eventMs) => on(node).machine.setEventMs(eventMs),
     clock: (node) => on(node).machine.clock,
     disk: (node) => on(node).machine.disk,
+    threads: (node) => on(node).machine.threads,
   }
 }
 

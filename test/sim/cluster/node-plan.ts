@@ -15,6 +15,8 @@ export interface NodePlan {
   readonly settings: Readonly<Record<string, string | number>>
   /** One flush policy per start, used in rotation. */
   readonly flushPolicies: readonly FlushPolicy[]
+  /** One value of `shards` per start, used in rotation. */
+  readonly shards: readonly number[]
   readonly shardHeapBytes?: number | undefined
 }
 
@@ -37,7 +39,7 @@ export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs' | 'ti
 }
 
 export function nodePlans(shape: ClusterShape): NodePlan[] {
-  const { flushPolicy, restartFlushPolicy = flushPolicy } = shape
+  const { flushPolicy, restartFlushPolicy = flushPolicy, shards = [0] } = shape
   const flushPolicies = restartFlushPolicy === flushPolicy ? [flushPolicy] : [flushPolicy, restartFlushPolicy]
   const roles = listeningRoles(shape)
   const has = (id: number, role: string): boolean =>
@@ -48,6 +50,7 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
     isController: has(id, 'controller'),
     isBroker: has(id, 'broker'),
     flushPolicies,
+    shards: has(id, 'broker') ? shards.map((_, start) => shards[(id + start) % shards.length]!) : [0],
     settings: {
       ...common(shape),
       ...nodeSettings(roles, id),
@@ -67,16 +70,20 @@ export function listeningRoles(shape: ClusterShape): ListeningRole[] {
   }))
 }
 
-/** Loads one configuration per flush policy. Call it before the simulation, because it reads real files. */
-export function loadPlan({ settings, flushPolicies }: NodePlan): Promise<LoadedConfig[]> {
-  const load = (flushPolicy: FlushPolicy): Promise<LoadedConfig> => {
-    const entries = Object.entries({ ...settings, 'flush.policy': flushPolicy })
+/** Loads one configuration per start. Call it before the simulation, because it reads real files. */
+export function loadPlan({ settings, flushPolicies, shards }: NodePlan): Promise<LoadedConfig[]> {
+  const load = (_: unknown, start: number): Promise<LoadedConfig> => {
+    const entries = Object.entries({
+      ...settings,
+      'flush.policy': flushPolicies[start % flushPolicies.length]!,
+      shards: shards[start % shards.length]!,
+    })
     return loadConfig({
       isSimulated: true,
       flags: entries.map(([key, value]) => ({ key, value: String(value), origin: 'simulation' })),
     })
   }
-  return Promise.all(flushPolicies.map(load))
+  return Promise.all(Array.from({ length: Math.max(flushPolicies.length, shards.length) }, load))
 }
 
 /** @param position a node's id, or a client's number */

@@ -68,7 +68,15 @@ export type ConditionFault =
 /** Takes a snapshot of the node's disk, and restores it `ageMs` later. */
 export type RestoreFault = Down & { readonly kind: 'restore-snapshot'; readonly ageMs: number }
 
-export type FaultEvent = RestoreFault | DownFault | NetworkFault | ConditionFault
+/** Hits one of the node's shard threads, which `shard` chooses by remainder. */
+export type ShardFault = OfNode & { readonly shard: number } & (
+    | { readonly kind: 'kill-shard' }
+    /** The thread does nothing, as in a long garbage collection. */
+    | { readonly kind: 'block-shard'; readonly durationMs: number }
+    | { readonly kind: 'slow-shard'; readonly durationMs: number; readonly eventMs: number }
+  )
+
+export type FaultEvent = RestoreFault | DownFault | NetworkFault | ConditionFault | ShardFault
 
 export type FaultKind = FaultEvent['kind']
 
@@ -98,6 +106,8 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   'wall-jump',
   'clock-drift',
 ]
+
+export const SHARD_FAULT_KINDS: readonly FaultKind[] = ['kill-shard', 'block-shard', 'slow-shard']
 
 /** Kinds that can destroy data which the disk has acknowledged. */
 export const DATA_LOSS_KINDS: ReadonlySet<FaultKind> = new Set(['wipe', 'bit-flip', 'sync-error', 'io-error'])

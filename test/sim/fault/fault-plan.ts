@@ -3,7 +3,15 @@
  */
 import type { Rng } from '@millrace/base'
 import { type CrashMode, randomExponential } from '@millrace/sim'
-import { DATA_LOSS_KINDS, FAULT_KINDS, LEADER, type FaultEvent, type FaultKind } from './fault-event.ts'
+import type { NodePlan } from '../cluster/node-plan.ts'
+import {
+  DATA_LOSS_KINDS,
+  FAULT_KINDS,
+  LEADER,
+  SHARD_FAULT_KINDS,
+  type FaultEvent,
+  type FaultKind,
+} from './fault-event.ts'
 import { shuffled } from './shuffled.ts'
 
 export interface FaultPlanOptions {
@@ -47,6 +55,24 @@ export function planFaults(options: FaultPlanOptions): FaultEvent[] {
   return faults.toSorted((a, b) => a.atMs - b.atMs)
 }
 
+/** These faults are planned apart, so that a seed has the same other faults with any number of shards. */
+export function planShardFaults(
+  rng: Rng,
+  plans: readonly NodePlan[],
+  startMs: number,
+  endMs: number,
+): FaultEvent[] {
+  return planFaults({
+    rng,
+    nodes: plans.filter(({ isBroker }) => isBroker).map(({ name }) => name),
+    kinds: swarmKinds(rng, SHARD_FAULT_KINDS),
+    startMs,
+    endMs,
+    everyMs: oneOf(rng.fork('every'), [300, 1000, 3000]),
+    dataLossNodesMax: 0,
+  })
+}
+
 function materialise(
   kind: FaultKind,
   atMs: number,
@@ -55,7 +81,7 @@ function materialise(
   nodes: readonly string[],
 ): FaultEvent {
   const leads = rng.fork('leader').below(4) === 0
-  const mayBeLeader = leads && !DATA_LOSS_KINDS.has(kind)
+  const mayBeLeader = leads && !DATA_LOSS_KINDS.has(kind) && !SHARD_FAULT_KINDS.includes(kind)
   const node = mayBeLeader ? LEADER : oneOf(rng.fork('node'), victims)
   const durationMs = 50 + lasting(rng.fork('duration'))
   const downMs = rng.fork('at-once').below(3) === 0 ? 0 : durationMs
@@ -105,6 +131,12 @@ function materialise(
     }
     case 'slow-cpu':
       return { atMs, kind, node, durationMs, eventMs: 1 + own.below(20) }
+    case 'kill-shard':
+      return { atMs, kind, node, shard: own.u32() }
+    case 'block-shard':
+      return { atMs, kind, node, shard: own.u32(), durationMs }
+    case 'slow-shard':
+      return { atMs, kind, node, shard: own.u32(), durationMs, eventMs: 1 + own.below(20) }
     case 'wall-jump': {
       const spanMs = own.below(2) === 0 ? 3_600_000 : TEN_YEARS_MS
       return { atMs, kind, node, deltaMs: Math.round((own.u32() / 2 ** 31 - 1) * spanMs) }

@@ -1,5 +1,5 @@
 /** The target of a nemesis: a world of bare nodes, or a cluster. */
-import type { CrashMode, Network, SimClock, SimDisk, World } from '@millrace/sim'
+import type { CrashMode, Network, SimClock, SimDisk, SimThread, World } from '@millrace/sim'
 
 export interface FaultTarget {
   readonly network: Network
@@ -24,6 +24,7 @@ export interface FaultTarget {
   setEventMs(node: string, eventMs: number): void
   clock(node: string): SimClock
   disk(node: string): SimDisk
+  threads(node: string): readonly SimThread[]
 }
 
 /** A target of bare nodes. By default it has no leader, and `stop` kills. */
@@ -49,5 +50,6 @@ export function worldTarget(world: World, leader: () => string | null = () => nu
     setEventMs: (node, eventMs) => world.node(node).setEventMs(eventMs),
     clock: (node) => world.node(node).clock,
     disk: (node) => world.node(node).disk,
+    threads: (node) => world.node(node).threads,
   }
 }

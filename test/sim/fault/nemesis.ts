@@ -15,6 +15,7 @@ import {
   LEADER,
   type NetworkFault,
   type RestoreFault,
+  type ShardFault,
 } from './fault-event.ts'
 import type { FaultTarget } from './fault-target.ts'
 import { flippableBytes } from './flippable-bytes.ts'
@@ -96,6 +97,10 @@ export class Nemesis {
       case 'reset':
       case 'half-open':
         return this.#strikeNetwork(fault)
+      case 'kill-shard':
+      case 'block-shard':
+      case 'slow-shard':
+        return this.#strikeShard(fault)
       default:
         return this.#strikeCondition(fault)
     }
@@ -147,6 +152,26 @@ export class Nemesis {
       restore()
       this.#startLater(node, downMs)
     })
+    return true
+  }
+
+  #strikeShard(fault: ShardFault): boolean {
+    const threads = this.#target.threads(fault.node)
+    if (threads.length === 0) return false
+    const thread = threads[fault.shard % threads.length]!
+    switch (fault.kind) {
+      case 'kill-shard':
+        thread.terminate()
+        break
+      case 'block-shard':
+        thread.pause()
+        this.#undoLater(fault.durationMs, () => thread.resume())
+        break
+      case 'slow-shard':
+        thread.setEventMs(fault.eventMs)
+        this.#undoLater(fault.durationMs, () => thread.setEventMs(0))
+        break
+    }
     return true
   }
 

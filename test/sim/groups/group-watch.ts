@@ -1,6 +1,6 @@
 /** Watches every group coordinator of a cluster. Clients can't see a coordinator's log, so this wraps the core's `step`. */
+import type { Incarnation } from '@millrace/sim'
 import { GroupCoordinator } from '../../../packages/coordinator/src/index.ts'
-import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { GROUPS_TOPIC } from '../workload/group-history.ts'
 import { withBrokerPattern } from './broker-patterns.ts'
@@ -11,8 +11,7 @@ import type { ProtocolPlan } from './protocol-plan.ts'
 
 interface Watched {
   readonly watch: CoreWatch
-  readonly node: ClusterNode
-  readonly life: number
+  readonly thread: Incarnation
 }
 
 export class GroupWatch implements Disposable {
@@ -89,17 +88,14 @@ export class GroupWatch implements Disposable {
   }
 
   #active(): Watched[] {
-    return [...this.#watched.values()].filter(
-      ({ watch, node, life }) => watch.isActive && node.isUp && node.machine.startCount === life,
-    )
+    return [...this.#watched.values()].filter(({ watch, thread }) => watch.isActive && thread.alive)
   }
 
   #watchOf(core: GroupCoordinator): CoreWatch {
     const known = this.#watched.get(core)
     if (known !== undefined) return known.watch
-    const node = this.#cluster.nodeOn(this.#cluster.world.scheduler.owner!.node)
     const watch = new CoreWatch(core, this.#observer)
-    this.#watched.set(core, { watch, node, life: node.machine.startCount })
+    this.#watched.set(core, { watch, thread: this.#cluster.world.scheduler.owner! })
     return watch
   }
 }

@@ -25,6 +25,7 @@ import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
 import { schemaMutants } from './schema-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
+import { shardMutants } from './shard-mutants.ts'
 import { stateMutants } from './state-mutants.ts'
 import { tieringMutants } from './tiering-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
@@ -52,6 +53,7 @@ export const catalogue: readonly Mutant[] = [
   ...replicationMutants,
   ...electionMutants,
   ...rackMutants,
+  ...shardMutants,
   ...corruptionMutants,
   ...demotionMutants,
   ...producerMutants,

@@ -3,6 +3,7 @@ import { type ObjectStore, ObjectStoreError, type Rng } from '@millrace/base'
 import { BackupAction, ErrorCode, type RequestInputOf } from '@millrace/protocol'
 import { simulate, type World } from '@millrace/sim'
 import { type CheckpointName, copyBackup, readCheckpoint } from '../../../packages/tiering/src/index.ts'
+import { drawShards, type ShardPlan } from '../cluster/shard-plan.ts'
 import { type LoadedPlans, loadPlans } from '../cluster/sim-cluster.ts'
 import { CALM } from '../scripted/scripted-cluster.ts'
 import { newTopic, SWITCHING, TIERED } from '../tiering/topics.ts'
@@ -22,7 +23,7 @@ type Plans = ReadonlyMap<string, ReadonlyMap<string, LoadedPlans>>
 
 export async function runRestoresSeed(seed: number) {
   const plan = drawRestoresPlan(seed)
-  const plans = await loadAllPlans(plan)
+  const plans = await loadAllPlans(plan, drawShards(seed))
   const violations = new Map<string, string>()
   let handledCount = 0
   await simulate({ seed, network: CALM, disk: { latencyMsMax: CALM.syncMs } }, (world) => {
@@ -35,11 +36,11 @@ export async function runRestoresSeed(seed: number) {
   return { violations, handledCount }
 }
 
-async function loadAllPlans({ brokers, bucket }: RestoresPlan): Promise<Plans> {
+async function loadAllPlans({ brokers, bucket }: RestoresPlan, shards: ShardPlan): Promise<Plans> {
   const load = async (machinePrefix: string, url: string) => {
     const shape = { ...CALM, controllers: 1, isCombined: true, retentionCheckMs: 300, machinePrefix }
     const own = { brokers: machinePrefix === CLUSTERS[0] ? brokers : 1, tiering: { ...bucket, url } }
-    return [url, await loadPlans({ ...shape, ...own })] as const
+    return [url, await loadPlans({ ...shape, ...shards, ...own })] as const
   }
   const loadCluster = async (name: string) =>
     [name, new Map(await Promise.all(LOCATIONS.map((location) => load(name, urlOf(location)))))] as const

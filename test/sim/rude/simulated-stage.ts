@@ -94,7 +94,8 @@ function setFault({ world, brokers }: SimCluster, { kind, target }: RudeFault, i
     return
   }
   for (const broker of kind === 'outage' ? brokers : [brokers[target % brokers.length]!]) {
-    if (isOn) broker.kill()
-    else broker.start()
+    if (!isOn) broker.start()
+    else if (kind !== 'outage' && target % 2 === 0) broker.killShard()
+    else broker.kill()
   }
 }

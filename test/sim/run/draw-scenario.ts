@@ -2,7 +2,7 @@
 import { seededRng } from '@millrace/base'
 import { nodePlans } from '../cluster/node-plan.ts'
 import { DATA_LOSS_KINDS } from '../fault/fault-event.ts'
-import { planFaults } from '../fault/fault-plan.ts'
+import { planFaults, planShardFaults } from '../fault/fault-plan.ts'
 import { planGrayFaults } from '../fault/gray-fault.ts'
 import { planRestores } from '../fault/snapshot-faults.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
@@ -61,6 +61,22 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
   // One broker keeps its data, so that clients always have a broker to talk to.
   const keeper = plans.find(({ isBroker }) => isBroker)?.name
   const rng = seededRng(seed).fork('scenario')
+  const faults = planFaults({
+    rng: rng.fork('faults'),
+    nodes: plans.map(({ name }) => name),
+    kinds: config.faults.kinds,
+    startMs: FAULTS_FROM_MS,
+    endMs: config.chaosMs,
+    everyMs: config.faults.everyMs,
+    dataLossNodesMax: losersMax(config),
+  }).filter((fault) => {
+    if (!DATA_LOSS_KINDS.has(fault.kind) || !('node' in fault)) return true
+    return fault.node !== keeper && !(fault.kind === 'bit-flip' && spared.has(fault.node))
+  })
+  const shardFaults =
+    config.shards === undefined || config.faults.kinds.length === 0
+      ? []
+      : planShardFaults(rng.fork('shard-faults'), plans, FAULTS_FROM_MS, config.chaosMs)
   return {
     seed,
     config,
@@ -71,18 +87,7 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
         voters.map(({ id }) => id),
       ),
     ),
-    faults: planFaults({
-      rng: rng.fork('faults'),
-      nodes: plans.map(({ name }) => name),
-      kinds: config.faults.kinds,
-      startMs: FAULTS_FROM_MS,
-      endMs: config.chaosMs,
-      everyMs: config.faults.everyMs,
-      dataLossNodesMax: losersMax(config),
-    }).filter((fault) => {
-      if (!DATA_LOSS_KINDS.has(fault.kind) || !('node' in fault)) return true
-      return fault.node !== keeper && !(fault.kind === 'bit-flip' && spared.has(fault.node))
-    }),
+    faults: [...faults, ...shardFaults].toSorted((a, b) => a.atMs - b.atMs),
   }
 }
 

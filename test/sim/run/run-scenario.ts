@@ -4,6 +4,7 @@ import { type LoadedPlans, loadPlans, SimCluster } from '../cluster/sim-cluster.
 import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-target.ts'
 import { rackOf } from '../cluster/node-plan.ts'
 import { Nemesis } from '../fault/nemesis.ts'
+import { probeFetches } from '../invariant/fetch-probe.ts'
 import { FollowerReads } from '../invariant/follower-reads.ts'
 import { checkMajorityWrites } from '../invariant/majority-writes.ts'
 import { GroupWatch } from '../groups/group-watch.ts'
@@ -67,6 +68,7 @@ interface ViolationReport {
 
 /** The largest drift of a clock, as a fraction of the elapsed time. */
 const DRIFT_MAX = 0.05
+const PROBED_RECORDS = 20
 const RUN_MS_MAX = 3_600_000
 const RECORDED_LINES_MAX = 1_000_000
 
@@ -257,6 +259,11 @@ class Run {
       this.#hasTriedMajority = checkMajorityWrites(this.cluster, reader, config.grayFault)
     if (this.#hasTriedMajority) awaitRest(this.cluster, this.history)
     checkProducers(this.cluster, hasWallJumps)
+    const leader = this.cluster.brokers.find(
+      ({ running, isDiskTouched }) => running !== null && !isDiskTouched,
+    )
+    if (config.shards !== undefined && this.security === null && leader !== undefined)
+      probeFetches(this.cluster, { replicas: [leader], records: PROBED_RECORDS })
   }
 
   #startTransactions(): TransactionRun | null {

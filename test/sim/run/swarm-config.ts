@@ -3,6 +3,7 @@
  * bugs show only when other faults are absent (swarm testing).
  */
 import { type Rng, seededRng } from '@millrace/base'
+import { drawShards, type ShardPlan } from '../cluster/shard-plan.ts'
 import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
 import { GRAY_FAULTS, type GrayFault } from '../fault/gray-fault.ts'
@@ -16,7 +17,7 @@ import { FRESH_SEEDS_FROM } from './seed-ranges.ts'
 /** See `log.flush.policy`. */
 export type FlushPolicy = 'commit' | 'interval' | 'os'
 
-export interface SwarmConfig {
+export interface SwarmConfig extends ShardPlan {
   readonly controllers: 1 | 3 | 5
   readonly brokers: number
   /** The first brokers are also the controllers. */
@@ -160,6 +161,7 @@ export function swarmConfig(seed: number): SwarmConfig {
     ...(seed >= FRESH_SEEDS_FROM &&
       of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
     ...(seed >= FRESH_SEEDS_FROM && of('scrub').below(4) === 0 && { scrubMs: 3000 }),
+    ...drawShards(seed),
     load,
     ...(protocols !== undefined && { protocols }),
     faults: faultConfig(of('faults')),

@@ -39,6 +39,7 @@ import { schemaScenarios } from './schema-scenarios.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
+import { shardScenarios } from './shard-scenarios.ts'
 import { snapshotScenarios } from './snapshot-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { tieringScenarios } from './tiering-scenarios.ts'
@@ -68,6 +69,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...logScenarios,
   ...fileScenarios,
   ...sendfileScenarios,
+  ...shardScenarios,
   ...securityScenarios,
   ...snapshotScenarios,
   ...throttleScenarios,

@@ -2,6 +2,7 @@
 import { type CrashMode, EventKind, simulate } from '@millrace/sim'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { ClusterShape } from '../cluster/node-plan.ts'
+import { drawShards } from '../cluster/shard-plan.ts'
 import { loadPlans, SimCluster } from '../cluster/sim-cluster.ts'
 
 export const CALM: ClusterShape = {
@@ -52,7 +53,7 @@ async function run(
   seed: number,
   stackTraces: boolean,
 ): Promise<void> {
-  const whole = { ...CALM, ...shape }
+  const whole = { ...CALM, ...drawShards(seed), ...shape }
   const plans = await loadPlans(whole)
   const { latencyMs, jitterMs, syncMs, syncStallMs, shortOneIn } = whole
   const network = { latencyMs, jitterMs }

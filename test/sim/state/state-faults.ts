@@ -54,7 +54,8 @@ export function strike(cluster: SimCluster, slots: readonly MemberSlot[], fault:
       slot.folder?.damage()
       return () => {}
     case 'crash':
-      broker.kill()
+      if (fault.broker % 2 === 0) broker.killShard()
+      else broker.kill()
       return () => broker.start()
     case 'outage':
       for (const each of brokers) each.kill()

@@ -4,7 +4,7 @@
  */
 import { BufferPool, type Offset, type ProducerId } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
-import { EventKind, stub } from '@millrace/sim'
+import { EventKind, type Incarnation, stub } from '@millrace/sim'
 import { Partition } from '../../../packages/partition/src/index.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { type Batch, decodeBatches } from './batch-list.ts'
@@ -18,7 +18,7 @@ export interface Replica {
 }
 
 interface Watched extends Replica {
-  readonly life: number
+  readonly thread: Incarnation
   /** What it had at the last look. */
   localStart: number
   localEnd: number
@@ -79,10 +79,11 @@ export class LogWatch implements Disposable {
     ledger.follow()
     const committed = ledger.log({ topic: partition.topic, partition: partition.index })
     if (committed?.identity.topicId !== partition.topicId) return
-    const node = cluster.nodeOn(cluster.world.scheduler.owner!.node)
+    const thread = cluster.world.scheduler.owner!
+    const node = cluster.nodeOn(thread.node)
     const { logEndOffset } = partition.log
     const seen = { localStart: -1, localEnd: logEndOffset, head: undefined, comparedEnd: -1 }
-    const watched = { partition, node, committed, life: node.machine.startCount, ...seen }
+    const watched = { partition, node, committed, thread, ...seen }
     const ofNode = this.#watched.get(node.plan.name) ?? new Map<string, Watched>()
     this.#watched.set(node.plan.name, ofNode.set(committed.name, watched))
     partition.addObserver({
@@ -97,9 +98,8 @@ export class LogWatch implements Disposable {
     )
   }
 
-  #isLive({ node, life, committed: { identity } }: Watched): boolean {
-    if (node.running === null || node.isStopping || node.machine.startCount !== life || !node.isUp)
-      return false
+  #isLive({ node, thread, committed: { identity } }: Watched): boolean {
+    if (node.running === null || node.isStopping || !thread.alive) return false
     const replicas = node.quorum?.image.partition(identity.topic, identity.partition)?.replicas ?? []
     return replicas.some((id) => id === node.id)
   }

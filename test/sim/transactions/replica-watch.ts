@@ -5,7 +5,7 @@
  * Recovery stops at corruption, such as a torn write. The files may have intact batches from there on, and a repair adds
  * more. The log neither serves them nor has to know them until it is recovered again.
  */
-import { EventKind, SimulatedStop } from '@millrace/sim'
+import { EventKind, type Incarnation, SimulatedStop } from '@millrace/sim'
 import { Partition } from '../../../packages/partition/src/index.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
@@ -18,7 +18,7 @@ import { TRANSACTIONS_TOPIC } from './topics.ts'
 interface Watched {
   readonly partition: Partition
   readonly node: ClusterNode
-  readonly life: number
+  readonly thread: Incarnation
   /** Its offsets at the last comparison. */
   seen: string
 }
@@ -60,8 +60,9 @@ export class ReplicaWatch implements Disposable {
 
   #watch(partition: Partition): void {
     const { world, checks, brokers } = this.#cluster
-    const node = this.#cluster.nodeOn(world.scheduler.owner!.node)
-    this.#watched.add({ partition, node, life: node.machine.startCount, seen: '' })
+    const thread = world.scheduler.owner!
+    const node = this.#cluster.nodeOn(thread.node)
+    this.#watched.add({ partition, node, thread, seen: '' })
     this.#decisions.onStarted(partition)
     const { own } = partition
     const [append, appendMarker] = [own.append.bind(own), own.appendMarker.bind(own)]
@@ -83,9 +84,8 @@ export class ReplicaWatch implements Disposable {
   #live(): Watched[] {
     const newest = new Map<string, Watched>()
     for (const watched of this.#watched) {
-      const { partition, node, life } = watched
-      const isGone = !node.isUp || node.machine.startCount !== life
-      if (isGone) this.#watched.delete(watched)
+      const { partition, node, thread } = watched
+      if (!thread.alive) this.#watched.delete(watched)
       else newest.set(`${node.id} ${nameOf(partition)}`, watched)
     }
     return [...newest.values()].filter(({ partition, node }) => {

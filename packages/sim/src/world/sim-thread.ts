@@ -20,10 +20,12 @@ export class SimThread implements SimulatedThread {
     this.#scheduler.kill(this.incarnation)
   }
 
-  /** Keeps the thread busy, as a long garbage collection does. */
-  block(durationMs: number): void {
-    const { incarnation } = this
-    incarnation.busyUntilMs = Math.max(incarnation.busyUntilMs, this.#scheduler.nowMs + Math.ceil(durationMs))
+  pause(): void {
+    this.#scheduler.pause(this.incarnation)
+  }
+
+  resume(): void {
+    this.#scheduler.resume(this.incarnation)
   }
 
   /** Each event keeps the thread busy for `eventMs`. 0 is normal speed. */

@@ -31,12 +31,12 @@ it('a thread ends alone, and its files are closed', () =>
     expect(() => node.disk.size(lost!)).toThrow('EBADF')
   }))
 
-it('a blocked thread does not hold up the others', () =>
+it('a paused thread does not hold up the others', () =>
   simulate({ seed: 1 }, (world) => {
     const { node, ticks } = startThreads(world)
-    node.threads[0]!.block(35)
+    node.threads[0]!.pause()
     world.runFor(40)
-    expect(ticks).toEqual([5, 2, 5])
+    expect(ticks).toEqual([5, 1, 5])
   }))
 
 it('threads pause and die with their process', () =>

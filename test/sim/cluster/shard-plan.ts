@@ -1,0 +1,47 @@
+/** How many shards the brokers of a seed have. */
+import { seededRng } from '@millrace/base'
+import { FRESH_SEEDS_FROM } from '../run/seed-ranges.ts'
+
+export interface ShardPlan {
+  /**
+   * Values of the setting `shards`, used in rotation by the brokers and by each broker's starts. Default: 0, which is one shard
+   * on the main thread.
+   */
+  readonly shards?: readonly number[]
+}
+
+/** `--shards` sets this environment variable, so that it reaches the worker processes too. */
+const FORCED = 'SIM_SHARDS'
+const COUNTS = [0, 1, 2, 3, 7]
+
+/** A quarter of the fresh seeds have shard threads. The remainder chooses them, so that the kept fresh seeds stay as they were. */
+export function drawShards(seed: number): ShardPlan {
+  const forced = forcedShards()
+  if (forced !== null) return { shards: [forced] }
+  if (seed < FRESH_SEEDS_FROM) return {}
+  const rng = seededRng(seed).fork('shards')
+  const mixed = Array.from({ length: 4 }, () => COUNTS[rng.below(COUNTS.length)]!)
+  const shards = [[2], [3], mixed, [7]][(seed % 16) - 12]
+  return shards === undefined ? {} : { shards }
+}
+
+export function forcedShards(): number | null {
+  const text = process.env[FORCED] ?? ''
+  return text === '' ? null : Number(text)
+}
+
+/** The arguments that repeat the forced count, with a space at the end; empty if there is none. */
+export function shardsArgument(): string {
+  return forcedShards() === null ? '' : `--shards ${forcedShards()} `
+}
+
+/** Gives all brokers this many shards while `run` runs. */
+export async function withShards<T>(count: number, run: () => Promise<T>): Promise<T> {
+  const before = process.env[FORCED] ?? ''
+  process.env[FORCED] = String(count)
+  try {
+    return await run()
+  } finally {
+    process.env[FORCED] = before
+  }
+}

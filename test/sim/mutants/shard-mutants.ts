@@ -1,0 +1,53 @@
+/** Planted bugs in what the shards of a broker tell each other. */
+import type { Mutant } from './mutant.ts'
+
+const DELAYED_FETCH = 'packages/broker/src/fetch/delayed-fetch.ts'
+
+export const shardMutants: readonly Mutant[] = [
+  {
+    id: 'cached-end-is-stale',
+    trap: 0,
+    foundBy: 'scenario shards-wake-fetches',
+    title: "A fetch trusts its session while another shard's change is on its way",
+    edits: [{ file: DELAYED_FETCH, find: 'source === undefined || source.isCurrent', replace: 'true' }],
+  },
+  {
+    id: 'change-during-read-missed',
+    trap: 0,
+    foundBy: 'scenario shards-wake-fetches',
+    title: 'A fetch forgets a record that became readable while it waited for other shards',
+    edits: [
+      {
+        file: DELAYED_FETCH,
+        find: 'this.#onReadable(availableBytes)',
+        replace: 'this.#missingBytes = this.#minBytes - availableBytes',
+      },
+    ],
+  },
+  {
+    id: 'dead-shard-still-watched',
+    trap: 0,
+    foundBy: 'scenario shards-die-under-fetches',
+    title: 'A fetch keeps waiting for changes from a shard that has died',
+    edits: [
+      {
+        file: 'packages/broker/src/forwarding/shard-peers.ts',
+        find: 'watches.onShardLost(shard)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'lent-range-not-recalled',
+    trap: 0,
+    foundBy: 'scenario shards-answer-outlasts-truncation',
+    title: 'A shard truncates a segment while another shard still sends from it',
+    edits: [
+      {
+        file: 'packages/broker/src/forwarding/fetch-lender.ts',
+        find: 'records.onKept = () => this.#recall(id, at, records)',
+        replace: '',
+      },
+    ],
+  },
+]
