@@ -5,6 +5,7 @@ import {
   existsSync,
   mkdtempSync,
   openSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -64,6 +65,16 @@ function broker(...args: string[]) {
 }
 
 describe('millrace broker', () => {
+  // Node 22 starts the pool to load the program. Any asynchronous file call before the pool is sized would do the same.
+  test.runIf(process.platform === 'linux' && parseInt(process.versions.node) >= 24)(
+    "sizes libuv's thread pool for its shards",
+    async () => {
+      const tasks = `/proc/${(await startBroker('--shards', '2')).child.pid}/task`
+      const names = readdirSync(tasks).map((id) => readFileSync(`${tasks}/${id}/comm`, 'utf8').trim())
+      expect(names.filter((name) => name === 'libuv-worker')).toHaveLength(7)
+    },
+  )
+
   test('serves, stops cleanly on SIGTERM, and keeps identity and records', async () => {
     const first = await startBroker()
     const bootstrap = String(first.ready.address)

@@ -30,7 +30,7 @@ export { runCleaning, cleanSegments, type CleaningTask } from './compaction/clea
 export { AbandonedCleaningError } from './compaction/cleaning-error.ts'
 export type { CleaningLimits, CleaningReport } from './compaction/log-compaction.ts'
 export { syncFailureCounter, syncDirectory } from './flush/failed-sync.ts'
-export { FollowerPageEvictor } from './flush/follower-page-evictor.ts'
+export { FollowerPageEvictor, newEvictorMemory } from './flush/follower-page-evictor.ts'
 export { Journal } from './journal/journal.ts'
 export { parseJournal } from './journal/journal-format.ts'
 export {

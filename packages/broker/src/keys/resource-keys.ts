@@ -54,7 +54,7 @@ export const resourceArea = configArea(
       default: 33_554_432,
       min: -1,
       unit: 'bytes',
-      text: 'Page cache that a shard keeps for the newest records of followers without consumers. It applies while they receive more than this in two seconds. Dropping older bytes saves CPU and leaves the cache to the leaders. After a failover they are read from disk. Compacted topics are not affected. With -1, nothing is dropped. (ours)',
+      text: 'Page cache that a broker keeps for the newest records of followers without consumers. It applies while they receive more than this in two seconds. Dropping older bytes saves CPU and leaves the cache to the leaders. After a failover they are read from disk. Compacted topics are not affected. With -1, nothing is dropped. (ours)',
     }),
     'shard.restart.backoff.ms': longKey({
       default: 100,

@@ -46,6 +46,7 @@ export interface LogOpenerOptions {
   >
   readonly startingPoints: readonly RecoveryCheckpoint[]
   readonly journal?: Journal | undefined
+  readonly evictorMemory?: SharedArrayBuffer
   readonly endedProducers?: EndedProducers
   readonly saveCheckpoint: (checkpoint: PartitionCheckpoint) => Promise<void>
   readonly onFailed: (error: DiskError) => void
@@ -69,7 +70,10 @@ export class LogOpener {
     this.#options = options
     const { disk, clock } = options.env
     const keptBytes = options.config.followerCacheBytes
-    this.#followerPages = keptBytes < 0 ? undefined : new FollowerPageEvictor({ disk, clock, keptBytes })
+    this.#followerPages =
+      keptBytes < 0
+        ? undefined
+        : new FollowerPageEvictor({ disk, clock, keptBytes, memory: options.evictorMemory })
     this.#txnIndexCache = new TxnIndexCache(txnIndexBytesMax(options.config.shardHeapBytes ?? Infinity))
     this.#recoveryCheckpoints = new Map(options.startingPoints.map((point) => [partitionName(point), point]))
   }

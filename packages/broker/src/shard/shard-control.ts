@@ -79,6 +79,8 @@ export interface ShardStartOptions {
   readonly quotaMemory: SharedArrayBuffer
   /** The usage of client quotas, shared by all shards of the broker. */
   readonly budgetMemory: SharedArrayBuffer
+  /** The count behind `replica.page.cache.bytes`, shared by all shards of the broker. */
+  readonly evictorMemory: SharedArrayBuffer
 }
 
 export interface ShardListenOptions {

@@ -90,6 +90,7 @@ export class ShardStorage {
         env,
         startingPoints,
         journal: this.#journal,
+        evictorMemory: start.evictorMemory,
         endedProducers: this.producerBudget.ended,
         config,
         saveCheckpoint: (checkpoint) => supervisor.saveCheckpoint(checkpoint),

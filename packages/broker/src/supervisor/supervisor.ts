@@ -13,7 +13,7 @@ import type { TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
-import { LeftoverJournals } from '@millrace/storage'
+import { LeftoverJournals, newEvictorMemory } from '@millrace/storage'
 import type { LogDirectory } from '@millrace/storage'
 import { ClockMonitor } from '../clock/clock-monitor.ts'
 import type { BrokerDependencies } from '../connections.ts'
@@ -80,6 +80,7 @@ export class Supervisor {
   readonly #controller: ControllerLink
   readonly #quotaMemory = newQuotaMemory()
   readonly #budgetMemory = newBudgetMemory()
+  readonly #evictorMemory = newEvictorMemory()
   #image: MetadataImage
   #unsubscribe: () => void = () => {}
   #sessionState: BrokerSessionState = 'in-session'
@@ -337,7 +338,11 @@ export class Supervisor {
     const records = [...imageRecords(this.#image)]
     const metadata = { records, position, controllerId, placements }
     const { index: shard } = slot
-    const memory = { quotaMemory: this.#quotaMemory, budgetMemory: this.#budgetMemory }
+    const memory = {
+      quotaMemory: this.#quotaMemory,
+      budgetMemory: this.#budgetMemory,
+      evictorMemory: this.#evictorMemory,
+    }
     const start: ShardStartOptions = {
       config,
       shard,

@@ -23,6 +23,7 @@ import {
 import type { ApiName, RequestInputOf, ResponseInputOf, ResponseOf } from '@millrace/protocol'
 import { ANONYMOUS, type ConnectedContext, type Connection, type Requester } from '@millrace/net'
 import { RecordBatchBuilder } from '@millrace/record'
+import { newEvictorMemory } from '@millrace/storage'
 import type { BuildOptions } from '@millrace/record'
 import type { BrokerConfig } from '../../src/config.ts'
 import { newQuotaMemory } from '../../../partition/src/replica/replication-quotas.ts'
@@ -160,6 +161,7 @@ export class ShardFixture implements AsyncDisposable {
       time: { earliestOffsetMs: 0, latestOffsetMs: 0, isAlone: true },
       quotaMemory: newQuotaMemory(),
       budgetMemory: newBudgetMemory(),
+      evictorMemory: newEvictorMemory(),
     }
     this.shard = new Shard(env, start, this.#supervisor())
     this.#unsubscribe = metadata.subscribe(({ records: committed, image }) => {

@@ -40,8 +40,12 @@ export default defineCommand<Options>({
 
   async run({ options, output }) {
     // Start the first shard thread while the rest of the server loads. The shard count is not known yet.
-    if ((options.shards ?? Number(options.set?.get('shards'))) !== 0) {
-      const { defaultShardHeapBytes, prepareShardWorkers } = await import('@millrace/server/shard-workers')
+    const shards = options.shards ?? Number(options.set?.get('shards') ?? -1)
+    if (shards !== 0) {
+      const { defaultShardHeapBytes, ioThreadCount, prepareShardWorkers } =
+        await import('@millrace/server/shard-workers')
+      // libuv reads this variable when it starts its pool, which is before the config files have been read.
+      process.env['UV_THREADPOOL_SIZE'] ??= String(ioThreadCount(shards))
       prepareShardWorkers(1, defaultShardHeapBytes(options.shards))
     }
     const settings = settingsFromFlags(options, output.format, [

@@ -11,10 +11,20 @@ const SHARD_BYTES = 1024 * MIB
 const FULL_BUFFERS_BYTES = 2048 * MIB
 /** The memory for the process's code and its main thread. */
 const PROCESS_BYTES = 96 * MIB
+const IO_THREADS_PER_SHARD = 3
+const IO_THREADS_MAX = 128
 
 /** @param shards the value of the `shards` config key; a negative number selects the default */
 export function shardCount(shards: number, { cores, memoryBytes }: ProcessLimits = processLimits()): number {
   return shards >= 0 ? shards : Math.max(1, Math.floor(Math.min(cores - 1, memoryBytes / SHARD_BYTES)))
+}
+
+/**
+ * The size of libuv's thread pool, which runs the flushes of all shards. Each shard's flush journal counts on one thread for its
+ * commits, and two for segments. libuv's default of four threads would make the shards wait for each other's flushes.
+ */
+export function ioThreadCount(shards = -1, limits = processLimits()): number {
+  return Math.min(IO_THREADS_MAX, 1 + IO_THREADS_PER_SHARD * Math.max(1, shardCount(shards, limits)))
 }
 
 /** The shards share half of the memory. The other half is for buffers and the page cache. */

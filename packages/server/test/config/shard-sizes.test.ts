@@ -3,6 +3,7 @@ import { loadSettings } from '../../src/embedded-server.ts'
 import { nodeConfig } from '../../src/config/node-config.ts'
 import {
   defaultShardHeapBytes,
+  ioThreadCount,
   scaleBufferBytes,
   memoryWarning,
   shardCount,
@@ -20,6 +21,11 @@ test.each([
   const limits = { cores, memoryBytes: memory * MIB }
   expect([shardCount(-1, limits), defaultShardHeapBytes(-1, limits)]).toEqual([shards, heap * MIB])
   expect(memoryWarning(shards, heap * MIB, limits)).toBeNull()
+})
+
+test('each shard gets three I/O threads, from the four that libuv starts by default up to 128', () => {
+  const limits = { cores: 8, memoryBytes: 16_384 * MIB }
+  expect([1, -1, 1024].map((shards) => ioThreadCount(shards, limits))).toEqual([4, 22, 128])
 })
 
 test('a configured number of shards stays, with a warning if their smallest heaps do not fit', () => {

@@ -14,8 +14,10 @@ import type { Segment } from '../segment/segment.ts'
 export interface PageEvictorOptions {
   readonly disk: Pick<Disk, 'pages'>
   readonly clock: Clock
-  /** How many of the newest bytes stay in the cache. */
+  /** How many of the broker's newest bytes stay in the cache. */
   readonly keptBytes: number
+  /** From `newEvictorMemory`, and shared by all shards of the broker. Default: not shared. */
+  readonly memory?: SharedArrayBuffer | undefined
 }
 
 interface FlushedRange {
@@ -23,6 +25,8 @@ interface FlushedRange {
   readonly start: number
   readonly end: number
   readonly atMs: number
+  /** The bytes that the broker's followers had flushed before this range. */
+  readonly totalBefore: number
 }
 
 /**
@@ -35,13 +39,19 @@ const RANGE_BYTES_MAX = 16 * 1024 * 1024
 /** The kernel evicts only whole cache units, which may be this large. So each range's start is rounded down. */
 const CACHE_UNIT_BYTES_MAX = 2 * 1024 * 1024
 
+/** Counts the bytes that the followers of all shards have flushed. With a count of its own, each shard would see light traffic. */
+export function newEvictorMemory(): SharedArrayBuffer {
+  return new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT)
+}
+
 export class FollowerPageEvictor {
   readonly #options: PageEvictorOptions
   readonly #ranges: FlushedRange[] = []
-  #bytes = 0
+  readonly #totalBytes: BigInt64Array
 
   constructor(options: PageEvictorOptions) {
     this.#options = options
+    this.#totalBytes = new BigInt64Array(options.memory ?? newEvictorMemory())
   }
 
   /**
@@ -54,11 +64,11 @@ export class FollowerPageEvictor {
     const start = Math.max(segment.fetchedFrom, end - RANGE_BYTES_MAX)
     const atMs = clock.monoMs()
     segment.fetchedFrom = end
-    this.#ranges.push({ segment, start, end, atMs })
-    this.#bytes += end - start
-    while (this.#bytes > keptBytes) {
+    const totalBefore = Number(Atomics.add(this.#totalBytes, 0, BigInt(end - start)))
+    this.#ranges.push({ segment, start, end, atMs, totalBefore })
+    const keptFrom = totalBefore + end - start - keptBytes
+    while (this.#ranges.length > 0 && this.#ranges[0]!.totalBefore < keptFrom) {
       const oldest = this.#ranges.shift()!
-      this.#bytes -= oldest.end - oldest.start
       if (atMs - oldest.atMs < EVICTION_AGE_MS_MAX) this.#evictPages(oldest)
     }
   }

@@ -78,7 +78,7 @@ const FREE_SPACE_FACTOR = 8
 const CREATION_BACKOFF_MS = 10_000
 /** By the time one half of the journal file is this full, the other half should be ready for reuse. */
 const RECLAIM_BY_FILL_RATIO = 0.75
-/** Limits concurrent segment fsyncs, so that one of Node's four I/O threads stays free for journal commits. */
+/** Limits concurrent segment fsyncs, so that one of the shard's three I/O threads stays free for journal commits. */
 const SEGMENT_SYNCS_MAX = 2
 
 export class Journal {

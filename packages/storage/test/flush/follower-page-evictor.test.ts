@@ -1,6 +1,6 @@
 import { RecordBatchView } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
-import { FollowerPageEvictor, type Log } from '../../src/index.ts'
+import { FollowerPageEvictor, type Log, newEvictorMemory } from '../../src/index.ts'
 import { batch, epoch, flush, offset, openLog, type OpenOptions, simDisk, TestClock, write } from '../rig.ts'
 
 const MIB = 1024 * 1024
@@ -13,11 +13,16 @@ class Follower {
   readonly log: Log
   readonly drops: [start: number, end: number][] = []
 
-  constructor(config: OpenOptions['config'] = {}) {
+  constructor(config: OpenOptions['config'] = {}, memory = newEvictorMemory()) {
     const drop = (_file: unknown, start: number, length: number) =>
       void this.drops.push([start, start + length])
     const disk = { pages: { ...this.disk.pages, drop } }
-    const followerPages = new FollowerPageEvictor({ disk, clock: this.clock, keptBytes: 3 * LARGE.length })
+    const followerPages = new FollowerPageEvictor({
+      disk,
+      clock: this.clock,
+      keptBytes: 3 * LARGE.length,
+      memory,
+    })
     this.log = openLog(this.disk, { followerPages, config: { segmentBytes: 2 ** 30, ...config } })
   }
 
@@ -58,6 +63,16 @@ describe("a follower's pages", () => {
     expect(follower.drops).toEqual([])
     flush(follower.log, follower.disk)
     expect(follower.drops).toHaveLength(1)
+  })
+
+  it('count together with those of the other shards', () => {
+    const memory = newEvictorMemory()
+    const [first, second] = [new Follower({}, memory), new Follower({}, memory)]
+    first.follow(1)
+    second.follow(2)
+    expect([first.drops, second.drops]).toEqual([[], []])
+    first.follow(1)
+    expect([first.drops, second.drops]).toEqual([[[0, LARGE.length]], []])
   })
 
   it('stay under light traffic', () => {
