@@ -30,6 +30,9 @@ let aheadBuffer: Buffer | null = null
 
 const NO_ENDPOINT: Endpoint = { host: '', port: 0 }
 
+/** Writes to a plain socket that has nothing queued. @returns how many bytes the operating system took; 0 after an error */
+export type DirectWrite = (socket: Socket, bytes: Uint8Array) => number
+
 export class NodeConn implements Conn {
   /** Set right after construction, before the socket can call back. */
   events!: ConnEvents
@@ -47,6 +50,9 @@ export class NodeConn implements Conn {
   #open: boolean
   #paused = false
   #isEncrypted = false
+  #writeDirectly: DirectWrite | undefined
+  /** How many `onWritten` callbacks wait in the stream. A direct write's callback must not overtake them. */
+  #streamCallbacks = 0
 
   /** @param dialled the remote endpoint, or null for an accepted connection */
   constructor(receiveBuffer: Buffer, dialled: Endpoint | null, tls?: Conn['tls']) {
@@ -62,9 +68,14 @@ export class NodeConn implements Conn {
   }
 
   /** @param openEvent the socket event that signals that a dialled connection is ready */
-  attach(socket: Socket, openEvent: 'connect' | 'secureConnect' = 'connect'): void {
+  attach(
+    socket: Socket,
+    openEvent: 'connect' | 'secureConnect' = 'connect',
+    writeDirectly?: DirectWrite,
+  ): void {
     this.#socket = socket
     this.#isEncrypted = 'encrypted' in socket
+    if (!this.#isEncrypted) this.#writeDirectly = writeDirectly
     socket.on(openEvent, () => {
       this.#open = true
       this.events.onOpen?.()
@@ -92,15 +103,15 @@ export class NodeConn implements Conn {
       if (onWritten !== undefined) queueMicrotask(onWritten)
       return this.#reason === null
     }
-    if (chunks.length === 1) return this.#socket.write(chunks[0]!, onWritten)
+    if (chunks.length === 1) return this.#writeOne(chunks[0]!, onWritten)
     const bytes = byteLength(chunks)
     if (bytes <= MERGE_BYTES_MAX) return this.#writeMerged(chunks, bytes, onWritten)
     const merged = mergeSmallChunks(chunks)
-    if (merged.length === 1) return this.#socket.write(merged[0]!, onWritten)
+    if (merged.length === 1) return this.#writeToStream(merged[0]!, onWritten)
     const last = merged.length - 1
     this.#socket.cork()
     for (let i = 0; i < last; i += 1) this.#socket.write(merged[i]!)
-    const ready = this.#socket.write(merged[last]!, onWritten)
+    const ready = this.#writeToStream(merged[last]!, onWritten)
     this.#socket.uncork()
     return ready
   }
@@ -140,12 +151,34 @@ export class NodeConn implements Conn {
     this.#detail = trouble ?? explainDenoDenial(error)
   }
 
+  /** A small write bypasses Node's stream, which adds half to the cost of the system call. The stream takes what is left. */
+  #writeOne(bytes: Uint8Array, onWritten?: () => void): boolean {
+    const isIdle = this.#open && this.#streamCallbacks === 0 && this.#socket.writableLength === 0
+    const taken =
+      isIdle && bytes.length <= MERGE_BYTES_MAX ? (this.#writeDirectly?.(this.#socket, bytes) ?? 0) : 0
+    if (taken === 0) return this.#writeToStream(bytes, onWritten)
+    if (taken < bytes.length) return this.#writeToStream(bytes.subarray(taken), onWritten)
+    if (onWritten !== undefined) queueMicrotask(onWritten)
+    return true
+  }
+
+  #writeToStream(bytes: Uint8Array, onWritten?: () => void): boolean {
+    if (onWritten === undefined || this.#writeDirectly === undefined)
+      return this.#socket.write(bytes, onWritten)
+    this.#streamCallbacks++
+    return this.#socket.write(bytes, () => {
+      this.#streamCallbacks--
+      // The callbacks of direct writes are microtasks, which this one would otherwise overtake.
+      queueMicrotask(onWritten)
+    })
+  }
+
   #writeMerged(chunks: readonly Uint8Array[], bytes: number, onWritten?: () => void): boolean {
     // Don't use `scratch` with TLS: its writes never complete synchronously, so the buffer could never be reused.
     if (this.#isEncrypted) return this.#socket.write(concatChunks(chunks, 0, chunks.length, bytes), onWritten)
     scratch ??= Buffer.allocUnsafeSlow(MERGE_BYTES_MAX)
     copyChunks(chunks, 0, chunks.length, scratch)
-    const ready = this.#socket.write(scratch.subarray(0, bytes), onWritten)
+    const ready = this.#writeOne(scratch.subarray(0, bytes), onWritten)
     // The socket refers to `scratch` until the operating system has taken all bytes, even while it is still connecting.
     // So the next write needs a new buffer.
     if (this.#socket.writableLength > 0) scratch = null

@@ -5,7 +5,7 @@
  */
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from 'node:net'
 import type { Conn, ConnEvents, Endpoint, ListenHandlers, Logger, Net } from '../env.ts'
-import { NodeConn } from './conn.ts'
+import { type DirectWrite, NodeConn } from './conn.ts'
 import { listen } from './listen.ts'
 import { silentLog } from './log.ts'
 import { wrapAcceptedSocket, createOutboundSocket } from './on-read.ts'
@@ -30,16 +30,17 @@ interface NodeNetOptions {
   readonly log?: Logger | undefined
   /** Lets accepted connections send from files. */
   readonly filesOf?: (socket: Socket) => Conn['files']
+  readonly writeDirectly?: DirectWrite
 }
 
 /** Create one per thread. */
-export function nodeNet({ log: logger = silentLog, filesOf }: NodeNetOptions = {}): Net {
+export function nodeNet({ log: logger = silentLog, filesOf, writeDirectly }: NodeNetOptions = {}): Net {
   const receiveBuffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES)
 
   function accept(socket: Socket, handlers: ListenHandlers): void {
     const conn = new NodeConn(receiveBuffer, null)
     const own = wrapAcceptedSocket(socket, conn.onRead)
-    conn.attach(own)
+    conn.attach(own, 'connect', writeDirectly)
     conn.files = filesOf?.(own)
     conn.events = handlers.onConnection(conn)
     conn.start()
@@ -52,7 +53,7 @@ export function nodeNet({ log: logger = silentLog, filesOf }: NodeNetOptions = {
         accept: (socket) => accept(socket, handlers),
         logger,
       }),
-    dial: createDialFunction(receiveBuffer, 'connect', connect),
+    dial: createDialFunction(receiveBuffer, 'connect', connect, writeDirectly),
     withTls(options) {
       const tls = tlsConnector(options)
       return { dial: createDialFunction(receiveBuffer, 'secureConnect', tls.connect), options: tls.options }
@@ -64,6 +65,7 @@ export function createDialFunction(
   receiveBuffer: Buffer,
   openEvent: 'connect' | 'secureConnect',
   openSocket: (options: TcpNetConnectOpts & Endpoint) => Socket,
+  writeDirectly?: DirectWrite,
 ): Net['dial'] {
   return (endpoint, events) => {
     const open = (ownEvents: ConnEvents, choice: AddressChoice): { conn: Conn; socket: Socket } => {
@@ -73,7 +75,7 @@ export function createDialFunction(
         (reading) => openSocket({ ...endpoint, ...SOCKET_OPTIONS, ...choice, ...reading }),
         conn.onRead,
       )
-      conn.attach(socket, openEvent)
+      conn.attach(socket, openEvent, writeDirectly)
       return { conn, socket }
     }
     return isIP(endpoint.host) === 0 ? new RacingConn(open, events) : open(events, {}).conn

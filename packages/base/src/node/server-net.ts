@@ -7,13 +7,13 @@ import { listen } from './listen.ts'
 import { NodeConn } from './conn.ts'
 import { createDialFunction, nodeNet, RECEIVE_BUFFER_BYTES, SOCKET_OPTIONS } from './net.ts'
 import { redirectReads } from './on-read.ts'
-import { createFileSink } from './socket-files.ts'
+import { createFileSink, writeDirectly } from './socket-files.ts'
 import { type OnAccepted, TlsAcceptor } from './tls-acceptor.ts'
 import { requireTlsSupport } from './tls-support.ts'
 
 /** Create one per thread. Failed `accept` calls and handshakes are reported to `logger`. */
 export function serverNet(logger: Logger): Net {
-  const net = nodeNet({ log: logger, filesOf: createFileSink })
+  const net = nodeNet({ log: logger, filesOf: createFileSink, writeDirectly })
   const receiveBuffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES)
   return {
     ...net,

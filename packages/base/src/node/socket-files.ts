@@ -1,7 +1,8 @@
 /**
- * Sends files to a plain TCP socket, bypassing Node's stream. This needs the undocumented `_handle.fd`. If that field is missing,
- * the connection has no `FileSink`, so file contents are read into memory and then written to the socket.
+ * Sends files and small writes to a plain TCP socket, bypassing Node's stream. This needs the undocumented `_handle.fd`. If that
+ * field is missing, the connection has no `FileSink`, so file contents are read into memory, and all bytes go through the stream.
  */
+import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import type { FileSink } from '../env.ts'
 import { platform } from './platform.ts'
@@ -22,6 +23,18 @@ export function createFileSink(socket: Socket): FileSink | undefined {
       const descriptor = descriptorOf(socket)
       if (descriptor >= 0) addon.cork(descriptor, isCorked ? 1 : 0)
     },
+  }
+}
+
+/** See `DirectWrite`. The socket is non-blocking, so this never waits. */
+export function writeDirectly(socket: Socket, bytes: Uint8Array): number {
+  const descriptor = platform.hasSocketHandles ? descriptorOf(socket) : -1
+  if (descriptor < 0) return 0
+  try {
+    return writeSync(descriptor, bytes, 0, bytes.length, null)
+  } catch {
+    // The caller gives the bytes to the stream. That waits if the socket is full, and otherwise fails too, and reports it.
+    return 0
   }
 }
 

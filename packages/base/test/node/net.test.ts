@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type {
   CloseReason,
   Closer,
@@ -10,10 +10,12 @@ import type {
   NetError,
 } from '@millrace/base'
 import { nodeNet } from '@millrace/base/node'
+import { silentLog } from '../../src/node/log.ts'
+import { serverNet } from '../../src/node/server-net.ts'
 import { hasPartialWrites } from '../../../../test/rig/machine-features.ts'
 
 const HOST = '127.0.0.1'
-const net = nodeNet()
+let net = nodeNet()
 const closers: Closer[] = []
 const conns: Conn[] = []
 
@@ -112,7 +114,12 @@ async function keepAliveDelaysSec(port: number): Promise<number[]> {
   return delays
 }
 
-describe('TCP', () => {
+describe.each([
+  ['a client', () => nodeNet()],
+  ['a server', () => serverNet(silentLog)],
+])('TCP of %s', (_, create) => {
+  beforeEach(() => void (net = create()))
+
   it('carries bytes both ways, in order, whatever the chunks', async () => {
     const endpoint = await listen(echo)
     const probe = dial(endpoint)
