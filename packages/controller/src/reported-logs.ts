@@ -5,7 +5,7 @@
  * Must not know: how a leader is chosen.
  * Invariant: a report is valid only in its leader epoch. A reported log is ignored once its broker has restarted.
  */
-import { type LeaderEpoch, NO_NODE, type NodeId } from '@millrace/base'
+import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from '@millrace/base'
 import type { LocatedPartition, MetadataImage } from '@millrace/metadata'
 import type { LogPosition, ReplicaLogInfo, RequestOf } from '@millrace/protocol'
 import { maxPosition, type PartitionLogs } from './log-comparison.ts'
@@ -16,6 +16,8 @@ export interface ReportedLogsView {
 }
 
 interface PartitionReports {
+  readonly topicId: Uuid
+  readonly partitionId: number
   readonly leaderEpoch: LeaderEpoch
   readonly logs: Map<NodeId, { readonly brokerEpoch: number; readonly log: ReplicaLogInfo }>
   committed: LogPosition | undefined
@@ -46,6 +48,7 @@ export class ReportedLogs {
     if (image.brokers.get(brokerId)?.epoch !== brokerEpoch) return []
     this.#maybePrune(nowMs)
     const due: LocatedPartition[] = []
+    let isStoring = false
     for (const { topicId, partitionIndex: partitionId, leaderEpoch, committed, log } of replicaLogs) {
       const topic = image.topics.byId(topicId)
       const partition = topic?.partitions[partitionId]
@@ -60,13 +63,14 @@ export class ReportedLogs {
       if (hasLeader) {
         if (nowMs - reports.sinceMs < this.#storeIntervalMs) continue
         reports.sinceMs = nowMs
+        isStoring = true
       } else if (log !== null) {
         if (reports.logs.get(brokerId)?.brokerEpoch !== brokerEpoch) reports.sinceMs = nowMs
         reports.logs.set(brokerId, { brokerEpoch, log })
       }
       due.push(located)
     }
-    return due
+    return isStoring ? [...due, ...this.#takeHalfDue(image, nowMs)] : due
   }
 
   viewAt(nowMs: number): ReportedLogsView {
@@ -86,6 +90,26 @@ export class ReportedLogs {
     }
   }
 
+  /**
+   * Each write to the metadata log makes every node flush, however few records it has. So under a light load, the positions
+   * that have waited for half of their interval join those that are due, and from then on all brokers' are due together.
+   */
+  #takeHalfDue(image: MetadataImage, nowMs: number): LocatedPartition[] {
+    if (this.#storeIntervalMs > STORE_INTERVAL_MS) return []
+    const taken: LocatedPartition[] = []
+    for (const reports of this.#partitions.values()) {
+      const { topicId, partitionId, leaderEpoch, sinceMs } = reports
+      const topic = image.topics.byId(topicId)
+      const partition = topic?.partitions[partitionId]
+      if (topic === undefined || partition?.leaderEpoch !== leaderEpoch) continue
+      if (partition.leader === NO_NODE || nowMs - sinceMs < STORE_INTERVAL_MS / 2) continue
+      if (maxPosition(partition.committed, reports.committed) === partition.committed) continue
+      reports.sinceMs = nowMs
+      taken.push({ topic, partitionId, partition })
+    }
+    return taken
+  }
+
   get #storeIntervalMs(): number {
     return Math.max(STORE_INTERVAL_MS, this.#partitions.size * STORE_MS_PER_PARTITION)
   }
@@ -98,6 +122,8 @@ export class ReportedLogs {
   #resetReports(located: LocatedPartition, nowMs: number): PartitionReports {
     const { leaderEpoch } = located.partition
     const reports = {
+      topicId: located.topic.id,
+      partitionId: located.partitionId,
       leaderEpoch,
       logs: new Map(),
       committed: undefined,

@@ -81,9 +81,11 @@ const unrolledLoops: FieldLoops = {
   },
 }
 
-/** Picks generated loops for Produce and Fetch only. For other APIs, generating code isn't worth the time and memory. */
+/** The APIs that nodes call all the time. For the others, generating code isn't worth the time and memory. */
+const FREQUENT_APIS = new Set(['Produce', 'Fetch', 'BrokerHeartbeat', 'AlterPartition'])
+
 export function loopsFor(api: string): FieldLoops {
-  return (api === 'Produce' || api === 'Fetch') && canGenerateCode() ? unrolledLoops : plainLoops
+  return FREQUENT_APIS.has(api) && canGenerateCode() ? unrolledLoops : plainLoops
 }
 
 function canGenerateCode(): boolean {
