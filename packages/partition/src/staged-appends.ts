@@ -38,7 +38,7 @@ export class StagedAppends {
   readonly #options: StagedAppendsOptions
   readonly #log: Log
   readonly #replica: ReplicaDriver
-  #staged: Append[] = []
+  readonly #staged: Append[] = []
   #stagedBytes = 0
   #hasWarnedOfSeconds = false
   #closed = false
@@ -78,9 +78,8 @@ export class StagedAppends {
 
   writeStaged(): void {
     if (this.#closed || this.#staged.length === 0) return
-    const staged = this.#staged
+    const staged = this.#staged.splice(0)
     const bytes = this.#stagedBytes
-    this.#staged = []
     this.#stagedBytes = 0
     try {
       this.#log.writeStaged()

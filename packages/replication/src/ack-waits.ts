@@ -6,7 +6,7 @@ import type { AckWait } from './message.ts'
 const NONE: readonly AckWait[] = []
 
 export class AckWaits {
-  #waits: AckWait[] = []
+  readonly #waits: AckWait[] = []
 
   get isEmpty(): boolean {
     return this.#waits.length === 0
@@ -24,12 +24,10 @@ export class AckWaits {
     let count = 0
     while (count < waits.length && waits[count]!.endOffset <= highWatermark) count += 1
     if (count === 0) return NONE
-    return count === waits.length ? this.takeAll() : waits.splice(0, count)
+    return waits.splice(0, count)
   }
 
   takeAll(): readonly AckWait[] {
-    const waits = this.#waits
-    this.#waits = []
-    return waits
+    return this.#waits.splice(0)
   }
 }

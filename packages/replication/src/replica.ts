@@ -22,7 +22,7 @@ export class Replica {
   nowMs = 0
   #nextFetchId: number
   #lastRequestId: number
-  #effects: ReplicationEffect[] = []
+  #effects: ReplicationEffect[] | null = null
 
   constructor(options: ReplicaOptions) {
     this.id = options.id
@@ -65,7 +65,8 @@ export class Replica {
   }
 
   emit(effect: ReplicationEffect): void {
-    this.#effects.push(effect)
+    if (this.#effects === null) this.#effects = [effect]
+    else this.#effects.push(effect)
   }
 
   requestFlush(): void {
@@ -79,9 +80,8 @@ export class Replica {
   }
 
   takeEffects(): readonly ReplicationEffect[] {
-    if (this.#effects.length === 0) return NO_EFFECTS
-    const effects = this.#effects
-    this.#effects = []
+    const effects = this.#effects ?? NO_EFFECTS
+    this.#effects = null
     return effects
   }
 }

@@ -72,7 +72,8 @@ export class Flusher {
   /** The temporary files through which a flush replaces the checkpoint files. */
   readonly #temporaryPaths: readonly string[]
   readonly #journalUser: JournalUser | null
-  #dirtySegments = new Set<Segment>()
+  /** Nearly always the active segment or none. A `Set` would need a new table for each flush. */
+  readonly #dirtySegments: Segment[] = []
   readonly #dirtyFiles = new Set<string>()
   readonly #dirtyDirectories = new Set<string>()
   /** Names removed from the log's directory since its last sync. */
@@ -97,7 +98,7 @@ export class Flusher {
   /** The number of running `pauseDuring` tasks. No flush starts until they have all finished. */
   #pauseCount = 0
   /** The `pauseDuring` tasks that ran out of disk space. The next flush request retries them. */
-  #stalledTasks: (() => void)[] = []
+  readonly #stalledTasks: (() => void)[] = []
 
   constructor(options: FlusherOptions) {
     this.#options = options
@@ -131,7 +132,7 @@ export class Flusher {
 
   /** Whether no flush has ever started and there is nothing to flush. Unsaved changes to the leader epoch cache are ignored. */
   get isUnused(): boolean {
-    const dirtyCount = this.#dirtySegments.size + this.#dirtyFiles.size + this.#dirtyDirectories.size
+    const dirtyCount = this.#dirtySegments.length + this.#dirtyFiles.size + this.#dirtyDirectories.size
     const hasBegun = this.#hasRun || this.#pauseCount > 0 || this.#failure !== null
     return !hasBegun && dirtyCount === 0 && this.#options.compactions.version === 0
   }
@@ -146,18 +147,23 @@ export class Flusher {
   }
 
   markSegmentDirty(segment: Segment): void {
-    this.#dirtySegments.add(segment)
+    this.#addDirtySegment(segment)
     this.#journalUser?.requireSegmentSync()
   }
 
   /** Marks the active segment dirty after an append. Unlike other changes, an append can be flushed through the journal. */
   markAppended(active: Segment): void {
-    this.#dirtySegments.add(active)
+    this.#addDirtySegment(active)
+  }
+
+  #addDirtySegment(segment: Segment): void {
+    if (!this.#dirtySegments.includes(segment)) this.#dirtySegments.push(segment)
   }
 
   /** Call this before the segment's files are renamed or unlinked. */
   forgetSegment(segment: Segment): void {
-    this.#dirtySegments.delete(segment)
+    const at = this.#dirtySegments.indexOf(segment)
+    if (at >= 0) this.#dirtySegments.splice(at, 1)
     if (this.isJournaled([segment])) this.#endJournalTicket()
   }
 
@@ -255,9 +261,7 @@ export class Flusher {
   }
 
   #retryStalledTasks(): void {
-    const stalled = this.#stalledTasks
-    this.#stalledTasks = []
-    for (const resume of stalled) resume()
+    if (this.#stalledTasks.length > 0) for (const resume of this.#stalledTasks.splice(0)) resume()
   }
 
   /** Fails all flushes from now on. Waiters get the error when the running round ends. */
@@ -369,7 +373,7 @@ export class Flusher {
     const steps: ((done: DiskCallback) => void)[] = []
     const journaled = this.#addJournalStep(steps)
     for (const segment of this.#dirtySegments) this.#addSegmentSteps(segment, segment === journaled, steps)
-    this.#dirtySegments = new Set()
+    this.#dirtySegments.length = 0
     for (const path of this.#dirtyFiles) {
       this.#dirtyFiles.delete(path)
       const markDirty = (): void => this.markFileDirty(path)
@@ -422,7 +426,7 @@ export class Flusher {
   #addJournalStep(steps: ((done: DiskCallback) => void)[]): Segment | null {
     const user = this.#journalUser
     const active = this.#options.active()
-    if (user === null || !(user.hasTicket || this.#dirtySegments.has(active))) return null
+    if (user === null || !(user.hasTicket || this.#dirtySegments.includes(active))) return null
     const markDirty = (): void => this.markSegmentDirty(active)
     steps.push(this.#withRetryNextRound(markDirty, (done) => user.sync(active, done)))
     return user.nextSegmentToSync(active)
@@ -465,9 +469,7 @@ export class Flusher {
   }
 
   #takeWaiters(): DiskCallback[] {
-    const waiting = this.#waiting
-    this.#waiting = []
-    return waiting
+    return this.#waiting.splice(0)
   }
 
   #notifyWaiters(waiters: readonly DiskCallback[], error: DiskError | null): void {

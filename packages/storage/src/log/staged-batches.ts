@@ -27,7 +27,7 @@ export function isCausedByFullDisk(error: DiskError): boolean {
 export class StagedBatches {
   readonly #disk: Disk
   readonly #recentWrites: RecentWrites | undefined
-  #chunks: Uint8Array[] = []
+  readonly #chunks: Uint8Array[] = []
   #bytes = 0
 
   constructor(disk: Disk, recentWrites?: RecentWrites) {
@@ -45,7 +45,7 @@ export class StagedBatches {
   }
 
   clear(): void {
-    this.#chunks = []
+    this.#chunks.length = 0
     this.#bytes = 0
   }
 
