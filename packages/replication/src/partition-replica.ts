@@ -166,6 +166,12 @@ export class PartitionReplica {
     return role.wantsTick
   }
 
+  /** Refines `wantsTick`. It is `routine` during the usual wait for a flush or for in-sync followers, which rarely needs a tick. */
+  get tickNeed(): 'none' | 'routine' | 'prompt' {
+    if (!this.wantsTick) return 'none'
+    return this.#role!.wantsPromptTick ? 'prompt' : 'routine'
+  }
+
   /** Whether a `tell-high-watermark` event would complete any follower's waiting fetch. */
   get hasUnsentHighWatermark(): boolean {
     const { highWatermark } = this.#replica.log

@@ -41,7 +41,7 @@ export class ShardReplication {
     const { env, config, start, cluster, pool, dialNode, supervisor, metadataWaits } = context
     const { nodeId, clusterId } = config
     this.#context = context
-    this.#replicaClock = new ReplicaClock(env.timers)
+    this.#replicaClock = new ReplicaClock(env.clock, env.timers)
     this.#linger = new ReplicaLinger(env, config.replicaLingerMs)
     this.#quotas = new ReplicationQuotas(env.clock, start.quotaMemory)
     const { follower: quota } = this.#quotas

@@ -7,6 +7,7 @@ import type {
   AlterPartitionResult,
   BrokerLiveness,
   DeclineReason,
+  PartitionReplica,
   ReplicaRole,
   ReplicationEffect,
   ReplicationSettings,
@@ -64,14 +65,14 @@ export interface PartitionProposals {
 }
 
 export interface TickedReplica {
-  readonly wantsTick: boolean
+  readonly tickNeed: PartitionReplica['tickNeed']
   readonly hasUnsentHighWatermark: boolean
   tick(): void
   sendHighWatermark(): void
 }
 
 export interface TickScheduler {
-  /** Call whenever the replica's `wantsTick` or `hasUnsentHighWatermark` may have changed. */
+  /** Call whenever the replica's `tickNeed` or `hasUnsentHighWatermark` may have changed. */
   reschedule(replica: TickedReplica): void
   forget(replica: TickedReplica): void
 }

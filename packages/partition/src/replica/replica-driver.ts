@@ -227,8 +227,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#lastConsumerFetchMs = this.#dependencies.clock.monoMs()
   }
 
-  get wantsTick(): boolean {
-    return this.#core.wantsTick
+  get tickNeed(): PartitionReplica['tickNeed'] {
+    return this.#core.tickNeed
   }
 
   get hasUnsentHighWatermark(): boolean {

@@ -4,11 +4,12 @@ import type { TickedReplica } from '../../src/replica/replica-dependencies.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 class Replica implements TickedReplica {
-  wantsTick = false
+  tickNeed: TickedReplica['tickNeed'] = 'none'
   hasUnsentHighWatermark = false
   ticks = 0
   told = 0
   onTick: () => void = () => {}
+  onTold: () => void = () => {}
 
   tick(): void {
     this.ticks += 1
@@ -17,23 +18,85 @@ class Replica implements TickedReplica {
 
   sendHighWatermark(): void {
     this.told += 1
+    this.onTold()
   }
 }
 
 function rig() {
   const time = new VirtualTime()
-  return { time, clock: new ReplicaClock(time), replica: new Replica() }
+  return { time, clock: new ReplicaClock(time, time), replica: new Replica() }
+}
+
+/** @returns a replica that has just committed a record */
+function commit(clock: ReplicaClock): Replica {
+  const replica = new Replica()
+  replica.onTold = () => {
+    replica.hasUnsentHighWatermark = false
+    clock.reschedule(replica)
+  }
+  replica.hasUnsentHighWatermark = true
+  clock.reschedule(replica)
+  return replica
 }
 
 describe('the clock of replicas', () => {
+  it('first wakes a replica that waits for a flush or its followers after 100 ms, and then every 20 ms', () => {
+    const { time, clock, replica } = rig()
+    replica.tickNeed = 'routine'
+    clock.reschedule(replica)
+    time.advance(99)
+    expect(replica.ticks).toBe(0)
+    time.advance(41)
+    expect(replica.ticks).toBe(3)
+  })
+
+  it('retries a failed fetch within 20 ms, although a later tick is scheduled', () => {
+    const { time, clock, replica } = rig()
+    commit(clock)
+    time.advance(10)
+    replica.tickNeed = 'prompt'
+    clock.reschedule(replica)
+    time.advance(20)
+    expect([replica.ticks, time.pendingTimers]).toEqual([1, 1])
+  })
+
+  it('sends the high watermarks of a steady load together, each within 500 ms', () => {
+    const { time, clock } = rig()
+    const replicas: Replica[] = []
+    const rounds = new Set<number>()
+    for (let record = 0; record < 100; record++) {
+      const replica = commit(clock)
+      const { onTold } = replica
+      replica.onTold = () => {
+        rounds.add(time.monoMs())
+        onTold()
+      }
+      replicas.push(replica)
+      time.advance(50)
+      if (record >= 9) expect(replicas[record - 9]!.told).toBe(1)
+    }
+    expect(rounds.size).toBeLessThanOrEqual(12)
+  })
+
+  it('adds only 64 younger high watermarks to those that are due', () => {
+    const { time, clock } = rig()
+    const oldest = commit(clock)
+    const younger: Replica[] = []
+    for (let record = 0; record < 400; record++) {
+      time.advance(1)
+      younger.push(commit(clock))
+    }
+    expect([oldest.told, younger.filter(({ told }) => told > 0).length]).toEqual([1, 64])
+  })
+
   it('wakes a replica every 20 ms for as long as it wants to be woken', () => {
     const { time, clock, replica } = rig()
-    replica.wantsTick = true
+    replica.tickNeed = 'prompt'
     clock.reschedule(replica)
     time.advance(100)
     expect(replica.ticks).toBe(5)
     replica.onTick = () => {
-      replica.wantsTick = false
+      replica.tickNeed = 'none'
       clock.reschedule(replica)
     }
     time.advance(100)
@@ -41,7 +104,7 @@ describe('the clock of replicas', () => {
     expect(replica.told).toBe(0)
   })
 
-  it('has followers told of the high watermark within 100 ms', () => {
+  it('has followers told of the high watermark after 100 ms, if nothing else is committed', () => {
     const { time, clock, replica } = rig()
     replica.hasUnsentHighWatermark = true
     clock.reschedule(replica)
@@ -68,10 +131,10 @@ describe('the clock of replicas', () => {
     const { time, clock, replica } = rig()
     clock.reschedule(replica)
     expect(time.pendingTimers).toBe(0)
-    replica.wantsTick = true
+    replica.tickNeed = 'prompt'
     clock.reschedule(replica)
     expect(time.pendingTimers).toBe(1)
-    replica.wantsTick = false
+    replica.tickNeed = 'none'
     clock.reschedule(replica)
     time.advance(1000)
     expect([replica.ticks, time.pendingTimers]).toEqual([0, 0])
@@ -81,7 +144,7 @@ describe('the clock of replicas', () => {
     const { time, clock, replica } = rig()
     const other = new Replica()
     const late = new Replica()
-    for (const one of [replica, other, late]) one.wantsTick = true
+    for (const one of [replica, other, late]) one.tickNeed = 'prompt'
     replica.onTick = () => {
       clock.forget(replica)
       clock.reschedule(late)
@@ -97,7 +160,7 @@ describe('the clock of replicas', () => {
 
   it('wakes nobody that has gone, and nobody at all once it is closed', () => {
     const { time, clock, replica } = rig()
-    replica.wantsTick = true
+    replica.tickNeed = 'prompt'
     replica.hasUnsentHighWatermark = true
     clock.reschedule(replica)
     clock.forget(replica)

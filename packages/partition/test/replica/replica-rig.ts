@@ -187,7 +187,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
         declineLeadership: (_replica, _epoch, reason) => void this.refusals.push(reason),
       },
       linger: new ReplicaLinger({ clock: this.time, timers: this.time }, 8),
-      ticks: new ReplicaClock(this.time),
+      ticks: new ReplicaClock(this.time, this.time),
       onLeadershipInDoubt: () => void (this.doubts += 1),
       config: replicationArea.defaults,
       saveCheckpoint: async () => void (this.checkpoints += 1),

@@ -26,7 +26,7 @@ export function replicaDependencies(time: Clock & Timers, deadlines: Deadlines):
       close: unexpected,
     },
     proposals: { alterPartition: unexpected, declineLeadership: unexpected },
-    ticks: new ReplicaClock(time),
+    ticks: new ReplicaClock(time, time),
     onLeadershipInDoubt: () => {},
     config: replicationArea.defaults,
     saveCheckpoint: unexpected,

@@ -80,6 +80,10 @@ export class Follower {
     return this.#isBackingOff || (!this.#expectsMoreRecords && !this.#replica.log.isFlushed)
   }
 
+  get wantsPromptTick(): boolean {
+    return this.#isBackingOff
+  }
+
   /**
    * Whether the leader has committed records without this replica, which must therefore have left the ISR. The local metadata may
    * not show that, because a hung disk also blocks metadata updates.

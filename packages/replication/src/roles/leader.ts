@@ -12,6 +12,7 @@ import { assert, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import { AckWaits } from '../ack-waits.ts'
 import { isExcludedFromIsr, shouldStepDown } from '../demotion.ts'
+import { hasUpdateFor, lagsLogStart } from '../fetch-updates.ts'
 import { FollowerProgress, readOffsetOf } from '../follower-progress.ts'
 import type { FetchReply } from '../effect.ts'
 import { InSyncReplicas } from '../in-sync-replicas.ts'
@@ -107,14 +108,21 @@ export class Leader {
    * the ISR.
    */
   get wantsTick(): boolean {
+    const { logEndOffset } = this.#replica.log
+    const isBehind = ({ id, endOffset }: FollowerProgress): boolean =>
+      endOffset < logEndOffset && this.isr.isInMaximalIsr(id)
+    return this.#followers.some(isBehind) || this.wantsPromptTick
+  }
+
+  get wantsPromptTick(): boolean {
     const { log, config, nowMs } = this.#replica
     if (this.isr.hasPendingExpansion || this.#nextProposalAtMs > nowMs) return true
     if (this.#wouldEndRecovery(this.isr.confirmed)) return true
     if (!this.#appendWaits.isEmpty && this.#replica.brokers.isOwnSessionExpired()) return true
     return this.#followers.some((follower) => {
-      const isMember = this.isr.isInMaximalIsr(follower.id)
-      if (follower.endOffset >= log.logEndOffset) return !isMember && follower.waiting !== null
-      return isMember || follower.isCaughtUp(log.logEndOffset, nowMs, config.replicaLagTimeMaxMs)
+      if (this.isr.isInMaximalIsr(follower.id)) return false
+      if (follower.endOffset >= log.logEndOffset) return follower.waiting !== null
+      return follower.isCaughtUp(log.logEndOffset, nowMs, config.replicaLagTimeMaxMs)
     })
   }
 
@@ -225,7 +233,7 @@ export class Leader {
     this.#maybeRaiseHighWatermark()
     this.#maybeReleaseDeletions()
     if (this.#mayChangeIsr(follower)) this.#maybeProposeIsr()
-    if (this.#hasUpdateFor(follower, fetch) || this.#hasWaitingConsumers(follower, fetch))
+    if (hasUpdateFor(this.#replica, follower, fetch) || this.#hasWaitingConsumers(follower, fetch))
       this.#respondWithRecords(follower, fetch)
     else follower.waiting = fetch
     this.#maybeHandOver()
@@ -279,28 +287,9 @@ export class Leader {
   #completeReadyFetches(): void {
     for (const follower of this.#followers) {
       const { waiting } = follower
-      if (waiting !== null && this.#hasUpdateFor(follower, waiting))
+      if (waiting !== null && hasUpdateFor(this.#replica, follower, waiting))
         this.#respondWithRecords(follower, waiting)
     }
-  }
-
-  #hasUpdateFor({ sentStartOffset }: FollowerProgress, fetch: FollowerFetch): boolean {
-    const { log, config } = this.#replica
-    const { logStartOffset, highWatermark, isDiskFull = false } = fetch
-    if (readOffsetOf(fetch) < (isDiskFull ? log.logStartOffset : log.logEndOffset)) return true
-    // If the partition is tiered, send the follower our new log start offset. The follower does not advance its own log start
-    // offset until it has received ours.
-    if (config.isTiered === true && sentStartOffset < log.logStartOffset) return true
-    return this.#lagsLogStart(logStartOffset, highWatermark)
-  }
-
-  /**
-   * Whether a follower has yet to advance its log start to ours. A tiered follower keeps its own log start, so it is enough that
-   * its high watermark reaches our log start.
-   */
-  #lagsLogStart(logStartOffset: Offset, highWatermark: Offset): boolean {
-    const { log, config } = this.#replica
-    return (config.isTiered === true ? highWatermark : logStartOffset) < log.logStartOffset
   }
 
   /** Whether the follower's consumers wait for a newer high watermark. Always false until `isHighWatermarkCurrent`. */
@@ -533,7 +522,7 @@ export class Leader {
    * - it has deleted the records that the leader deleted, because as leader it would bring them back (KIP-107).
    */
   #canJoinIsr(follower: FollowerProgress): boolean {
-    if (this.#lagsLogStart(follower.logStartOffset, follower.reportedHighWatermark)) return false
+    if (lagsLogStart(this.#replica, follower.logStartOffset, follower.reportedHighWatermark)) return false
     // Keep a follower with a full disk out, because it would leave the ISR again with the next record. The exception is
     // when the leader's disk is full too. Then no record comes, and DeleteRecords needs enough in-sync replicas.
     if (follower.isDiskFull && this.#replica.config.isDiskFull !== true) return false
