@@ -470,7 +470,7 @@ export class Consumer {
       await member.closed
     })
     await Promise.allSettled([...leaving, ...[...this.#runs.keys()].map((run) => Run.end(run))])
-    for (const reader of this.#readers) await reader.deref()?.close()
+    await Promise.all([...this.#readers].map(async (reader) => await reader.deref()?.close()))
     this.#cluster.close()
     // Now that everything is closed, rethrow any error from the application's rebalance callbacks.
     await Promise.all(leaving)

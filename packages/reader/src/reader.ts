@@ -333,13 +333,13 @@ export class Reader<
     if (this.#isClosed) return Promise.resolve()
     this.#closing.abort(new ClosedError('reader'))
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
-    this.#fetcher.stop()
+    const stopped = this.#fetcher.stop()
     this.#endOffsetPoller.stop()
     this.#queue.clear()
     this.#schemas.suspend()
     this.#delivery.stop()
     this.#onClosed()
-    return Promise.resolve()
+    return stopped
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -55,7 +55,7 @@ it('a backlog in a few partitions is fetched without naming the others each time
   const sizes = cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions.length)
   expect(sizes.length).toBeGreaterThanOrEqual(30)
   expect(sizes.filter((size) => size > 1).length).toBeLessThan(5)
-  await consumer.close()
+  await cluster.until(consumer.close())
 })
 
 it('waits at the broker for a backlog that is not ready, as in tiered storage', async () => {
@@ -78,7 +78,7 @@ it('waits at the broker for a backlog that is not ready, as in tiered storage', 
   void reader.messages().next()
   await cluster.advance(3000)
   expect(cluster.requests('Fetch').length).toBeLessThan(40)
-  await consumer.close()
+  await cluster.until(consumer.close())
 })
 
 it('partitions that fail together are retried together', async () => {
@@ -93,7 +93,7 @@ it('partitions that fail together are retried together', async () => {
   const sizes = cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions.length)
   expect(sizes.length).toBeGreaterThan(2)
   expect(new Set(sizes)).toEqual(new Set([PARTITIONS]))
-  await consumer.close()
+  await cluster.until(consumer.close())
 })
 
 it('a lookup that times out is split into a few, not into one for each partition', async () => {
@@ -106,5 +106,5 @@ it('a lookup that times out is split into a few, not into one for each partition
   const consumer = rig.consumer()
   await cluster.until(consumer.read('flights', { from: 'end' }).connect())
   expect(cluster.requests('ListOffsets')).toHaveLength(17)
-  await consumer.close()
+  await cluster.until(consumer.close())
 })

@@ -190,6 +190,7 @@ async function run(seed: number): Promise<void> {
   }
   const { cluster, consumer } = await readerRig(options, { partitions: PARTITIONS, brokers: BROKERS })
   cluster.nativeWire = rng.below(2) * NATIVE_WIRE_VERSION
+  cluster.hasFetchSessions = rng.below(4) > 0
   const application = new Application(cluster, rng, consumer.read('flights', { from: 'beginning' }))
   const append = (): void => {
     const log = cluster.partition('flights', rng.below(PARTITIONS))
@@ -206,6 +207,7 @@ async function run(seed: number): Promise<void> {
     [1, () => application.resume()],
     [1, () => cluster.moveLeader('flights', rng.below(PARTITIONS), rng.below(BROKERS + 1) || -1)],
     [1, () => fail(cluster, rng)],
+    [1, () => cluster.sessionsOf(1 + rng.below(BROKERS)).byId.clear()],
     [1, () => cluster.intercept('Fetch', () => undefined)],
   ]
   const weighted = actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))

@@ -173,7 +173,7 @@ describe('reading', () => {
       name: 'OffsetOutOfRangeError',
       offset: 20,
     })
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('ends at once where there is nothing', async () => {
@@ -192,7 +192,7 @@ describe('reading', () => {
       fill(cluster, 20, 1)
       const values = await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
       expect(values.toSorted()).toEqual([...numbers(0, 20), ...numbers(0, 20)].toSorted())
-      await consumer.close()
+      await cluster.until(consumer.close())
     },
   )
 
@@ -205,7 +205,7 @@ describe('reading', () => {
     await cluster.advance(5_000)
     cluster.partition('flights').append(batchOf(['b']))
     expect(await cluster.until(next)).toEqual(['a', 'b'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it.each([
@@ -230,7 +230,7 @@ describe('reading', () => {
     await cluster.rest()
     cluster.partition('flights').append(batchOf(['late']))
     expect(await cluster.until(next)).toEqual(['late'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it.each([[{ offset: 17 }], [{ timestamp: 17 }]])('stops before %j', async (until) => {
@@ -260,7 +260,7 @@ describe('reading', () => {
     })
     const next = take(consumer.read('flights', { from: { timestamp: 2000 } }).messages(), 1)
     expect(await cluster.until(next, 5_000)).toEqual(['new'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('passes over the markers of transactions', async () => {
@@ -297,7 +297,7 @@ describe('reading', () => {
     cluster.topics.get('flights')!.partitions.push(added)
     added.append(batchOf(['new']))
     expect(await cluster.until(next)).toEqual(['new'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it.each([
@@ -453,7 +453,7 @@ describe('iteration', () => {
     const before = cluster.requests('Fetch').length
     await cluster.advance(5_000)
     expect(cluster.requests('Fetch').length).toBe(before)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('asks brokers for nothing when the loop was left before the partitions were known', async () => {
@@ -465,7 +465,7 @@ describe('iteration', () => {
     expect(await cluster.until(next)).toMatchObject({ done: true })
     await cluster.advance(5_000)
     expect(cluster.requests('Fetch')).toEqual([])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('keeps no connection or listener for a reader that has come to its end, or whose loop was left', async () => {
@@ -496,7 +496,7 @@ describe('iteration', () => {
     await reader.messages().return!()
     cluster.intercept('Fetch', () => undefined)
     expect(await cluster.until(next)).toEqual(['0'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('answers requests for more in the order in which they were made', async () => {
@@ -508,7 +508,7 @@ describe('iteration', () => {
     expect((await cluster.until(nexts)).map(({ value }) => (value as Message<null, Buffer>).offset)).toEqual([
       0, 1, 2,
     ])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('lets other work go on in between', async () => {
@@ -538,7 +538,7 @@ describe('iteration', () => {
       await (what === 'reader' ? reader : consumer).close()
       expect(await cluster.until(iterator.next())).toEqual({ done: true, value: undefined })
       expect(() => reader.seek(0, 'end')).toThrow('the reader is closed')
-      await consumer.close()
+      await cluster.until(consumer.close())
       // What the fake brokers had parked.
       await cluster.advance(2_000)
       expect(cluster.world.pendingTimers).toBe(0)
@@ -555,7 +555,7 @@ describe('iteration', () => {
       await cluster.advance(100)
       await (what === 'reader' ? reader : consumer).close()
       expect(await cluster.until(reading, 100)).toEqual([])
-      await consumer.close()
+      await cluster.until(consumer.close())
     },
   )
 
@@ -571,7 +571,7 @@ describe('iteration', () => {
     controller.abort('enough')
     await cluster.rest()
     await rejected
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 })
 
@@ -631,7 +631,7 @@ describe('seek, pause, position and lag', () => {
     fill(cluster, 20)
     reader.seek(0, { offset: 13 })
     expect(await cluster.until(next)).toEqual(['13'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a seek waits for no answer to what was asked before', async () => {
@@ -643,7 +643,7 @@ describe('seek, pause, position and lag', () => {
     await cluster.advance(1_000)
     reader.seek(0, { offset: 13 })
     expect(await cluster.until(next, 100)).toEqual(['13'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a seek ends the lookup of another position, and its failure', async () => {
@@ -658,7 +658,7 @@ describe('seek, pause, position and lag', () => {
     fill(cluster, 10)
     expect(await cluster.until(next)).toEqual(numbers(9, 20))
     expect(await cluster.until(take(reader.messages(), 1))).toEqual(['0'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a paused partition delivers nothing and occupies no memory; resumed, it misses nothing', async () => {
@@ -675,12 +675,13 @@ describe('seek, pause, position and lag', () => {
     expect([reader.isPaused(0), reader.isPaused(1), reader.prefetchedBytes]).toEqual([true, false, 0])
     reader.resume()
     expect(await cluster.until(next)).toEqual(numbers(0, 30))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('partitions that are resumed together are fetched together', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 4 })
     cluster.nativeWire = NATIVE_WIRE_VERSION
+    cluster.hasFetchSessions = false
     const reader = consumer.read('flights', { from: 'beginning' })
     const next = take(reader.messages(), 1)
     await cluster.advance(100)
@@ -691,7 +692,7 @@ describe('seek, pause, position and lag', () => {
     expect(cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions.length)).toEqual([4, 4])
     fill(cluster, 10)
     expect(await cluster.until(next)).toEqual(['0'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a pause before the partitions are known holds for all of them', async () => {
@@ -704,7 +705,7 @@ describe('seek, pause, position and lag', () => {
     expect([reader.isPaused(1), reader.position(1)]).toEqual([true, 0])
     reader.resume()
     expect(await cluster.until(next)).toEqual(numbers(0, 10))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a pause while an error is still to be told leaves the partition readable', async () => {
@@ -719,7 +720,7 @@ describe('seek, pause, position and lag', () => {
     cluster.partition('flights').logStartOffset = 0
     reader.resume()
     expect(await cluster.until(take(reader.messages(), 19))).toEqual(numbers(1, 20))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a pause in the middle of a batch keeps the position', async () => {
@@ -749,7 +750,7 @@ describe('seek, pause, position and lag', () => {
       { topic: 'flights', partition: 1 },
     ])
     expect(() => reader.position(2)).toThrow('does not read flights-2')
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 })
 
@@ -785,7 +786,7 @@ describe('memory', () => {
       cluster.partition('flights', Number(value)).append(batchOf([value]))
       expect(await cluster.until(next, 10)).toEqual([value])
     }
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('is shared by all leaders from the first fetch on', async () => {
@@ -796,7 +797,7 @@ describe('memory', () => {
     await cluster.advance(10)
     cluster.partition('flights', 19).append(batchOf(['x']))
     expect(await cluster.until(next, 10)).toEqual(['x'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('has room for the next answer while one is read, however many leaders are at rest', async () => {
@@ -816,7 +817,7 @@ describe('memory', () => {
     await cluster.until(iterator.next())
     await cluster.rest()
     expect(reader.prefetchedBytes).toBeGreaterThan(1024 * 1024)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('is given to all partitions in turn', async () => {
@@ -836,7 +837,7 @@ describe('memory', () => {
     }
     await cluster.until(read())
     expect(seen.size).toBe(4)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('is given to all partitions in turn when some are fetched apart from the others, too', async () => {
@@ -867,7 +868,7 @@ describe('memory', () => {
     for (let count = 0; count < 40; count++)
       seen.add((await cluster.until(iterator.next())).value.partition as number)
     expect(seen.size).toBe(4)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('a batch larger than all limits is delivered', async () => {
@@ -924,7 +925,7 @@ describe('failures', () => {
     expect(await cluster.until(next)).toEqual(['20'])
     const epochs = cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions[0]!.currentLeaderEpoch)
     expect(epochs.at(-1)).toBe(1)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a leader to hear that it was replaced keep a reader from what is new for seconds, not for ever', async () => {
@@ -962,7 +963,7 @@ describe('failures', () => {
     cluster.moveLeader('flights', 0, 2)
     cluster.partition('flights').append(batchOf(['10']))
     expect(await cluster.until(next, 100)).toEqual(['10'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('are tried again as soon as there is a leader, however long there was none', async () => {
@@ -976,7 +977,7 @@ describe('failures', () => {
     cluster.partition('flights').append(batchOf(['10']))
     cluster.moveLeader('flights', 0, 1)
     expect(await cluster.until(next, 100)).toEqual(['10'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a connection lose and repeat nothing', async () => {
@@ -1012,7 +1013,7 @@ describe('failures', () => {
     await failOnce()
     fill(cluster, 10)
     expect(await cluster.until(values)).toEqual(['0'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('that last are reported after what came before them, and reading can be tried again', async () => {
@@ -1030,7 +1031,7 @@ describe('failures', () => {
     cluster.intercept('Fetch', () => undefined)
     cluster.partition('flights').append(batchOf(['10']))
     expect(await cluster.until(take(reader.messages(), 1))).toEqual(['10'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it.each([
@@ -1051,7 +1052,7 @@ describe('failures', () => {
       cluster.partition('flights').append(batchOf(['20']))
       expect(await read).toEqual([String(next)])
     }
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of an offset that is gone lose nothing that was fetched before', async () => {
@@ -1065,7 +1066,7 @@ describe('failures', () => {
     log.append(batchOf(numbers(35, 40)))
     await cluster.advance(1_000)
     expect(await cluster.until(take(reader.messages(), 34))).toEqual([...numbers(1, 30), ...numbers(35, 40)])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of an offset that is gone never lead back, even if the next leader has kept older records', async () => {
@@ -1079,7 +1080,7 @@ describe('failures', () => {
     cluster.intercept('Fetch', () => (fetches++ === 0 ? undefined : keepOlder()))
     cluster.intercept('ListOffsets', keepOlder)
     expect(await cluster.until(take(reader.messages(), 1))).toEqual(['10'])
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it("of a beginning that moves while it is looked up are nobody's concern", async () => {
@@ -1158,7 +1159,7 @@ describe('failures', () => {
     await cluster.advance(1_000)
     for (let round = 0; round < 2; round++)
       await expect(cluster.until(take(reader.messages(), 1))).rejects.toMatchObject({ offset: 1 })
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a checksum can be overlooked', async () => {
@@ -1187,7 +1188,7 @@ describe('failures', () => {
     await expect(cluster.until(all(consumer.read('flights', { from: 'beginning' })))).rejects.toThrow(
       'holds no whole batch',
     )
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a batch that was cut off behind another partition are none: it comes whole later', async () => {
@@ -1227,7 +1228,7 @@ describe('failures', () => {
     }))
     const batches = consumer.read('flights', { from: 'beginning', until: 'end' }).batches()
     expect((await cluster.until(batches.next())).value).toMatchObject({ endOffset: 10, highWatermark: 10 })
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a topic that does not exist, or is deleted, end reading', async () => {
@@ -1239,7 +1240,7 @@ describe('failures', () => {
     await cluster.until(take(iterator, 10))
     cluster.topics.delete('flights')
     await expect(cluster.until(iterator.next())).rejects.toThrow('the topic was deleted')
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it.each([
@@ -1260,7 +1261,7 @@ describe('failures', () => {
     cluster.createTopic('new', 1)
     for (const value of numbers(0, 10)) cluster.partition('new').append(batchOf([value]))
     expect(await cluster.until(reading)).toEqual(numbers(first, first + 3))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('to wait for a topic end with the reader, and with its signal', async () => {
@@ -1277,7 +1278,7 @@ describe('failures', () => {
       { status: 'fulfilled', value: { done: true } },
       { status: 'rejected', reason: { message: 'enough' } },
     ])
-    await consumer.close()
+    await cluster.until(consumer.close())
     await cluster.advance(2_000)
     expect(cluster.world.pendingTimers).toBeLessThan(5)
   })
@@ -1325,7 +1326,7 @@ describe('failures', () => {
     await cluster.advance(1_000)
     cluster.moveLeader('flights', 3, 1)
     expect(await cluster.until(next, 5_000)).toEqual(numbers(0, 10))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a leader to tell the end of one partition hold up no other', async () => {
@@ -1351,7 +1352,7 @@ describe('failures', () => {
     isBehind = false
     fill(cluster, 10, 1)
     expect(await cluster.until(late, 5_000)).toEqual(numbers(0, 10))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('to find the start of one partition are none of the others', async () => {
@@ -1377,7 +1378,7 @@ describe('failures', () => {
     await cluster.advance(1_000)
     reader.resume([1])
     await expect(next).rejects.toThrow('list offsets of flights-1')
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of metadata that lacks the topic for a moment end no reading, however long fetches have failed', async () => {
@@ -1392,7 +1393,7 @@ describe('failures', () => {
     cluster.intercept('Fetch', () => undefined)
     fill(cluster, 10)
     expect(await cluster.until(next)).toEqual(numbers(0, 10))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of metadata that lacks the topic for a moment make no answer unreadable', async () => {
@@ -1411,7 +1412,7 @@ describe('failures', () => {
     cluster.topics.set('flights', topic)
     fill(cluster, 10, 1)
     expect(await cluster.until(next)).toEqual(numbers(0, 10))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a topic that was replaced by another of the same name end reading', async () => {
@@ -1421,7 +1422,7 @@ describe('failures', () => {
     await cluster.until(take(iterator, 10))
     cluster.createTopic('flights')
     await expect(cluster.until(iterator.next())).rejects.toMatchObject({ code: 'INCONSISTENT_TOPIC_ID' })
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a history that the leader does not share are a position that is gone', async () => {
@@ -1431,7 +1432,7 @@ describe('failures', () => {
     await cluster.until(take(iterator, 10))
     cluster.intercept('Fetch', ({ topics: [asked] }) => parted(asked!, 5, 5))
     await expect(cluster.until(iterator.next())).rejects.toBeInstanceOf(OffsetOutOfRangeError)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it.each(['earliest', 'latest'] as const)(
@@ -1451,7 +1452,7 @@ describe('failures', () => {
         return parted(asked!, 20, 40)
       })
       expect(await cluster.until(take(iterator, 20))).toEqual(numbers(120, 140))
-      await consumer.close()
+      await cluster.until(consumer.close())
     },
   )
 
@@ -1467,7 +1468,7 @@ describe('failures', () => {
     await cluster.until(take(reader.messages(), 1))
     await cluster.advance(100)
     expect(reader.prefetchedBytes).toBe(0)
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a history that parts again before anything new was read are passed from there', async () => {
@@ -1499,7 +1500,7 @@ describe('failures', () => {
     for (const values of [numbers(120, 130), numbers(130, 140)]) log.append(batchOf(values))
     isCutAgain.resolve()
     expect(await cluster.until(next)).toEqual(numbers(120, 140))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a history that parted during a pause are found, and found again until somebody seeks', async () => {
@@ -1522,7 +1523,7 @@ describe('failures', () => {
     await expect(next()).rejects.toBeInstanceOf(OffsetOutOfRangeError)
     reader.seek(0, { offset: 20 })
     expect(await cluster.until(take(reader.messages(), 20))).toEqual(numbers(120, 140))
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('that waiting cannot cure are reported at once', async () => {
@@ -1544,7 +1545,7 @@ describe('failures', () => {
     await expect(
       cluster.until(all(consumer.read('flights', { from: 'beginning' })), 100),
     ).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
-    await consumer.close()
+    await cluster.until(consumer.close())
   })
 
   it('of a partition that the topic lacks are named before anything is read', async () => {

@@ -90,8 +90,8 @@ export const clusterMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/fetch/fetch-request.ts',
-        find: 'lastFetchedEpoch: supportsDivergingEpoch ? cursor.lastFetchedEpoch : NO_LEADER_EPOCH,',
-        replace: 'lastFetchedEpoch: NO_LEADER_EPOCH,',
+        find: '    lastFetchedEpoch,\n',
+        replace: '    lastFetchedEpoch: NO_LEADER_EPOCH,\n',
       },
     ],
   },

@@ -1,5 +1,5 @@
 /** How a fake broker answers when no test intervenes: as a well-behaved broker would, without disks and replicas. */
-import { NO_TIMESTAMP, nodeId, offset, timestampMs } from '@millrace/base'
+import { NO_TIMESTAMP, nodeId, offset, timestampMs, ZERO_UUID } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import type { HandlerResponse, RequestContext } from '@millrace/net'
 import { advertisedVersions, apis, ErrorCode, NO_RESPONSE } from '@millrace/protocol'
@@ -123,7 +123,7 @@ function fetch(cluster: FakeCluster, brokerId: number, body: RequestOf<'Fetch'>)
     ({ errorCode, records, divergingEpoch }) =>
       errorCode !== 0 || divergingEpoch !== undefined || (records?.length ?? 0) > 0,
   )
-  if (isReady) return Promise.resolve(now)
+  if (isReady || body.minBytes === 0) return Promise.resolve(now)
   return new Promise((resolve) => {
     const answer = (): void => resolve(fetchNow(cluster, brokerId, body))
     cluster.world.timers.after(body.maxWaitMs, answer)
@@ -230,10 +230,8 @@ function topicOf(
   cluster: FakeCluster,
   { topic, topicId }: { topic: string; topicId: Uuid },
 ): FakeTopic | undefined {
-  return (
-    cluster.topics.get(topic) ??
-    [...cluster.topics.values()].find((candidate) => candidate.topicId === topicId)
-  )
+  if (topicId === ZERO_UUID) return cluster.topics.get(topic)
+  return [...cluster.topics.values()].find((candidate) => candidate.topicId === topicId)
 }
 
 function routeError(partition: FakePartition | undefined, brokerId: number): number {

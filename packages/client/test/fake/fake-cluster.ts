@@ -2,7 +2,7 @@
  * Brokers inside a test, reached over the loopback network and served by `net`'s server, so that clients run unchanged
  * against them in virtual time. Tests script what goes wrong with `intercept`.
  */
-import { leaderEpoch, nodeId, randomUuid, seededRng } from '@millrace/base'
+import { getOrInsert, leaderEpoch, nodeId, randomUuid, seededRng } from '@millrace/base'
 import type { ClientEnv, Endpoint, Uuid } from '@millrace/base'
 import { Server } from '@millrace/net'
 import type { HandlerResponse, ConnectedContext } from '@millrace/net'
@@ -11,6 +11,7 @@ import { LoopbackNet } from '../../../net/test/virtual/loopback-net.ts'
 import { VirtualWorld } from '../../../net/test/virtual/world.ts'
 import { answerRequest } from './fake-broker.ts'
 import { FakePartition } from './fake-partition.ts'
+import { FakeSessions } from './fake-sessions.ts'
 
 export interface FakeTopic {
   readonly name: string
@@ -39,12 +40,15 @@ export class FakeCluster {
   readonly env: ClientEnv
   /** What ApiVersions says; 0: Kafka's wire only. */
   nativeWire = 0
+  /** Whether brokers create fetch sessions. An interceptor of Fetch sees all partitions of a session, and `seen` the request. */
+  hasFetchSessions = true
   autoCreatePartitions = 0
   logAppendTime = -1
   nextProducerId = 4000
   /** The rack of all brokers. */
   rack: string | null = null
   readonly #brokers = new Map<number, { readonly endpoint: Endpoint; readonly server: Server }>()
+  readonly #sessions = new Map<number, FakeSessions>()
   readonly #fenced = new Set<number>()
   readonly #interceptors = new Map<ApiName, Interceptor<ApiName>>()
   readonly #rng = seededRng(7)
@@ -87,6 +91,10 @@ export class FakeCluster {
   /** Open ones. */
   connectionsOf(id: number): number {
     return this.#brokers.get(id)!.server.connectionCount
+  }
+
+  sessionsOf(id: number): FakeSessions {
+    return getOrInsert(this.#sessions, id, () => new FakeSessions())
   }
 
   /** Its connections break and nobody listens any more; metadata goes on to name it. */
@@ -170,6 +178,18 @@ export class FakeCluster {
     context: ConnectedContext,
   ): HandlerResponse | Promise<HandlerResponse> {
     this.seen.push({ brokerId, request: structuredCopy(request) })
+    if (request.api !== 'Fetch') return this.#respond(brokerId, request, context)
+    const fetch = this.sessionsOf(brokerId).begin(request.body, this.hasFetchSessions)
+    if (typeof fetch === 'number') return { errorCode: fetch, responses: [] }
+    const response = this.#respond(brokerId, { ...request, body: fetch.request }, context)
+    return response instanceof Promise ? response.then(fetch.toResponse) : fetch.toResponse(response)
+  }
+
+  #respond(
+    brokerId: number,
+    request: DecodedRequest,
+    context: ConnectedContext,
+  ): HandlerResponse | Promise<HandlerResponse> {
     const intervention = this.#interceptors.get(request.api)?.(request.body, brokerId, context)
     if (intervention === 'ignore') return new Promise(() => undefined)
     if (intervention === 'drop') {

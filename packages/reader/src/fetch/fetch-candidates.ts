@@ -3,7 +3,7 @@
  * A cursor reports its own changes, and only those cursors are sorted again. So the work for a batch or a response does not grow
  * with the number of partitions. All cursors are sorted again only when the metadata has changed.
  *
- * Invariant: after `update`, a cursor that can be fetched is in the set of exactly one broker.
+ * Invariant: after `update`, a cursor that can be fetched is in the set of exactly one broker, unless a `FetchSlot` holds it.
  */
 import { DueHeap, getOrInsert, NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { Endpoint } from '@millrace/base'
@@ -32,6 +32,10 @@ interface Backoff {
 
 const UNKNOWN_LEADER = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH, shardPort: 0 }
 const PORT_COUNT = 65_536
+
+export function createFetchableSet(endpoint: Endpoint): FetchableSet {
+  return { endpoint, cursors: new Set(), newcomers: new Set(), behind: new Set() }
+}
 
 export class FetchCandidates {
   /** By address. A broker without candidates is removed by `update`. */
@@ -74,6 +78,7 @@ export class FetchCandidates {
     const lookups = []
     // A cursor that changes while it is sorted is added again, and this loop then visits it a second time.
     for (const cursor of changed) {
+      cursor.holder?.onChanged(cursor)
       changed.delete(cursor)
       this.take(cursor)
       if (!cursor.isRemoved) this.#addIfFetchable(cursor, nowMs)
@@ -151,12 +156,7 @@ export class FetchCandidates {
   }
 
   #brokerAt(endpoint: Endpoint): FetchableSet {
-    return getOrInsert(this.byBroker, formatEndpoint(endpoint), () => ({
-      endpoint,
-      cursors: new Set(),
-      newcomers: new Set(),
-      behind: new Set(),
-    }))
+    return getOrInsert(this.byBroker, formatEndpoint(endpoint), () => createFetchableSet(endpoint))
   }
 
   #updateBackoff(cursor: PartitionCursor, nowMs: number): void {

@@ -15,8 +15,8 @@ import { CorruptBatchError, OffsetOutOfRangeError } from '../errors.ts'
 import { AbortedTransactions } from '@millrace/record'
 import type { ResponseMemory } from './response-memory.ts'
 import type { FetchStatus } from './fetch-status.ts'
-import { FetchResponseIndex, readableEnd, scanWholeBatches } from './fetch-request.ts'
-import type { FetchedPartition, FetchTarget } from './fetch-request.ts'
+import { firstWithRecords, readableEnd, scanWholeBatches } from './fetch-request.ts'
+import type { FetchedPartition, FetchResult, FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
 import { RepairWait } from './repair-wait.ts'
@@ -75,25 +75,20 @@ export class FetchOutcomes {
     this.#retryOrFail(cursor, error)
   }
 
-  onResponse(
-    targets: readonly FetchTarget[],
-    response: ResponseOf<'Fetch'>,
-    responses: FetchResponseIndex,
-    memory: ResponseMemory,
-  ): void {
+  onResponse(response: ResponseOf<'Fetch'>, result: FetchResult, memory: ResponseMemory): void {
     this.#cluster.metadata.addBrokers(response.nodeEndpoints)
     this.#fetchStatus.onResponse(this.#options.rack)
-    for (const { cursor, generation } of targets) {
+    const first = firstWithRecords(result)
+    for (const [{ cursor, generation }, partitionData] of result) {
       // A seek or a pause has made this response obsolete.
       if (cursor.generation !== generation) continue
-      const partitionData = responses.responseFor(cursor)
       if (response.errorCode !== ErrorCode.NONE) this.#onError(cursor, response.errorCode)
       // A client over its quota gets a response without partitions. That is not an error (KIP-219).
       else if (response.responses.length === 0 && response.throttleTimeMs > 0)
         cursor.retryAtMs = this.#env.clock.monoMs() + response.throttleTimeMs
       else if (partitionData === undefined) this.#onError(cursor, ErrorCode.UNKNOWN_SERVER_ERROR)
       else if (partitionData.errorCode === ErrorCode.NONE)
-        this.#onRecords(cursor, partitionData, partitionData === responses.firstWithRecords, memory)
+        this.#onRecords(cursor, partitionData, partitionData === first, memory)
       else this.#onPartitionError(cursor, partitionData)
     }
     this.#onArrival()

@@ -1,9 +1,8 @@
-/** Builds the Fetch request for one leader's partitions, and indexes the response by partition. Does no I/O. */
-import { getOrInsert, NO_LEADER_EPOCH, offset, ZERO_UUID } from '@millrace/base'
-import type { LeaderEpoch } from '@millrace/base'
-import { isolationLevelId } from '@millrace/client'
+/** Derives the fields of a Fetch request from a reader's options and cursors, and reads those of a response. Does no I/O. */
+import { NO_LEADER_EPOCH, offset, ZERO_UUID } from '@millrace/base'
+import type { LeaderEpoch, Offset, Uuid } from '@millrace/base'
 import type { MetadataCache } from '@millrace/client'
-import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
 import {
   batchSizeAt,
   isLegacyMessage,
@@ -14,9 +13,9 @@ import {
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 
-type FetchLimits = Pick<
+export type FetchLimits = Pick<
   ResolvedConsumerOptions,
-  'minBytes' | 'maxWaitMs' | 'partitionMaxBytes' | 'isolationLevel' | 'rack'
+  'minBytes' | 'maxBytes' | 'maxWaitMs' | 'partitionMaxBytes' | 'isolationLevel' | 'rack'
 >
 export type FetchedPartition = ResponseOf<'Fetch'>['responses'][number]['partitions'][number]
 
@@ -24,18 +23,21 @@ export type FetchedPartition = ResponseOf<'Fetch'>['responses'][number]['partiti
 export interface FetchTarget {
   readonly cursor: PartitionCursor
   readonly generation: number
+  /** The id of the topic that the cursor's offsets belonged to at that time; zero if the cluster reports no ids. */
+  readonly topicId: Uuid
 }
 
-/** The last version that identifies topics by name. */
-const TOPIC_NAME_VERSION_MAX = 12
-/** The first version in which the response has `divergingEpoch`. */
-const DIVERGING_EPOCH_VERSION = 12
-
-export interface VersionedFetch {
-  /** Undefined selects the highest version that both sides support. */
-  readonly version: number | undefined
-  readonly body: RequestInputOf<'Fetch'>
+/** What to fetch from one partition. */
+export interface PartitionFetch {
+  readonly partition: number
+  readonly currentLeaderEpoch: LeaderEpoch
+  readonly fetchOffset: Offset
+  readonly lastFetchedEpoch: LeaderEpoch
+  readonly partitionMaxBytes: number
 }
+
+/** What a response says about each partition, in the response's order. Undefined if a partition is missing without a reason. */
+export type FetchResult = ReadonlyMap<FetchTarget, FetchedPartition | undefined>
 
 const BLOCKED_WAIT_MS_MIN = 5
 
@@ -48,7 +50,7 @@ const BLOCKED_WAIT_MS_MIN = 5
  */
 export function currentFetchLimits(
   options: FetchLimits,
-  targets: readonly FetchTarget[],
+  { isAtFollower, avoidsFollower }: { readonly isAtFollower: boolean; readonly avoidsFollower: boolean },
   blocked: Iterable<PartitionCursor>,
   nowMs: number,
 ): FetchLimits {
@@ -58,70 +60,34 @@ export function currentFetchLimits(
       maxWaitMs = Math.min(maxWaitMs, Math.max(BLOCKED_WAIT_MS_MIN, Math.floor(nowMs - blockedSinceMs)))
   // If a follower has recently failed, omit the rack so that the leader doesn't redirect the consumer to that follower again.
   // Keep the rack if this fetch goes to a follower, because followers require it.
-  const needsLeader =
-    targets.some(({ cursor }) => cursor.readReplica.isAvoided(nowMs)) &&
-    !targets.some(({ cursor }) => cursor.readReplica.isFollower)
-  return { ...options, maxWaitMs, rack: needsLeader ? '' : options.rack }
+  return { ...options, maxWaitMs, rack: avoidsFollower && !isAtFollower ? '' : options.rack }
 }
 
-/** @param maxBytes limits the whole response @param versionMax the broker's highest Fetch version */
-export function buildFetchRequest(
-  targets: readonly FetchTarget[],
+export function partitionFetchOf(
+  { topic, partition, fetchOffset, lastFetchedEpoch, fetchBytesMax }: PartitionCursor,
   metadata: MetadataCache,
-  limits: FetchLimits,
-  maxBytes: number,
-  versionMax: number,
-): VersionedFetch {
-  const byTopic = Map.groupBy(targets, ({ cursor }) => cursor.topic)
-  // Kafka 3.1 to 3.9 accept Fetch versions with topic ids. But their topics have no ids while
-  // inter.broker.protocol.version is old.
-  const haveIds = [...byTopic.keys()].every(
-    (topic) => (metadata.topic(topic)?.topicId ?? ZERO_UUID) !== ZERO_UUID,
-  )
-  const version = haveIds ? undefined : Math.min(versionMax, TOPIC_NAME_VERSION_MAX)
-  const supportsDivergingEpoch = versionMax >= DIVERGING_EPOCH_VERSION
-  const body = {
-    maxWaitMs: limits.maxWaitMs,
-    minBytes: limits.minBytes,
-    maxBytes,
-    isolationLevel: isolationLevelId(limits.isolationLevel),
-    rackId: limits.rack,
-    topics: [...byTopic].map(([topic, ofTopic]) => ({
-      topic,
-      // Prefer the cursor's id, because the topic may have been recreated since these partitions were chosen.
-      topicId: ofTopic[0]!.cursor.topicId ?? metadata.topic(topic)?.topicId,
-      partitions: ofTopic.map(({ cursor }) => ({
-        partition: cursor.partition,
-        currentLeaderEpoch: metadata.partition(topic, cursor.partition)?.leaderEpoch ?? NO_LEADER_EPOCH,
-        fetchOffset: offset(cursor.fetchOffset),
-        lastFetchedEpoch: supportsDivergingEpoch ? cursor.lastFetchedEpoch : NO_LEADER_EPOCH,
-        partitionMaxBytes: Math.min(limits.partitionMaxBytes, cursor.fetchBytesMax, maxBytes),
-      })),
-    })),
+  { partitionMaxBytes, maxBytes }: FetchLimits,
+): PartitionFetch {
+  return {
+    partition,
+    currentLeaderEpoch: metadata.partition(topic, partition)?.leaderEpoch ?? NO_LEADER_EPOCH,
+    fetchOffset: offset(fetchOffset),
+    lastFetchedEpoch,
+    // The limit of the one response is left out, because each change of this field has to be sent to a fetch session.
+    partitionMaxBytes: Math.min(partitionMaxBytes, fetchBytesMax, maxBytes),
   }
-  return { version, body }
 }
 
-/** Looks up responses by topic and partition, whether the version identifies topics by name or by id. */
-export class FetchResponseIndex {
-  readonly #responses = new Map<string | undefined, Map<number, FetchedPartition>>()
-  /** The first partition with records. Its first batch is always whole, however large. */
-  readonly firstWithRecords: FetchedPartition | undefined
+export function fetchTargetOf(cursor: PartitionCursor, metadata: MetadataCache): FetchTarget {
+  const currentId = metadata.topic(cursor.topic)?.topicId ?? ZERO_UUID
+  const topicId = currentId === ZERO_UUID ? currentId : (cursor.topicId ?? currentId)
+  return { cursor, generation: cursor.generation, topicId }
+}
 
-  /** @param request maps topic ids to names, even if the metadata has changed since */
-  constructor(request: RequestInputOf<'Fetch'>, response: ResponseOf<'Fetch'>) {
-    const names = new Map(request.topics.map(({ topic, topicId }) => [topicId, topic]))
-    for (const { topic, topicId, partitions } of response.responses) {
-      const name = topic === '' ? names.get(topicId) : topic
-      const ofTopic = getOrInsert(this.#responses, name, () => new Map())
-      for (const partitionData of partitions) ofTopic.set(partitionData.partitionIndex, partitionData)
-      this.firstWithRecords ??= partitions.find(({ records }) => (records?.length ?? 0) > 0)
-    }
-  }
-
-  responseFor({ topic, partition }: PartitionCursor): FetchedPartition | undefined {
-    return this.#responses.get(topic)?.get(partition)
-  }
+/** The first partition with records. Its first batch is always whole, however large. */
+export function firstWithRecords(result: FetchResult): FetchedPartition | undefined {
+  for (const partitionData of result.values()) if (partitionData?.records?.length) return partitionData
+  return undefined
 }
 
 /** The offset after the last record that a reader may see. */

@@ -6,23 +6,27 @@
  * Invariant: queue and reserved memory together exceed `prefetchBytes` by at most one batch per request in flight.
  */
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
-import { versionOf } from '@millrace/client'
+import { isolationLevelId } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
 import { ResponseMemory } from './response-memory.ts'
-import { currentFetchLimits, FetchResponseIndex, buildFetchRequest } from './fetch-request.ts'
+import { currentFetchLimits, fetchTargetOf, firstWithRecords } from './fetch-request.ts'
 import type { FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
 import { StartLookups } from './start-lookups.ts'
 import type { FetcherOptions } from './fetcher-options.ts'
-import { FetchCandidates, type FetchableSet } from './fetch-candidates.ts'
+import { createFetchableSet, FetchCandidates, type FetchableSet } from './fetch-candidates.ts'
 import { FetchOutcomes } from './fetch-outcomes.ts'
+import { FetchSlot } from './fetch-slot.ts'
+import { FetchSlots } from './fetch-slots.ts'
 
 interface LeaderFetch {
   readonly endpoint: Endpoint
   readonly requests: LeaderRequests
+  readonly slot: FetchSlot
+  /** The partitions that the slot does not hold yet. */
   readonly targets: FetchTarget[]
   /**
    * Marks a fetch that leaves out some of the leader's fetchable partitions. It does not long-poll, because those may need the
@@ -34,6 +38,7 @@ interface LeaderFetch {
 }
 
 interface LeaderGroup {
+  readonly key: string
   readonly fetchable: FetchableSet
   readonly requests: LeaderRequests
 }
@@ -64,8 +69,8 @@ const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
 const BRIEF_WAIT_MS = 25
 
 /**
- * Without fetch sessions, a request and its response cost time for each partition that they name, even if it brings no records.
- * So a reader with more partitions than this at one leader works off a backlog with requests for at most this many of them.
+ * A fetch costs time for each of its partitions, even if it brings no records. Apache Kafka reads them all even in a fetch session.
+ * So, unless it has a session with Millrace, a reader with more partitions than this at one leader works off a backlog with requests for at most this many of them.
  */
 const BACKLOG_PARTITIONS_MAX = 256
 /** During such a backlog, the pause between two requests for all partitions lasts this long for each partition. */
@@ -86,6 +91,7 @@ export class Fetcher {
   readonly #queue: PrefetchQueue
   readonly #lane: string
   readonly #candidates: FetchCandidates
+  readonly #slots: FetchSlots
   readonly #onArrival: () => void
   readonly #policy: Pick<FetcherOptions, 'onOtherTopic' | 'onFetch' | 'discoverPartitions' | 'onStartFound'>
   readonly #outcomes: FetchOutcomes
@@ -112,6 +118,7 @@ export class Fetcher {
     this.#queue = queue
     this.#lane = lane
     this.#candidates = new FetchCandidates(given, this.#outcomes)
+    this.#slots = new FetchSlots(options)
     this.#onArrival = onArrival
     this.#startLookups = new StartLookups({
       cluster,
@@ -142,11 +149,13 @@ export class Fetcher {
     this.#maybeDisconnect()
   }
 
-  stop(): void {
+  /** Stops at once. @returns resolves when the brokers have been told to free the fetch sessions; never rejects */
+  stop(): Promise<void> {
     this.#isActive = false
     this.#stopping.abort()
     if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
     this.#cluster.closeLane(this.#lane)
+    return this.#slots.closeSessions(this.#cluster)
   }
 
   /** Resolves pending seeks and starts to offsets even while the application isn't iterating, so that a group can commit them. */
@@ -175,6 +184,7 @@ export class Fetcher {
   fetchStarvedPartitions(): void {
     if (!this.#isActive || this.#responseBytesMax() > 0) return
     const nowMs = this.#env.clock.monoMs()
+    this.#slots.releaseIdle()
     const groups = this.#listLeaderGroups(nowMs)
     for (const group of groups) {
       const starved = [...group.fetchable.cursors].filter((cursor) => cursor.fetchOffset === cursor.position)
@@ -217,13 +227,19 @@ export class Fetcher {
   /** Starts the offset lookups that are due, and returns the leaders that have partitions to fetch. */
   #listLeaderGroups(nowMs: number): LeaderGroup[] {
     const { byBroker } = this.#candidates
+    this.#slots.consolidate(nowMs)
     this.#lookUpStartOffsets(this.#candidates.update(nowMs))
+    const waiting = this.#slots.listWaiting()
     const groups = []
     for (const [key, fetchable] of byBroker)
-      if (fetchable.cursors.size > 0)
-        groups.push({ fetchable, requests: this.#getOrCreateLeaderRequests(key) })
+      if (fetchable.cursors.size > 0 && !waiting.has(key))
+        groups.push({ key, fetchable, requests: this.#getOrCreateLeaderRequests(key) })
+    for (const [key, endpoint] of waiting) {
+      const fetchable = byBroker.get(key) ?? createFetchableSet(endpoint)
+      groups.push({ key, fetchable, requests: this.#getOrCreateLeaderRequests(key) })
+    }
     for (const [key, { lookups, inFlight }] of this.#leaders) {
-      if (lookups + inFlight === 0 && !byBroker.has(key)) this.#leaders.delete(key)
+      if (lookups + inFlight === 0 && !byBroker.has(key) && !waiting.has(key)) this.#leaders.delete(key)
     }
     // Order the leaders by least recent fetch, so that none starves when memory is short.
     return groups.sort((one, other) => one.requests.lastTurn - other.requests.lastTurn)
@@ -244,12 +260,15 @@ export class Fetcher {
     const { requests, fetchable } = group
     if (!this.#hasFreeSlot(requests) || maxBytes === 0) return this.#maybeFetchExtra(group, maxBytes)
     const { cursors, behind } = fetchable
-    const isFullFetchDue = nowMs >= requests.fullFetchAtMs
-    const isPartial = cursors.size > BACKLOG_PARTITIONS_MAX && behind.size > 0 && !isFullFetchDue
+    const slot = this.#slots.next(group.key, fetchable.endpoint)
+    const isFullFetchCheap =
+      cursors.size + slot.cursorCount <= BACKLOG_PARTITIONS_MAX ||
+      (slot.sessionSize > 0 && this.#cluster.wire === 'native')
+    const isPartial = !isFullFetchCheap && behind.size > 0 && nowMs < requests.fullFetchAtMs
     const chosen = []
     for (const cursor of isPartial ? behind : cursors)
       if (chosen.push(cursor) === BACKLOG_PARTITIONS_MAX && isPartial) break
-    this.#startFetch(this.#createFetch(group, chosen, { isPartial }), maxBytes)
+    this.#startFetch(this.#createFetch(group, chosen, isPartial ? { isPartial } : { slot }), maxBytes)
   }
 
   /** Fetches newly assigned partitions now, because fetches in flight may hold the connection or memory for `maxWaitMs`. */
@@ -270,7 +289,7 @@ export class Fetcher {
   #createFetch(
     { fetchable, requests }: LeaderGroup,
     cursors: readonly PartitionCursor[],
-    kind: Pick<LeaderFetch, 'isPartial' | 'isExtra'>,
+    kind: Partial<Pick<LeaderFetch, 'isPartial' | 'isExtra' | 'slot'>>,
   ): LeaderFetch {
     const nowMs = this.#env.clock.monoMs()
     for (const cursor of cursors) {
@@ -278,12 +297,13 @@ export class Fetcher {
       cursor.onRetry(nowMs)
       if (!kind.isExtra) cursor.isNewcomer = false
     }
-    const targets = cursors.map((cursor) => ({ cursor, generation: cursor.generation }))
-    return { endpoint: fetchable.endpoint, requests, targets, ...kind }
+    const targets = cursors.map((cursor) => fetchTargetOf(cursor, this.#cluster.metadata))
+    const slot = kind.slot ?? new FetchSlot(this.#options, false)
+    return { endpoint: fetchable.endpoint, requests, targets, ...kind, slot }
   }
 
   #startFetch(group: LeaderFetch, maxBytes: number): void {
-    const { requests, targets, isPartial, isExtra } = group
+    const { requests, slot, targets, isPartial, isExtra } = group
     const isBrief = requests.hasExtraFetch
     const waitMsMax = isPartial ? 0 : isBrief ? BRIEF_WAIT_MS : Infinity
     if (isBrief) requests.brief++
@@ -294,15 +314,16 @@ export class Fetcher {
     if (!isExtra) requests.lastTurn = turn
     // A broker fills a response in request order. Partitions take turns at being first, so that none starves.
     targets.sort((one, other) => one.cursor.lastTurn - other.cursor.lastTurn)
-    targets[0]!.cursor.lastTurn = turn
-    for (const { cursor } of targets) cursor.request = targets
-    this.#reservedBytes += maxBytes
+    if (targets.length > 0) targets[0]!.cursor.lastTurn = turn
     const sentAtMs = this.#env.clock.monoMs()
+    slot.begin(targets, sentAtMs)
+    const { cursorCount } = slot
+    this.#reservedBytes += maxBytes
     void this.#fetch(group, maxBytes, waitMsMax).finally(() => {
-      for (const { cursor } of targets) cursor.onRequestEnd(targets)
+      slot.end()
       requests.inFlight--
-      if (!isPartial && targets.length > BACKLOG_PARTITIONS_MAX)
-        requests.fullFetchAtMs = nextFullFetchAtMs(targets.length, sentAtMs, this.#env.clock.monoMs())
+      if (!isPartial && cursorCount > BACKLOG_PARTITIONS_MAX)
+        requests.fullFetchAtMs = nextFullFetchAtMs(cursorCount, sentAtMs, this.#env.clock.monoMs())
       if (isBrief) requests.brief--
       if (isExtra) requests.hasExtraFetch = false
       this.#reservedBytes -= maxBytes
@@ -338,7 +359,7 @@ export class Fetcher {
 
   /** Never rejects: failures are recorded in the cursors. */
   async #fetch(
-    { endpoint, requests, targets, isPartial, isExtra }: LeaderFetch,
+    { endpoint, requests, slot, targets, isPartial, isExtra }: LeaderFetch,
     maxBytes: number,
     waitMsMax: number,
   ): Promise<void> {
@@ -348,48 +369,48 @@ export class Fetcher {
     try {
       const lane = isExtra && this.#cluster.wire !== 'native' ? this.#extraLane : this.#lane
       const link = await this.#cluster.link(endpoint, { lane, signal })
-      const versionMax = versionOf(link, 'Fetch')
-      const current = currentFetchLimits(
+      const { maxWaitMs, minBytes, isolationLevel, rack } = currentFetchLimits(
         this.#options,
-        targets,
+        slot,
         this.#candidates.maybeBlocked,
         this.#env.clock.monoMs(),
       )
-      const { version, body } = buildFetchRequest(
-        targets,
-        metadata,
-        { ...current, maxWaitMs: Math.min(current.maxWaitMs, waitMsMax) },
+      const { version, fields } = slot.buildRequest(link, metadata)
+      const body = {
+        maxWaitMs: Math.min(maxWaitMs, waitMsMax),
+        minBytes,
         maxBytes,
-        versionMax,
-      )
-      const isFollowerFetch = targets.some(({ cursor }) => cursor.readReplica.isFollower)
+        isolationLevel: isolationLevelId(isolationLevel),
+        rackId: rack,
+        ...fields,
+      }
       const responseTimeoutMs = Math.min(
         options.requestTimeoutMs,
-        isFollowerFetch ? FOLLOWER_TIMEOUT_MS : Infinity,
+        slot.isAtFollower ? FOLLOWER_TIMEOUT_MS : Infinity,
       )
       const timeoutMs = responseTimeoutMs + this.#options.maxWaitMs
       const limits = { timeoutMs, signal, onPooled: memory.onPooled, version }
-      const onAnswered = this.#policy.onFetch?.(targets[0]!.cursor.leader)
+      const onAnswered = this.#policy.onFetch?.(slot.leader)
       const response = await link.request('Fetch', body, limits)
-      const responses = new FetchResponseIndex(body, response)
-      onAnswered?.(responses.firstWithRecords !== undefined)
-      this.#outcomes.onResponse(targets, response, responses, memory)
-      this.#maybeRefreshQuietLeader(requests, responses)
+      const result = slot.onResponse(response, this.#env.clock.monoMs())
+      const hasRecords = firstWithRecords(result) !== undefined
+      onAnswered?.(hasRecords)
+      this.#outcomes.onResponse(response, result, memory)
+      this.#maybeRefreshQuietLeader(requests, hasRecords)
       // A backlog may not be ready, as in tiered storage. Partial fetches don't wait, so repeating them would be a busy loop.
-      if (isPartial && responses.firstWithRecords === undefined && targets.every(isBehind))
-        requests.fullFetchAtMs = -Infinity
+      if (isPartial && !hasRecords && targets.every(isBehind)) requests.fullFetchAtMs = -Infinity
     } catch (error) {
-      if (signal.aborted) return
-      this.#outcomes.onFetchFailed(targets, error as Error)
+      const failed = slot.onFailure()
+      if (!signal.aborted) this.#outcomes.onFetchFailed(failed, error as Error)
     } finally {
       memory.release()
     }
   }
 
   /** Refreshes metadata after a long time without records: the leader may have been replaced without knowing it. */
-  #maybeRefreshQuietLeader(requests: LeaderRequests, { firstWithRecords }: FetchResponseIndex): void {
+  #maybeRefreshQuietLeader(requests: LeaderRequests, hasRecords: boolean): void {
     const nowMs = this.#env.clock.monoMs()
-    if (firstWithRecords !== undefined) requests.quietSinceMs = nowMs
+    if (hasRecords) requests.quietSinceMs = nowMs
     if (nowMs - Math.max(requests.quietSinceMs, this.#quietRefreshAtMs) < QUIET_LEADER_REFRESH_MS) return
     this.#quietRefreshAtMs = nowMs
     this.#cluster.doubtLastAnswer()

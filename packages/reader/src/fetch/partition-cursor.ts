@@ -22,6 +22,14 @@ const END_OFFSET_AGE_MS_MAX = 6_000
 const FAILING_MS_MAX = 1_000
 const EPOCH_HISTORY_MAX = 8
 
+/** What keeps a cursor for a fetch, or for several fetches of one session. */
+export interface CursorHolder {
+  /** The time of the last response. It has confirmed the end offsets of the partitions that it omitted. */
+  readonly confirmedAtMs: number
+  /** Releases the cursor as soon as no fetch is in flight for it. */
+  onChanged(cursor: PartitionCursor): void
+}
+
 export class PartitionCursor {
   readonly topic: string
   readonly partition: number
@@ -51,8 +59,6 @@ export class PartitionCursor {
   endOffset = Infinity
   /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd = UNKNOWN
-  /** The time at which `readableEnd` was reported. */
-  readableEndAtMs = -Infinity
   /** Leader epoch of the last fetched batch. The broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch = NO_LEADER_EPOCH
   /** Id of the topic that the offsets belong to; null if brokers give no ids. */
@@ -61,8 +67,10 @@ export class PartitionCursor {
   leader: NodeId = NO_NODE
   /** The leader epoch at the time of the last fetch; −1 if brokers don't report it. */
   leaderEpoch: LeaderEpoch = NO_LEADER_EPOCH
-  /** A token for the lookup or fetch in flight; null if another may start. */
+  /** A token for the lookup in flight, or the holder; null if another lookup or fetch may start. */
   request: object | null = null
+  /** Unlike `request`, it is not cleared by a seek. */
+  holder: CursorHolder | null = null
   /** How many partitions may share this partition's offset lookup. It is lowered each time a combined lookup times out. */
   lookupSizeMax = Infinity
   /** Sequence number of the last fetch in which this partition came first. */
@@ -104,6 +112,9 @@ export class PartitionCursor {
   #isStopped = false
   #hasFailed = false
   #awaitsSchema = false
+  #readableEndAtMs = -Infinity
+  /** Whether each response to the holder confirms `readableEnd`. */
+  #followsHolder = false
   /** Leader epoch of the record before `position`; −1 if nothing was delivered since the last seek. */
   #deliveredEpoch: LeaderEpoch = NO_LEADER_EPOCH
 
@@ -124,6 +135,11 @@ export class PartitionCursor {
   /** The stop position that still has to be looked up; null if there is none. */
   get unresolvedEnd(): Position | null {
     return this.#until
+  }
+
+  /** The time at which a broker last reported `readableEnd`, or confirmed it by omitting the partition from a response. */
+  get readableEndAtMs(): number {
+    return Math.max(this.#readableEndAtMs, this.#followsHolder ? this.holder!.confirmedAtMs : -Infinity)
   }
 
   get isStopped(): boolean {
@@ -153,8 +169,12 @@ export class PartitionCursor {
   /** @param offset negative if a new leader does not know the end yet */
   onReadableEnd(offset: number, atMs: number): void {
     if (offset < 0 || atMs < this.readableEndAtMs) return
+    if (this.#followsHolder && offset !== this.readableEnd) {
+      this.#followsHolder = false
+      this.markChanged()
+    }
     this.readableEnd = offset
-    this.readableEndAtMs = atMs
+    this.#readableEndAtMs = atMs
   }
 
   canFetch(nowMs: number): boolean {
@@ -180,7 +200,7 @@ export class PartitionCursor {
     )
   }
 
-  /** Call it after any change that may allow or forbid a fetch or an offset lookup. */
+  /** Call it after any change that may allow, forbid or alter a fetch or an offset lookup. */
   markChanged(): void {
     this.changes?.add(this)
   }
@@ -313,6 +333,28 @@ export class PartitionCursor {
   endSchemaWait(): void {
     this.markChanged()
     this.#awaitsSchema = false
+  }
+
+  onHeld(holder: CursorHolder): void {
+    this.unfollowHolder(this.holder)
+    this.request = this.holder = holder
+  }
+
+  /** Call it when the holder's session has the same end offset as `readableEnd`. */
+  followHolder(holder: CursorHolder): void {
+    if (holder === this.holder) this.#followsHolder = true
+  }
+
+  unfollowHolder(holder: CursorHolder | null): void {
+    if (holder !== this.holder) return
+    this.#readableEndAtMs = this.readableEndAtMs
+    this.#followsHolder = false
+  }
+
+  onReleased(holder: CursorHolder): void {
+    this.unfollowHolder(holder)
+    if (holder === this.holder) this.holder = null
+    this.onRequestEnd(holder)
   }
 
   onRequestEnd(request: object): void {

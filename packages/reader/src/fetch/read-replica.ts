@@ -22,6 +22,12 @@ export class ReadReplica {
     return nowMs < this.#avoidedUntilMs
   }
 
+  /** The time at which the follower, or the avoidance of one, expires; Infinity if there is neither. */
+  nextExpiryMs(nowMs: number): number {
+    if (this.isFollower) return this.#expiresAtMs
+    return this.isAvoided(nowMs) ? this.#avoidedUntilMs : Infinity
+  }
+
   setPreferredFollower(follower: NodeId, leader: NodeId, expiresAtMs: number): void {
     this.#follower = follower
     this.#leader = leader

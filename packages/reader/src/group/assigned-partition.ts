@@ -159,12 +159,12 @@ export class AssignedPartition {
   /** Sets the cursor's fetch size to `fetchLimit()`. Called automatically whenever the buffered batches change. */
   updateFetchLimit(): void {
     const { cursor } = this
-    const wasBlocked = cursor.fetchBytesMax === 0
+    const before = cursor.fetchBytesMax
     cursor.fetchBytesMax = this.fetchLimit()
-    if (wasBlocked === (cursor.fetchBytesMax === 0)) return
+    if (cursor.fetchBytesMax === before) return
     cursor.markChanged()
-    if (wasBlocked) this.#init.fetchMore()
-    else cursor.blockedSinceMs = this.#init.clock.monoMs()
+    if (before === 0) this.#init.fetchMore()
+    else if (cursor.fetchBytesMax === 0) cursor.blockedSinceMs = this.#init.clock.monoMs()
   }
 
   /** Discards the buffered batches and aborts `lost`. Called when the member no longer owns the partition. */

@@ -4,6 +4,7 @@
  *
  * Owns: the data collected from the requests to one cluster in this process. Must not know: a group's assignment.
  */
+import { getOrInsert } from '@millrace/base'
 import { formatEndpoint, type TopicPartition } from '@millrace/client'
 import { requestChannel, type ServedRequest } from '@millrace/net'
 
@@ -24,7 +25,9 @@ export class FetchTracker {
   readonly #ownedByMember = new Map<string, string>()
   /** For each client and partition, the value of `#requestCount` at the last Fetch request. */
   readonly #lastFetch = new Map<string, number>()
-  /** The partitions in each connection's fetch session, as keys of `#lastFetch`. */
+  /** The partitions for which each connection has asked for a fetch session, as keys of `#lastFetch`. */
+  readonly #requested = new Map<string, Set<string>>()
+  /** The partitions in each fetch session, by connection and session id. */
   readonly #sessions = new Map<string, Set<string>>()
 
   /** @param bootstrap the addresses of all brokers */
@@ -55,20 +58,30 @@ export class FetchTracker {
     if (request.api === 'Fetch') this.#onFetch(request.body, requester)
   }
 
-  /** An incremental request (KIP-227) also fetches the partitions of its connection's earlier requests. */
+  /**
+   * An incremental request (KIP-227) also fetches the partitions of its session's earlier requests. The request that opens a session
+   * doesn't know its id yet, and a native connection may open several at once. So a session starts with the partitions of them all.
+   */
   #onFetch(
-    { sessionEpoch, topics, forgottenTopicsData }: Fetch,
+    { sessionId, sessionEpoch, topics, forgottenTopicsData }: Fetch,
     requester: ServedRequest['requester'],
   ): void {
     const clientId = requester.clientId ?? ''
     const connection = `${formatEndpoint(requester.local)} ${formatEndpoint(requester.remote)}`
-    const fetched = (sessionEpoch > 0 ? this.#sessions.get(connection) : undefined) ?? new Set<string>()
-    if (sessionEpoch === 0) this.#sessions.set(connection, fetched)
+    if (sessionEpoch === 0 && requester.wire !== 'native') this.#requested.delete(connection)
+    const requested = getOrInsert(this.#requested, connection, () => new Set())
+    const fetched =
+      sessionEpoch > 0
+        ? getOrInsert(this.#sessions, `${connection} ${sessionId}`, () => new Set(requested))
+        : new Set<string>()
     for (const { topic, topicId, partitions } of topics)
       for (const { partition } of partitions) fetched.add(keyOf(clientId, topic || topicId, partition))
     for (const { topic, topicId, partitions } of forgottenTopicsData)
       for (const partition of partitions) fetched.delete(keyOf(clientId, topic || topicId, partition))
-    for (const key of fetched) this.#lastFetch.set(key, this.#requestCount)
+    for (const key of fetched) {
+      this.#lastFetch.set(key, this.#requestCount)
+      if (sessionEpoch === 0) requested.add(key)
+    }
   }
 
   /** @returns whether the member joins, leaves, or reports other partitions than before */
