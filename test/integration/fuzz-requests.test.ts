@@ -1,10 +1,11 @@
 /** Known seeds of the request fuzzer. `pnpm fuzz --minutes 20` tries fresh ones. */
 import { seededRng } from '@millrace/base'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { startEmbeddedServer } from '@millrace/server'
 import { expect, it } from 'vitest'
 import { extremeRequest } from '../fuzz/requests/extreme-request.ts'
 import { fuzzRequests } from '../fuzz/requests/fuzz-requests.ts'
+import { openSessions } from '../fuzz/requests/open-session.ts'
 import { createRealThings } from '../fuzz/requests/real-things.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
 
@@ -25,6 +26,25 @@ it('a broker that is unregistered releases its state before it loads it again', 
     markersMax: 200_000,
   })
   expect(findings).toEqual([])
+})
+
+it('fuzzed incremental fetches reach their sessions', async () => {
+  await using server = await startEmbeddedServer()
+  const port = Number(server.bootstrap.split(':').at(-1))
+  const things = await createRealThings({ broker: port, controller: port }, 'real')
+  const aim = { api: 'Fetch', listener: 'broker', wire: 'kafka', session: 'incremental' } as const
+  let continued = 0
+  for (let seed = 0; seed < 20; seed++) {
+    using connection = await RawConnection.open(port, 'kafka')
+    const sessionIds = await openSessions(connection, things)
+    const { version, body } = extremeRequest(aim, { ...things, sessionIds }, seededRng(seed), 100)
+    const { sessionId } = await connection.request('Fetch', version, {
+      ...(body as RequestOf<'Fetch'>),
+      maxWaitMs: 0,
+    })
+    if (sessionId === sessionIds.byId || sessionId === sessionIds.byName) continued++
+  }
+  expect(continued).toBeGreaterThan(10)
 })
 
 it('fuzzed heartbeats act as a member, join its group, and join a classic group', async () => {

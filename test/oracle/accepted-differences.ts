@@ -32,6 +32,33 @@ export const acceptedDifferences: ReadonlyMap<string, AcceptedDifference> = new 
   AcceptedDifference
 >([
   ['fetching: beyond the end and before the start', namingStart(1, 0)],
+  [
+    'fetch sessions: on another connection',
+    {
+      reason:
+        'a session belongs to its connection, whose shard keeps it; clients open a new one after a reconnect anyway',
+      millrace: ['FETCH_SESSION_ID_NOT_FOUND', 'no session'],
+    },
+  ],
+  [
+    'fetch sessions: a diverging epoch is repeated',
+    {
+      reason:
+        'a partition is listed once more after any special response, which tells the client that it is over',
+      millrace: (kafka: string[][]) => kafka.with(2, ['same session', '0: 0 to 1, 0 batches']),
+    },
+  ],
+  [
+    'fetch sessions: its topic is deleted',
+    {
+      reason:
+        "a session gives the same error as a full fetch; Kafka's has cached the topic's name, and looks that up",
+      millrace: (kafka: object) => ({
+        ...kafka,
+        byId: ['same session', '0: UNKNOWN_TOPIC_ID', '1: UNKNOWN_TOPIC_ID', '2: UNKNOWN_TOPIC_ID'],
+      }),
+    },
+  ],
   ['offsets: records are deleted up to an offset', namingStart(2, 4)],
   [
     'doubles: Produce',

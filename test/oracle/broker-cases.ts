@@ -10,6 +10,7 @@ import { configs } from './scenarios/configs.ts'
 import { doubles } from './scenarios/doubles.ts'
 import { features } from './scenarios/features.ts'
 import { fetching } from './scenarios/fetch.ts'
+import { fetchSessions } from './scenarios/fetch-sessions.ts'
 import { groupConfigs } from './scenarios/group-configs.ts'
 import { consumerGroups, GROUP_SETTINGS } from './scenarios/groups.ts'
 import { CONSUMER_GROUP_SETTINGS, heartbeats } from './scenarios/heartbeats.ts'
@@ -29,6 +30,7 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   topics,
   producing,
   fetching,
+  'fetch sessions': fetchSessions,
   offsets,
   configs,
   doubles,

@@ -94,6 +94,11 @@ export class RawConnection implements Disposable {
     }
   }
 
+  /** Hands over the socket, for a caller that reads the rest itself. */
+  detach(): Socket {
+    return this.#socket.removeAllListeners('data')
+  }
+
   [Symbol.dispose](): void {
     this.#socket.destroy()
   }

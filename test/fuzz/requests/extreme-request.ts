@@ -14,6 +14,7 @@ import {
   type ListenerType,
 } from '@millrace/protocol'
 import type { RawWire } from '../../rig/raw-connection.ts'
+import { FETCH_BY_NAME_VERSION_MAX, type SessionIds } from './open-session.ts'
 import type { RealThings } from './real-things.ts'
 import { usualValues } from './usual-values.ts'
 
@@ -21,6 +22,8 @@ export interface Aim {
   readonly api: ApiName
   readonly listener: ListenerType
   readonly wire: RawWire
+  /** For a Fetch: whether it usually opens a fetch session, or continues one. */
+  readonly session?: 'full' | 'incremental'
 }
 
 export interface ExtremeRequest {
@@ -48,7 +51,9 @@ const INTEGER_BITS: Partial<Record<Type['kind'], number>> = {
   clampedInt64: 53,
 }
 
-export function extremeRequest(aim: Aim, things: RealThings, rng: Rng, entriesMax: number): ExtremeRequest {
+type Things = RealThings & { readonly sessionIds?: SessionIds | undefined }
+
+export function extremeRequest(aim: Aim, things: Things, rng: Rng, entriesMax: number): ExtremeRequest {
   const { served, request } = apiOf(aim.api)
   const version = rng.below(2) === 0 ? served.max : served.min + rng.below(served.max - served.min + 1)
   const plan = new RequestPlan(aim, version, things, rng, entriesMax)
@@ -71,13 +76,20 @@ class RequestPlan {
   readonly #chosen = new Set<string>()
   #elementsLeft: number
 
-  constructor(aim: Aim, version: number, things: RealThings, rng: Rng, entriesMax: number) {
+  constructor(aim: Aim, version: number, things: Things, rng: Rng, entriesMax: number) {
     this.#elementsLeft = entriesMax
     this.#aim = aim
     this.#version = version
     this.#things = things
     this.#rng = rng
-    this.#usual = usualValues(aim.api, aim.listener === 'controller', things, rng.fork('usual'))
+    const usual = usualValues(aim.api, aim.listener === 'controller', things, rng.fork('usual'))
+    const ofSession: Record<string, unknown[]> = {
+      '.sessionId': [things.sessionIds?.[version > FETCH_BY_NAME_VERSION_MAX ? 'byId' : 'byName'] ?? 0],
+      '.sessionEpoch': [aim.session === 'incremental' ? 1 : 0],
+      '.replicaId': [-1],
+      '.replicaState.replicaId': [-1],
+    }
+    this.#usual = (path) => (aim.session === undefined ? undefined : ofSession[path]) ?? usual(path)
     const places = this.#places({ kind: 'struct', fields: apiOf(aim.api).request }, '')
     for (const isList of [true, false]) {
       const paths = places.filter((place) => place.endsWith('[]') === isList)

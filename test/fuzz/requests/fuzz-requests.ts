@@ -1,10 +1,12 @@
 /** One seed of the request fuzzer: an extreme request for every API, on each wire and each kind of port, and the verdict on each. */
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf, seededRng } from '@millrace/base'
 import { type ApiName, apiNames, isServedOn, NATIVE_PREAMBLE } from '@millrace/protocol'
+import { RawConnection } from '../../rig/raw-connection.ts'
 import { type Aim, extremeRequest } from './extreme-request.ts'
+import { openSessions } from './open-session.ts'
 import { createRealThings, type RealThings } from './real-things.ts'
 import { type Cost, HEAP_MIB, Target, TargetDeath } from './target.ts'
 import { awaitTimeouts, beginTransactions, planFlood } from './transaction-flood.ts'
@@ -52,7 +54,10 @@ const AIMS: readonly Aim[] = apiNames
   .flatMap((api) => {
     const listeners = (['broker', 'controller'] as const).filter((listener) => isServedOn(listener, api))
     return (listeners.length === 0 ? (['broker'] as const) : listeners).flatMap((listener) =>
-      (['kafka', 'native'] as const).map((wire) => ({ api, listener, wire })),
+      (['kafka', 'native'] as const).flatMap((wire): Aim[] => {
+        const sessions = api === 'Fetch' && listener === 'broker' ? (['full', 'incremental'] as const) : []
+        return [{ api, listener, wire }, ...sessions.map((session) => ({ api, listener, wire, session }))]
+      }),
     )
   })
 
@@ -81,12 +86,21 @@ export async function fuzzRequests(
     } else things = await createRealThings(await target.ports, 'real')
     const { ports } = things
     for (let aim = aims.shift(); aim !== undefined; aim = aims.shift()) {
-      const label = `${aim.api} to the ${aim.listener} on the ${aim.wire} wire`
-      const { frame, text } = extremeRequest(aim, things, seededRng(seed).fork(label), entriesMax)
+      const kind = aim.session === undefined ? '' : ` (${aim.session})`
+      const label = `${aim.api}${kind} to the ${aim.listener} on the ${aim.wire} wire`
+      const connection = aim.session && (await target.during(RawConnection.open(ports.broker, aim.wire)))
+      const sessionIds = connection && (await target.during(openSessions(connection, things)))
+      const rng = seededRng(seed).fork(label)
+      const { frame, text } = extremeRequest(aim, { ...things, sessionIds }, rng, entriesMax)
       const problems: string[] = []
       result.requests += 1
       try {
-        const { cost, answerBytes } = await measure(target, ports[aim.listener], aim, frame)
+        const { cost, answerBytes } = await measure(
+          target,
+          connection?.detach() ?? ports[aim.listener],
+          aim,
+          frame,
+        )
         const percent = Math.round((100 * cost.bytes) / allowedBytes(aim, frame.length, answerBytes))
         trace?.(
           `${label} (${text}): ${frame.length} bytes in, ${answerBytes} out, ${Math.round(cost.bytes / 1e6)} MB (${percent} % of the limit), ${Math.round(cost.pauseMs)} ms`,
@@ -135,26 +149,29 @@ async function afterFlood(
 /** Waits until the answer has come, or until the nodes are idle without one: a request may wait, or want no answer. */
 async function measure(
   target: Target,
-  port: number,
+  to: Socket | number,
   { api, wire }: Aim,
   frame: Buffer,
 ): Promise<{ cost: Cost; answerBytes: number }> {
   // An unregistered broker drops its coordinators' state and loads it again. V8 keeps such old garbage while the heap has
   // room, so without full collections the request would be charged the size of all that state.
   await target.ask(api === 'UnregisterBroker' ? 'begin-collecting' : 'begin')
-  const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+  const socket = typeof to === 'number' ? connect({ port: to, host: '127.0.0.1', noDelay: true }) : to
+  const earlierBytes = socket.bytesRead
   try {
     let answerBytes = 0
     const answered = new Promise<void>((resolve) => {
       socket.on('data', (chunk: Buffer) => {
         if (answerBytes === 0) answerBytes = 4 + chunk.readInt32BE(0)
-        if (socket.bytesRead >= answerBytes) resolve()
+        if (socket.bytesRead - earlierBytes >= answerBytes) resolve()
       })
       // Closing the connection is a way to refuse a request.
       socket.on('error', () => resolve()).on('close', () => resolve())
     })
-    await Promise.race([once(socket, 'ready').then(undefined, () => answered), answered])
-    if (wire === 'native') socket.write(NATIVE_PREAMBLE)
+    if (typeof to === 'number') {
+      await Promise.race([once(socket, 'ready').then(undefined, () => answered), answered])
+      if (wire === 'native') socket.write(NATIVE_PREAMBLE)
+    }
     const written = new Promise((resolve) => socket.write(frame, resolve))
     await Promise.race([answered, target.ask('rest')])
     await Promise.race([answered, written])
