@@ -20,7 +20,7 @@
  *   with --tiering                     the same for clusters with a bucket, which are lost and restored
  *   with --restores                    the same for clusters on one bucket, whose operator restores, takes over and moves them
  *   with --consumer-protocol           only fresh seeds with groups of KIP-848 (with --minutes; they are the seeds from 3000000000 on)
- *   with --shards N                    gives every broker N shard threads, in all modes but --replay
+ *   with --shards N                    gives every broker N shard threads, in all modes but --replay; --shards=-N: up to N, changing at random
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
@@ -121,7 +121,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
 })
 const workers = countOf('--workers', values.workers)
 
-const isOk = values.shards === undefined ? main() : withShards(countOf('--shards', values.shards), main)
+const isOk = values.shards === undefined ? main() : withShards(shardCountOf(values.shards), main)
 process.exitCode = (await isOk) ? 0 : 1
 
 async function main(): Promise<boolean> {
@@ -318,6 +318,7 @@ async function check(range: SeedRange): Promise<boolean> {
     await huntRude('corruption', seedsOf('corruption', CHECKED_CORRUPTION_SEEDS)),
     await huntRude('restores', seedsOf('restores', CHECKED_RESTORE_SEEDS)),
     await withShards(7, checkShards),
+    await withShards(-7, checkShards),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),
@@ -336,4 +337,8 @@ async function checkShards(): Promise<boolean> {
 function freshSeed(): number {
   if (values['consumer-protocol']) return PROTOCOL_SEEDS_FROM + Math.floor(Math.random() * PROTOCOL_SEEDS)
   return Math.floor(Math.random() * SEED_LIMIT)
+}
+
+function shardCountOf(text: string): number {
+  return text.startsWith('-') ? -countOf('--shards', text.slice(1)) : countOf('--shards', text)
 }

@@ -189,6 +189,7 @@ log.scrub.interval.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","vali
 leader.replication.throttled.rate: {"type":"long","min":0,"unit":"bytes","valid":"≥ 0"}
 follower.replication.throttled.rate: {"type":"long","min":0,"unit":"bytes","valid":"≥ 0"}
 shards: {"type":"int","min":-1,"max":1024,"valid":"-1 … 1024"}
+shards.max: {"type":"int","min":-1,"max":1024,"valid":"-1 … 1024"}
 shard.heap.max.bytes: {"type":"long","min":-1,"unit":"bytes","valid":"≥ -1"}
 codec.threads: {"type":"int","min":0,"max":1024,"valid":"0 … 1024"}
 num.recovery.threads.per.data.dir: {"type":"int","min":0,"max":1024,"valid":"0 … 1024"}
@@ -198,6 +199,8 @@ log.flush.journal.bytes: {"type":"int","min":0,"max":1073741824,"unit":"bytes","
 log.flush.journal.min.partitions: {"type":"int","min":1,"max":2147483647,"valid":"1 … 2147483647"}
 replica.linger.ms: {"type":"int","min":-1,"max":100,"unit":"ms","valid":"-1 … 100"}
 replica.page.cache.bytes: {"type":"long","min":-1,"unit":"bytes","valid":"≥ -1"}
+shards.scale.up.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
+shards.scale.down.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shard.restart.backoff.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shard.restart.backoff.max.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shutdown.drain.timeout.ms: {"type":"long","min":0,"max":2147483647,"unit":"ms","valid":"0 … 2147483647"}

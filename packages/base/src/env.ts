@@ -126,6 +126,11 @@ export interface Clock {
   machineMs?(): number
   /** How long this thread has waited for events so far. Absent where work takes no time, as in a simulation. */
   idleMs?(): number
+  /**
+   * The CPU time that this thread has used so far. Only the clock of a shard's thread has this method.
+   * @unpublished
+   */
+  threadCpuMs?(): number
 }
 
 export type TimerId = { readonly '~brand': 'TimerId' }

@@ -35,6 +35,8 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
   readonly security?: NodeSecurity
   /** Worker threads that own sockets and partitions; 0 runs one shard on the calling thread. */
   readonly shards: number
+  /** Whether `shards` is only a maximum, and the broker uses as many as its load and memory need. Default: false. */
+  readonly scalesShards?: boolean
   /** `shard.heap.max.bytes`. If omitted, the limit is 512 MiB, and groups and producers don't share a memory budget. */
   readonly shardHeapBytes?: number
   /** Whether requests are measured for the metrics. Default: false. */

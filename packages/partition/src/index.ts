@@ -36,3 +36,4 @@ export { type BackupPoint, pause, type Uploader, UploadQueue } from '@millrace/t
 export { describeDeclineReason } from './replica/replica-error.ts'
 export type { ReopenOptions, RepairCounts, ReplicaBatches } from './repair/repair-dependencies.ts'
 export { hasPeers } from './replica/log-summary.ts'
+export type { MoveReadiness } from '@millrace/replication'

@@ -13,7 +13,7 @@ import { expiryMs, DiskError } from '@millrace/base'
 import type { BufferPool, Clock, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
-import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
+import type { AckError, AckWait, MoveReadiness, ReplicaRole } from '@millrace/replication'
 import type { AbortedTransaction, Log } from '@millrace/storage'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
@@ -79,6 +79,9 @@ export type PartitionRead =
   /** `corruptEndOffset` is set if no intact copy of the next records exists. Reads can go on from there. */
   | { readonly kind: 'failed'; readonly errorCode: number; readonly corruptEndOffset?: Offset }
 
+/** Handling a batch takes about as much CPU as this many bytes of records do. */
+const BATCH_WORK_BYTES = 8192
+
 /** A pending acknowledgement. The replica returns it through `onReleased` or `onFailed`. */
 type AckWaiter = AckWait & Pick<Append, 'succeed' | 'fail'>
 
@@ -93,6 +96,8 @@ export class Partition implements ReplicaEvents {
   readonly transactions: PartitionTransactions
   readonly remote: RemoteLog | null
   readonly repair: ReplicaRepair
+  /** Estimates the CPU that the partition has used, in bytes of records. Whoever reads the counter resets it. */
+  workBytes = 0
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
   #verificationQueue: VerificationQueue | null = null
@@ -231,6 +236,23 @@ export class Partition implements ReplicaEvents {
     return this.#image.replicas.length === 1
   }
 
+  get moveReadiness(): MoveReadiness {
+    const { log, remote } = this
+    const isDamaged = log.failure !== null || log.corruption !== null || log.integrity.ranges.length > 0
+    const isRewritten =
+      this.repair.isInProgress || log.compaction.isRunning || remote?.recovery.isFilling === true
+    // After a rejection, only this partition knows that a producer's sequence gap is not the producer's fault.
+    if (isDamaged || isRewritten || remote?.mayHaveLastCopy === true || this.#grace.hasRejectedRecently)
+      return 'blocked'
+    const queues = [this.#staged, this.#validationQueue, this.#verificationQueue, this.#earlyAppends]
+    return queues.some((queue) => queue?.isEmpty === false) ? 'busy' : this.replica.moveReadiness
+  }
+
+  /** Counts one read or write of this many bytes. */
+  countWork(bytes: number): void {
+    this.workBytes += BATCH_WORK_BYTES + bytes
+  }
+
   /** Whether records above the high watermark have been acknowledged to producers. */
   get hasUncommittedAcks(): boolean {
     return this.#acknowledged.endOffset > this.highWatermark
@@ -249,6 +271,7 @@ export class Partition implements ReplicaEvents {
 
   /** Appends one batch. `append` settles when the response can be sent, which is at once if the batch is rejected. */
   append(batch: Buffer, append: Append): void {
+    this.countWork(batch.length)
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#earlyAppends.tryHold(batch, append))
         this.#grace.rejectRetriably(append, ErrorCode.NOT_LEADER_OR_FOLLOWER, this.#notLeaderMessage)
@@ -447,6 +470,7 @@ export class Partition implements ReplicaEvents {
   }
 
   onHighWatermark(offset: Offset): void {
+    this.countWork(0)
     this.#fetchNotifier.onOffsetsMoved(
       offset,
       this.log.lastStableOffset(offset),
@@ -458,6 +482,7 @@ export class Partition implements ReplicaEvents {
 
   onFetched(endOffset: Offset, bytes: number): void {
     this.traffic.replicationBytesIn += bytes
+    this.countWork(bytes)
     this.#uncommittedBytes.add(endOffset, bytes)
   }
 

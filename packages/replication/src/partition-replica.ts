@@ -25,6 +25,12 @@ export interface FollowerDescription {
   readonly endOffset: Offset
 }
 
+/**
+ * Whether a replica can be closed, and opened again on another thread, without anyone noticing. If it is `busy`, it soon can, once
+ * no new requests arrive.
+ */
+export type MoveReadiness = 'ready' | 'busy' | 'blocked'
+
 export class PartitionReplica {
   readonly #replica: Replica
   #partition: PartitionState | null = null
@@ -33,6 +39,8 @@ export class PartitionReplica {
   #restoreGuard: RestoreGuard | null = null
   #isStopped = false
   #hasLogFailed = false
+  /** Whether the ISR has contained all replicas, so that none can have records that this log lost before it was opened. */
+  #hasHadFullIsr = false
 
   /** Starts from the recovered log state. The replica has no role until the first `metadata` event. */
   constructor(options: ReplicaOptions) {
@@ -126,6 +134,13 @@ export class PartitionReplica {
   /** Whether this replica leads but has most likely been replaced: see `Leader`. */
   get isLeadershipInDoubt(): boolean {
     return this.#leader?.isLeadershipInDoubt ?? false
+  }
+
+  /** A replica that has gone offline is `blocked`, because its successor would not know why, and might lead. */
+  get moveReadiness(): MoveReadiness {
+    if (this.#role === null || (this.#restoreGuard !== null && !this.#hasHadFullIsr)) return 'blocked'
+    if (this.#replica.owedEndOffset !== null) return 'blocked'
+    return this.#replica.log.isTruncating || this.#leader?.hasWaits === true ? 'busy' : 'ready'
   }
 
   get logStartOffset(): Offset {
@@ -278,6 +293,7 @@ export class PartitionReplica {
       if (partition.partitionEpoch <= known.partitionEpoch) return
     }
     this.#partition = partition
+    this.#hasHadFullIsr ||= partition.leader !== NO_NODE && partition.isr.length === partition.replicas.length
     if (known === null) this.#restoreGuard = RestoreGuard.createIfNeeded(this.#replica, partition)
     if (!partition.replicas.includes(this.#replica.id)) return this.#stop()
     if (known?.leaderEpoch === partition.leaderEpoch) return this.#role?.onMetadata(partition)

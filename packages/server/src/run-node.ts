@@ -30,7 +30,7 @@ export async function runNode(
 ): Promise<void> {
   const loaded = await loadConfig(sources)
   const { broker } = nodeConfig(loaded)
-  prepareShardWorkers(broker?.shards ?? 0, broker?.shardHeapBytes)
+  prepareShardWorkers(broker?.scalesShards === true ? 1 : (broker?.shards ?? 0), broker?.shardHeapBytes)
   const { 'logging.level': level, 'logging.format': format } = loaded.values
   const log = createLog({ level, format })
   const stop = listenForStop(log, signal)

@@ -31,6 +31,7 @@ export { AbandonedCleaningError } from './compaction/cleaning-error.ts'
 export type { CleaningLimits, CleaningReport } from './compaction/log-compaction.ts'
 export { syncFailureCounter, syncDirectory } from './flush/failed-sync.ts'
 export { FollowerPageEvictor, newEvictorMemory } from './flush/follower-page-evictor.ts'
+export { AtomicFile } from './directory/atomic-file.ts'
 export { Journal } from './journal/journal.ts'
 export { parseJournal } from './journal/journal-format.ts'
 export {

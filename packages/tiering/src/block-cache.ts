@@ -26,7 +26,7 @@ const FREE_BYTES_MAX = 4 * 2 ** 20
 
 export class BlockCache {
   readonly #clock: Pick<Clock, 'monoMs'>
-  readonly #bytesMax: number
+  bytesMax: number
   /** The oldest comes first. */
   readonly #blocks = new Set<CachedBlock>()
   readonly #pool = new BufferPool({ maxPooledBytes: FREE_BYTES_MAX })
@@ -35,7 +35,7 @@ export class BlockCache {
 
   constructor(clock: Pick<Clock, 'monoMs'>, bytesMax: number) {
     this.#clock = clock
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax
   }
 
   /** @param isReadAhead read-ahead blocks are admitted only up to half of the cache's size @returns false if there is no room */
@@ -49,10 +49,10 @@ export class BlockCache {
       if (cached.bytes !== null && isUnused) evictable.push(cached)
       else neededBytes += allocatedBytes(cached)
     }
-    if (neededBytes > 0 && neededBytes + bytes > (isReadAhead ? this.#bytesMax / 2 : this.#bytesMax))
+    if (neededBytes > 0 && neededBytes + bytes > (isReadAhead ? this.bytesMax / 2 : this.bytesMax))
       return false
     for (const cached of evictable) {
-      if (this.#bytes + bytes <= this.#bytesMax && this.#blocks.size < BLOCKS_MAX) break
+      if (this.#bytes + bytes <= this.bytesMax && this.#blocks.size < BLOCKS_MAX) break
       this.drop(cached)
     }
     this.#blocks.add(added)

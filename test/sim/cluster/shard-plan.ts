@@ -5,7 +5,7 @@ import { FRESH_SEEDS_FROM } from '../run/seed-ranges.ts'
 export interface ShardPlan {
   /**
    * Values of the setting `shards`, used in rotation by the brokers and by each broker's starts. Default: 0, which is one shard
-   * on the main thread.
+   * on the main thread. With -N, a broker starts and stops up to N shards at random times.
    */
   readonly shards?: readonly number[]
 }
@@ -32,7 +32,7 @@ export function forcedShards(): number | null {
 
 /** The arguments that repeat the forced count, with a space at the end; empty if there is none. */
 export function shardsArgument(): string {
-  return forcedShards() === null ? '' : `--shards ${forcedShards()} `
+  return forcedShards() === null ? '' : `--shards=${forcedShards()} `
 }
 
 /** Gives all brokers this many shards while `run` runs. */

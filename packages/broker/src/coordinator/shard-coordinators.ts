@@ -8,7 +8,7 @@
 import type { BufferPool, Env } from '@millrace/base'
 import type { Group, MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
 import type { Connection, Permissions } from '@millrace/net'
-import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
+import type { Deadlines, MoveReadiness, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import { markersInFlightMax, type StateBytes } from '../heap-shares.ts'
 import type { ProducerBudget } from '../shard/producer-budget.ts'
@@ -44,6 +44,9 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   /** The memory budget for producer state, which shares the heap with groups and transactional ids. */
   readonly producers: Pick<ProducerBudget, 'usedBytes' | 'makeRoom'>
 }
+
+/** How much heap a coordinator may need for each byte of its log, if no record is outdated. */
+const STATE_BYTES_PER_LOG_BYTE = 5
 
 export class ShardCoordinators {
   readonly groups: CoordinatorRouter<GroupCoordinatorTypes>
@@ -128,6 +131,20 @@ export class ShardCoordinators {
     }
   }
 
+  /** Estimates the heap that groups and transactional ids would need if this shard led all its replicas. */
+  get failoverStateBytes(): number {
+    const estimate = (budget: StateBudget, topic: string): number => {
+      const all = [...this.#runtimes.get(topic)!.coordinators()]
+      // Followers load no state, so only their logs show how much there may be.
+      if (all.some(({ isActive }) => isActive)) return budget.reservedBytes
+      return STATE_BYTES_PER_LOG_BYTE * all.reduce((sum, { logBytes }) => sum + logBytes, 0)
+    }
+    return (
+      estimate(this.groupBudget, this.groups.topic.name) +
+      estimate(this.transactionBudget, this.transactions.topic.name)
+    )
+  }
+
   /** Call when state may have grown. At the end of this event loop turn, idle state is evicted if memory is short. */
   makeRoomSoon(): void {
     const { env, config, deadlines, producers } = this.#options
@@ -169,6 +186,19 @@ export class ShardCoordinators {
   /** Creates the partition's coordinator, if its topic has coordinators. Call this before the partition starts. */
   onOpened(partition: Partition): void {
     for (const runtime of this.#runtimes.values()) runtime.onPartitionOpened(partition)
+  }
+
+  /** Whether the partition's coordinator, if it has one, can be loaded on another shard instead. */
+  moveReadiness(partition: Partition): MoveReadiness {
+    const coordinator = this.#runtimes.get(partition.topic)?.coordinatorOf(partition)
+    if (coordinator?.isActive !== true) return 'ready'
+    // The next coordinator has the same epoch, so nothing would fence a late marker of this one.
+    const sendsMarkers = partition.topic === this.transactions.topic.name && !this.#markers.isIdle
+    return sendsMarkers && coordinator.moveReadiness === 'ready' ? 'busy' : coordinator.moveReadiness
+  }
+
+  onReleased(partition: Partition): void {
+    for (const runtime of this.#runtimes.values()) runtime.onPartitionReleased(partition)
   }
 
   onTopicsChanged(): void {

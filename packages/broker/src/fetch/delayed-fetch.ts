@@ -10,6 +10,7 @@ import { getOrInsert, NO_NODE, type Timers } from '@millrace/base'
 import type { Permissions, RequestContext } from '@millrace/net'
 import type { Deadline, Deadlines } from '@millrace/partition'
 import { ErrorCode, topicAction } from '@millrace/protocol'
+import type { RequestGate } from '../shard/request-gate.ts'
 import type { MemoryWait } from '../unsent-records.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
@@ -25,6 +26,7 @@ export interface DelayedFetchDependencies {
   readonly cluster: Pick<ClusterView, 'mayBeFenced' | 'shardPort'>
   readonly permissions: Pick<Permissions, 'authorizerFor' | 'hasAuthorizer'>
   readonly watches: PartitionWatches
+  readonly gate?: Pick<RequestGate, 'tryHoldRead'>
   readonly timers: Timers
   readonly deadlines: Deadlines
   /** @returns undefined while that shard is down */
@@ -128,6 +130,8 @@ export class DelayedFetch {
     this.#dependencies.timers.endOfTurn(() => this.#state === 'woken' && this.#read())
   }
 
+  readonly #readAgain = (): void => this.#read()
+
   #read(): void {
     this.#state = 'reading'
     this.#memoryWait?.abandon()
@@ -135,6 +139,7 @@ export class DelayedFetch {
     this.#missingBytes = this.#minBytes
     // A leader that may have been replaced must not report end offsets. No partition reports that, because it depends on time.
     if (this.#dependencies.cluster.mayBeFenced) this.#session.invalidateAll()
+    if (this.#dependencies.gate?.tryHoldRead(this.#session.stale, this.#readAgain) === true) return
     const byShard = this.#groupByShard(this.#session.takeStale())
     const total = [...byShard.values()].reduce((sum, { length }) => sum + length, 0)
     this.#pendingReads = byShard.size + 1

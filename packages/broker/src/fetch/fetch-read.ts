@@ -133,6 +133,7 @@ export class FetchRead implements SliceRead {
   onSent(): void {
     for (const { partition, bytes } of this.#reads) {
       partition.traffic.bytesOut += bytes
+      if (bytes > 0) partition.countWork(bytes)
       if (this.#isFollowerRead(partition)) partition.traffic.followerBytesOut += bytes
     }
   }

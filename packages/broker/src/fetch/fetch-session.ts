@@ -138,6 +138,10 @@ export class FetchSession {
     for (const cached of this.#repeated) this.#stale.add(cached)
   }
 
+  get stale(): ReadonlySet<CachedPartition> {
+    return this.#stale
+  }
+
   /** Returns the partitions to read. A change from now on makes them stale again, even if it overtakes their result. */
   takeStale(): ReadonlySet<CachedPartition> {
     if (this.#stale.size === 0) return NONE_STALE

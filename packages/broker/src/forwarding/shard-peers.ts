@@ -42,6 +42,8 @@ interface PeerCalls extends ProduceCalls, OwnerCalls, ReaderCalls {
   answer(slice: Slice): ResponseInputOf<SlicedApi>
   /** Asks the called shard to free memory by disconnecting clients that don't read their fetch responses. */
   signalPressure(nothing: null): void
+  /** Does nothing. Calls arrive in order, so the response shows that all earlier ones have arrived. */
+  ping(nothing: null): void
   askCoordinator(slice: ForwardedCoordinatorCall): object
   /** The partitions of this topic that have an active coordinator on the callee. */
   coordinatorPartitions(topic: string): readonly number[]
@@ -96,6 +98,7 @@ export class ShardPeers implements CoordinatorPeers {
         ...source.calls,
         answer: (slice) => this.#handleSlice(slice),
         signalPressure: () => this.#options.onPressure(),
+        ping: () => {},
         askCoordinator: (slice) => coordinators.handleForwardedCall(slice),
         coordinatorPartitions: (topic) => coordinators.activePartitions(topic),
         connectionClosed: (connectionId) => coordinators.onConnectionClosed(connectionId),
@@ -150,6 +153,11 @@ export class ShardPeers implements CoordinatorPeers {
   /** Asks all other shards to free memory by disconnecting clients that don't read their fetch responses. */
   signalPressure(): void {
     for (const peer of this.#peers.values()) void peer.call('signalPressure', null).catch(nullIfPortClosed)
+  }
+
+  /** Resolves when the shard has received everything that was sent to it so far, or has died. */
+  async whenDelivered(shard: number): Promise<void> {
+    await this.#peers.get(shard)?.call('ping', null).catch(nullIfPortClosed)
   }
 
   shards(): number[] {

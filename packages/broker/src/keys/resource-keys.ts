@@ -56,6 +56,20 @@ export const resourceArea = configArea(
       unit: 'bytes',
       text: 'Page cache that a broker keeps for the newest records of followers without consumers. It applies while they receive more than this in two seconds. Dropping older bytes saves CPU and leaves the cache to the leaders. After a failover they are read from disk. Compacted topics are not affected. With -1, nothing is dropped. (ours)',
     }),
+    'shards.scale.up.ms': longKey({
+      default: 3000,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'With `shards=-1`, partitions leave a shard that has used 70 % of a core for this long. They go to a shard with spare CPU, or to new shards. (ours)',
+    }),
+    'shards.scale.down.ms': longKey({
+      default: 300_000,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'With `shards=-1`, partitions return to fewer shards if half of them would have used at most 30 % of a core each over this time. An unused shard stops when its last connection has closed. (ours)',
+    }),
     'shard.restart.backoff.ms': longKey({
       default: 100,
       min: 1,
@@ -92,6 +106,7 @@ export const resourceArea = configArea(
     replicaLingerMs: values['replica.linger.ms'],
     /** −1: no limit. */
     followerCacheBytes: values['replica.page.cache.bytes'],
+    scaling: { upMs: values['shards.scale.up.ms'], downMs: values['shards.scale.down.ms'] },
     shardRestartBackoffMs: {
       first: values['shard.restart.backoff.ms'],
       max: values['shard.restart.backoff.max.ms'],

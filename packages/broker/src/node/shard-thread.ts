@@ -13,6 +13,7 @@ import { nodeClock } from '@millrace/base/node'
 import type {
   HealthReport,
   HealthVerdict,
+  ShardControl,
   ShardListenOptions,
   ShardPorts,
   ShardStartOptions,
@@ -185,6 +186,20 @@ export class ShardThread implements LaunchedShard {
   cleanLog(partition: TopicPartition): Promise<void> {
     return this.#calls.call('cleanLog', partition)
   }
+
+  readonly prepareMove: ShardControl['prepareMove'] = (partitions) =>
+    this.#calls.call('prepareMove', partitions)
+  readonly holdRequests: ShardControl['holdRequests'] = (move) => this.#calls.call('holdRequests', move)
+  readonly settleMove: ShardControl['settleMove'] = (move) => this.#calls.call('settleMove', move)
+  readonly releasePartitions: ShardControl['releasePartitions'] = (move) =>
+    this.#calls.call('releasePartitions', move)
+  readonly adoptPartitions: ShardControl['adoptPartitions'] = (partitions) =>
+    this.#calls.call('adoptPartitions', partitions)
+  readonly resumeRequests: ShardControl['resumeRequests'] = (placements) =>
+    this.#calls.call('resumeRequests', placements)
+  readonly setAccepting: ShardControl['setAccepting'] = (isAccepting) =>
+    this.#calls.call('setAccepting', isAccepting)
+  readonly drainIfUnused: ShardControl['drainIfUnused'] = () => this.#calls.call('drainIfUnused', undefined)
 
   drain(): Promise<void> {
     return this.#calls.call('drain', undefined)

@@ -4,7 +4,7 @@ import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
 import type { Env, Job, JobRunner, Logger } from '@millrace/base'
-import { alignClock, nodeEnv, nodeTimers, cleanUpWhenIdle } from '@millrace/base/node'
+import { alignClock, nodeEnv, nodeTimers, cleanUpWhenIdle, shareDescriptors } from '@millrace/base/node'
 import { platform } from '@millrace/base/node/platform'
 import { FlushMonitor, withSpaceReserve } from '@millrace/storage'
 import { withObjectStore } from '@millrace/tiering/node'
@@ -32,7 +32,10 @@ const channel: SupervisorChannel = new RpcChannel<SupervisorThreadCalls, WorkerC
       cleanUpWhenIdle(log)
       return requireShard().listen(listen)
     },
-    announce: (ports) => requireShard().announce(ports),
+    announce: (ports) => {
+      shareDescriptors(ports.shardCount)
+      return requireShard().announce(ports)
+    },
     setSessionState: (sessionState) => requireShard().setSessionState(sessionState),
     setTime: (time) => requireShard().setTime(time),
     setLeaseEnd: (endMs) => requireShard().setLeaseEnd(endMs),
@@ -58,6 +61,14 @@ const channel: SupervisorChannel = new RpcChannel<SupervisorThreadCalls, WorkerC
     storageReport: () => requireShard().storageReport(),
     dirtiestLog: () => requireShard().dirtiestLog(),
     cleanLog: (partition) => requireShard().cleanLog(partition),
+    prepareMove: (partitions) => requireShard().prepareMove(partitions),
+    holdRequests: (move) => requireShard().holdRequests(move),
+    settleMove: (move) => requireShard().settleMove(move),
+    releasePartitions: (move) => requireShard().releasePartitions(move),
+    adoptPartitions: (partitions) => requireShard().adoptPartitions(partitions),
+    resumeRequests: (placements) => requireShard().resumeRequests(placements),
+    setAccepting: (isAccepting) => requireShard().setAccepting(isAccepting),
+    drainIfUnused: () => requireShard().drainIfUnused(),
     drain: () => requireShard().drain(),
     close: () => requireShard().close(),
     connectPeer: ({ shard: peer, port }) => requireShard().connectPeer(peer, threadPort(port)),
@@ -70,7 +81,8 @@ const disk = withSpaceReserve(baseEnv.disk, start.config.dataDirectory, (bytes) 
   channel.call('writeRefused', bytes).catch(ignoreClosedPort)
 })
 const flushes = new FlushMonitor({ ...baseEnv, disk }, start.config.dataDirectory)
-const env: Env = { ...baseEnv, disk: flushes.disk, jobs: createJobProxy(channel) }
+const clock = { ...baseEnv.clock, threadCpuMs }
+const env: Env = { ...baseEnv, clock, disk: flushes.disk, jobs: createJobProxy(channel) }
 shard = new Shard(env, start, {
   controllerRequest: (call) => channel.call('controllerRequest', call) as Promise<never>,
   alterPartition: (request) => channel.call('alterPartition', request) as Promise<never>,
@@ -89,6 +101,16 @@ shard = new Shard(env, start, {
   forgetPartition: (partition) => channel.call('forgetPartition', partition),
   directoryRemoved: (removed) => channel.call('directoryRemoved', removed),
 })
+
+/** If the runtime can't tell, this grows with the time that the thread is not idle, which includes waiting for a core. */
+function threadCpuMs(): number {
+  if (typeof process.threadCpuUsage !== 'function') {
+    const { clock: machine } = baseEnv
+    return machine.idleMs === undefined ? 0 : machine.monoMs() - machine.idleMs()
+  }
+  const { user, system } = process.threadCpuUsage()
+  return (user + system) / 1000
+}
 
 function requireShard(): Shard {
   if (shard === null) throw new AssertionError('a call came before the shard was made')

@@ -46,6 +46,10 @@ export class ShardCuts {
     this.#markerHold = hold
   }
 
+  get isBusy(): boolean {
+    return this.#cutsById.size > 0 || this.#markerHold.isActive
+  }
+
   handle({ cutId, step, isFull, listsUnmarked, omitted, lost }: Request): Response | Promise<Response> {
     if (step === CutStep.hold)
       return this.#markerHold

@@ -24,6 +24,7 @@ export class ShardBackups {
   readonly #unfinishedRestores: UnfinishedRestores
   readonly #maintenance: RemoteStoreMaintenance
   readonly #backups: BackupHandler
+  readonly #cuts: ShardCuts
 
   constructor(
     context: ShardContext,
@@ -37,7 +38,7 @@ export class ShardBackups {
       store: remoteStorage.dependencies.catalog.store,
       brokers,
     }
-    const cuts = new ShardCuts(context, remoteStorage, hold)
+    this.#cuts = new ShardCuts(context, remoteStorage, hold)
     this.#maintenance = new RemoteStoreMaintenance(dependencies, remoteStorage)
     this.#backups = new BackupHandler(dependencies, this.#maintenance)
     const remote = remoteStorage.dependencies
@@ -46,10 +47,15 @@ export class ShardBackups {
     this.#unfinishedRestores = new UnfinishedRestores(dependencies)
     this.handlers = {
       Backup: (request) => this.#backups.handle(request),
-      CutBackup: (request) => cuts.handle(request),
+      CutBackup: (request) => this.#cuts.handle(request),
       RestoreTopic: (request) => handleRestoreTopic({ ...dependencies, remote, backUp }, request),
       RestorePartitions: (request) => this.restoreJobs.handle(request),
     }
+  }
+
+  /** Whether a backup or a restore relies on this shard's partitions. */
+  get isBusy(): boolean {
+    return this.#cuts.isBusy || this.restoreJobs.isBusy
   }
 
   onImage(): void {

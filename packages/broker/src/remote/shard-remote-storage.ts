@@ -37,20 +37,18 @@ export class ShardRemoteStorage {
     const { env, config, deadlines, cluster } = context
     const { clock, timers, entropy, log: logger } = env
     const { remote, nodeId } = config
-    const shards = Math.max(1, config.shards)
-    const cacheBytes = remote.cacheBytes / shards
-    const uploadBytes = remote.objectBytes * Math.max(1, OBJECTS_IN_MEMORY / shards)
+    const limits = limitsPerShard(remote, Math.max(1, config.shards))
     this.#context = context
     this.#partitions = partitions
     this.state = new RemoteState(context)
     this.#store = new WatchedStore(openStore(context), clock)
     this.dependencies = {
       ...{ clock, timers, entropy, deadlines, logger, nodeId, config: remote },
-      catalog: new Catalog(this.#store, cacheBytes * CATALOG_SHARE),
-      cache: new BlockCache(clock, cacheBytes * (1 - CATALOG_SHARE)),
-      pool: new BufferPool({ maxPooledBytes: uploadBytes }),
-      copyRateLimiter: new RateLimiter(clock, remote.copyBytesPerSecondMax / shards),
-      fetchRateLimiter: new RateLimiter(clock, remote.fetchBytesPerSecondMax / shards),
+      catalog: new Catalog(this.#store, limits.catalogBytes),
+      cache: new BlockCache(clock, limits.cacheBytes),
+      pool: new BufferPool({ maxPooledBytes: limits.uploadBytes }),
+      copyRateLimiter: new RateLimiter(clock, limits.copyBytesPerSecond),
+      fetchRateLimiter: new RateLimiter(clock, limits.fetchBytesPerSecond),
       recoveries: new Semaphore(LOG_DOWNLOADS_MAX),
       store: () => cluster.image.remoteStore,
       checkBucket: async () => {
@@ -64,7 +62,7 @@ export class ShardRemoteStorage {
         logger.error({ ...fields, reason, leftOut: this.#logLimiter.suppressedCount }, message)
       },
     }
-    this.uploads = new UploadQueue(this.dependencies, uploadBytes, () => env.rng.u32())
+    this.uploads = new UploadQueue(this.dependencies, limits.uploadBytes, () => env.rng.u32())
   }
 
   *uploaders(): Generator<Uploader> {
@@ -72,6 +70,17 @@ export class ShardRemoteStorage {
       const uploader = remote?.uploader ?? null
       if (uploader !== null) yield uploader
     }
+  }
+
+  /** Takes this shard's part of the broker's memory and bandwidth. */
+  shareAmong(shardCount: number): void {
+    const limits = limitsPerShard(this.#context.config.remote, shardCount)
+    const { catalog, cache, copyRateLimiter, fetchRateLimiter } = this.dependencies
+    catalog.bytesMax = limits.catalogBytes
+    cache.bytesMax = limits.cacheBytes
+    copyRateLimiter.bytesPerSecond = limits.copyBytesPerSecond
+    fetchRateLimiter.bytesPerSecond = limits.fetchBytesPerSecond
+    this.uploads.bytesMax = limits.uploadBytes
   }
 
   onImage(): void {
@@ -106,6 +115,16 @@ export class ShardRemoteStorage {
       this.uploads.startDueSteps(this.uploaders())
       this.#scheduleUploadCheck()
     })
+  }
+}
+
+function limitsPerShard(remote: ShardContext['config']['remote'], shards: number) {
+  return {
+    catalogBytes: (remote.cacheBytes / shards) * CATALOG_SHARE,
+    cacheBytes: (remote.cacheBytes / shards) * (1 - CATALOG_SHARE),
+    uploadBytes: remote.objectBytes * Math.max(1, OBJECTS_IN_MEMORY / shards),
+    copyBytesPerSecond: remote.copyBytesPerSecondMax / shards,
+    fetchBytesPerSecond: remote.fetchBytesPerSecondMax / shards,
   }
 }
 

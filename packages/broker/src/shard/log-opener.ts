@@ -36,6 +36,7 @@ import type {
 import type { CheckpointedReplica, ReplicaCheckpoint } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import { txnIndexBytesMax } from '../heap-shares.ts'
+import { closedLogCheckpoint } from './log-checkpoints.ts'
 import type { PartitionCheckpoint, RecoveryCheckpoint } from './shard-control.ts'
 
 export interface LogOpenerOptions {
@@ -116,15 +117,12 @@ export class LogOpener {
 
   /** Remembers a closed log's offsets as the checkpoint for its next `recover`. */
   onClosed(replica: CheckpointedReplica, cleanShutdown: boolean): void {
-    const { topic, index: partition, log, highWatermark, owedEndOffset } = replica
-    const {
-      isClaimed,
-      recoveryPoint,
-      logStartOffset,
-      compaction: { cleanedEndOffset },
-    } = log
-    const offsets = { recoveryPoint, logStartOffset, cleanedEndOffset, highWatermark, owedEndOffset }
-    const point = { topic, partition, isClaimed, cleanShutdown, ...offsets, isReopened: true }
+    const point = closedLogCheckpoint(replica, cleanShutdown)
+    this.#recoveryCheckpoints.set(partitionName(point), { ...point, isReopened: true })
+  }
+
+  /** Takes the checkpoint of a log that another shard has closed, for its next `recover`. */
+  onAdopted(point: RecoveryCheckpoint): void {
     this.#recoveryCheckpoints.set(partitionName(point), point)
   }
 

@@ -6,21 +6,23 @@
  * partitions (except which shard has them).
  * Invariant: a log that can't be opened makes only its own partition unavailable, and is retried.
  */
-import { backoffMs, type BackoffOptions, type Env, type Uuid } from '@millrace/base'
+import { backoffMs, type BackoffOptions, type Env, getOrInsert, type Uuid } from '@millrace/base'
 import { brokerConfigSources, MetadataImage, resolveTopicConfig } from '@millrace/metadata'
 import type { ConfigEntries, MetadataDelta, PartitionImage, TopicDelta } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { Log, RepairPolicy } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
-import { hasPeers, Partition, type CheckpointedReplica, topicSettings } from '@millrace/partition'
+import { hasPeers, Partition, topicSettings } from '@millrace/partition'
 import type { PartitionDependencies, ReopenOptions, TopicSettings } from '@millrace/partition'
 import type { PartitionSlot, TopicEntry, TopicTable } from '../view/topic-table.ts'
+import { checkpointOf, closedLogCheckpoint, closeLog } from './log-checkpoints.ts'
 import { DirectoryRemovals } from './directory-removals.ts'
 import type { DirectoryRemoval } from './directory-removals.ts'
 import type { LogIdentity, LogOpener } from './log-opener.ts'
 import { ReplicaAdmission } from './replica-admission.ts'
 import type {
   PartitionCheckpoint,
+  ReleasedPartition,
   ShardPlacement,
   ShardCloseResult,
   SupervisorCalls,
@@ -90,9 +92,7 @@ export class PartitionHost {
         entry.slots[index] = this.#routingSlot(entry, index, partition)
         if (!this.#isOnThisShard(entry, index, partition)) continue
         const opening = { image: partition, settings, resumesEpochs: isRestart }
-        if (this.#admission.tryAdmit(identityOf(entry, index)))
-          openings.push(this.#recoverPartition(entry, index, opening))
-        else this.#openWhenAdmitted(entry, index, partition, isRestart ? 'resumed' : 'stored')
+        openings.push(this.#openStored(entry, index, opening))
       }
     }
     await Promise.all(openings)
@@ -135,24 +135,65 @@ export class PartitionHost {
 
   /** Closes a partition, and recovers its log again. If it leads, another in-sync replica takes over. */
   reopen({ topicId, index }: Pick<Partition, 'topicId' | 'index'>, options: ReopenOptions): void {
-    const {
-      env,
-      logs,
-      dependencies: { replicas },
-    } = this.#options
+    const { replicas } = this.#options.dependencies
     const entry = this.#topics.byId(topicId)!
     const partition = entry.slots[index] as Partition
-    const { log, topic } = partition
+    const { log } = partition
     // Don't reopen an intact log on a full disk, where writing its indexes would fail. The scrubber or repair retries later.
     if (log.corruption === null && replicas.isDiskFull?.() === true) return
     partition.writeStaged()
     partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    this.#reopenWhenClosed(partition, closeLog(log), options)
+  }
+
+  /**
+   * Closes partitions for another shard. No metadata may be applied until that shard has adopted them.
+   * @returns those that were closed cleanly. The others stay, and are recovered.
+   */
+  async release(partitions: readonly Partition[], shard: number): Promise<ReleasedPartition[]> {
+    const released = partitions.map(async (partition) => {
+      const { topicId, index, log, replica } = partition
+      const entry = this.#topics.byId(topicId)!
+      entry.slots[index] = { shard }
+      partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      if (!(await closeLog(log))) return this.#reopenWhenClosed(partition, Promise.resolve(false), {})
+      this.#admission.release(identityOf(entry, index))
+      return { ...closedLogCheckpoint(replica, true), topicId }
+    })
+    return (await Promise.all(released)).filter((point) => point !== undefined)
+  }
+
+  /** Opens the partitions that another shard has released. */
+  async adopt(released: readonly ReleasedPartition[]): Promise<void> {
+    const openings = released.map((point) => {
+      const { topicId, topic, partition: index } = point
+      const image = this.#image.topics.byId(topicId)!.partitions[index]!
+      this.#recordPlacements([{ topicId, partition: index, shard: this.#topics.ownShard }])
+      this.#options.logs.onAdopted(point)
+      const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true }
+      return this.#openStored(this.#topics.byId(topicId)!, index, opening)
+    })
+    await Promise.all(openings)
+  }
+
+  /** Routes requests to the shards that partitions have moved to. */
+  reroute(placements: readonly ShardPlacement[]): void {
+    this.#recordPlacements(placements)
+    for (const { topicId, partition, shard } of placements)
+      if (shard !== this.#topics.ownShard) this.#topics.byId(topicId)!.slots[partition] = { shard }
+  }
+
+  #reopenWhenClosed(partition: Partition, closed: Promise<boolean>, options: ReopenOptions): void {
+    const { env, logs, dependencies } = this.#options
+    const { replicas } = dependencies
+    const { topicId, topic, index, log } = partition
+    const entry = this.#topics.byId(topicId)!
     const replica = new UnopenedReplica(identityOf(entry, index), partition.image, replicas)
     entry.slots[index] = replica
     // Checkpoint the log start offset first, because recovery deletes the segments below it.
     const prepare = (): Promise<void> => replicas.saveCheckpoint(partition.replica)
     const attempt = { ...options, entry, index, replica, resumesEpochs: true, failures: 0, prepare }
-    replica.opening = closeLog(log).then(async (isClean) => {
+    replica.opening = closed.then(async (isClean) => {
       if (log.failure !== null)
         return env.log.error(
           { topic, partition: index, error: log.failure },
@@ -214,7 +255,9 @@ export class PartitionHost {
     return image.brokers.get(this.#options.config.nodeId)?.epoch ?? -1
   }
 
-  async #recoverPartition(entry: TopicEntry, index: number, opening: PartitionOpenOptions): Promise<void> {
+  async #openStored(entry: TopicEntry, index: number, opening: PartitionOpenOptions): Promise<void> {
+    if (!this.#admission.tryAdmit(identityOf(entry, index)))
+      return this.#openWhenAdmitted(entry, index, opening.image, opening.resumesEpochs ? 'resumed' : 'stored')
     try {
       const log = await this.#options.logs.recover(
         identityOf(entry, index),
@@ -459,11 +502,8 @@ export class PartitionHost {
   }
 
   #recordPlacements(placements: readonly ShardPlacement[]): void {
-    for (const { topicId, partition, shard } of placements) {
-      const shards = this.#placements.get(topicId)
-      if (shards === undefined) this.#placements.set(topicId, sparseShardArray(partition, shard))
-      else shards[partition] = shard
-    }
+    for (const { topicId, partition, shard } of placements)
+      getOrInsert(this.#placements, topicId, () => [])[partition] = shard
   }
 
   #isOnThisShard({ id }: TopicEntry, index: number, { replicas }: PartitionImage): boolean {
@@ -513,32 +553,4 @@ const NOT_HERE: PartitionSlot = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
 
 function identityOf({ name, id }: TopicEntry, partition: number): LogIdentity {
   return { topic: name, topicId: id, partition }
-}
-
-function sparseShardArray(index: number, shard: number): number[] {
-  const shards: number[] = []
-  shards[index] = shard
-  return shards
-}
-
-/** The offsets of a replica that recovery and replication start from. */
-export function checkpointOf(replica: CheckpointedReplica): PartitionCheckpoint {
-  const { topic, index: partition, log, highWatermark, owedEndOffset } = replica
-  const { recoveryPoint, logStartOffset, canCheckpointStart } = log
-  return {
-    topic,
-    partition,
-    recoveryPoint,
-    ...(canCheckpointStart && { logStartOffset }),
-    highWatermark,
-    owedEndOffset,
-  }
-}
-
-function closeLog(log: Log): Promise<boolean> {
-  if (log.closeIfUnmodified()) return Promise.resolve(true)
-  // Recovery stops when it finds corruption, so it may not have checked the end of the log for a torn write. In that case this
-  // close must not count as clean.
-  const isChecked = log.corruption === null || log.integrity.wasClosedCleanly
-  return new Promise((resolve) => log.close((error) => resolve(error === null && isChecked)))
 }

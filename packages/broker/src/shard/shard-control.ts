@@ -23,9 +23,12 @@ import type {
   SubjectIds,
 } from '../registry/registry-calls.ts'
 
-export interface ShardPlacement {
+export interface PartitionId {
   readonly topicId: Uuid
   readonly partition: number
+}
+
+export interface ShardPlacement extends PartitionId {
   readonly shard: number
 }
 
@@ -50,6 +53,9 @@ export interface RecoveryCheckpoint extends TopicPartition {
 
 /** A partition's offsets for the checkpoint files. Fields that are left out keep their saved value. */
 export interface PartitionCheckpoint extends TopicPartition, PartitionOffsets {}
+
+/** A partition whose log was closed cleanly, so that another shard can open it. */
+export interface ReleasedPartition extends RecoveryCheckpoint, PartitionId {}
 
 /** A log that is due for compaction. */
 export interface DirtyLog extends TopicPartition {
@@ -109,12 +115,33 @@ export interface ShardCloseResult {
 }
 
 /** The cluster health that the supervisor learns from the controller's heartbeat responses. */
-export type HealthVerdict = Pick<ClusterView, 'demoted' | 'isMetadataStale'>
+export interface HealthVerdict extends Pick<ClusterView, 'demoted' | 'isMetadataStale'> {
+  /** Whether the report should have `ShardLoad.work`. */
+  readonly wantsWork?: boolean
+}
+
+export interface PartitionWork extends PartitionId {
+  /** See `Partition.workBytes`. */
+  readonly bytes: number
+}
+
+export interface ShardLoad {
+  /** On the monotonic clock. */
+  readonly atMs: number
+  /** The CPU time of the shard's thread so far. */
+  readonly cpuMs: number
+  /** How much of its limit on state, or on connections, the shard uses. */
+  readonly memoryShare: number
+  /** The partitions that have had work since the last report; null unless the supervisor has asked. */
+  readonly work: readonly PartitionWork[] | null
+}
 
 export interface HealthReport {
   readonly unreachable: readonly NodeId[]
   /** The fsync latencies of the shard's worker thread; absent for a shard on the main thread. */
   readonly flushes?: FlushSample
+  /** Absent if the number of shards is fixed. */
+  readonly load?: ShardLoad
 }
 
 export interface LeaderLoss {
@@ -161,6 +188,24 @@ export interface ShardControl {
   /** Checks about 1 MiB of a log. Null if the log is not open. */
   scrubLog(step: ScrubStep): Promise<ScrubResult | null>
   storageReport(): Promise<StorageReport>
+  /** Flushes the logs of those partitions that may be able to move, and returns them. `PartitionMover` lists the steps. */
+  prepareMove(partitions: readonly PartitionId[]): Promise<readonly PartitionId[]>
+  /** Holds new requests for the partitions. Resolves when the source has received all earlier ones. */
+  holdRequests(move: { readonly source: number; readonly partitions: readonly PartitionId[] }): Promise<void>
+  /** Resolves when the partitions have no pending requests, or after the timeout. */
+  settleMove(move: { readonly partitions: readonly PartitionId[]; readonly timeoutMs: number }): Promise<void>
+  /** Closes those of the partitions that can move now. */
+  releasePartitions(move: {
+    readonly partitions: readonly PartitionId[]
+    readonly target: number
+  }): Promise<readonly ReleasedPartition[]>
+  adoptPartitions(partitions: readonly ReleasedPartition[]): Promise<void>
+  /** Ends `holdRequests`. @param placements those of the partitions that have moved */
+  resumeRequests(placements: readonly ShardPlacement[]): Promise<void>
+  /** Stops or resumes listening on the ports that all shards share. Open connections stay. */
+  setAccepting(isAccepting: boolean): Promise<void>
+  /** Like `drain`, but does nothing and returns false if the shard has a connection, or works on a backup. */
+  drainIfUnused(): Promise<boolean>
   /** Stops accepting requests, completes those in flight, and closes all connections. */
   drain(): Promise<void>
   /** Flushes and closes all logs. Call it only after all other shards have stopped forwarding requests to this shard. */

@@ -26,6 +26,7 @@ import { BrokerRequests } from '../transactions/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
 import { ShardBackups } from '../remote/shard-backups.ts'
+import { RequestGate } from './request-gate.ts'
 import type { ShardListenOptions, ShardPorts } from './shard-control.ts'
 import type { ShardContext } from './shard-context.ts'
 import type { ShardStorage } from './shard-storage.ts'
@@ -40,6 +41,7 @@ export class ShardRequests {
   readonly clientQuotas: ClientQuotas
   readonly coordinators: ShardCoordinators
   readonly peers: ShardPeers
+  readonly gate: RequestGate
   readonly brokerRequests: BrokerRequests
   readonly backups: ShardBackups
   readonly requestMetrics: RequestMetrics | null
@@ -50,12 +52,16 @@ export class ShardRequests {
   readonly #consumerFetches: ConsumerFetches
   readonly #producerIds: ProducerIds
   readonly #verifier: TransactionVerifier
+  /** The ports that this shard shares with the others. */
+  #sharedPorts: (readonly [ListenerConfig, number])[] = []
+  #isAccepting = true
 
   constructor(context: ShardContext, storage: ShardStorage, replicaServing: ReplicaServing) {
     const { env, config, topics, pool, cluster, deadlines, permissions } = context
     this.#context = context
     this.#storage = storage
     this.#replicaServing = replicaServing
+    this.gate = new RequestGate(topics)
     this.requestMetrics = config.measuresRequests === true ? new RequestMetrics() : null
     this.clientQuotas = this.#newClientQuotas()
     this.brokerRequests = this.#newBrokerRequests(() => handlers)
@@ -85,7 +91,7 @@ export class ShardRequests {
       stagedWrites: storage.stagedWrites,
       onPressure: () => this.server.closeStalled(STALLED_MS),
     })
-    const handlers = brokerHandlers(local, {
+    const routed = brokerHandlers(local, {
       shards: config.shards > 1 ? { topics, peers: this.peers } : null,
       coordinators: this.coordinators,
       deadlines,
@@ -93,6 +99,7 @@ export class ShardRequests {
       permissions,
       allowsTopicDeletion: config.allowsTopicDeletion,
     })
+    const handlers = config.scalesShards === true ? this.gate.wrap(routed) : routed
     this.logins = new SaslAuthenticator(env, { image: () => cluster.image, node: config.security })
     this.dispatch = createDispatch('broker', handlers, [
       this.#consumerFetches.sessionStep,
@@ -123,8 +130,22 @@ export class ShardRequests {
     if (broker !== null) {
       for (const [at, port] of clientPorts.entries()) await this.#listen(clientListeners[at]!, port, shared)
     }
+    if (broker !== null && reusePort)
+      this.#sharedPorts = [
+        [listener, broker.port],
+        ...clientPorts.map((port, at) => [clientListeners[at]!, port] as const),
+      ]
     const own = ownPort ? await this.#listen(listener, 0) : null
     return { brokerPort: broker?.port ?? null, ownPort: own?.port ?? null }
+  }
+
+  async setAccepting(isAccepting: boolean): Promise<void> {
+    if (isAccepting === this.#isAccepting || this.#context.isDraining) return
+    this.#isAccepting = isAccepting
+    for (const [listener, port] of this.#sharedPorts) {
+      if (isAccepting) await this.#listen(listener, port, { reusePort: true, isFirst: false })
+      else this.server.stopListening(port)
+    }
   }
 
   async drain(): Promise<void> {
@@ -177,6 +198,7 @@ export class ShardRequests {
       permissions,
       deadlines,
       watches,
+      gate: this.gate,
       sourceOf: (shard) => (shard === topics.ownShard ? local : this.peers.fetchSource(shard)),
       writeStaged: () => this.#storage.stagedWrites.writeAll(),
     })

@@ -15,6 +15,8 @@ import { transactionMetrics } from './transaction-metrics.ts'
 import type { Port } from '../thread/port.ts'
 import { LogReporter } from './log-reporter.ts'
 import { EventLoopMonitor } from './event-loop-monitor.ts'
+import { PartitionHandover } from './partition-handover.ts'
+import { measureLoad } from './shard-load.ts'
 import { RetentionPass } from './retention-pass.ts'
 import { buildCommitTable, buildPartitionTable, type ShardMetrics } from './shard-metrics.ts'
 import type {
@@ -23,8 +25,11 @@ import type {
   HealthVerdict,
   LeaderLoss,
   PartitionCheckpoint,
+  PartitionId,
+  ReleasedPartition,
   ShardControl,
   ShardListenOptions,
+  ShardPlacement,
   ShardPorts,
   ShardStartOptions,
   ShardCloseResult,
@@ -57,6 +62,7 @@ export class Shard implements ShardControl {
   readonly #replication: ShardReplication
   readonly #storage: ShardStorage
   readonly #requests: ShardRequests
+  readonly #handover: PartitionHandover
 
   constructor(env: Env, start: ShardStartOptions, supervisor: SupervisorCalls) {
     const context = new ShardContext(env, start, supervisor)
@@ -69,6 +75,7 @@ export class Shard implements ShardControl {
     const replicas = this.#replication.replicaDependencies()
     this.#storage = new ShardStorage(context, replicas, () => this.#requests.coordinators)
     this.#requests = new ShardRequests(context, this.#storage, this.#replication.serving)
+    this.#handover = new PartitionHandover(context, this.#storage, this.#requests, this.#replication)
     this.dispatch = this.#requests.dispatch
   }
 
@@ -95,6 +102,7 @@ export class Shard implements ShardControl {
 
   async announce(ports: AnnouncedPorts): Promise<void> {
     this.#context.cluster.ports = ports
+    this.#storage.bucket.shareAmong(ports.shardCount)
   }
 
   async setSessionState(sessionState: BrokerSessionState): Promise<void> {
@@ -102,15 +110,17 @@ export class Shard implements ShardControl {
     if (sessionState === 'session-over') this.#tickLeaders()
   }
 
-  async checkHealth({ demoted, isMetadataStale }: HealthVerdict): Promise<HealthReport> {
-    const { cluster } = this.#context
+  async checkHealth({ demoted, isMetadataStale, wantsWork = false }: HealthVerdict): Promise<HealthReport> {
+    const { cluster, config } = this.#context
     const isChange =
       isMetadataStale !== cluster.isMetadataStale ||
       [...demoted.keys(), ...cluster.demoted.keys()].some((id) => demoted.get(id) !== cluster.demoted.get(id))
     cluster.demoted = demoted
     cluster.isMetadataStale = isMetadataStale
     if (isChange) this.#tickLeaders()
-    return { unreachable: this.#replication.unreachableBrokers() }
+    const unreachable = this.#replication.unreachableBrokers()
+    if (config.scalesShards !== true) return { unreachable }
+    return { unreachable, load: measureLoad(this.#context, this.#storage, this.#requests, wantsWork) }
   }
 
   #tickLeaders(): void {
@@ -248,6 +258,46 @@ export class Shard implements ShardControl {
       ),
       uncleanablePartitions: partitions.filter((partition) => cleaner.isUncleanable(partition)).length,
     }
+  }
+
+  prepareMove(partitions: readonly PartitionId[]): Promise<readonly PartitionId[]> {
+    return this.#handover.prepare(partitions)
+  }
+
+  holdRequests({ source, partitions }: Parameters<ShardControl['holdRequests']>[0]): Promise<void> {
+    this.#requests.gate.hold(partitions)
+    return this.#requests.peers.whenDelivered(source)
+  }
+
+  settleMove({ partitions, timeoutMs }: Parameters<ShardControl['settleMove']>[0]): Promise<void> {
+    return this.#handover.settle(partitions, timeoutMs)
+  }
+
+  releasePartitions({
+    partitions,
+    target,
+  }: Parameters<ShardControl['releasePartitions']>[0]): Promise<readonly ReleasedPartition[]> {
+    return this.#handover.release(partitions, target)
+  }
+
+  adoptPartitions(partitions: readonly ReleasedPartition[]): Promise<void> {
+    return this.#storage.host.adopt(partitions)
+  }
+
+  async resumeRequests(placements: readonly ShardPlacement[]): Promise<void> {
+    this.#storage.host.reroute(placements)
+    this.#requests.gate.resume()
+    this.#storage.stagedWrites.scheduleWrite()
+  }
+
+  setAccepting(isAccepting: boolean): Promise<void> {
+    return this.#requests.setAccepting(isAccepting)
+  }
+
+  async drainIfUnused(): Promise<boolean> {
+    if (this.#requests.server.connectionCount > 0 || this.#requests.backups.isBusy) return false
+    await this.drain()
+    return true
   }
 
   connectPeer(shard: number, port: Port): void {

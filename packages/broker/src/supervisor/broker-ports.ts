@@ -53,7 +53,7 @@ export class BrokerPorts {
 
   async listen(): Promise<void> {
     const [first, ...others] = this.#slots as [ShardSlot, ...ShardSlot[]]
-    const isSingleShard = others.length === 0
+    const isSingleShard = this.#config.shards <= 1
     this.#sharesPort = !isSingleShard
     try {
       await this.listenOnShard(first)
@@ -70,7 +70,7 @@ export class BrokerPorts {
     const { host, port } = this.#endpoint
     const brokerPort = slot.index === 0 || this.#sharesPort ? port : null
     const clientPorts = this.#clientPorts
-    const ownPort = this.#slots.length > 1
+    const ownPort = this.#config.shards > 1
     const reusePort = this.#sharesPort
     const isFirst = this.#slots.every(({ isServing }) => !isServing)
     const ports = await throwIfShardDied(
@@ -82,8 +82,11 @@ export class BrokerPorts {
   }
 
   async announce(): Promise<void> {
-    const shardPorts = this.#slots.length > 1 ? this.#slots.map(({ ownPort }) => ownPort) : []
-    const ports = { brokerPort: this.#endpoint.port, clientPorts: this.#clientPorts, shardPorts }
+    const slots = this.#slots
+    const shardPorts = Array.from({ length: slots.length > 1 ? slots.at(-1)!.index + 1 : 0 }, () => 0)
+    if (slots.length > 1) for (const { index, ownPort } of slots) shardPorts[index] = ownPort
+    const shardCount = slots.filter(({ isRetiring }) => !isRetiring).length
+    const ports = { brokerPort: this.#endpoint.port, clientPorts: this.#clientPorts, shardPorts, shardCount }
     await Promise.all(this.#slots.map((slot) => slot.callQueued((shard) => shard.announce(ports))))
   }
 }

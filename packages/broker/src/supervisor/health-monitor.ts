@@ -16,6 +16,7 @@ import type { FlushMonitor, FlushSample } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
 import type { HealthReport } from '../shard/shard-control.ts'
 import type { LaunchedShard } from './shard-launcher.ts'
+import type { ShardScaler } from './shard-scaler.ts'
 import type { ShardSlot } from './shard-slot.ts'
 
 export interface BrokerHealth {
@@ -41,6 +42,8 @@ const SAMPLE_HEARTBEATS = 2
 const FLUSH_MS_MAX = 2 ** 31 - 1
 
 export class HealthMonitor {
+  /** Gets the shards' load; null if their number is fixed. */
+  scaler: Pick<ShardScaler, 'wantsWork' | 'onLoad'> | null = null
   readonly #options: HealthMonitorOptions
   readonly #slots: readonly ShardSlot[]
   readonly #reports = new WeakMap<LaunchedShard, HealthReport>()
@@ -64,7 +67,7 @@ export class HealthMonitor {
   get health(): BrokerHealth {
     const blockedMs = this.#slots.map((slot) => this.#blockedMs(slot))
     return {
-      stalledMs: Math.max(...blockedMs, ...this.#flushSamples().map(({ stalledMs }) => stalledMs)),
+      stalledMs: Math.max(0, ...blockedMs, ...this.#flushSamples().map(({ stalledMs }) => stalledMs)),
       demotedFor: this.#demotedFor,
     }
   }
@@ -166,9 +169,14 @@ export class HealthMonitor {
     const { shard } = slot
     if (shard === null || !slot.isServing || this.#polledAtMs.has(shard)) return
     this.#polledAtMs.set(shard, this.#options.env.clock.monoMs())
-    const verdict = { demoted: this.#demoted, isMetadataStale: this.#appliedOffset < this.#staleUntilOffset }
+    const verdict = {
+      demoted: this.#demoted,
+      isMetadataStale: this.#appliedOffset < this.#staleUntilOffset,
+      wantsWork: this.scaler?.wantsWork(slot.index) ?? false,
+    }
     const report = await slot.callUnqueued(() => shard.checkHealth(verdict))
     this.#polledAtMs.delete(shard)
     if (report !== null) this.#reports.set(shard, report)
+    if (report?.load !== undefined && slot.shard === shard) this.scaler?.onLoad(slot.index, report.load)
   }
 }

@@ -18,6 +18,8 @@ export class ShardSlot {
   ownPort = 0
   /** The shard has recovered its partitions and serves them. */
   isServing = false
+  /** The shard is no longer in use, and stops once it has no partitions and no connections. */
+  isRetiring = false
   #shard: LaunchedShard | null = null
   #lastQueuedCall: Promise<unknown> = Promise.resolve()
   #lastPublished: Promise<unknown> = Promise.resolve()

@@ -128,7 +128,25 @@ class ShardThread {
     const channel = new RpcChannel<SupervisorCalls, ThreadCalls>(port, env.timers, calls)
     const supervisor = forwardCalls<SupervisorCalls>(channel, {})
     const log = env.log.child({ shard: start.shard })
-    const shard: Shard = new Shard({ ...env, log, disk: flushes.disk }, start, supervisor)
+    const shard: Shard = new Shard(
+      { ...env, clock: { ...env.clock, threadCpuMs: randomCpuTime(env) }, log, disk: flushes.disk },
+      start,
+      supervisor,
+    )
+  }
+}
+
+/**
+ * Work takes no time in a simulation. So a thread reports phases of high and low load at random, and a broker with `shards=-1`
+ * starts shards, moves partitions and stops shards at random times.
+ */
+function randomCpuTime({ clock, rng }: Env): () => number {
+  let [cpuMs, lastMs, utilization] = [0, clock.monoMs(), 0]
+  return () => {
+    if (rng.below(4) === 0) utilization = [0, 0, 0, 0, 0.8, 1][rng.below(6)]!
+    cpuMs += utilization * (clock.monoMs() - lastMs)
+    lastMs = clock.monoMs()
+    return cpuMs
   }
 }
 

@@ -6,7 +6,6 @@
  * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
  * request that changes the metadata is answered only when every serving shard has applied the change.
  */
-import { backoffMs } from '@millrace/base'
 import type { Endpoint, Env, JobRunner, Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
 import type { TransitionClient } from '@millrace/net'
@@ -33,18 +32,22 @@ import type {
   LeaderLoss,
   ShardStartOptions,
   ShardUpdate,
-  RecoveryCheckpoint,
   SupervisorCalls,
 } from '../shard/shard-control.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import type { BrokerSessionState } from '../view/cluster-view.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
+import { addCounters } from './former-counters.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { Housekeeping } from './housekeeping.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 import { ShardMap } from './shard-map.ts'
-import { throwIfShardDied, ShardSlot } from './shard-slot.ts'
+import { needsAllShards } from './scaling-policy.ts'
+import { ShardCountFile } from './shard-count-file.ts'
+import { ShardPool } from './shard-pool.ts'
+import { ShardScaler } from './shard-scaler.ts'
+import type { ShardSlot } from './shard-slot.ts'
 import { isReplicaAssigned } from './stray-directories.ts'
 import { BrokerPorts } from './broker-ports.ts'
 import { PartitionDirectories } from './partition-directories.ts'
@@ -66,14 +69,16 @@ export class Supervisor {
   readonly healthMonitor: HealthMonitor
   readonly clocks: ClockMonitor
   readonly #options: SupervisorOptions
-  readonly #slots: readonly ShardSlot[]
+  /** The shards that run. `#pool` changes the list. */
+  readonly #slots: ShardSlot[] = []
+  readonly #pool: ShardPool
+  readonly #countFile: ShardCountFile
   readonly #shardMap: ShardMap
   readonly #checkpoints: CheckpointWriter
   readonly #housekeeping: Housekeeping
   readonly #journals: LeftoverJournals
   readonly #directories: PartitionDirectories
   readonly #ports: BrokerPorts
-  readonly #calls: SupervisorCalls
   readonly #brokerKeys: BrokerConfig['brokerKeys']
   readonly #shardConfig: ShardConfig
   readonly #lifecycle: BrokerLifecycle
@@ -85,11 +90,15 @@ export class Supervisor {
   #unsubscribe: () => void = () => {}
   #sessionState: BrokerSessionState = 'in-session'
   #leaseEndMs = -Infinity
-  #state: 'starting' | 'running' | 'stopping' = 'starting'
+  /** Null if the number of shards is fixed. */
+  #scaler: ShardScaler | null = null
+  /** The summed counters of the shards that were stopped; null if none was. */
+  #formerCounters: ShardMetrics | null = null
+  /** Null unless metadata updates are being delayed. */
+  #delayedUpdates: (() => void)[] | null = null
+  #lastDelayedUpdate: Promise<void> = Promise.resolve()
   #starting: Promise<Endpoint> | null = null
   #isStarted = false
-  /** The error that killed a shard during startup. Saved because calls to a dead shard just return null. */
-  #startFailure: Error | null = null
 
   constructor(options: SupervisorOptions) {
     const { env, config, directory, metadata, quorum } = options
@@ -97,7 +106,6 @@ export class Supervisor {
     this.#brokerKeys = brokerKeys
     this.#shardConfig = shardConfig
     const count = Math.max(1, config.shards)
-    this.#slots = Array.from({ length: count }, (_, index) => new ShardSlot(index))
     this.healthMonitor = new HealthMonitor(options, this.#slots)
     this.clocks = new ClockMonitor(options, (time) => {
       for (const slot of this.#slots) void slot.callUnqueued((shard) => shard.setTime(time))
@@ -143,7 +151,25 @@ export class Supervisor {
       },
       this.#slots,
     )
-    this.#calls = {
+    this.#countFile = new ShardCountFile(env, config)
+    this.#pool = new ShardPool({
+      ...options,
+      calls: this.#newCalls(),
+      slots: this.#slots,
+      ports: this.#ports,
+      journals: this.#journals,
+      directories: this.#directories,
+      startOptions: () => this.#startOptions(),
+      catchUp: (slot) => this.#catchUp(slot),
+      onEnded: (shard) => this.#scaler?.onShardEnded(shard),
+      onStopped: (metrics) => (this.#formerCounters = this.#withFormerCounters(metrics)),
+    })
+  }
+
+  #newCalls(): SupervisorCalls {
+    const options = this.#options
+    const checkpoints = this.#checkpoints
+    return {
       callRegistry: (call) => this.registry.call(call),
       schemaIds: (subject) => this.registry.idsOf(subject),
       controllerRequest: (call) => this.#controllerRequest(call),
@@ -183,7 +209,9 @@ export class Supervisor {
       const deaths = crashLoop.consecutiveCrashes(this.#options.env.clock.monoMs())
       if (deaths > 0) return `shard ${index} keeps dying, ${deaths} times in a row: the log says why`
     }
-    const downShards = this.#slots.filter(({ isServing }) => !isServing).map(({ index }) => index)
+    const downShards = this.#slots
+      .filter(({ isServing, deathsInARow }) => !isServing && deathsInARow > 0)
+      .map(({ index }) => index)
     return downShards.length === 0 ? null : `shard ${downShards.join(', ')} died and is being started again`
   }
 
@@ -209,8 +237,17 @@ export class Supervisor {
     return [...(await this.#callResponsiveShards((shard) => shard.storageReport())).values()]
   }
 
-  metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
-    return this.#callResponsiveShards((shard) => shard.metrics())
+  async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
+    const former = this.#formerCounters
+    const byShard = await this.#callResponsiveShards((shard) => shard.metrics())
+    // A shard was stopped meanwhile, and may be counted twice or not at all.
+    if (former !== this.#formerCounters) return this.metrics()
+    const first = byShard.get(0)
+    return first === undefined ? byShard : byShard.set(0, this.#withFormerCounters(first))
+  }
+
+  #withFormerCounters(metrics: ShardMetrics): ShardMetrics {
+    return this.#formerCounters === null ? metrics : addCounters(metrics, this.#formerCounters, this.#image)
   }
 
   /** @returns the responses by shard number. Shards that are blocked or down are left out. */
@@ -254,15 +291,16 @@ export class Supervisor {
       await this.#register()
       await this.#startShards()
       // From here on a shard that dies is started again.
-      this.#state = 'running'
+      this.#pool.state = 'running'
       this.#housekeeping.start()
+      if (this.#options.config.scalesShards === true) this.#startScaler()
       this.#options.space?.onChange(() => this.#publishDiskState())
       this.#publishDiskState()
       await this.#lifecycle.unfence()
       await this.#whenMetadataApplied()
     } catch (error) {
       await this.#abandonStart(error)
-      throw this.#startFailure ?? error
+      throw this.#pool.startFailure ?? error
     }
     this.#isStarted = true
     return this.#ports.endpoint
@@ -277,19 +315,44 @@ export class Supervisor {
   async #startShards(): Promise<void> {
     await this.#journals.replay(null)
     const claimed = await this.#directories.setStraysAside(() => () => true)
+    const count = this.#initialShardCount(claimed.size > 0)
+    this.#shardMap.spreadOver(count)
     this.#shardMap.update(this.#image)
-    const points = this.#directories.recoveryCheckpoints(claimed)
-    for (const slot of this.#slots) this.#launchShard(slot, points, false)
-    for (const slot of this.#slots) this.#connectToPeers(slot, slot.index)
-    await Promise.all(this.#slots.map((slot) => throwIfShardDied(slot.callQueued((shard) => shard.open()))))
+    await this.#pool.open(count, this.#directories.recoveryCheckpoints(claimed))
     await this.#ports.listen()
     this.#ports.releaseClaims()
   }
 
+  #initialShardCount(hasLogs: boolean): number {
+    const { shards, scalesShards, shardHeapBytes = Infinity, nodeId } = this.#options.config
+    if (scalesShards !== true) {
+      this.#countFile.remove()
+      return Math.max(1, shards)
+    }
+    let replicaCount = 0
+    for (const { partitions } of this.#image.topics.values())
+      for (const { replicas } of partitions) if (replicas.includes(nodeId)) replicaCount++
+    if (needsAllShards(replicaCount / replicasMax(shardHeapBytes))) return shards
+    return hasLogs ? Math.min(shards, this.#countFile.read() ?? shards) : 1
+  }
+
+  #startScaler(): void {
+    this.#scaler = new ShardScaler({
+      ...this.#options,
+      pool: this.#pool,
+      map: this.#shardMap,
+      checkpoints: this.#checkpoints,
+      countFile: this.#countFile,
+      withMetadataPaused: (work) => this.#withMetadataPaused(work),
+    })
+    this.healthMonitor.scaler = this.#scaler
+    this.#scaler.beforeMetadata([])
+  }
+
   async #abandonStart(error: unknown): Promise<void> {
     const { directory, identity } = this.#options
-    const wasRunning = this.#state === 'running'
-    this.#state = 'stopping'
+    const wasRunning = this.#pool.state === 'running'
+    this.#pool.state = 'stopping'
     this.#ports.releaseClaims()
     this.#lifecycle.stop()
     if (wasRunning && error instanceof BrokerStoppedError) return this.#drainAndClose()
@@ -297,6 +360,7 @@ export class Supervisor {
     this.registry.close()
     this.#controller.close()
     this.#unsubscribe()
+    await this.#scaler?.close()
     const launched = this.#slots.flatMap(({ shard }) => shard ?? [])
     await Promise.all(launched.map((shard) => shard.kill()))
     // No log was opened, so the previous clean shutdown still holds: write its marker again.
@@ -309,7 +373,8 @@ export class Supervisor {
   /** Drains connections, flushes and closes all logs, writes the checkpoints and the clean-shutdown marker. */
   async #drainAndClose(): Promise<void> {
     const { directory, env } = this.#options
-    this.#state = 'stopping'
+    await this.#scaler?.close()
+    this.#pool.state = 'stopping'
     // Unsubscribe first to avoid a deadlock. A metadata update would queue behind `drain`. But `drain` waits for
     // requests, and a request may be waiting for that update.
     this.#unsubscribe()
@@ -330,46 +395,52 @@ export class Supervisor {
     }
   }
 
-  #launchShard(slot: ShardSlot, startingPoints: readonly RecoveryCheckpoint[], isRestart: boolean): void {
-    const { launcher, env } = this.#options
-    const config = this.#shardConfig
+  #startOptions(): Omit<ShardStartOptions, 'shard' | 'startingPoints' | 'isRestart'> {
     const { position, controllerId } = this.#image
     const placements = this.#shardMap.allPlacements()
     const records = [...imageRecords(this.#image)]
-    const metadata = { records, position, controllerId, placements }
-    const { index: shard } = slot
-    const memory = {
+    return {
+      config: this.#shardConfig,
+      metadata: { records, position, controllerId, placements },
+      time: this.clocks.time,
       quotaMemory: this.#quotaMemory,
       budgetMemory: this.#budgetMemory,
       evictorMemory: this.#evictorMemory,
     }
-    const start: ShardStartOptions = {
-      config,
-      shard,
-      metadata,
-      startingPoints,
-      isRestart,
-      time: this.clocks.time,
-      ...memory,
-    }
-    slot.startedAtMs = env.clock.monoMs()
-    const launched = launcher.launch(start, this.#calls, (reason) => {
-      if (slot.shard === launched) this.#onShardDeath(slot, reason)
-    })
-    slot.attach(launched)
   }
 
-  /** Connects a shard to the shards with an index below `limit`. */
-  #connectToPeers(slot: ShardSlot, limit: number): void {
-    const { launcher } = this.#options
-    for (const { index, shard } of this.#slots) {
-      if (index < limit && index !== slot.index && shard !== null) launcher.connect(slot.shard!, shard)
+  async #catchUp(slot: ShardSlot): Promise<void> {
+    await slot.callQueued((shard) => shard.setLeaseEnd(this.#leaseEndMs))
+    await slot.callQueued((shard) => shard.setSessionState(this.#sessionState))
+    this.#publishDiskState()
+  }
+
+  async #withMetadataPaused<T>(work: () => Promise<T>): Promise<T> {
+    const delayed: (() => void)[] = []
+    this.#delayedUpdates = delayed
+    try {
+      return await work()
+    } finally {
+      this.#delayedUpdates = null
+      for (const publish of delayed) publish()
     }
   }
 
   /** Resolves when every shard has applied the update. */
-  async #onMetadataUpdate({ image, records }: MetadataUpdate): Promise<void> {
-    const placements = this.#shardMap.updateTopics(image, affectedTopicIds(records))
+  #onMetadataUpdate(update: MetadataUpdate): Promise<void> {
+    const delayed = this.#delayedUpdates
+    if (delayed === null) return this.#publish(update)
+    this.#lastDelayedUpdate = new Promise(
+      (resolve) => void delayed.push(() => resolve(this.#publish(update))),
+    )
+    return this.#lastDelayedUpdate
+  }
+
+  async #publish({ image, records }: MetadataUpdate): Promise<void> {
+    this.#scaler?.beforeMetadata(records)
+    // Before the shards are launched, their number is not known.
+    const placements =
+      this.#slots.length === 0 ? [] : this.#shardMap.updateTopics(image, affectedTopicIds(records))
     this.#image = image
     const { position, controllerId } = image
     const update: ShardUpdate = { records, position, controllerId, placements }
@@ -395,7 +466,7 @@ export class Supervisor {
   }
 
   #publishDiskState(): void {
-    if (this.#state !== 'running') return
+    if (this.#pool.state !== 'running') return
     const isFull = this.#options.space?.isFull ?? false
     this.#housekeeping.setDiskFull(isFull)
     for (const slot of this.#slots) void slot.callQueued((shard) => shard.setDiskFull(isFull))
@@ -422,73 +493,15 @@ export class Supervisor {
   }
 
   async #whenMetadataApplied(): Promise<void> {
+    if (this.#delayedUpdates !== null) await this.#lastDelayedUpdate
     await Promise.all(this.#slots.map((slot) => slot.whenMetadataApplied()))
   }
 
   /** A shard that can't apply the metadata must stop serving. */
   #onPublishFailed(slot: ShardSlot, error: unknown): void {
-    const { shard } = slot
-    if (shard === null || this.#state === 'stopping') return
+    if (slot.shard === null || this.#pool.state === 'stopping') return
     this.#options.env.log.error({ shard: slot.index, error }, 'a shard could not apply a change of metadata')
-    this.#killShard(slot, shard, error as Error)
-  }
-
-  #killShard(slot: ShardSlot, shard: LaunchedShard, reason: Error): void {
-    slot.detach()
-    shard.kill().then(
-      () => this.#onShardDeath(slot, reason),
-      (error: unknown) => this.#options.env.host.halt(`shard ${slot.index} can't be ended: ${String(error)}`),
-    )
-  }
-
-  #onShardDeath(slot: ShardSlot, reason: Error): void {
-    const { env, config } = this.#options
-    slot.detach()
-    if (this.#state === 'starting') this.#startFailure ??= reason
-    if (this.#state !== 'running') return
-    const { first, max } = config.shardRestartBackoffMs
-    // A shard that outlived the longest backoff had started successfully, so reset the backoff.
-    if (env.clock.monoMs() - slot.startedAtMs > max) slot.deathsInARow = 0
-    const delayMs = backoffMs({ initialMs: first, maxMs: max }, slot.deathsInARow + 1)
-    slot.deathsInARow++
-    slot.crashLoop.onDeath(env.clock.monoMs())
-    env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, 'a shard died')
-    // Announce the ports again, so that clients are no longer sent to the dead shard's port.
-    void this.#ports.announce()
-    env.timers.after(delayMs, () => {
-      if (this.#state === 'running') void this.#restartShard(slot)
-    })
-  }
-
-  async #restartShard(slot: ShardSlot): Promise<void> {
-    const { env } = this.#options
-    try {
-      await this.#journals.replay(slot.index)
-    } catch (error) {
-      // The logs must not be opened until the journal has been replayed. Treat the failure as another crash of the shard, which
-      // retries the restart after a pause.
-      return this.#onShardDeath(slot, error as Error)
-    }
-    await this.#directories.setDeletedDirsAside(slot)
-    if (this.#state !== 'running') return
-    // Force recovery: the shard has written to its logs since the clean-shutdown marker was read at startup.
-    const points = this.#directories
-      .recoveryCheckpoints(NONE_CLAIMED)
-      .map((point) => ({ ...point, cleanShutdown: false }))
-    this.#launchShard(slot, points, true)
-    const shard = slot.shard!
-    this.#connectToPeers(slot, this.#slots.length)
-    try {
-      await throwIfShardDied(slot.callQueued((launched) => launched.open()))
-      await slot.callQueued((launched) => launched.setLeaseEnd(this.#leaseEndMs))
-      await this.#ports.listenOnShard(slot)
-      await this.#ports.announce()
-      await slot.callQueued((launched) => launched.setSessionState(this.#sessionState))
-      this.#publishDiskState()
-      env.log.info({ shard: slot.index }, 'the shard is back')
-    } catch (error) {
-      if (slot.shard === shard) this.#killShard(slot, shard, error as Error)
-    }
+    this.#pool.kill(slot, error as Error)
   }
 }
 
@@ -501,9 +514,6 @@ const NOT_SERVING_REASONS: Readonly<Record<Exclude<LifecycleState, 'running'>, s
   'shutting-down': 'stopping',
   stopped: 'stopping',
 }
-
-/** No directory counts as verified for a restarted shard, so the shard checks the topic ids itself. */
-const NONE_CLAIMED: ReadonlySet<string> = new Set()
 
 /**
  * How long requests to the old controller may keep waiting once there is a new one. This only has to cover the network

@@ -122,6 +122,10 @@ export class RunningBroker {
     return client
   }
 
+  metrics(): ReturnType<Broker['metrics']> {
+    return this.#broker.metrics()
+  }
+
   /** Stops the broker and leaves its folder for another one. */
   async stop(): Promise<void> {
     await this.#broker.stop()

@@ -162,6 +162,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.refusalToLead
   }
 
+  get moveReadiness(): PartitionReplica['moveReadiness'] {
+    return (this.#lingeringAppend ?? this.#unflushedStartOffset) === null ? this.#core.moveReadiness : 'busy'
+  }
+
   get isInSync(): boolean {
     return this.#image.isr.includes(this.#dependencies.nodeId)
   }

@@ -55,6 +55,14 @@ export class PartitionQueue {
     return this.#batches.length === 0
   }
 
+  get hasInFlight(): boolean {
+    return this.#inFlight.length > 0
+  }
+
+  get leaderEpoch(): number {
+    return this.#leaderEpoch
+  }
+
   get batches(): readonly ProducerBatch[] {
     return this.#batches
   }

@@ -28,8 +28,37 @@ export interface SendableQueues {
   readonly lingering: PartitionQueue[]
 }
 
+interface LastSent {
+  readonly leader: LeaderState
+  readonly leaderEpoch: number
+  readonly isAcksZero: boolean
+}
+
 export class LeaderStates {
   readonly #byHost = new Map<string, Map<number, LeaderState>>()
+  /** Where each partition's last batch went. */
+  readonly #lastSent = new WeakMap<PartitionQueue, LastSent>()
+
+  /**
+   * The address for a partition's next batch. Within a leader epoch it changes only if the partition has moved to another shard.
+   * The old shard forwards batches, so one that is sent to the new shard could overtake them.
+   * @returns null if the batch must wait for those in flight
+   */
+  choose(queue: PartitionQueue, endpoint: Endpoint): LeaderState | null {
+    const wanted = this.getOrCreate(endpoint)
+    const last = this.#lastSent.get(queue)
+    if (last === undefined || last.leader === wanted || last.leaderEpoch !== queue.leaderEpoch) return wanted
+    // Without acknowledgements, nothing shows that the earlier batches have arrived.
+    if (last.isAcksZero && last.leader.acksZeroLink?.isOpen === true) return last.leader
+    return queue.hasInFlight ? null : wanted
+  }
+
+  onSent(queue: PartitionQueue, leader: LeaderState, isAcksZero: boolean): void {
+    const last = this.#lastSent.get(queue)
+    const { leaderEpoch } = queue
+    if (last?.leader !== leader || last.leaderEpoch !== leaderEpoch || last.isAcksZero !== isAcksZero)
+      this.#lastSent.set(queue, { leader, leaderEpoch, isAcksZero })
+  }
 
   getOrCreate(endpoint: Endpoint): LeaderState {
     let byPort = this.#byHost.get(endpoint.host)

@@ -66,6 +66,8 @@ interface SendFailure {
 
 /** Produce requests get their own connections, so that a slow one doesn't delay metadata requests queued behind it. */
 const LANE = 'produce'
+/** Forwarded requests refresh the metadata at most this often. A longer time without any ends their series. */
+const FORWARDED_REFRESH_MS = 2000
 
 export class Sender {
   readonly #env: ClientEnv
@@ -78,6 +80,8 @@ export class Sender {
   readonly #producerIds: ProducerIds | null
   readonly #transactions: TransactionHooks | null
   readonly #leaders = new LeaderStates()
+  /** The present series of forwarded requests, and the next time at which one of them refreshes the metadata. */
+  #forwarded = { firstMs: -Infinity, lastMs: -Infinity, refreshAtMs: -Infinity }
   readonly #adaptiveLinger = new AdaptiveLinger()
   #isDrainScheduled = false
   #timer: TimerId | null = null
@@ -215,7 +219,8 @@ export class Sender {
         continue
       }
       queue.missingSinceMs = Infinity
-      const leader = this.#leaders.getOrCreate(endpoint)
+      const leader = this.#leaders.choose(queue, endpoint)
+      if (leader === null) continue
       let group = groups.get(leader)
       if (group === undefined) groups.set(leader, (group = { leader, ready: [], lingering: [] }))
       ;(isReady ? group.ready : group.lingering).push(queue)
@@ -302,6 +307,7 @@ export class Sender {
     const { deliveryTimeoutMs } = this.#options
     const { acks = this.#options.acks, replicationTimeoutMs = Infinity } = sent[0]!.batch.settings ?? {}
     const timeoutMs = Math.min(this.#cluster.options.requestTimeoutMs, deliveryTimeoutMs)
+    for (const { queue } of sent) this.#leaders.onSent(queue, leader, acks === 0)
     let mayBeSent = false
     try {
       const request = buildProduceRequest(
@@ -383,6 +389,7 @@ export class Sender {
     responseIndex: ProduceResponseIndex,
   ): void {
     if (response.nodeEndpoints.length > 0) this.#cluster.metadata.addBrokers(extractBrokers(response))
+    if (response.wasForwarded) this.#onForwarded()
     for (const { queue, batch } of sent) {
       const answer = responseIndex.responseFor(batch)
       if (answer === undefined) {
@@ -400,6 +407,18 @@ export class Sender {
       }
       this.#onPartitionResponse(queue, batch, answer)
     }
+  }
+
+  /** Looks up the shard that a partition has moved to. The pauses double, because a client may be unable to reach shards. */
+  #onForwarded(): void {
+    const nowMs = this.#env.clock.monoMs()
+    // A producer that sends this rarely gains little from a direct route, so it only starts a series.
+    if (nowMs - this.#forwarded.lastMs > FORWARDED_REFRESH_MS)
+      this.#forwarded = { firstMs: nowMs, lastMs: nowMs, refreshAtMs: nowMs + FORWARDED_REFRESH_MS / 10 }
+    this.#forwarded.lastMs = nowMs
+    if (nowMs < this.#forwarded.refreshAtMs) return
+    this.#forwarded.refreshAtMs = nowMs + Math.max(FORWARDED_REFRESH_MS, nowMs - this.#forwarded.firstMs)
+    this.#refreshMetadata()
   }
 
   #onPartitionResponse(queue: PartitionQueue, batch: ProducerBatch, answer: PartitionResponse): void {

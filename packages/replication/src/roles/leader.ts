@@ -57,10 +57,7 @@ export class Leader {
   /** Whether the controller has reported that this leader was replaced. Cleared by the next metadata update. */
   #isSuperseded = false
   #nextProposalAtMs = -Infinity
-  /**
-   * When appends began to wait for the high watermark, or when the high watermark last rose, whichever is later. Infinity if no
-   * append is waiting.
-   */
+  /** When appends began to wait for the high watermark, or when it last rose, if that is later. Infinity if no append waits. */
   #stalledSinceMs = Infinity
   #hasStalled = false
   /** The partition epoch in which this leader last asked to hand over its leadership. */
@@ -87,6 +84,10 @@ export class Leader {
    */
   get isHighWatermarkCurrent(): boolean {
     return this.#startOffset !== null && this.#replica.log.highWatermark >= this.#startOffset
+  }
+
+  get hasWaits(): boolean {
+    return !this.#appendWaits.isEmpty || !this.#deletionWaits.isEmpty
   }
 
   get followers(): readonly FollowerProgress[] {

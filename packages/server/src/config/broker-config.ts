@@ -17,6 +17,7 @@ export function brokerConfig(
 ): BrokerConfig {
   const { values } = loaded
   const { limits, oldGenerationBytes } = getMachineInfo(loaded)
+  const shards = shardCount(shardsMax(values), limits)
   return {
     ...brokerArea.read(scaleBuffersToMemory(loaded)),
     nodeId: nodeId(values['node.id']),
@@ -25,7 +26,8 @@ export function brokerConfig(
     dataDirectory: dataDirectory(loaded),
     listener,
     clientListeners,
-    shards: shardCount(values.shards, limits),
+    shards,
+    scalesShards: values.shards < 0 && shards > 1,
     shardHeapBytes: shardHeapBytes(loaded),
     mainHeapBytes: oldGenerationBytes,
     measuresRequests: values['http.listeners'].length > 0,
@@ -46,6 +48,12 @@ export function dataDirectory(loaded: LoadedConfig): string {
   return getMachineInfo(loaded).absolutePath(dir)
 }
 
+/** @returns a negative number if the machine decides */
+function shardsMax({ shards, 'shards.max': max }: LoadedConfig['values']): number {
+  if (shards >= 0) return shards
+  return max < 0 ? max : Math.max(1, max)
+}
+
 function shardHeapBytes(loaded: LoadedConfig): number {
   const { values } = loaded
   const { limits, mainHeapBytes } = getMachineInfo(loaded)
@@ -53,7 +61,7 @@ function shardHeapBytes(loaded: LoadedConfig): number {
   const configured = values['shard.heap.max.bytes']
   return configured > 0
     ? Math.max(configured, SHARD_HEAP_BYTES_MIN)
-    : defaultShardHeapBytes(values.shards, limits)
+    : defaultShardHeapBytes(shardsMax(values), limits)
 }
 
 function scaleBuffersToMemory(loaded: LoadedConfig): LoadedConfig['values'] {
@@ -61,6 +69,6 @@ function scaleBuffersToMemory(loaded: LoadedConfig): LoadedConfig['values'] {
   const { limits } = getMachineInfo(loaded)
   const fitted = { ...values }
   for (const key of BUFFER_KEYS)
-    if (!explicit.has(key)) fitted[key] = scaleBufferBytes(values[key], values.shards, limits)
+    if (!explicit.has(key)) fitted[key] = scaleBufferBytes(values[key], shardsMax(values), limits)
   return fitted
 }

@@ -24,7 +24,7 @@ export class UploadQueue {
   /** The object store's error in the last upload; null if there was none. */
   failure: ObjectStoreError | null = null
   readonly #dependencies: RemoteDependencies
-  readonly #bytesMax: number
+  bytesMax: number
   readonly #random: () => number
   /** The uploaders that wait for memory, in order, with the bytes that they need. */
   readonly #waiting = new Map<Uploader, number>()
@@ -36,7 +36,7 @@ export class UploadQueue {
 
   constructor(dependencies: RemoteDependencies, bytesMax: number, random: () => number) {
     this.#dependencies = dependencies
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax
     this.#random = random
   }
 
@@ -71,7 +71,7 @@ export class UploadQueue {
         this.#runningUploadCount >= (this.#storeBackoff.count > 0 ? 1 : UPLOADS_MAX)
       )
         return
-      if (this.#runningUploadCount > 0 && this.#runningUploadBytes + bytes > this.#bytesMax) return
+      if (this.#runningUploadCount > 0 && this.#runningUploadBytes + bytes > this.bytesMax) return
       this.#waiting.delete(uploader)
       const step = this.#nextStepFor(uploader)
       if (step !== null) void this.#runStep(uploader, step)

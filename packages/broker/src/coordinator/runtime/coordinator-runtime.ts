@@ -29,6 +29,15 @@ export class CoordinatorRuntime<T extends CoordinatorTypes> {
     partition.addObserver(coordinator)
   }
 
+  /** Forgets the coordinator of a closed partition that has moved to another shard. */
+  onPartitionReleased(partition: Partition): void {
+    if (partition.topic === this.kind.topic.name) this.#byPartition.delete(partition.index)
+  }
+
+  coordinatorOf({ index }: Partition): PartitionCoordinator<T> | undefined {
+    return this.#byPartition.get(index)
+  }
+
   /** All coordinators, active or not. */
   coordinators(): Iterable<PartitionCoordinator<T>> {
     return this.#byPartition.values()

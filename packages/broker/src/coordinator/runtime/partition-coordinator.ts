@@ -10,7 +10,7 @@ import { expiryMs, AssertionError, LogLimiter, type Offset } from '@millrace/bas
 import { RESTORE_EPOCHS_SKIPPED } from '@millrace/metadata'
 import { epochAt } from '@millrace/tiering'
 import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
-import type { CommitWaiter, Deadline, Partition, PartitionObserver } from '@millrace/partition'
+import type { CommitWaiter, Deadline, MoveReadiness, Partition, PartitionObserver } from '@millrace/partition'
 import { EncodeError, ErrorCode, DeferredResponse } from '@millrace/protocol'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
 import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
@@ -35,6 +35,8 @@ const RELOAD_PAUSE_MS = 10_000
 /** Delay before the coordinator is reloaded after its state machine has thrown. */
 const RECOVERY_PAUSE_MS = 100
 const WARNING_INTERVAL_MS = 60_000
+/** A request that has waited this long, such as a JoinGroup, is not expected to end soon. */
+const LONG_WAIT_MS = 200
 
 export class PartitionCoordinator<T extends CoordinatorTypes> implements PartitionObserver {
   readonly #kind: CoordinatorKind<T>
@@ -73,6 +75,16 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const isCommitted = this.#deferredRequestIds === null && partition.highWatermark >= this.#loadedEndOffset
     const isSettled = isCommitted && this.#unstartedRecoveredTasks === 0
     return this.#core !== null && isSettled ? { partition, core: this.#core } : null
+  }
+
+  get moveReadiness(): MoveReadiness {
+    const [oldest] = this.#waiting.values()
+    if (oldest === undefined) return 'ready'
+    return this.#dependencies.clock.monoMs() - oldest.sinceMonoMs < LONG_WAIT_MS ? 'busy' : 'blocked'
+  }
+
+  get logBytes(): number {
+    return this.#partition.log.sizeBytes
   }
 
   get stateBytes(): number {

@@ -1,0 +1,82 @@
+/**
+ * A shard's part in moving its partitions to another shard: which can leave, and when. `supervisor/partition-mover.ts` lists
+ * the steps.
+ *
+ * Invariant: a partition leaves only if nothing is lost with its memory: no pending request, and no knowledge that it must not lead.
+ */
+import { type MoveReadiness, Partition } from '@millrace/partition'
+import { pause } from '@millrace/tiering'
+import type { ShardContext } from './shard-context.ts'
+import type { PartitionId, ReleasedPartition } from './shard-control.ts'
+import type { ShardReplication } from './shard-replication.ts'
+import type { ShardRequests } from './shard-requests.ts'
+import type { ShardStorage } from './shard-storage.ts'
+
+const SETTLE_POLL_MS = 2
+
+export class PartitionHandover {
+  readonly #context: ShardContext
+  readonly #storage: ShardStorage
+  readonly #requests: ShardRequests
+  readonly #replication: ShardReplication
+
+  constructor(
+    context: ShardContext,
+    storage: ShardStorage,
+    requests: ShardRequests,
+    replication: ShardReplication,
+  ) {
+    this.#context = context
+    this.#storage = storage
+    this.#requests = requests
+    this.#replication = replication
+  }
+
+  async prepare(ids: readonly PartitionId[]): Promise<PartitionId[]> {
+    const partitions = [...this.#find(ids, 'busy'), ...this.#find(ids, 'ready')]
+    const flushed = await Promise.all(partitions.map(flush))
+    return partitions
+      .filter((_, at) => flushed[at])
+      .map(({ topicId, index }) => ({ topicId, partition: index }))
+  }
+
+  async settle(ids: readonly PartitionId[], timeoutMs: number): Promise<void> {
+    const { clock } = this.#context.env
+    const endMs = clock.monoMs() + timeoutMs
+    while (this.#find(ids, 'busy').length > 0 && clock.monoMs() < endMs)
+      await pause(this.#context, SETTLE_POLL_MS)
+  }
+
+  release(ids: readonly PartitionId[], target: number): Promise<ReleasedPartition[]> {
+    const partitions = this.#find(ids, 'ready')
+    const released = this.#storage.host.release(partitions, target)
+    for (const partition of partitions) this.#requests.coordinators.onReleased(partition)
+    return released
+  }
+
+  #find(ids: readonly PartitionId[], readiness: MoveReadiness): Partition[] {
+    const { topics, cluster } = this.#context
+    // A leader that starts again may need the controller before it can commit. And without a lease, only this shard's
+    // connections prove that it still leads.
+    const isCutOff = cluster.mayBeFenced || !cluster.reachesController()
+    if (isCutOff || this.#replication.isDiskFull || this.#requests.backups.isBusy) return []
+    return ids
+      .map(({ topicId, partition }) => topics.byId(topicId)?.slots[partition])
+      .filter((slot) => slot instanceof Partition)
+      .filter((partition) => this.#readinessOf(partition) === readiness)
+  }
+
+  #readinessOf(partition: Partition): MoveReadiness {
+    const both = [partition.moveReadiness, this.#requests.coordinators.moveReadiness(partition)]
+    if (both.includes('blocked')) return 'blocked'
+    return both.includes('busy') ? 'busy' : 'ready'
+  }
+}
+
+/** @returns false if the flush has failed */
+async function flush({ log, replica }: Partition): Promise<boolean> {
+  if (log.recoveryPoint === log.logEndOffset) return true
+  const error = await new Promise((resolve) => log.flush(resolve))
+  if (log.failure !== null) replica.onLogFailed()
+  return error === null
+}

@@ -1,0 +1,111 @@
+/**
+ * Moves open partitions from one shard to another, while clients use them:
+ *
+ * 1. The source flushes their logs, so that closing them is quick.
+ * 2. Every shard holds new requests for them, and the source waits until it has answered the earlier ones.
+ * 3. The source closes the logs. The target opens them, and goes on in the same leader epoch.
+ * 4. Every shard learns the new placement, and passes on the requests that it has held.
+ *
+ * Must not know: why partitions move.
+ * Invariants: until step 3 the move can be abandoned, and is if a shard is slow or dies. No metadata is published during step 3
+ * and 4. The shard map changes as soon as the logs are closed, so a shard that is restarted opens exactly its own logs.
+ */
+import type { Env } from '@millrace/base'
+import type { PartitionId, ShardPlacement } from '../shard/shard-control.ts'
+import type { CheckpointWriter } from './checkpoint-writer.ts'
+import type { ShardMap } from './shard-map.ts'
+import type { ShardSlot } from './shard-slot.ts'
+
+export interface PartitionMoverOptions {
+  readonly env: Pick<Env, 'timers'>
+  /** The shards that run. */
+  readonly slots: readonly ShardSlot[]
+  readonly map: ShardMap
+  readonly checkpoints: CheckpointWriter
+  /** Delays metadata updates until `work` has ended. */
+  withMetadataPaused<T>(work: () => Promise<T>): Promise<T>
+  /** Restarts a shard that may have done only part of a step. */
+  onFailed(slot: ShardSlot, error: Error): void
+}
+
+/** How long the source waits for its pending requests. The partitions that still have some stay. */
+const SETTLE_TIMEOUT_MS = 500
+/** How long a shard may take for each other step that can be abandoned. */
+const STEP_TIMEOUT_MS = 500
+
+export class PartitionMover {
+  readonly #options: PartitionMoverOptions
+
+  constructor(options: PartitionMoverOptions) {
+    this.#options = options
+  }
+
+  /** @returns how many of the partitions have moved */
+  async move(source: ShardSlot, target: ShardSlot, wanted: readonly PartitionId[]): Promise<number> {
+    const partitions = (await source.callUnqueued((shard) => shard.prepareMove(wanted))) ?? []
+    const slots = [...this.#options.slots]
+    const shards = slots.map(({ shard }) => shard)
+    // A shard that has started since would not hold its requests.
+    const areSameShards = (): boolean =>
+      this.#options.slots.every((slot, at) => slot.isServing && slot.shard === shards[at])
+    if (partitions.length === 0 || !areSameShards()) return 0
+    const hold = { source: source.index, partitions }
+    const held = slots.map((slot) => slot.callUnqueued((shard) => shard.holdRequests(hold)))
+    let moved: number | null = null
+    try {
+      if (!(await this.#endsWithin(STEP_TIMEOUT_MS, held))) return 0
+      const settled = source.callUnqueued((shard) =>
+        shard.settleMove({ partitions, timeoutMs: SETTLE_TIMEOUT_MS }),
+      )
+      if (!(await this.#endsWithin(SETTLE_TIMEOUT_MS + STEP_TIMEOUT_MS, [settled]))) return 0
+      moved = await this.#options.withMetadataPaused(async () => {
+        const applied = slots.map((slot) => slot.whenMetadataApplied())
+        const isReady = (await this.#endsWithin(STEP_TIMEOUT_MS, applied)) && areSameShards()
+        return isReady ? this.#handOver(source, target, partitions) : null
+      })
+      return moved ?? 0
+    } finally {
+      // Bypass the queues: a slow call in one of them may be why the move is abandoned.
+      if (moved === null)
+        for (const slot of slots) void slot.callUnqueued((shard) => shard.resumeRequests([]))
+    }
+  }
+
+  async #handOver(source: ShardSlot, target: ShardSlot, partitions: readonly PartitionId[]): Promise<number> {
+    const { map, checkpoints, slots, onFailed } = this.#options
+    const restart =
+      (slot: ShardSlot) =>
+      (error: Error): null => {
+        onFailed(slot, error)
+        return null
+      }
+    const release = { partitions, target: target.index }
+    const released =
+      (await source.callUnqueued((shard) => shard.releasePartitions(release)).catch(restart(source))) ?? []
+    const placements: ShardPlacement[] = released.map(({ topicId, partition }) => ({
+      topicId,
+      partition,
+      shard: target.index,
+    }))
+    for (const placement of placements) map.onMoved(placement)
+    checkpoints.onMoved(released)
+    // These calls are queued, because they must follow `open` if a shard has just been restarted.
+    await target.callQueued((shard) => shard.adoptPartitions(released)).catch(restart(target))
+    const resumed = slots.map((slot) =>
+      slot.callQueued((shard) => shard.resumeRequests(placements)).catch(restart(slot)),
+    )
+    await Promise.all(resumed)
+    return released.length
+  }
+
+  async #endsWithin(timeoutMs: number, calls: readonly Promise<unknown>[]): Promise<boolean> {
+    const { timers } = this.#options.env
+    const late = Promise.withResolvers<boolean>()
+    const timer = timers.after(timeoutMs, () => late.resolve(false))
+    try {
+      return await Promise.race([Promise.all(calls).then(() => true), late.promise])
+    } finally {
+      timers.cancel(timer)
+    }
+  }
+}

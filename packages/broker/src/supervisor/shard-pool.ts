@@ -1,0 +1,202 @@
+/**
+ * The shards that a broker runs: launches and connects them, restarts those that die, and stops those that are no longer used.
+ *
+ * Owns: the slots. Must not know: why a shard is needed, what it does.
+ * Invariant: a shard's journal is replayed before a successor opens its logs.
+ */
+import { backoffMs, DiskError, type Env } from '@millrace/base'
+import type { LeftoverJournals } from '@millrace/storage'
+import type { BrokerConfig } from '../config.ts'
+import type { RecoveryCheckpoint, ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
+import type { ShardMetrics } from '../shard/shard-metrics.ts'
+import type { BrokerPorts } from './broker-ports.ts'
+import type { PartitionDirectories } from './partition-directories.ts'
+import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
+import { ShardSlot, throwIfShardDied } from './shard-slot.ts'
+
+export interface ShardPoolOptions {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log' | 'host'>
+  readonly config: BrokerConfig
+  readonly launcher: ShardLauncher
+  readonly calls: SupervisorCalls
+  /** The list that the pool keeps up to date, in the order of the shards' numbers. */
+  readonly slots: ShardSlot[]
+  readonly ports: BrokerPorts
+  readonly journals: LeftoverJournals
+  readonly directories: PartitionDirectories
+  startOptions(): Omit<ShardStartOptions, 'shard' | 'startingPoints' | 'isRestart'>
+  /** Tells a shard that has started late what the others were told before. */
+  catchUp(slot: ShardSlot): Promise<void>
+  onEnded(shard: number): void
+  onStopped(lastMetrics: ShardMetrics): void
+}
+
+/** No directory counts as verified for a restarted shard, so the shard checks the topic ids itself. */
+const NONE_CLAIMED: ReadonlySet<string> = new Set()
+
+export class ShardPool {
+  readonly slots: readonly ShardSlot[]
+  /** A shard that dies is started again only while this is `running`. */
+  state: 'starting' | 'running' | 'stopping' = 'starting'
+  /** The error that killed a shard during startup. Saved because calls to a dead shard just return null. */
+  startFailure: Error | null = null
+  readonly #options: ShardPoolOptions
+  #started: Promise<unknown> = Promise.resolve()
+
+  constructor(options: ShardPoolOptions) {
+    this.#options = options
+    this.slots = options.slots
+  }
+
+  slotOf(index: number): ShardSlot {
+    return this.slots.find((slot) => slot.index === index)!
+  }
+
+  /** Launches the broker's first shards, and resolves when they have opened their partitions. */
+  async open(count: number, points: readonly RecoveryCheckpoint[]): Promise<void> {
+    const added = Array.from({ length: count }, (_, index) => this.#add(index))
+    for (const slot of added) this.#launch(slot, points, false)
+    await Promise.all(added.map((slot) => throwIfShardDied(slot.callQueued((shard) => shard.open()))))
+  }
+
+  /** Launches the missing shards below `count`. The other shards accept no more connections on the broker's ports. */
+  setShardCount(count: number): void {
+    const changes: Promise<unknown>[] = [this.#started]
+    for (let index = 0; index < count; index++)
+      if (!this.slots.some((slot) => slot.index === index))
+        changes.push(this.#bringUp(this.#add(index), [], false))
+    for (const slot of this.slots) {
+      if (slot.isRetiring === slot.index >= count) continue
+      slot.isRetiring = !slot.isRetiring
+      changes.push(this.#updateAccepting(slot))
+    }
+    changes.push(this.#options.ports.announce())
+    this.#started = Promise.all(changes)
+  }
+
+  /** Resolves when the shards of `setShardCount` serve, or have died. */
+  async whenStarted(): Promise<void> {
+    await this.#started
+  }
+
+  /** Stops a shard that has no partitions, unless it has connections. No metadata may be published meanwhile. */
+  async stopIfUnused(index: number): Promise<void> {
+    const { env, slots, ports, journals, onEnded, onStopped } = this.#options
+    const slot = this.slotOf(index)
+    const { shard } = slot
+    if (shard === null || !slot.isServing) return
+    if ((await slot.callQueued((running) => running.drainIfUnused())) !== true) return
+    const metrics = await slot.callQueued((running) => running.metrics())
+    if (metrics === null || slot.shard !== shard) return
+    onStopped(metrics)
+    slots.splice(slots.indexOf(slot), 1)
+    onEnded(index)
+    await ports.announce()
+    await slot.callQueued((running) => running.close())
+    slot.detach()
+    env.log.info({ shard: index, shards: slots.length }, 'stopped a shard that is no longer used')
+    await journals.replay(index).catch((error: unknown) => {
+      // The shard has closed its logs cleanly, so the replay only deletes its journal. The broker's next start does that too.
+      if (!(error instanceof DiskError)) throw error
+      env.log.warn({ shard: index, error }, 'the flush journal of a stopped shard could not be deleted')
+    })
+  }
+
+  /** Ends the shard, and starts it again. */
+  kill(slot: ShardSlot, reason: Error): void {
+    const { shard } = slot
+    if (shard === null) return
+    slot.detach()
+    shard.kill().then(
+      () => this.#onDeath(slot, reason),
+      (error: unknown) => this.#options.env.host.halt(`shard ${slot.index} can't be ended: ${String(error)}`),
+    )
+  }
+
+  #add(index: number): ShardSlot {
+    const slot = new ShardSlot(index)
+    this.#options.slots.splice(index, 0, slot)
+    return slot
+  }
+
+  #launch(slot: ShardSlot, startingPoints: readonly RecoveryCheckpoint[], isRestart: boolean): LaunchedShard {
+    const { launcher, env, calls, startOptions } = this.#options
+    slot.startedAtMs = env.clock.monoMs()
+    const start = { ...startOptions(), shard: slot.index, startingPoints, isRestart }
+    const launched = launcher.launch(start, calls, (reason) => {
+      if (slot.shard === launched) this.#onDeath(slot, reason)
+    })
+    for (const { shard } of this.slots) if (shard !== null) launcher.connect(launched, shard)
+    slot.attach(launched)
+    return launched
+  }
+
+  /** Adds a shard to those that serve. @returns false if it has failed, and will be restarted */
+  async #bringUp(
+    slot: ShardSlot,
+    points: readonly RecoveryCheckpoint[],
+    isRestart: boolean,
+  ): Promise<boolean> {
+    const { ports, catchUp } = this.#options
+    const shard = this.#launch(slot, points, isRestart)
+    try {
+      await throwIfShardDied(slot.callQueued((launched) => launched.open()))
+      await catchUp(slot)
+      if (this.state !== 'running' || slot.shard !== shard) return false
+      await ports.listenOnShard(slot)
+      await this.#updateAccepting(slot)
+      await ports.announce()
+      return true
+    } catch (error) {
+      if (slot.shard === shard) this.kill(slot, error as Error)
+      return false
+    }
+  }
+
+  async #updateAccepting(slot: ShardSlot): Promise<void> {
+    if (!slot.isServing) return
+    await slot
+      .callQueued((shard) => shard.setAccepting(!slot.isRetiring))
+      .catch((error: unknown) =>
+        this.#options.env.log.warn({ shard: slot.index, error }, "a shard can't listen on the broker's port"),
+      )
+  }
+
+  #onDeath(slot: ShardSlot, reason: Error): void {
+    const { env, config, ports, onEnded } = this.#options
+    slot.detach()
+    if (this.state === 'starting') this.startFailure ??= reason
+    if (this.state !== 'running' || !this.slots.includes(slot)) return
+    onEnded(slot.index)
+    const { first, max } = config.shardRestartBackoffMs
+    // A shard that outlived the longest backoff had started successfully, so reset the backoff.
+    if (env.clock.monoMs() - slot.startedAtMs > max) slot.deathsInARow = 0
+    const delayMs = backoffMs({ initialMs: first, maxMs: max }, slot.deathsInARow + 1)
+    slot.deathsInARow++
+    slot.crashLoop.onDeath(env.clock.monoMs())
+    env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, 'a shard died')
+    // Announce the ports again, so that clients are no longer sent to the dead shard's port.
+    void ports.announce()
+    env.timers.after(delayMs, () => {
+      if (this.state === 'running') void this.#restart(slot)
+    })
+  }
+
+  async #restart(slot: ShardSlot): Promise<void> {
+    const { env, journals, directories } = this.#options
+    try {
+      await journals.replay(slot.index)
+    } catch (error) {
+      // The logs must not be opened until the journal has been replayed. Treat the failure as another crash of the shard, which
+      // retries the restart after a pause.
+      return this.#onDeath(slot, error as Error)
+    }
+    await directories.setDeletedDirsAside(slot)
+    if (this.state !== 'running') return
+    // Force recovery: the shard has written to its logs since the clean-shutdown marker was read at startup.
+    const points = directories
+      .recoveryCheckpoints(NONE_CLAIMED)
+      .map((point) => ({ ...point, cleanShutdown: false }))
+    if (await this.#bringUp(slot, points, true)) env.log.info({ shard: slot.index }, 'the shard is back')
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * Carries out the decisions of `ScalingPolicy`: starts shards, moves partitions a few at a time, and stops the shards that have
+ * neither partitions nor connections left.
+ *
+ * Must not know: what a load means, how a partition is handed over.
+ * Invariants: one move or stop runs at a time. A shard is launched before the shard map places anything on it.
+ */
+import { backoffMs, type BackoffOptions, type Env, type TimerId } from '@millrace/base'
+import type { MetadataRecord } from '@millrace/metadata'
+import type { BrokerConfig } from '../config.ts'
+import { replicasMax } from '../heap-shares.ts'
+import type { ShardLoad } from '../shard/shard-control.ts'
+import { PartitionMover, type PartitionMoverOptions } from './partition-mover.ts'
+import { type ScalingDecision, ScalingPolicy } from './scaling-policy.ts'
+import type { ShardCountFile } from './shard-count-file.ts'
+import type { ShardPool } from './shard-pool.ts'
+
+export interface ShardScalerOptions extends Omit<PartitionMoverOptions, 'slots' | 'onFailed'> {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
+  readonly config: BrokerConfig
+  readonly pool: ShardPool
+  readonly countFile: ShardCountFile
+}
+
+/** Clients wait while a batch of partitions moves, and each partition adds a few fsyncs to that. */
+const PARTITIONS_PER_MOVE = 16
+/** For partitions that could not move, and shards that still have connections. */
+const RETRY_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
+
+export class ShardScaler {
+  readonly #options: ShardScalerOptions
+  readonly #policy: ScalingPolicy
+  readonly #mover: PartitionMover
+  /** The running pass over everything that is left to do. */
+  #pass: Promise<void> | null = null
+  #isPassOutdated = false
+  #isMoving = false
+  #ignoresLoad = false
+  #retryTimer: TimerId | null = null
+  #retries = 0
+  #saved: Promise<void>
+  #isClosed = false
+
+  constructor(options: ShardScalerOptions) {
+    const { config, pool, countFile } = options
+    this.#options = options
+    this.#policy = new ScalingPolicy({ ...config.scaling, shardsMax: config.shards }, pool.slots.length)
+    this.#mover = new PartitionMover({
+      ...options,
+      slots: pool.slots,
+      withMetadataPaused: (work) => this.#exclusively(work),
+      onFailed: (slot, error) => pool.kill(slot, error),
+    })
+    this.#saved = countFile.save(pool.slots.length)
+  }
+
+  wantsWork(shard: number): boolean {
+    return this.#policy.wantsWork(shard)
+  }
+
+  onLoad(shard: number, load: ShardLoad): void {
+    if (this.#isClosed || this.#ignoresLoad) return
+    this.#carryOut(this.#policy.onLoad(shard, load, this.#isMoving))
+  }
+
+  onShardEnded(shard: number): void {
+    this.#policy.onShardEnded(shard)
+  }
+
+  /** Starts the shards that the records' new replicas need. Call it before they are placed. */
+  beforeMetadata(records: readonly MetadataRecord[]): void {
+    const { config, map } = this.#options
+    if (this.#isClosed) return
+    let count = map.replicaCount
+    for (const record of records) {
+      const isAssignment = record.type === 'PartitionRecord' || record.type === 'PartitionChangeRecord'
+      if (isAssignment && record.replicas?.includes(config.nodeId) === true) count++
+    }
+    this.#carryOut(this.#policy.onReplicas(count / replicasMax(config.shardHeapBytes ?? Infinity)))
+  }
+
+  /** Resolves when no partition is between two shards. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#cancelRetry()
+    await this.#pass
+    await this.#saved
+  }
+
+  #carryOut(decision: ScalingDecision | null): void {
+    if (decision === null) return
+    const { env, pool, map, countFile } = this.#options
+    const { shardCount } = this.#policy
+    pool.setShardCount(shardCount)
+    this.#saved = countFile.save(shardCount)
+    if (decision.kind === 'spread') {
+      env.log.info({ shards: shardCount, reason: decision.reason }, 'changing the number of shards in use')
+      map.spreadOver(shardCount)
+    } else {
+      const { from, to, partitions } = decision
+      env.log.info(
+        { shards: shardCount, from, to, partitions: partitions.length },
+        'relieving an overloaded shard',
+      )
+      map.pin(partitions, to)
+    }
+    this.#retries = 0
+    this.#startPass()
+  }
+
+  #startPass(): void {
+    this.#cancelRetry()
+    this.#isPassOutdated = this.#pass !== null
+    if (this.#pass !== null) return
+    const { env } = this.#options
+    this.#pass = this.#runPass()
+      .catch((error: unknown) => {
+        env.log.error({ error }, 'moving partitions between shards failed; it will be tried again')
+        return false
+      })
+      .then((isDone) => {
+        this.#pass = null
+        this.#isMoving = false
+        if (this.#isClosed) return
+        if (this.#isPassOutdated) this.#startPass()
+        else if (!isDone)
+          this.#retryTimer = env.timers.after(backoffMs(RETRY_BACKOFF, ++this.#retries), () =>
+            this.#startPass(),
+          )
+      })
+  }
+
+  /** @returns false if something is left to do */
+  async #runPass(): Promise<boolean> {
+    const { env, pool, map } = this.#options
+    // Retries must not keep the policy from measuring, because some partitions may be unable to move for a long time.
+    this.#isMoving = this.#retries === 0
+    await pool.whenStarted()
+    for (const { source, target, partitions } of map.pendingMoves(PARTITIONS_PER_MOVE)) {
+      if (this.#isClosed || this.#isPassOutdated) return false
+      const startMs = env.clock.monoMs()
+      const moved = await this.#mover.move(pool.slotOf(source), pool.slotOf(target), partitions)
+      const tookMs = Math.ceil(env.clock.monoMs() - startMs)
+      env.log.debug({ source, target, moved, left: partitions.length - moved, tookMs }, 'moved partitions')
+      // Let clients catch up between two pauses.
+      await new Promise<void>((resolve) => void env.timers.after(Math.min(tookMs, 200), resolve))
+    }
+    for (const { index } of [...pool.slots]) await this.#maybeStopShard(index)
+    return map.pendingMoves(PARTITIONS_PER_MOVE).length === 0 && pool.slots.length === this.#policy.shardCount
+  }
+
+  async #maybeStopShard(index: number): Promise<void> {
+    const { pool, map } = this.#options
+    if (this.#isClosed || index < this.#policy.shardCount || !map.isEmpty(index)) return
+    await this.#exclusively(() => pool.stopIfUnused(index))
+  }
+
+  /** Keeps shards from being launched meanwhile, and placements from changing. */
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    this.#ignoresLoad = true
+    try {
+      return await this.#options.withMetadataPaused(work)
+    } finally {
+      this.#ignoresLoad = false
+    }
+  }
+
+  #cancelRetry(): void {
+    if (this.#retryTimer !== null) this.#options.env.timers.cancel(this.#retryTimer)
+    this.#retryTimer = null
+  }
+}
