@@ -107,7 +107,7 @@ export const replicationMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/partition/src/replica/replica-driver.ts',
-        find: '!BYPASSES_LINGER.has(event.kind)',
+        find: '!bypassesLinger(event, this.leaderEpoch)',
         replace: 'false',
       },
     ],

@@ -41,6 +41,7 @@ import type {
   ReplicaDependencies,
   ReplicaRecovery,
 } from './replica-dependencies.ts'
+import { bypassesLinger } from './replica-linger.ts'
 import { type ReadRange, SharedReads } from './shared-reads.ts'
 import { readForFollower } from './replica-read.ts'
 import { toReplicationConfig } from './replication-config.ts'
@@ -54,14 +55,6 @@ const DISK_FULL_RETRY_MS = 1000
 const FETCH_IDS_PER_MS = 1000
 /** A follower counts as having consumers for this long after a consumer's fetch. Longer than a fetch's wait time. */
 const READER_TIMEOUT_MS = 30_000
-/** Events that may be processed ahead of lingering appends, because they can't end a leadership or truncate the log. */
-const BYPASSES_LINGER = new Set<ReplicationEvent['kind']>([
-  'fetch',
-  'flush-report',
-  'flushed',
-  'tick',
-  'tell-high-watermark',
-])
 
 export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly topic: string
@@ -462,7 +455,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   /** Events that an effect causes are queued until the current event is finished. */
   #step(event: ReplicationEvent): void {
     if (this.#isStopped) return
-    if (this.#lingeringAppend !== null && !BYPASSES_LINGER.has(event.kind)) this.endLinger()
+    if (this.#lingeringAppend !== null && !bypassesLinger(event, this.leaderEpoch)) this.endLinger()
     if (this.#isStepping) {
       this.#queue.push(event)
       return

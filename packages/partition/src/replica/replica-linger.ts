@@ -9,12 +9,19 @@
  * Owns: the list of leaders that wait, and one timer. Must not know: what they have appended.
  * Invariant: no append waits for longer than the linger time.
  */
-import type { Clock, Env, TimerId, Timers } from '@millrace/base'
+import type { Clock, Env, LeaderEpoch, TimerId, Timers } from '@millrace/base'
+import type { ReplicationEvent } from '@millrace/replication'
 import { AdaptiveLinger } from './adaptive-linger.ts'
 
 /** Lingering ends early at this many batches or bytes, because collecting more would save little. */
 const LINGER_BATCHES_MAX = 16
 const LINGER_BYTES_MAX = 64 * 1024
+const BYPASSES_LINGER = new Set<ReplicationEvent['kind']>([
+  'flush-report',
+  'flushed',
+  'tick',
+  'tell-high-watermark',
+])
 
 export interface LingeringLeader {
   /** Starts replicating the lingering appends, if there are still any. */
@@ -75,4 +82,12 @@ export class ReplicaLinger {
     this.#bytes = 0
     for (const leader of leaders) leader.endLinger()
   }
+}
+
+/** Whether an event may be processed ahead of lingering appends, because it can't end the leadership or truncate the log. */
+export function bypassesLinger(event: ReplicationEvent, leaderEpoch: LeaderEpoch): boolean {
+  // A follower whose last record is from an older epoch may have more records than the leader, which then steps down.
+  return event.kind === 'fetch'
+    ? event.fetch.lastFetchedEpoch === leaderEpoch
+    : BYPASSES_LINGER.has(event.kind)
 }

@@ -1,4 +1,4 @@
-import { DiskError, nodeId, offset } from '@millrace/base'
+import { DiskError, NO_NODE, nodeId, offset } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
 import { settingsOf } from '../partition-rig.ts'
@@ -49,6 +49,19 @@ describe('appends that linger', () => {
     leader.time.advance(8)
     leader.flushed()
     expect(leader.fetches.at(-1)).toMatchObject({ fetchOffset: 1, lastFetchedEpoch: 0 })
+  })
+
+  it('fail when a follower with more committed records makes the leader step down', () => {
+    const leader = new ReplicaRig(1, partitionState({ leader: NO_NODE }))
+    const elected = partitionState({ leaderEpoch: 1 as LeaderEpoch, partitionEpoch: 1 })
+    leader.driver.update(elected)
+    leader.flushed()
+    const wait = leader.append('a', 100)
+    const ahead = { fetchOffset: offset(5), highWatermark: offset(5), lastFetchedEpoch: 0 as LeaderEpoch }
+    leader.driver.onReplicaFetch({ ...new ReplicaRig(2, elected).fetches.at(-1)!, ...ahead }, leader)
+    leader.time.advance(8)
+    expect(leader.refusals).toEqual(['behind'])
+    expect(leader.failed).toEqual([[wait, 'NOT_LEADER_OR_FOLLOWER']])
   })
 })
 
