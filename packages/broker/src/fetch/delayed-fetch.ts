@@ -209,6 +209,7 @@ export class DelayedFetch {
       for (const [at, cached] of partitions.entries())
         this.#session.onRead(cached, read.responses[at]!, read.isCacheable[at]!)
     }
+    this.#addShardPorts()
     if (this.#isAbandoned) return this.#finish(null)
     const isEnough = mustAnswer || bytes >= this.#minBytes || (bytes > 0 && !this.#isFirstRead)
     const blocked =
@@ -239,7 +240,6 @@ export class DelayedFetch {
 
   #buildResponse(): FetchResponse {
     const { request, context, use } = this.#options
-    this.#addShardPorts()
     const changed = request.sessionEpoch === FINAL_EPOCH ? [] : [...this.#readPartitions].filter(recordReport)
     const responses =
       use.listed === null ? incrementalResponses(changed) : fullResponses(request.topics, use.listed)

@@ -63,7 +63,10 @@ export class CachedPartition implements FetchPosition {
   }
 }
 
-type ReportedOffsets = Pick<PartitionResponse, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>
+type ReportedOffsets = Pick<
+  PartitionResponse,
+  'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'shardPort'
+>
 
 /** The partitions of a full request, in its order. */
 export type ListedPartitions = readonly (readonly CachedPartition[])[]
@@ -230,7 +233,7 @@ export function incrementalResponses(changed: readonly CachedPartition[]): Topic
 /** Records that the client gets the partition's response. @returns whether that response tells it anything new */
 export function recordReport(cached: CachedPartition): boolean {
   const { reported } = cached
-  const { errorCode, highWatermark, lastStableOffset, logStartOffset, ...rest } = cached.response!
+  const { errorCode, highWatermark, lastStableOffset, logStartOffset, shardPort, ...rest } = cached.response!
   const isPlain =
     errorCode === ErrorCode.NONE &&
     highWatermark !== NO_OFFSET &&
@@ -240,7 +243,9 @@ export function recordReport(cached: CachedPartition): boolean {
     isPlain &&
     reported?.highWatermark === highWatermark &&
     reported.lastStableOffset === lastStableOffset &&
-    reported.logStartOffset === logStartOffset
-  if (!isSame) cached.reported = isPlain ? { highWatermark, lastStableOffset, logStartOffset } : null
+    reported.logStartOffset === logStartOffset &&
+    reported.shardPort === shardPort
+  if (!isSame)
+    cached.reported = isPlain ? { highWatermark, lastStableOffset, logStartOffset, shardPort } : null
   return !isSame || (rest.records?.length ?? 0) > 0
 }

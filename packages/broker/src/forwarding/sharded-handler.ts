@@ -3,6 +3,7 @@
  * Any other is split into slices, one per shard, and the responses are merged.
  * A slice for a dead shard gets NOT_LEADER_OR_FOLLOWER, which makes clients refresh their metadata and retry.
  */
+import { ZERO_UUID } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import {
   ErrorCode,
@@ -13,6 +14,7 @@ import {
   routeOf,
 } from '@millrace/protocol'
 import type { Handler, HandlersOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { type PartitionedApi, splitRequestByShard } from './partition-slices.ts'
 import { SliceContext } from './slice-context.ts'
@@ -24,6 +26,7 @@ type SlicedHandlers = HandlersOf<SlicedApi, RequestContext>
 export interface Shards {
   readonly topics: TopicTable
   readonly peers: ShardPeers
+  readonly cluster: Pick<ClusterView, 'shardPort'>
 }
 
 /** Extends the handlers of partitioned APIs to the partitions of other shards. */
@@ -68,7 +71,13 @@ function shardedProduce(
   const handler = shardedHandler('Produce', local, shards)
   return (request, context) => {
     const answer = handler(request, context)
-    if (request.acks !== 0 || !(answer instanceof Promise)) return answer
+    if (!(answer instanceof Promise)) return answer
+    if (request.acks !== 0)
+      return context.requester.wire === 'native'
+        ? answer.then((response) =>
+            response === NO_RESPONSE ? response : withShardPorts(response, shards, context),
+          )
+        : answer
     return answer.then((response) => {
       if (
         response !== NO_RESPONSE &&
@@ -79,6 +88,25 @@ function shardedProduce(
       return NO_RESPONSE
     })
   }
+}
+
+/** Tells our own clients which partitions they could write to without a forward between shards. */
+function withShardPorts(
+  response: ResponseInputOf<'Produce'>,
+  { topics, cluster }: Shards,
+  { requester }: RequestContext,
+): ResponseInputOf<'Produce'> {
+  const responses = response.responses.map((ofTopic) => {
+    const topic = topics.find(ofTopic.name ?? '', ofTopic.topicId ?? ZERO_UUID)
+    const partitionResponses = ofTopic.partitionResponses.map((partition) => {
+      const shard = topics.shardOf(topic, partition.index)
+      return shard === topics.ownShard
+        ? partition
+        : { ...partition, shardPort: cluster.shardPort(shard, requester) }
+    })
+    return { ...ofTopic, partitionResponses }
+  })
+  return { ...response, responses }
 }
 
 async function dispatchSlices<N extends PartitionedApi>(

@@ -92,7 +92,7 @@ export class ShardRequests {
       onPressure: () => this.server.closeStalled(STALLED_MS),
     })
     const routed = brokerHandlers(local, {
-      shards: config.shards > 1 ? { topics, peers: this.peers } : null,
+      shards: config.shards > 1 ? { topics, cluster, peers: this.peers } : null,
       coordinators: this.coordinators,
       deadlines,
       controller: this.#newControllerChannel(),

@@ -83,6 +83,29 @@ describe('a fetch session', () => {
     expect(await client.fetch({ 1: 0 }, { version })).toEqual([`1:1:${SIZE}`])
   })
 
+  it("names an idle partition's other shard after a wait, and again if that shard's port changes", async () => {
+    await using two = await TwoShards.open()
+    const announce = (port: number) =>
+      two.first.shard.announce({ brokerPort: 7000, clientPorts: [], shardPorts: [7001, port], shardCount: 2 })
+    const connection = Object.assign(new TestConnection(), { wire: 'native' as const })
+    const topicId = two.broker.metadata.image.topics.byName('t')!.id
+    const partitions = [{ partition: 1, fetchOffset: offset(0), partitionMaxBytes: 1000 }]
+    const poll = async (fields: object) => {
+      const body = { maxWaitMs: 31_000, minBytes: 1, topics: [], ...fields }
+      const waiting = two.first.send('Fetch', body, { connection, version: 17, wire: 'native' })
+      await crossing()
+      two.broker.time.advance(31_000)
+      const { sessionId, responses } = await waiting
+      return { sessionId, ports: responses.flatMap((topic) => topic.partitions.map((one) => one.shardPort)) }
+    }
+    await announce(7002)
+    const { sessionId, ports } = await poll({ sessionEpoch: 0, topics: [{ topicId, partitions }] })
+    expect(ports).toEqual([7002])
+    expect((await poll({ sessionId, sessionEpoch: 1 })).ports).toEqual([])
+    await announce(7003)
+    expect((await poll({ sessionId, sessionEpoch: 2 })).ports).toEqual([7003])
+  })
+
   it('adds and forgets partitions, and ends with the last one', async () => {
     await using two = await TwoShards.open()
     const client = new Client(two.first)

@@ -40,6 +40,30 @@ describe('a request that concerns two shards', () => {
     }
   })
 
+  it.for(['native', 'kafka'] as const)(
+    "names the other shard's port only to our own clients (%s)",
+    async (wire) => {
+      await using two = await TwoShards.open()
+      await two.first.shard.announce({
+        brokerPort: 7000,
+        clientPorts: [],
+        shardPorts: [7001, 7002],
+        shardCount: 2,
+      })
+      const partitionData = [0, 1].map((index) => ({ index, records: batchOf(['a']) }))
+      const body = { acks: 1, timeoutMs: 1000, topicData: [{ name: 't', partitionData }] }
+      const connection = Object.assign(new TestConnection(), { wire })
+      const produced = await two.first.send('Produce', body, { connection, wire, version: 12 })
+      const topicId = two.broker.metadata.image.topics.byName('t')!.id
+      const fetch = fetchBoth([0, 0])
+      const topics = [{ ...fetch.topics[0]!, topicId }]
+      const fetched = await two.first.send('Fetch', { ...fetch, topics }, { connection, wire, version: 17 })
+      const expected = [0, wire === 'native' ? 7002 : 0]
+      for (const partitions of [produced.responses[0]!.partitionResponses, fetched.responses[0]!.partitions])
+        expect(partitions.map(({ shardPort }) => shardPort)).toEqual(expected)
+    },
+  )
+
   it('keeps the order of one connection on the other shard', async () => {
     await using two = await TwoShards.open()
     const sent = ['a', 'b', 'c'].map((value) => two.first.produce('t', 1, batchOf([value])))

@@ -155,10 +155,12 @@ describe('a broker that scales its shards', () => {
         { acks: 1, timeoutMs: 60_000, transactionalId: null, topicData },
         { timeoutMs: 60_000 },
       )
-    expect(await produce()).toMatchObject({ wasForwarded: false })
+    const namesOtherShard = async () =>
+      (await produce()).responses[0]!.partitionResponses.some(({ shardPort }) => shardPort !== 0)
+    expect(await namesOtherShard()).toBe(false)
     launcher.memoryShare = 1
     await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
-    expect(await produce()).toMatchObject({ wasForwarded: true })
+    expect(await namesOtherShard()).toBe(true)
   })
 
   it('keeps an unused shard until its last connection closes, and gives it no new ones', async () => {

@@ -78,7 +78,7 @@ export class TestConnection implements Connection {
   readonly listener: string
   readonly local = { host: '127.0.0.1', port: 9092 }
   readonly remote = { host: '127.0.0.1', port: 40_000 }
-  readonly wire = 'kafka'
+  wire: 'kafka' | 'native' = 'kafka'
   readonly clientSoftwareName = 'librdkafka'
   readonly unsentBytes = 0
   authenticated = true

@@ -49,6 +49,8 @@ export async function requestByLeader<Query extends TopicPartition, Result>(
         const name = partitionName(partition)
         const outcome = answer instanceof BrokerError ? answer : answer.get(name)
         if (outcome !== undefined) outcomes.set(name, outcome)
+        if (outcome instanceof BrokerError && outcome.refreshMetadata)
+          cluster.metadata.forgetShardPort(partition)
       }
     }
     return outcomes

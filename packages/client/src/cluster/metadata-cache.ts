@@ -9,6 +9,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import { NO_LEADER_EPOCH, NO_NODE, TopicMap } from '@millrace/base'
 import type { Endpoint, LeaderEpoch, NodeId, Uuid } from '@millrace/base'
+import type { TopicPartition } from './topic-partition.ts'
 
 export type MetadataResponse = ResponseOf<'Metadata'>
 type MetadataTopic = MetadataResponse['topics'][number]
@@ -34,7 +35,7 @@ export interface PartitionMetadata {
   readonly leaderEpoch: LeaderEpoch
   readonly replicas: readonly NodeId[]
   readonly isr: readonly NodeId[]
-  /** Direct port of the leader's thread for this partition; 0 if only the broker's main port serves it. */
+  /** Direct port of the leader's thread for this partition; 0 if it is unknown, or if there is none. */
   readonly shardPort: number
 }
 
@@ -147,22 +148,48 @@ export class MetadataCache {
 
   /** @returns whether the hint was newer than the cache */
   applyLeaderHint({ topic, partition, leader, leaderEpoch }: LeaderHint): boolean {
-    const known = this.#topics.get(topic)
-    const current = known?.partitions[partition]
-    if (known === undefined || current === undefined || leaderEpoch <= current.leaderEpoch) return false
-    // Change the array in place. A response can have a hint for each partition, and a copy for each would take quadratic time.
-    const partitions = known.partitions as PartitionMetadata[]
-    partitions[partition] = { ...current, leader, leaderEpoch, shardPort: 0 }
-    // Callers cache what they derive from a topic by its identity.
-    this.#topics.set(topic, { ...known })
-    this.#version++
+    const current = this.partition(topic, partition)
+    if (current === undefined || leaderEpoch <= current.leaderEpoch) return false
+    this.#replacePartition(topic, { ...current, leader, leaderEpoch, shardPort: 0 })
     return true
+  }
+
+  /**
+   * Stores the direct port that a leader has named in a response, because the request had reached another shard.
+   * @param leaderEpoch the epoch that the request was routed by
+   * @unpublished
+   */
+  applyShardHint({ topic, partition }: TopicPartition, leaderEpoch: number, shardPort: number): void {
+    const current = this.partition(topic, partition)
+    if (current?.leaderEpoch === leaderEpoch && current.shardPort !== shardPort)
+      this.#replacePartition(topic, { ...current, shardPort })
+  }
+
+  /**
+   * Routes a partition to its leader's main port, after an error that suggests a wrong route. Another broker on the same host may
+   * have taken over the direct port, and only the leader's own metadata would correct it.
+   * @unpublished
+   */
+  forgetShardPort({ topic, partition }: TopicPartition): void {
+    const current = this.partition(topic, partition)
+    if (current !== undefined && current.shardPort !== 0)
+      this.#replacePartition(topic, { ...current, shardPort: 0 })
   }
 
   /** Adds the brokers that a response lists with its leader hints. The last metadata may not have them yet. */
   addBrokers(brokers: readonly BrokerMetadata[]): void {
     if (brokers.length > 0) this.#version++
     for (const broker of brokers) this.#brokers.set(broker.nodeId, broker)
+  }
+
+  #replacePartition(topic: string, replacement: PartitionMetadata): void {
+    const known = this.#topics.get(topic)!
+    // Change the array in place. A response can have a hint for each partition, and a copy for each would take quadratic time.
+    const partitions = known.partitions as PartitionMetadata[]
+    partitions[replacement.partition] = replacement
+    // Callers cache what they derive from a topic by its identity.
+    this.#topics.set(topic, { ...known })
+    this.#version++
   }
 
   #describeBrokers(): string {
@@ -223,13 +250,15 @@ function mergePartitions(
     const known = merged[partitionIndex]
     // A response without an epoch can't be compared, so it is accepted. Old brokers send such responses during an upgrade.
     if (known !== undefined && leaderEpoch >= 0 && leaderEpoch < known.leaderEpoch) continue
+    // A broker knows only its own direct ports, so keep the one that the leader has named.
+    const hasSameLeader = known?.leader === leaderId && known.leaderEpoch === leaderEpoch
     merged[partitionIndex] = {
       partition: partitionIndex,
       leader: leaderId,
       leaderEpoch,
       replicas: replicaNodes,
       isr: isrNodes,
-      shardPort,
+      shardPort: shardPort === 0 && hasSameLeader ? known.shardPort : shardPort,
     }
   }
   return merged

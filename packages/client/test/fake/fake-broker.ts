@@ -12,7 +12,7 @@ export function answerRequest(
   cluster: FakeCluster,
   brokerId: number,
   request: DecodedRequest,
-  { requester: { apiVersion } }: RequestContext,
+  { requester: { apiVersion, local } }: RequestContext,
 ): HandlerResponse | Promise<HandlerResponse> {
   switch (request.api) {
     case 'ApiVersions':
@@ -20,9 +20,9 @@ export function answerRequest(
     case 'Metadata':
       return metadata(cluster, request.body)
     case 'Produce':
-      return produce(cluster, brokerId, request.body)
+      return produce(cluster, brokerId, local.port, request.body)
     case 'Fetch':
-      return fetch(cluster, brokerId, request.body)
+      return fetch(cluster, brokerId, local.port, request.body)
     case 'ListOffsets':
       return listOffsets(cluster, brokerId, request.body)
     case 'CreateTopics':
@@ -98,7 +98,12 @@ function offeredVersions() {
   )
 }
 
-function produce(cluster: FakeCluster, brokerId: number, body: RequestOf<'Produce'>): HandlerResponse {
+function produce(
+  cluster: FakeCluster,
+  brokerId: number,
+  port: number,
+  body: RequestOf<'Produce'>,
+): HandlerResponse {
   const responses = body.topicData.map(({ name, partitionData }) => ({
     name,
     partitionResponses: partitionData.map(({ index, records }) => {
@@ -110,14 +115,20 @@ function produce(cluster: FakeCluster, brokerId: number, body: RequestOf<'Produc
         errorCode,
         baseOffset: offset(baseOffset),
         logAppendTimeMs: timestampMs(cluster.logAppendTime),
+        shardPort: shardHint(partition, port),
       }
     }),
   }))
   return body.acks === 0 ? NO_RESPONSE : { responses }
 }
 
-function fetch(cluster: FakeCluster, brokerId: number, body: RequestOf<'Fetch'>): Promise<HandlerResponse> {
-  const now = fetchNow(cluster, brokerId, body)
+function fetch(
+  cluster: FakeCluster,
+  brokerId: number,
+  port: number,
+  body: RequestOf<'Fetch'>,
+): Promise<HandlerResponse> {
+  const now = fetchNow(cluster, brokerId, port, body)
   const partitions = now.responses.flatMap((topic) => topic.partitions)
   const isReady = partitions.some(
     ({ errorCode, records, divergingEpoch }) =>
@@ -125,7 +136,7 @@ function fetch(cluster: FakeCluster, brokerId: number, body: RequestOf<'Fetch'>)
   )
   if (isReady || body.minBytes === 0) return Promise.resolve(now)
   return new Promise((resolve) => {
-    const answer = (): void => resolve(fetchNow(cluster, brokerId, body))
+    const answer = (): void => resolve(fetchNow(cluster, brokerId, port, body))
     cluster.world.timers.after(body.maxWaitMs, answer)
     for (const asked of body.topics) {
       const topic = topicOf(cluster, asked)
@@ -137,6 +148,7 @@ function fetch(cluster: FakeCluster, brokerId: number, body: RequestOf<'Fetch'>)
 function fetchNow(
   cluster: FakeCluster,
   brokerId: number,
+  port: number,
   body: RequestOf<'Fetch'>,
 ): ResponseInputOf<'Fetch'> {
   let room = body.maxBytes
@@ -169,6 +181,7 @@ function fetchNow(
         highWatermark: offset(partition?.endOffset ?? -1),
         logStartOffset: offset(partition?.logStartOffset ?? -1),
         records,
+        shardPort: shardHint(partition, port),
       }
     }),
   }))
@@ -232,6 +245,10 @@ function topicOf(
 ): FakeTopic | undefined {
   if (topicId === ZERO_UUID) return cluster.topics.get(topic)
   return [...cluster.topics.values()].find((candidate) => candidate.topicId === topicId)
+}
+
+function shardHint(partition: FakePartition | undefined, port: number): number {
+  return partition === undefined || partition.shardPort === port ? 0 : partition.shardPort
 }
 
 function routeError(partition: FakePartition | undefined, brokerId: number): number {

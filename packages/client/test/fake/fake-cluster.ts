@@ -29,6 +29,7 @@ export type Interceptor<Name extends ApiName> = (
 
 export interface SeenRequest {
   readonly brokerId: number
+  readonly port: number
   readonly request: DecodedRequest
 }
 
@@ -86,6 +87,13 @@ export class FakeCluster {
     await this.rest()
     await listening
     this.#brokers.set(id, { endpoint, server })
+  }
+
+  /** Makes a broker listen on a further port, as a shard does. */
+  async listenOn(id: number, port: number): Promise<void> {
+    const listening = this.#brokers.get(id)!.server.listen({ host: '127.0.0.1', port, name: 'main' })
+    await this.rest()
+    await listening
   }
 
   /** Open ones. */
@@ -177,7 +185,7 @@ export class FakeCluster {
     request: DecodedRequest,
     context: ConnectedContext,
   ): HandlerResponse | Promise<HandlerResponse> {
-    this.seen.push({ brokerId, request: structuredCopy(request) })
+    this.seen.push({ brokerId, port: context.requester.local.port, request: structuredCopy(request) })
     if (request.api !== 'Fetch') return this.#respond(brokerId, request, context)
     const fetch = this.sessionsOf(brokerId).begin(request.body, this.hasFetchSessions)
     if (typeof fetch === 'number') return { errorCode: fetch, responses: [] }

@@ -15,6 +15,8 @@ export class FakePartition {
   followers: NodeId[] = []
   epoch = leaderEpoch(0)
   logStartOffset = 0
+  /** The direct port that responses name to a request on any other port; 0 for none. Metadata never names it. */
+  shardPort = 0
   readonly batches: StoredBatch[] = []
   #waiters: (() => void)[] = []
 

@@ -66,8 +66,6 @@ interface SendFailure {
 
 /** Produce requests get their own connections, so that a slow one doesn't delay metadata requests queued behind it. */
 const LANE = 'produce'
-/** Forwarded requests refresh the metadata at most this often. A longer time without any ends their series. */
-const FORWARDED_REFRESH_MS = 2000
 
 export class Sender {
   readonly #env: ClientEnv
@@ -80,8 +78,6 @@ export class Sender {
   readonly #producerIds: ProducerIds | null
   readonly #transactions: TransactionHooks | null
   readonly #leaders = new LeaderStates()
-  /** The present series of forwarded requests, and the next time at which one of them refreshes the metadata. */
-  #forwarded = { firstMs: -Infinity, lastMs: -Infinity, refreshAtMs: -Infinity }
   readonly #adaptiveLinger = new AdaptiveLinger()
   #isDrainScheduled = false
   #timer: TimerId | null = null
@@ -389,7 +385,6 @@ export class Sender {
     responseIndex: ProduceResponseIndex,
   ): void {
     if (response.nodeEndpoints.length > 0) this.#cluster.metadata.addBrokers(extractBrokers(response))
-    if (response.wasForwarded) this.#onForwarded()
     for (const { queue, batch } of sent) {
       const answer = responseIndex.responseFor(batch)
       if (answer === undefined) {
@@ -409,21 +404,11 @@ export class Sender {
     }
   }
 
-  /** Looks up the shard that a partition has moved to. The pauses double, because a client may be unable to reach shards. */
-  #onForwarded(): void {
-    const nowMs = this.#env.clock.monoMs()
-    // A producer that sends this rarely gains little from a direct route, so it only starts a series.
-    if (nowMs - this.#forwarded.lastMs > FORWARDED_REFRESH_MS)
-      this.#forwarded = { firstMs: nowMs, lastMs: nowMs, refreshAtMs: nowMs + FORWARDED_REFRESH_MS / 10 }
-    this.#forwarded.lastMs = nowMs
-    if (nowMs < this.#forwarded.refreshAtMs) return
-    this.#forwarded.refreshAtMs = nowMs + Math.max(FORWARDED_REFRESH_MS, nowMs - this.#forwarded.firstMs)
-    this.#refreshMetadata()
-  }
-
   #onPartitionResponse(queue: PartitionQueue, batch: ProducerBatch, answer: PartitionResponse): void {
     const verdict = classifyResponse(batch, answer)
     if (verdict.kind === 'delivered') {
+      if (answer.shardPort !== 0)
+        this.#cluster.metadata.applyShardHint(batch, batch.leaderEpoch, answer.shardPort)
       this.#runIfInFlight(queue, batch, () => {
         if (batch.sequence !== null) queue.sequence.onStored(batch.sequence)
         this.#accumulator.completeBatch(queue, batch, verdict.delivered)
@@ -439,7 +424,10 @@ export class Sender {
       )
       const hint = extractLeaderHint(batch, answer)
       if (hint !== null) this.#cluster.metadata.applyLeaderHint(hint)
-      if (error.refreshMetadata) this.#refreshMetadata()
+      if (error.refreshMetadata) {
+        this.#cluster.metadata.forgetShardPort(batch)
+        this.#refreshMetadata()
+      }
       this.#onBatchFailed(queue, batch, error, { mayBeSent: true, answer })
     }
   }

@@ -179,20 +179,3 @@ it('notices new partitions after metadataMaxAgeMs, and spreads records without a
   const results = await cluster.until(Promise.all([0, 1].map(() => producer.send('flights', RECORD))))
   expect(new Set(results.map(({ partition }) => partition))).toEqual(new Set([0, 1]))
 })
-
-it('refreshes the metadata when its requests are forwarded between shards, and ever more rarely if that goes on', async () => {
-  const { cluster, producer } = await producerRig()
-  cluster.nativeWire = 1
-  await cluster.until(producer.send('flights', RECORD))
-  const before = cluster.requests('Metadata').length
-  cluster.intercept('Produce', (request) => ({ ...produceAnswer(request, {}), wasForwarded: true }))
-  const refreshesAfter = async (sends: number): Promise<number> => {
-    for (let sent = 0; sent < sends; sent++) {
-      await cluster.until(producer.send('flights', RECORD))
-      await cluster.advance(500)
-    }
-    return cluster.requests('Metadata').length - before
-  }
-  expect(await refreshesAfter(3)).toBe(1)
-  expect(await refreshesAfter(120)).toBe(6)
-})

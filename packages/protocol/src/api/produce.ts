@@ -6,7 +6,6 @@ import { NO_LEADER_EPOCH, NO_NODE, NO_OFFSET, NO_TIMESTAMP, ZERO_UUID } from '@m
 import { defineApi } from '../schema/define-api.ts'
 import {
   array,
-  bool,
   int16,
   int32,
   leaderEpoch,
@@ -16,6 +15,7 @@ import {
   string,
   struct,
   timestampMs,
+  uint16,
   uuid,
 } from '../schema/field.ts'
 import { topicActions, transactionActions } from '../schema/resource.ts'
@@ -75,6 +75,8 @@ export const produce = defineApi({
               },
               { versions: '10+', tag: 0, ignorable: true },
             ),
+            /** The port of the partition's shard if the request went to another shard, else 0. */
+            shardPort: uint16({ nativeOnly: true, default: 0 }),
           }),
         ),
       }),
@@ -90,8 +92,6 @@ export const produce = defineApi({
       }),
       { versions: '10+', tag: 0, default: [], ignorable: true },
     ),
-    /** Whether another shard has one of the partitions. Metadata then names that shard's port, if the client can use it. */
-    wasForwarded: bool({ nativeOnly: true, default: false }),
   },
   route: {
     partitions: { topics: 'topicData', name: 'name', partitions: 'partitionData', index: 'index' },
@@ -105,7 +105,6 @@ export const produce = defineApi({
         ({ name, topicId }) => `${name} ${topicId}`,
       ),
       nodeEndpoints: mergeEndpoints(shardResponses),
-      wasForwarded: true,
     }),
   },
   // A producer can't bypass the ACL on its transactional id by omitting the id. If the request has no transactional id, the

@@ -161,8 +161,10 @@ export class FetchOutcomes {
     isFirst: boolean,
     memory: ResponseMemory,
   ): void {
-    const { divergingEpoch, records, abortedTransactions } = partitionData
+    const { divergingEpoch, records, abortedTransactions, shardPort } = partitionData
     this.#onSuccess(cursor)
+    if (shardPort !== 0 && !cursor.readReplica.isFollower)
+      this.#cluster.metadata.applyShardHint(cursor, cursor.leaderEpoch, shardPort)
     const reportedEnd = readableEnd(partitionData, this.#options)
     // A follower may lag behind its leader, so never let a follower lower the known end offset.
     if (!cursor.readReplica.isFollower || reportedEnd >= cursor.readableEnd) {
@@ -305,7 +307,10 @@ export class FetchOutcomes {
       null,
       this.#cluster.needs('read', { topic: cursor.topic }),
     )
-    if (error.refreshMetadata) this.#refreshMetadata()
+    if (error.refreshMetadata) {
+      this.#cluster.metadata.forgetShardPort(cursor)
+      this.#refreshMetadata()
+    }
     if (cursor.readReplica.isFollower) this.#fallBackToLeader(cursor, error)
     else this.#retryOrFail(cursor, error)
   }
