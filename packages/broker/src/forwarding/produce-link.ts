@@ -1,17 +1,18 @@
 /**
  * Forwards slices of Produce requests between this shard and one other, in both directions.
  *
- * The sender copies a slice's batches into a pooled buffer, and transfers it. The receiver writes them to its logs, and transfers
- * the buffer back. With a new buffer for each slice, V8 would run one full garbage collection after another in both threads.
+ * The sender copies a slice's batches into its shared ring, and the receiver writes them from there to its logs. If the ring is
+ * full, because some shard is far behind, a slice gets a buffer of its own. The connections' Produce windows limit both.
  *
- * Owns: the other shard's buffers until they go back, and the requesters that both sides know.
+ * Owns: the borrowed regions until they are released, and the requesters that both sides know.
  * Must not know: how requests are split, what the handler does.
- * Invariants: slices are handled in the order of `send`. A buffer goes back only after its staged batches are written.
+ * Invariants: slices are handled in the order of `send`. A region is released only after its staged batches are written.
  */
-import type { BufferPool, Timers } from '@millrace/base'
+import type { Timers } from '@millrace/base'
 import type { RequestContext, Requester } from '@millrace/net'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { nullIfPortClosed, type RpcChannel } from '../thread/rpc-channel.ts'
+import { type BatchRing, RingMemory } from './batch-ring.ts'
 import {
   flattenRequest,
   flattenResponse,
@@ -22,53 +23,51 @@ import {
 import type { FlatRequest, FlatResponse } from './produce-slice.ts'
 import type { SliceOrigin } from './slice-context.ts'
 
-/** `requester` is null if the receiver has it in that slot already. */
+/** `requester` is null if the receiver has it in that slot already. `batches` is a region of the sender's ring, or a buffer. */
 type ProduceSlice = readonly [
   slot: number,
   requester: Requester | null,
   receivedAtMs: number,
   request: FlatRequest,
-  memory: ArrayBuffer,
+  batches: number | ArrayBuffer,
 ]
 
 export interface ProduceCalls {
   produce(slice: ProduceSlice): Promise<FlatResponse>
-  returnBuffers(buffers: ArrayBuffer[]): void
+  /** The regions of later slices are in this memory. */
+  useRing(shared: SharedArrayBuffer): void
 }
 
 export interface ProduceLinkOptions {
   readonly timers: Timers
-  readonly pool: BufferPool
+  /** This shard's ring, which all its links use. */
+  readonly ring: BatchRing
   readonly channel: () => Pick<RpcChannel<ProduceCalls, ProduceCalls>, 'call' | 'notify'>
   /** Appends the batches. They may stay staged in the request's memory until `writeStaged`. */
   handle(request: RequestOf<'Produce'>, origin: SliceOrigin): Promise<ResponseInputOf<'Produce'>>
   writeStaged(): void
 }
 
-/** A smaller slice gets a buffer of its own size, which is not returned. The smallest pooled buffer would be mostly empty. */
-const POOLED_BYTES_MIN = 4096
-/** Buffers normally go back with the next response. This many bytes of them are worth a message of their own. */
-const HELD_BYTES_MAX = 512 * 1024
 /** The number of requesters that both sides remember. A new one replaces the oldest. */
 const REQUESTERS_MAX = 256
 
 export class ProduceLink {
   readonly calls: ProduceCalls = {
     produce: (slice) => this.#handleSlice(slice),
-    returnBuffers: (buffers) => {
-      for (const memory of buffers) this.#options.pool.give(Buffer.from(memory))
+    useRing: (shared) => {
+      this.#releaseRegions()
+      this.#receivedRing = new RingMemory(shared)
     },
   }
   readonly #options: ProduceLinkOptions
   /** The slots of the requesters that this shard has sent, oldest first. */
   readonly #sentRequesters = new Map<Requester, number>()
   readonly #receivedRequesters: Requester[] = []
-  /** The other shard's buffers that hold staged batches. */
-  #staged: ArrayBuffer[] = []
-  /** The other shard's buffers that are ready to go back. */
-  #held: ArrayBuffer[] = []
-  #heldBytes = 0
-  #unansweredSlices = 0
+  #sentRing: RingMemory | null = null
+  #receivedRing: RingMemory | null = null
+  /** The regions of `#receivedRing` that hold staged batches. */
+  readonly #borrowed: number[] = []
+  #isClosed = false
 
   constructor(options: ProduceLinkOptions) {
     this.#options = options
@@ -82,21 +81,37 @@ export class ProduceLink {
     request: RequestOf<'Produce'>,
     { requester, receivedAtMs }: RequestContext,
   ): Promise<ResponseInputOf<'Produce'> | null> {
-    const { pool, channel } = this.#options
+    if (this.#isClosed) return Promise.resolve(null)
     const bytes = recordBytesOf(request)
-    const buffer = bytes < POOLED_BYTES_MIN ? Buffer.allocUnsafeSlow(bytes) : pool.take(bytes)
-    const memory = buffer.buffer as ArrayBuffer
+    const region = this.#reserveRegion(bytes)
+    const buffer = region === null ? Buffer.allocUnsafeSlow(bytes) : this.#options.ring.memory.bytes
+    const transfer = region === null ? [buffer.buffer as ArrayBuffer] : []
     const knownSlot = this.#sentRequesters.get(requester)
     const slice: ProduceSlice = [
       knownSlot ?? this.#assignSlot(requester),
       knownSlot === undefined ? requester : null,
       receivedAtMs,
-      flattenRequest(request, buffer),
-      memory,
+      flattenRequest(request, buffer, region ?? 0),
+      region ?? transfer[0]!,
     ]
-    return channel()
-      .call('produce', slice, [memory])
+    return this.#options
+      .channel()
+      .call('produce', slice, transfer)
       .then((response) => restoreResponse(response, request), nullIfPortClosed)
+  }
+
+  /** Call this when the channel has closed. */
+  close(): void {
+    this.#isClosed = true
+    if (this.#sentRing !== null) this.#options.ring.onBorrowerLost()
+  }
+
+  #reserveRegion(bytes: number): number | null {
+    const { ring, channel } = this.#options
+    const region = ring.tryReserve(bytes)
+    if (ring.memory !== this.#sentRing) channel().notify('useRing', ring.memory.shared)
+    this.#sentRing = ring.memory
+    return region
   }
 
   #assignSlot(requester: Requester): number {
@@ -111,35 +126,21 @@ export class ProduceLink {
     return slot
   }
 
-  async #handleSlice([slot, sent, receivedAtMs, flat, memory]: ProduceSlice): Promise<FlatResponse> {
+  async #handleSlice([slot, sent, receivedAtMs, flat, batches]: ProduceSlice): Promise<FlatResponse> {
     if (sent !== null) this.#receivedRequesters[slot] = sent
     const origin = { requester: this.#receivedRequesters[slot]!, receivedAtMs }
-    if (memory.byteLength >= POOLED_BYTES_MIN && this.#staged.push(memory) === 1)
-      this.#options.timers.endOfTurn(this.#writeStaged)
-    this.#unansweredSlices++
-    try {
-      return flattenResponse(await this.#options.handle(restoreRequest(flat, Buffer.from(memory)), origin))
-    } finally {
-      this.#unansweredSlices--
-      this.#returnBuffers()
-    }
+    const isInRing = typeof batches === 'number'
+    if (isInRing && this.#borrowed.push(batches) === 1) this.#options.timers.endOfTurn(this.#releaseRegions)
+    const request = isInRing
+      ? restoreRequest(flat, this.#receivedRing!.bytes, batches)
+      : restoreRequest(flat, Buffer.from(batches), 0)
+    return flattenResponse(await this.#options.handle(request, origin))
   }
 
-  readonly #writeStaged = (): void => {
+  readonly #releaseRegions = (): void => {
+    if (this.#borrowed.length === 0) return
     this.#options.writeStaged()
-    for (const memory of this.#staged) {
-      this.#held.push(memory)
-      this.#heldBytes += memory.byteLength
-    }
-    this.#staged = []
-    if (this.#unansweredSlices === 0 || this.#heldBytes >= HELD_BYTES_MAX) this.#returnBuffers()
-  }
-
-  #returnBuffers(): void {
-    const buffers = this.#held
-    if (buffers.length === 0) return
-    this.#held = []
-    this.#heldBytes = 0
-    this.#options.channel().notify('returnBuffers', buffers, buffers)
+    for (const region of this.#borrowed) this.#receivedRing!.release(region)
+    this.#borrowed.length = 0
   }
 }

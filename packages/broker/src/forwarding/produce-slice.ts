@@ -1,11 +1,12 @@
 /**
- * The form in which a slice of a Produce request, and its response, cross to another thread: flat arrays, and one buffer for all
- * batches. A structured clone costs time for each object and property name. Cloned objects also have other hidden classes than
+ * The form in which a slice of a Produce request, and its response, cross to another thread: flat arrays, and all batches in one
+ * piece of memory. A structured clone costs time for each object and property name. Cloned objects also have other hidden classes than
  * decoded ones, which would make the handler's code polymorphic.
  */
 import type { Offset, TimestampMs, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { alignedBytes } from './batch-ring.ts'
 
 type ProduceRequest = RequestOf<'Produce'>
 type ProduceResponse = ResponseInputOf<'Produce'>
@@ -22,34 +23,36 @@ export type FlatResponse = number[] | ProduceResponse
 
 const NULL_RECORDS = -1
 
+/** The memory that `flattenRequest` needs. */
 export function recordBytesOf({ topicData }: ProduceRequest): number {
   let bytes = 0
   for (const { partitionData } of topicData) {
-    for (const { records } of partitionData) bytes += records?.length ?? 0
+    for (const { records } of partitionData) bytes += alignedBytes(records?.length ?? 0)
   }
   return bytes
 }
 
 /** Copies the batches into `memory`, one after another. */
-export function flattenRequest(request: ProduceRequest, memory: Buffer): FlatRequest {
+export function flattenRequest(request: ProduceRequest, memory: Buffer, start: number): FlatRequest {
   const flat: FlatRequest = [request.transactionalId, request.acks, request.timeoutMs]
-  let position = 0
+  let position = start
   for (const { name, topicId, partitionData } of request.topicData) {
     flat.push(name, topicId, partitionData.length)
     for (const { index, records } of partitionData) {
       flat.push(index, records?.length ?? NULL_RECORDS)
       if (records === null) continue
-      memory.set(records, position)
-      position += records.length
+      // `set` is several times slower on shared memory.
+      records.copy(memory, position)
+      position += alignedBytes(records.length)
     }
   }
   return flat
 }
 
 /** @returns a request whose batches are views of `memory` */
-export function restoreRequest(flat: FlatRequest, memory: Buffer): ProduceRequest {
+export function restoreRequest(flat: FlatRequest, memory: Buffer, start: number): ProduceRequest {
   const topicData: ProduceRequest['topicData'][number][] = []
-  let position = 0
+  let position = start
   for (let at = 3; at < flat.length;) {
     const name = flat[at++] as string
     const topicId = flat[at++] as Uuid
@@ -57,7 +60,8 @@ export function restoreRequest(flat: FlatRequest, memory: Buffer): ProduceReques
     for (let count = flat[at++] as number; count > 0; count--) {
       const index = flat[at++] as number
       const size = flat[at++] as number
-      const records = size === NULL_RECORDS ? null : memory.subarray(position, (position += size))
+      const records = size === NULL_RECORDS ? null : memory.subarray(position, position + size)
+      position += alignedBytes(records?.length ?? 0)
       partitionData.push({ index, records })
     }
     topicData.push({ name, topicId, partitionData })

@@ -2,9 +2,9 @@
  * One shard's link to the other shards of its broker: sends slices of requests to them, and answers theirs.
  *
  * Owns: one pipe to each peer. Must not know: how requests are split into slices.
- * Invariant: memory that crosses to another thread is either a copy or transferred.
+ * Invariant: memory that crosses to another thread is a copy, transferred, or lent until the other thread releases it.
  */
-import type { BufferPool, Disk, Timers } from '@millrace/base'
+import type { Disk, Timers } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import type { StagedWrites } from '@millrace/partition'
 import { DeferredResponse } from '@millrace/protocol'
@@ -23,6 +23,7 @@ import type { FetchSource } from '../fetch/fetch-source.ts'
 import type { PartitionWatches } from '../fetch/partition-watches.ts'
 import { RpcChannel, nullIfPortClosed } from '../thread/rpc-channel.ts'
 import type { Port } from '../thread/port.ts'
+import type { BatchRing } from './batch-ring.ts'
 import { FetchLender, type FetchLenderOptions } from './fetch-lender.ts'
 import type { OwnerCalls, ReaderCalls } from './fetch-link.ts'
 import { type ProduceCalls, ProduceLink } from './produce-link.ts'
@@ -56,7 +57,7 @@ interface PeerCalls extends ProduceCalls, OwnerCalls, ReaderCalls {
 
 export interface ShardPeersOptions {
   readonly timers: Timers
-  readonly pool: BufferPool
+  readonly ring: BatchRing
   readonly handlers: HandlersOf<SlicedApi, RequestContext>
   readonly disk: Disk
   readonly reads: Omit<FetchLenderOptions, 'timed'>
@@ -105,6 +106,7 @@ export class ShardPeers implements CoordinatorPeers {
       },
       () => {
         this.#fetchSources.delete(shard)
+        produceLink.close()
         lender.close()
         watches.onShardLost(shard)
         source.close()
@@ -123,10 +125,10 @@ export class ShardPeers implements CoordinatorPeers {
   }
 
   #newProduceLink(channel: () => RpcChannel<PeerCalls, PeerCalls>): ProduceLink {
-    const { timers, pool, handlers, timed, stagedWrites } = this.#options
+    const { timers, ring, handlers, timed, stagedWrites } = this.#options
     return new ProduceLink({
       timers,
-      pool,
+      ring,
       channel,
       handle: (request, origin) => {
         const result = timed(origin.requester, () =>

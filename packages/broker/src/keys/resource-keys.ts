@@ -28,7 +28,7 @@ export const resourceArea = configArea(
       default: 33_554_432,
       min: 1_048_576,
       unit: 'bytes',
-      text: 'Memory that a shard keeps pooled for responses. (ours)',
+      text: 'Memory that a shard keeps pooled for responses. It may keep as much again for the batches that it forwards to other shards. (ours)',
     }),
     'log.flush.journal.bytes': intKey({
       default: 33_554_432,

@@ -14,6 +14,7 @@ import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ConsumerFetches } from '../fetch/consumer-fetches.ts'
 import { LocalSource, type LocalSourceDependencies } from '../fetch/local-source.ts'
 import { PartitionWatches } from '../fetch/partition-watches.ts'
+import { BatchRing } from '../forwarding/batch-ring.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
 import { Redirections } from '../handlers/redirections.ts'
@@ -87,7 +88,7 @@ export class ShardRequests {
       watches,
       coordinators: this.coordinators,
       timed: (requester, work) => this.clientQuotas.runAndChargeTime(requester, work),
-      pool,
+      ring: new BatchRing(config.bufferPoolBytesMax),
       stagedWrites: storage.stagedWrites,
       onPressure: () => this.server.closeStalled(STALLED_MS),
     })

@@ -1,10 +1,10 @@
-import { setImmediate as turn } from 'node:timers/promises'
 import { MessageChannel } from 'node:worker_threads'
 import { afterEach, describe, expect, it } from 'vitest'
-import { BufferPool, offset, timestampMs, ZERO_UUID } from '@millrace/base'
+import { offset, timestampMs, ZERO_UUID } from '@millrace/base'
 import { nodeTimers } from '@millrace/base/node'
 import { localRequester } from '@millrace/net'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { BatchRing } from '../../src/forwarding/batch-ring.ts'
 import { type ProduceCalls, ProduceLink, type ProduceLinkOptions } from '../../src/forwarding/produce-link.ts'
 import { SliceContext } from '../../src/forwarding/slice-context.ts'
 import { threadPort } from '../../src/node/thread-port.ts'
@@ -13,23 +13,48 @@ import { RpcChannel } from '../../src/thread/rpc-channel.ts'
 type Request = RequestOf<'Produce'>
 type Response = ResponseInputOf<'Produce'>
 
+const RING_BYTES = 3000
+
 const channels: RpcChannel<ProduceCalls, ProduceCalls>[] = []
 afterEach(() => {
   for (const channel of channels.splice(0)) channel.close()
 })
 
-function linked(handle: ProduceLinkOptions['handle'], writeStaged = (): void => {}) {
+function linked(
+  handle: ProduceLinkOptions['handle'],
+  writeStaged = (): void => {},
+  ring = new BatchRing(RING_BYTES),
+) {
   const { port1, port2 } = new MessageChannel()
   const [near, far] = [port1, port2].map((port) => {
-    const pool = new BufferPool({ maxPooledBytes: 1 << 24 })
-    const link = new ProduceLink({ timers: nodeTimers, pool, channel: () => channel, handle, writeStaged })
-    const channel: (typeof channels)[number] = new RpcChannel(threadPort(port), nodeTimers, link.calls)
+    const link = new ProduceLink({ timers: nodeTimers, ring, channel: () => channel, handle, writeStaged })
+    const channel: (typeof channels)[number] = new RpcChannel(threadPort(port), nodeTimers, link.calls, () =>
+      link.close(),
+    )
     channels.push(channel)
-    return { pool, link, channel }
+    return { link, channel }
   })
   const send = (request: Request, requester = localRequester('a', 9)) =>
     near!.link.send(request, new SliceContext({ requester, receivedAtMs: 0 }, null))
-  return { send, pool: near!.pool, farChannel: far!.channel }
+  return { send, farChannel: far!.channel }
+}
+
+/** A link to a shard that responds at once, and reads the batches only when it writes them. */
+function linkedToLog(ring?: BatchRing) {
+  const staged: Buffer[] = []
+  const written: { value: string; isShared: boolean }[] = []
+  const link = linked(
+    (slice) => {
+      staged.push(slice.topicData[0]!.partitionData[0]!.records!)
+      return Promise.resolve(responseTo(slice))
+    },
+    () => {
+      for (const batch of staged.splice(0))
+        written.push({ value: String(batch), isShared: batch.buffer instanceof SharedArrayBuffer })
+    },
+    ring,
+  )
+  return { ...link, written }
 }
 
 function requestWith(...topics: (Buffer | null)[][]): Request {
@@ -73,35 +98,42 @@ describe('ProduceLink', () => {
     },
   )
 
-  it('keeps the batches intact until they are written, even if the response comes first, and then reuses the buffer', async () => {
-    const staged: Buffer[] = []
-    const written: string[] = []
-    const { send, pool } = linked(
-      (slice) => {
-        staged.push(slice.topicData[0]!.partitionData[0]!.records!)
-        return Promise.resolve(responseTo(slice))
-      },
-      () => written.push(...staged.splice(0).map(String)),
-    )
-    const values = ['a', 'b', 'c'].map((letter) => letter.repeat(30_000))
-    for (const value of values) {
+  it('keeps the batches intact and in order until they are written, also those for which the ring has no room', async () => {
+    const { send, written } = linkedToLog()
+    const values = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(RING_BYTES / 3))
+    const sendAndReuse = (value: string) => {
       const records = Buffer.from(value)
       const response = send(requestWith([records]))
       records.fill(0)
-      await response
-      while (pool.pooledBytes === 0) await turn()
+      return response
     }
-    expect(written).toEqual(values)
-    expect(pool.pooledBytes).toBe(32 * 1024)
+    await Promise.all(values.slice(0, 3).map(sendAndReuse))
+    await sendAndReuse(values[3]!)
+    expect(written.map(({ value }) => value)).toEqual(values)
+    expect(written.map(({ isShared }) => isShared)).toEqual([true, true, false, true])
   })
 
-  it('returns large buffers while their requests still wait for the followers', async () => {
-    const { send, pool, farChannel } = linked(() => new Promise(() => {}))
-    const response = send(requestWith([Buffer.alloc(1 << 20)]))
-    while (pool.pooledBytes === 0) await turn()
-    expect(pool.pooledBytes).toBe(1 << 20)
-    farChannel.close()
-    expect(await response).toBeNull()
+  it('releases the ring while its requests still wait for the followers', async () => {
+    const ring = new BatchRing(RING_BYTES)
+    const written = Promise.withResolvers<void>()
+    const { send } = linked(() => new Promise(() => {}), written.resolve, ring)
+    void send(requestWith([Buffer.alloc(RING_BYTES / 2)]))
+    expect(ring.tryReserve(RING_BYTES / 2)).toBeNull()
+    await written.promise
+    expect(ring.tryReserve(RING_BYTES / 2)).not.toBeNull()
+  })
+
+  it('goes on with the other shards after one has died with a region', async () => {
+    const ring = new BatchRing(RING_BYTES)
+    const [dying, living] = [linkedToLog(ring), linkedToLog(ring)]
+    const [before, after] = ['b', 'a'].map((letter) => letter.repeat(RING_BYTES / 2))
+    const lost = requestWith([Buffer.alloc(RING_BYTES / 2)])
+    await living.send(requestWith([Buffer.from(before!)]))
+    dying.farChannel.close()
+    expect(await dying.send(lost)).toBeNull()
+    expect(await dying.send(lost)).toBeNull()
+    await living.send(requestWith([Buffer.from(after!)]))
+    expect(living.written).toEqual([before, after].map((value) => ({ value, isShared: true })))
   })
 
   it('gives each slice its own requester, when there are more than it remembers', async () => {
