@@ -13,6 +13,10 @@ x-chaotic: &chaotic
 x-preloads: &preloads
   NODE_OPTIONS: --import=/chaos/skewed-clock.mts --import=/chaos/delayed-syncs.mts
 
+x-broker-environment: &broker-environment
+  <<: *preloads
+  MILLRACE_SHARDS: ${CHAOS_SHARDS:--1}
+
 x-small-disk: &small-disk
   driver_opts: { type: tmpfs, device: tmpfs, o: 'size=256m,uid=1000,gid=1000' }
 
@@ -55,19 +59,19 @@ services:
   broker-1:
     <<: *chaotic
     environment:
-      <<: *preloads
+      <<: *broker-environment
       CLOCK_SKEW_FILE: /faults/broker-1.clock
       SYNC_DELAY_FILE: /faults/broker-1.syncs
   broker-2:
     <<: *chaotic
     environment:
-      <<: *preloads
+      <<: *broker-environment
       CLOCK_SKEW_FILE: /faults/broker-2.clock
       SYNC_DELAY_FILE: /faults/broker-2.syncs
   broker-3:
     <<: *chaotic
     environment:
-      <<: *preloads
+      <<: *broker-environment
       CLOCK_SKEW_FILE: /faults/broker-3.clock
       SYNC_DELAY_FILE: /faults/broker-3.syncs
 

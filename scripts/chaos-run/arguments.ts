@@ -9,8 +9,13 @@ export class UsageError extends Error {
 const TARGETS = ['local', 'compose', 'kubernetes'] as const
 export type TargetName = (typeof TARGETS)[number]
 
-export interface RunArguments {
+export interface ClusterArguments {
   readonly target: TargetName
+  /** Null: the brokers' default. */
+  readonly shards: number | null
+}
+
+export interface RunArguments extends ClusterArguments {
   readonly minutes: number
   /** Null: a new one. */
   readonly seed: number | null
@@ -43,10 +48,12 @@ const DEFAULT_FAULTS = 'kill,stop,pause,partition,oneway,slow,restart-all,rollin
 const ALL_FAULTS = Object.keys(FAULTS).join(',')
 const PORTS_MAX = 1000
 const TRIALS_MAX = 100_000
+const SHARDS_MAX = 1024
+const CLUSTER_OPTIONS = { target: { type: 'string', default: 'local' }, shards: { type: 'string' } } as const
 
 export function runArguments(args: readonly string[]): RunArguments {
   const values = parse(args, {
-    target: { type: 'string', default: 'local' },
+    ...CLUSTER_OPTIONS,
     minutes: { type: 'string', default: '1' },
     seed: { type: 'string' },
     faults: { type: 'string' },
@@ -66,7 +73,7 @@ export function runArguments(args: readonly string[]): RunArguments {
       `--faults: ${lossy} loses records that have no other replica: --replication-factor 3`,
     )
   return {
-    target: targetNamed(values.target),
+    ...clusterOf(values),
     minutes: positive('--minutes', values.minutes),
     seed: seedOf(values.seed),
     faults,
@@ -81,9 +88,8 @@ export function runArguments(args: readonly string[]): RunArguments {
   }
 }
 
-export function upArguments(args: readonly string[]): { readonly target: TargetName } {
-  const { target } = parse(args, { target: { type: 'string', default: 'local' } })
-  return { target: targetNamed(target) }
+export function upArguments(args: readonly string[]): ClusterArguments {
+  return clusterOf(parse(args, CLUSTER_OPTIONS))
 }
 
 export function trialArguments(args: readonly string[]): TrialArguments {
@@ -98,6 +104,21 @@ export function trialArguments(args: readonly string[]): TrialArguments {
   const allReplicas = integer('--all-replicas', allText, 0, TRIALS_MAX)
   if (oneNode + allReplicas === 0) throw new UsageError('--one-node and --all-replicas are both 0')
   return { seed: seedOf(values.seed), oneNode, allReplicas, kinds: (values.kinds ?? '').split(',') }
+}
+
+function clusterOf({
+  target,
+  shards,
+}: {
+  readonly target: string
+  readonly shards?: string
+}): ClusterArguments {
+  if (target === 'kubernetes' && shards !== undefined)
+    throw new UsageError('--shards: the target kubernetes has the shards of the chart')
+  return {
+    target: targetNamed(target),
+    shards: shards === undefined ? null : integer('--shards', shards, 0, SHARDS_MAX),
+  }
 }
 
 function seedOf(text: string | undefined): number | null {

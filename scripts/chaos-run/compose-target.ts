@@ -5,7 +5,7 @@ import type { ChaosTarget } from './chaos-target.ts'
 import type { FaultKind } from './fault.ts'
 
 /** @returns the cluster, or what is missing on this machine */
-export async function startCompose(): Promise<ChaosTarget | string> {
+export async function startCompose(shards: number | null): Promise<ChaosTarget | string> {
   const engine = await DockerEngine.open()
   if (typeof engine === 'string') return engine
   try {
@@ -14,7 +14,7 @@ export async function startCompose(): Promise<ChaosTarget | string> {
       await engine[Symbol.asyncDispose]()
       return image
     }
-    const cluster = await ComposeCluster.up(engine, image.tag, true)
+    const cluster = await ComposeCluster.up(engine, image.tag, true, shards)
     return targetOf(cluster, engine, await missingFaults(cluster))
   } catch (error) {
     await engine[Symbol.asyncDispose]()

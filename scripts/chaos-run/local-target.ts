@@ -11,7 +11,7 @@ const SLOW = { latencyMs: 60, bytesPerSecond: 250_000 }
 const LAST_LINES = 3
 
 /** @param faults that will be asked for: what some of them need is set up only for these */
-export async function startLocal(faults: readonly FaultKind[]): Promise<ChaosTarget> {
+export async function startLocal(faults: readonly FaultKind[], shards: number | null): Promise<ChaosTarget> {
   const missing = new Map<FaultKind, string>()
   const noDisks = faults.includes('full-disk') ? SmallDisk.whyNot() : 'not asked for when the cluster began'
   if (noDisks !== null) missing.set('full-disk', noDisks)
@@ -20,6 +20,8 @@ export async function startLocal(faults: readonly FaultKind[]): Promise<ChaosTar
   const disks = noDisks === null ? { brokerDiskMegabytes: DISK_MEGABYTES } : {}
   const cluster = await Cluster.start({
     proxied: true,
+    proxiesShards: process.platform === 'linux',
+    settings: shards === null ? {} : { shards },
     delayableSyncs: true,
     settableClocks,
     ownProcessGroups: true,

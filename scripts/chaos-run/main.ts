@@ -2,14 +2,15 @@
  * Breaks a cluster on purpose, and says what was lost.
  *
  *   scripts/chaos run [--target local|compose|kubernetes] [--minutes 1] [--seed N] [--faults kill,pause,…|all|none]
- *                     [--replication-factor 3] [--topics 1] [--partitions 3] [--history FILE]
+ *                     [--replication-factor 3] [--topics 1] [--partitions 3] [--shards N] [--history FILE]
  *                     [--kcat] a Kafka client writes, too      [--plain-producers] without idempotence
  *                     [--transactions] transactional clients write, too
  *   scripts/chaos trials [--one-node 200] [--all-replicas 20] [--seed N] [--kinds .txnindex,quorum-state,…]
  *                                     damages every kind of file of three local nodes, and waits for each repair
  *   scripts/chaos check FILE          judges a history again
  *   scripts/chaos faults              lists the faults
- *   scripts/chaos up [--target …]     starts a cluster for manual faults, until Ctrl-C or: scripts/chaos down
+ *   scripts/chaos up [--target …] [--shards N]
+ *                                     starts a cluster for manual faults, until Ctrl-C or: scripts/chaos down
  *
  * Manual faults, for a cluster that `up` or `run` has started in another terminal:
  *
@@ -30,9 +31,9 @@ import { VerdictCode } from '@millrace/checker'
 import { asksForHelp, headerOf } from '../../test/rig/script-arguments.ts'
 import { findTool } from '../../test/rig/tool.ts'
 import {
+  type ClusterArguments,
   runArguments,
   type RunArguments,
-  type TargetName,
   trialArguments,
   type TrialArguments,
   upArguments,
@@ -102,7 +103,7 @@ async function run(options: RunArguments): Promise<number> {
   const { runChaos } = await import('./run.ts')
   let problems: readonly string[]
   {
-    await using target = await bringUp(options.target, options.faults)
+    await using target = await bringUp(options, options.faults)
     const faults = possibleFaults(target.missing, options)
     view.say(`${target.nodes.join(', ')} at ${target.bootstrap}`)
     const durationMs = options.minutes * 60_000
@@ -124,11 +125,11 @@ async function trials(options: TrialArguments): Promise<number> {
 }
 
 async function up(args: readonly string[]): Promise<number> {
-  const { target: name } = upArguments(args)
-  if (name === 'kubernetes' && LOADED_IMAGE === undefined) return await repeatInKubernetes()
+  const options = upArguments(args)
+  if (options.target === 'kubernetes' && LOADED_IMAGE === undefined) return await repeatInKubernetes()
   const signal = interruption()
   const { holdUp } = await import('./up.ts')
-  await using target = await bringUp(name, Object.keys(FAULTS) as FaultKind[])
+  await using target = await bringUp(options, Object.keys(FAULTS) as FaultKind[])
   return (await holdUp(target, view, signal)) ? 0 : VerdictCode.undecided
 }
 
@@ -154,12 +155,15 @@ async function judge(file: string): Promise<number> {
   return code
 }
 
-async function bringUp(name: TargetName, faults: readonly FaultKind[]): Promise<ChaosTarget> {
+async function bringUp(
+  { target: name, shards }: ClusterArguments,
+  faults: readonly FaultKind[],
+): Promise<ChaosTarget> {
   view.say(`bringing up a cluster (${name})`)
-  if (name === 'local') return await (await import('./local-target.ts')).startLocal(faults)
+  if (name === 'local') return await (await import('./local-target.ts')).startLocal(faults, shards)
   if (name === 'kubernetes')
     return await (await import('./kubernetes-target.ts')).startKubernetes(LOADED_IMAGE!)
-  const compose = await (await import('./compose-target.ts')).startCompose()
+  const compose = await (await import('./compose-target.ts')).startCompose(shards)
   if (typeof compose === 'string') throw new TargetMissing(`--target compose: ${compose}`)
   return compose
 }
@@ -223,6 +227,7 @@ function again(options: RunArguments, seed: number): string {
     `--faults ${faults.join(',') || 'none'} --replication-factor ${replicationFactor}`,
     `--topics ${topics} --partitions ${partitions}`,
   ]
+  if (options.shards !== null) words.push(`--shards ${options.shards}`)
   if (withKcat) words.push('--kcat')
   if (options.withTransactions) words.push('--transactions')
   if (!idempotent) words.push('--plain-producers')

@@ -10,6 +10,7 @@ import kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { SHORT_RUN_JVM } from '../rig/java.ts'
+import { SEVEN_SHARDS } from '../rig/shard-settings.ts'
 import { runTool } from '../rig/tool.ts'
 import { kafkaClassPath } from './java-program.ts'
 
@@ -23,7 +24,7 @@ let admin: Admin
 beforeAll(async () => {
   const internalPartitions = { 'offsets.topic.num.partitions': 2, 'transaction.state.log.num.partitions': 2 }
   broker = await BrokerProcess.start({
-    config: { shards: 2, 'group.initial.rebalance.delay.ms': 0, ...internalPartitions },
+    config: { ...SEVEN_SHARDS, 'group.initial.rebalance.delay.ms': 0, ...internalPartitions },
   })
   bootstrap = broker.bootstrap
   admin = new Admin({ bootstrap })

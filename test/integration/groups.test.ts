@@ -10,6 +10,7 @@ import { Cluster } from '../rig/cluster.ts'
 import { groupClients, GroupMember, kafkaTool, prepareKafkaTools } from '../rig/group-member.ts'
 import { PATIENT, PATIENT_CLIENT } from '../rig/patient-settings.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
+import { SEVEN_SHARDS } from '../rig/shard-settings.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
@@ -20,7 +21,7 @@ const SETTINGS = { ...PATIENT, ...QUICK_COORDINATORS }
 
 const deployments: { name: string; start(): Promise<AsyncDisposable & { readonly bootstrap: string }> }[] = [
   // It keeps the defaults for groups.
-  { name: 'one broker with two shards', start: () => BrokerProcess.start({ config: { shards: 2 } }) },
+  { name: 'one broker with seven shards', start: () => BrokerProcess.start({ config: SEVEN_SHARDS }) },
   { name: 'three brokers and three controllers', start: () => Cluster.start({ settings: SETTINGS }) },
 ]
 

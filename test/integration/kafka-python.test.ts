@@ -2,13 +2,14 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
+import { SEVEN_SHARDS } from '../rig/shard-settings.ts'
 import { findKafkaPython, runTool } from '../rig/tool.ts'
 
 const python = findKafkaPython()
 
 describe.runIf(python !== null)('kafka-python', () => {
   it('produces with acks 0, 1 and all, and reads back by offset and by time', async () => {
-    await using broker = await BrokerProcess.start()
+    await using broker = await BrokerProcess.start({ config: SEVEN_SHARDS })
     const script = fileURLToPath(new URL('./kafka-python.py', import.meta.url))
     const { code, stdout, stderr } = await runTool(python!, [script, broker.bootstrap, 'python'])
     expect(code, `${stderr}\n${broker.output}`).toBe(0)

@@ -5,13 +5,14 @@ import { randomBytes } from 'node:crypto'
 import kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
+import { SEVEN_SHARDS } from '../rig/shard-settings.ts'
 
 const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = kafkajs
 
 let broker: BrokerProcess
 let kafka: Kafka
 beforeAll(async () => {
-  broker = await BrokerProcess.start()
+  broker = await BrokerProcess.start({ config: SEVEN_SHARDS })
   kafka = new Kafka({
     brokers: [broker.bootstrap],
     clientId: 'kafkajs-test',

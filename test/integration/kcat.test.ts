@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
+import { SEVEN_SHARDS } from '../rig/shard-settings.ts'
 import { findKcat, runTool } from '../rig/tool.ts'
 
 const kcat = findKcat()
@@ -23,7 +24,7 @@ const digest = (bytes: Buffer): string => createHash('sha256').update(bytes).dig
 describe.runIf(kcat !== null)('kcat', () => {
   let broker: BrokerProcess
   beforeAll(async () => {
-    broker = await BrokerProcess.start({ flush: 'os' })
+    broker = await BrokerProcess.start({ flush: 'os', config: SEVEN_SHARDS })
   })
   afterAll(async () => {
     await broker[Symbol.asyncDispose]()

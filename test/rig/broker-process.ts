@@ -13,6 +13,7 @@ import { fileURLToPath } from 'node:url'
 import { freePort } from './free-port.ts'
 import { installedMain } from './installed-main.ts'
 import { PATIENT_WITH_BROKERS } from './patient-settings.ts'
+import { FORCED_SHARDS } from './shard-settings.ts'
 import { WAIT_MS } from './time-limits.ts'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -79,7 +80,7 @@ export class BrokerProcess implements AsyncDisposable {
       this.data,
     ]
     if (flush !== undefined) args.push('--flush', flush)
-    for (const [key, value] of Object.entries({ ...PATIENT_WITH_BROKERS, ...config }))
+    for (const [key, value] of Object.entries({ ...PATIENT_WITH_BROKERS, ...config, ...FORCED_SHARDS }))
       args.push('--set', `${key}=${value}`)
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax} && `
     const command = ['-c', `${limit}exec "$@"`, 'sh', process.execPath, installedMain(), ...args]

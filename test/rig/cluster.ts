@@ -18,6 +18,7 @@ import type { Slowness } from './lane.ts'
 import { bequeath } from './last-will.ts'
 import { type Direction, NodeProxy, type Peer } from './node-proxy.ts'
 import { forEarlierRelease, PATIENT_CLIENT } from './patient-settings.ts'
+import { FORCED_SHARDS } from './shard-settings.ts'
 import { SmallDisk } from './small-disk.ts'
 import { WAIT_MS } from './time-limits.ts'
 
@@ -33,6 +34,8 @@ export interface ClusterOptions {
   readonly main?: string
   /** Whether links can be cut. */
   readonly proxied?: boolean
+  /** Whether the proxies also cover the shards' own ports. Needs Linux. */
+  readonly proxiesShards?: boolean
   /** Size of each broker's disk, which can be filled then. Needs root. Default: folders of this machine's disk */
   readonly brokerDiskMegabytes?: number
   /** Whether the wall clocks of nodes can be set. */
@@ -142,6 +145,7 @@ export class ClusterNode {
       env: { ...process.env, ...this.#preloads() },
     })
     this.#child = child
+    this.proxy?.followShards(child.pid!)
     this.#isPaused = false
     this.#outputStart = this.#output.length
     // A signal that ends the parent may not reach the node.
@@ -306,8 +310,8 @@ export class Cluster implements AsyncDisposable {
       const isSmall = brokerDiskMegabytes !== null && role === 'broker'
       const disk = isSmall ? SmallDisk.open(home, brokerDiskMegabytes) : null
       const data = disk === null ? home : join(home, 'data')
-      const advertised = proxy?.port ?? null
-      const own = { ...settings, ...options.ownSettings?.get(id) }
+      const advertised = proxy?.advertisedAddress ?? null
+      const own = { ...settings, ...options.ownSettings?.get(id), ...FORCED_SHARDS }
       const args = nodeArguments(role, { id, listen, data, voters, combined, settings: own, advertised })
       const skewFile = settableClocks ? join(folder, `clock-skew-${id}`) : null
       const syncDelayFile = options.delayableSyncs === true ? join(folder, `sync-delay-${id}`) : null
@@ -433,10 +437,12 @@ interface PlannedNode {
 async function plan(
   id: number,
   role: Role,
-  { proxied = false, combined = false, listeners }: ClusterOptions,
+  { proxied = false, proxiesShards = false, combined = false, listeners }: ClusterOptions,
 ): Promise<PlannedNode> {
   const port = await freePort()
-  const proxy = proxied ? await NodeProxy.open(await freePort(), port) : null
+  const proxy = proxied
+    ? await NodeProxy.open(await freePort(), port, proxiesShards && role === 'broker')
+    : null
   const address = `127.0.0.1:${port}`
   const voterPort = role === 'controller' ? (proxy?.port ?? port) : combined ? await freePort() : null
   const own = (await listeners?.(role, address)) ?? (combined ? `PLAINTEXT://${address}` : address)
@@ -452,7 +458,7 @@ function nodeArguments(
     readonly data: string
     readonly voters: string
     readonly combined: boolean
-    readonly advertised: number | null
+    readonly advertised: string | null
     readonly settings: Readonly<Record<string, string | number | boolean>>
   },
 ): string[] {
@@ -462,7 +468,7 @@ function nodeArguments(
     args.push('--set', `controller.quorum.voters=${voters}`, '--set', 'process.roles=broker,controller')
   else args.push('--controllers', voters)
   args.push('--output', 'json')
-  if (advertised !== null) args.push('--set', `advertised.listeners=127.0.0.1:${advertised}`)
+  if (advertised !== null) args.push('--set', `advertised.listeners=${advertised}`)
   for (const [key, value] of Object.entries(settings)) args.push('--set', `${key}=${value}`)
   return args
 }

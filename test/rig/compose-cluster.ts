@@ -64,9 +64,15 @@ export class ComposeCluster implements AsyncDisposable {
    * Starts all containers; resolves when they are healthy.
    *
    * @param isChaotic with disks of brokers that can be filled, and clocks that can be set
+   * @param shards of each broker, if `isChaotic`
    */
-  static up(engine: DockerEngine, image: string, isChaotic = false): Promise<ComposeCluster> {
-    return ComposeCluster.#up(engine, image, isChaotic, {})
+  static up(
+    engine: DockerEngine,
+    image: string,
+    isChaotic = false,
+    shards: number | null = null,
+  ): Promise<ComposeCluster> {
+    return ComposeCluster.#up(engine, image, isChaotic, { CHAOS_SHARDS: String(shards ?? -1) })
   }
 
   /** The same for compose.secure.yaml. It can run beside the open cluster. @param clientFolder stands for docker/secrets */

@@ -5,13 +5,20 @@
  *
  * The caller is identified by the client id of its first request: nodes use `quorum-ID` and `broker-ID`, and anything
  * else is a client.
+ *
+ * Followers and our clients also dial a shard's own port, at the broker's advertised host. To cover those ports, the broker
+ * advertises a second loopback address, on which the proxy listens with the same port numbers.
  */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { Lane, type Slowness } from './lane.ts'
+import { listeningPorts } from './listening-ports.ts'
 
 /** A native connection begins with so many bytes, which may arrive before the first request. */
 const PREAMBLE_BYTES = 4
+const HOST = '127.0.0.1'
+const SECOND_HOST = '127.0.0.2'
+const SHARD_PORTS_INTERVAL_MS = 250
 
 export type Direction = 'to-node' | 'from-node'
 
@@ -33,33 +40,48 @@ export class NodeProxy implements AsyncDisposable {
   readonly #passages = new Set<Passage>()
   readonly #cuts = new Set<string>()
   readonly #slow = new Map<Peer, Slowness>()
-  #server: Server | null = null
+  readonly #coversShards: boolean
+  /** By address. */
+  readonly #servers = new Map<string, Server>()
+  #shardPortsTimer: NodeJS.Timeout | undefined
 
-  private constructor(port: number, targetPort: number) {
+  private constructor(port: number, targetPort: number, coversShards: boolean) {
     this.port = port
     this.#targetPort = targetPort
+    this.#coversShards = coversShards
   }
 
-  static async open(port: number, targetPort: number): Promise<NodeProxy> {
-    const proxy = new NodeProxy(port, targetPort)
+  static async open(port: number, targetPort: number, coversShards = false): Promise<NodeProxy> {
+    const proxy = new NodeProxy(port, targetPort, coversShards)
     await proxy.accept()
     return proxy
   }
 
+  get advertisedAddress(): string {
+    return `${this.#coversShards ? SECOND_HOST : HOST}:${this.port}`
+  }
+
   /** The node is up: connections are accepted again. */
   async accept(): Promise<void> {
-    if (this.#server !== null) return
-    this.#server = createServer((socket) => this.#pass(socket)).listen(this.port, '127.0.0.1')
-    await once(this.#server, 'listening')
+    await this.#listen(HOST, this.port, this.#targetPort)
+    if (this.#coversShards) await this.#listen(SECOND_HOST, this.port, this.#targetPort)
+  }
+
+  /** Covers each further port on which this process listens, until `refuse`. A shard gets a new port at each start. */
+  followShards(pid: number): void {
+    if (!this.#coversShards) return
+    clearInterval(this.#shardPortsTimer)
+    this.#shardPortsTimer = setInterval(() => {
+      for (const port of listeningPorts(pid))
+        if (port !== this.#targetPort) void this.#listen(SECOND_HOST, port, port)
+    }, SHARD_PORTS_INTERVAL_MS).unref()
   }
 
   /** The node is down: connections are refused, as its own port refuses them. */
   async refuse(): Promise<void> {
-    const server = this.#server
-    if (server === null) return
-    this.#server = null
-    const closed = once(server, 'close')
-    server.close()
+    clearInterval(this.#shardPortsTimer)
+    const closed = Promise.all([...this.#servers.values()].map((server) => once(server.close(), 'close')))
+    this.#servers.clear()
     for (const { downstream, upstream } of this.#passages) {
       reset(downstream)
       upstream.destroy()
@@ -89,8 +111,15 @@ export class NodeProxy implements AsyncDisposable {
     await this.refuse()
   }
 
-  #pass(downstream: Socket): void {
-    const upstream = connect(this.#targetPort, '127.0.0.1')
+  async #listen(host: string, port: number, targetPort: number): Promise<void> {
+    if (this.#servers.has(`${host}:${port}`)) return
+    const server = createServer((socket) => this.#pass(socket, targetPort)).listen(port, host)
+    this.#servers.set(`${host}:${port}`, server)
+    await once(server, 'listening')
+  }
+
+  #pass(downstream: Socket, targetPort: number): void {
+    const upstream = connect(targetPort, HOST)
     const [toNode, fromNode] = [new Lane(downstream, upstream), new Lane(upstream, downstream)]
     const passage: Passage = { downstream, upstream, toNode, fromNode, peer: null }
     this.#passages.add(passage)

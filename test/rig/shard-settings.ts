@@ -1,0 +1,9 @@
+/** Settings for brokers with a fixed number of shards. */
+
+/** All that a server with eight cores has. */
+export const SEVEN_SHARDS = { shards: 7 } as const
+
+const forced = process.env['TEST_SHARDS'] ?? ''
+
+/** `TEST_SHARDS=7` overrides the shard count of every `BrokerProcess` and `Cluster`. */
+export const FORCED_SHARDS = forced === '' ? {} : { shards: Number(forced) }
