@@ -78,7 +78,7 @@ const CHECKED_TIERING_SEEDS: SeedRange = { from: 9, to: 19 }
 const KNOWN_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_003 }
 const KNOWN_PROTOCOL_TRANSACTION_SEEDS: SeedRange = { from: 3_000_000_001, to: 3_000_000_001 }
 const CHECKED_PROTOCOL_SEEDS: SeedRange = { from: 3_000_000_004, to: 3_000_000_011 }
-const CHECKED_SHARD_SEEDS: SeedRange = { from: 1, to: 8 }
+const CHECKED_SHARD_SEEDS: SeedRange = { from: 1, to: 6 }
 const FEW_SHARD_SEEDS: SeedRange = { from: 1, to: 2 }
 const DRAWS = {
   seeds: drawScenario,

@@ -12,7 +12,7 @@ export interface ShardPlan {
 
 /** `--shards` sets this environment variable, so that it reaches the worker processes too. */
 const FORCED = 'SIM_SHARDS'
-const COUNTS = [0, 1, 2, 3, 7]
+const COUNTS = [0, 1, 2, 3, 7, -3, -7]
 
 /** A quarter of the fresh seeds have shard threads. The remainder chooses them, so that the kept fresh seeds stay as they were. */
 export function drawShards(seed: number): ShardPlan {
@@ -21,7 +21,7 @@ export function drawShards(seed: number): ShardPlan {
   if (seed < FRESH_SEEDS_FROM) return {}
   const rng = seededRng(seed).fork('shards')
   const mixed = Array.from({ length: 4 }, () => COUNTS[rng.below(COUNTS.length)]!)
-  const shards = [[2], [3], mixed, [7]][(seed % 16) - 12]
+  const shards = [[2 + rng.below(2)], [-2 - rng.below(6)], mixed, [7]][(seed % 16) - 12]
   return shards === undefined ? {} : { shards }
 }
 

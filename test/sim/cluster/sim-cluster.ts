@@ -34,6 +34,8 @@ export class SimCluster {
   readonly checks: ClusterChecks
   /** The addresses of all brokers. */
   readonly bootstrap: string
+  /** How often a broker has moved partitions between its shards. */
+  moves = 0
 
   constructor(world: World, { plans, bootstrap, loaded }: LoadedPlans) {
     this.world = world
@@ -44,6 +46,9 @@ export class SimCluster {
       (id, topic) => this.node(id).mayHaveLost(topic) && this.node(id).acknowledgesUnflushed(topic),
     )
     this.bootstrap = bootstrap
+    world.log.listeners.push(({ fields }) => {
+      if ('moved' in fields && 'source' in fields && fields.moved !== 0) this.moves++
+    })
     this.nodes = plans.map(
       (plan, index) =>
         new ClusterNode({

@@ -24,7 +24,8 @@ import { decodeBatches } from '../tiering/batch-list.ts'
 export interface FetchProbeOptions {
   /** The first one leads all partitions. */
   readonly replicas: readonly ClusterNode[]
-  readonly records: number
+  /** @param records how many have been written */
+  readonly isDone: (records: number) => boolean
   /** Runs before each record is written, when every reader has all earlier ones. */
   readonly beforeWrite?: (rng: Rng) => void
 }
@@ -52,7 +53,7 @@ const RETRY_MS = 100
 /** @throws Violation */
 export function probeFetches(
   cluster: SimCluster,
-  { replicas, records, beforeWrite }: FetchProbeOptions,
+  { replicas, isDone, beforeWrite }: FetchProbeOptions,
 ): void {
   const { world, bootstrap } = cluster
   const rng = world.rng('fetch-probe')
@@ -70,7 +71,7 @@ export function probeFetches(
   )
   const readers = READERS.map((kind) => new Reader(cluster, machine.env, replicas[0]!, kind, log))
   for (const reader of readers) machine.run(() => void reader.run())
-  for (let count = 0; count < records; count++) {
+  for (let count = 0; !isDone(count); count++) {
     world.runFor(rng.below(8))
     beforeWrite?.(rng)
     const partition = rng.below(PARTITIONS)

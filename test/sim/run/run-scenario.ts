@@ -198,7 +198,8 @@ class Run {
   }
 
   get faults(): RunResult['faults'] {
-    return Object.fromEntries(this.nemesis.counts)
+    const { moves } = this.cluster
+    return { ...Object.fromEntries(this.nemesis.counts), ...(moves > 0 && { 'move-partitions': moves }) }
   }
 
   get outcomes(): RunResult['outcomes'] {
@@ -263,7 +264,7 @@ class Run {
       ({ running, isDiskTouched }) => running !== null && !isDiskTouched,
     )
     if (config.shards !== undefined && this.security === null && leader !== undefined)
-      probeFetches(this.cluster, { replicas: [leader], records: PROBED_RECORDS })
+      probeFetches(this.cluster, { replicas: [leader], isDone: (records) => records === PROBED_RECORDS })
   }
 
   #startTransactions(): TransactionRun | null {

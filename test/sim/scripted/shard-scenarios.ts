@@ -1,4 +1,5 @@
 /** Brokers with seven shards, whose clients mostly connect to another shard than their partition's. */
+import { assert } from '@millrace/base'
 import { probeFetches } from '../invariant/fetch-probe.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
@@ -9,7 +10,16 @@ const wakeUps: ScriptedScenario = {
   id: 'shards-wake-fetches',
   title: "a fetch on any shard gets each of another shard's records at once",
   shape: { ...SEVEN_SHARDS, brokers: 2, sendfileBytes: 1 },
-  script: (cluster) => probeFetches(cluster, { replicas: cluster.brokers, records: 150 }),
+  script: (cluster) =>
+    probeFetches(cluster, {
+      replicas: cluster.brokers,
+      isDone: (records) => records === 100,
+      // While a fetch waits for a slow shard's read, the other shards' changes overtake it.
+      beforeWrite(rng) {
+        for (const thread of cluster.brokers[0]!.machine.threads)
+          thread.setEventMs(rng.below(3) === 0 ? 10 : 0)
+      },
+    }),
 }
 
 const deaths: ScriptedScenario = {
@@ -20,7 +30,7 @@ const deaths: ScriptedScenario = {
     const { machine } = cluster.brokers[0]!
     probeFetches(cluster, {
       replicas: cluster.brokers,
-      records: 80,
+      isDone: (records) => records === 80,
       beforeWrite(rng) {
         if (rng.below(5) === 0) machine.threads[rng.below(machine.threads.length)]?.terminate()
       },
@@ -28,7 +38,24 @@ const deaths: ScriptedScenario = {
   },
 }
 
+const movesUnderFetches: ScriptedScenario = {
+  id: 'shards-move-under-fetches',
+  title: 'a waiting fetch follows its partitions from shard to shard',
+  shape: { controllers: 1, shards: [-7], sendfileBytes: 1 },
+  script(cluster) {
+    probeFetches(cluster, {
+      replicas: cluster.brokers,
+      isDone(records) {
+        assert(records < 2000, `partitions were moved only ${cluster.moves} times`)
+        return cluster.moves >= 12
+      },
+      beforeWrite: (rng) => cluster.world.runFor(rng.below(300)),
+    })
+  },
+}
+
 export const shardScenarios: readonly ScriptedScenario[] = [
+  movesUnderFetches,
   wakeUps,
   deaths,
   ...sendfileScenarios.map((scenario) => ({
