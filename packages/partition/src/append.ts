@@ -45,8 +45,8 @@ export interface ClaimedSequence {
 
 export class Append {
   readonly requiredAcks: RequiredAcks
-  readonly #onSettled: (append: Append) => void
-  #settled = false
+  /** Null once settled. Otherwise garbage in V8's old generation that refers to this append would keep its whole request alive. */
+  #onSettled: ((append: Append) => void) | null
 
   /** If null, a batch from a producer that the log doesn't know must have sequence 0. */
   sequence: ClaimedSequence | null = null
@@ -70,24 +70,25 @@ export class Append {
   }
 
   get settled(): boolean {
-    return this.#settled
+    return this.#onSettled === null
   }
 
   succeed(): void {
-    if (this.#settled) return
-    this.#settled = true
-    this.#onSettled(this)
+    const onSettled = this.#onSettled
+    this.#onSettled = null
+    onSettled?.(this)
   }
 
   fail(errorCode: number, message: string | null, refusedRecords: readonly RejectedRecord[] = []): void {
-    if (this.#settled) return
-    this.#settled = true
+    const onSettled = this.#onSettled
+    if (onSettled === null) return
+    this.#onSettled = null
     this.baseOffset = NO_OFFSET
     this.logAppendTimeMs = NO_TIMESTAMP
     this.errorCode = errorCode
     this.errorMessage = message
     this.refusedRecords = refusedRecords
     this.sequence?.onRejected()
-    this.#onSettled(this)
+    onSettled(this)
   }
 }

@@ -28,6 +28,8 @@ interface Watch {
   bytesLeft: number
   /** Whether a change was reported since the last `watch`. Further changes then matter only if they bring bytes. */
   hasReported: boolean
+  /** An ended watch stays until the next change. Most are renewed by then, and each deletion would rebuild the map. */
+  hasEnded: boolean
 }
 
 export class FetchNotifier {
@@ -45,9 +47,11 @@ export class FetchNotifier {
   /** Reports the next change, and then all newly readable bytes until there have been `bytes` of them. */
   watch(watcher: FetchWatcher, bytes: number): void {
     const watch = (this.#watches ??= new Map()).get(watcher)
-    if (watch === undefined) return void this.#watches.set(watcher, { bytesLeft: bytes, hasReported: false })
+    if (watch === undefined)
+      return void this.#watches.set(watcher, { bytesLeft: bytes, hasReported: false, hasEnded: false })
     watch.bytesLeft = Math.max(watch.bytesLeft, bytes)
     watch.hasReported = false
+    watch.hasEnded = false
   }
 
   /** @param bytes the size of the records that the high watermark has just passed; 0 if it has not moved */
@@ -77,11 +81,15 @@ export class FetchNotifier {
   #report(bytes: number, stableBytes: number): void {
     if (this.#watches === null || this.#watches.size === 0) return
     for (const [watcher, watch] of this.#watches) {
+      if (watch.hasEnded) {
+        this.#watches.delete(watcher)
+        continue
+      }
       const readable = watcher.isCommittedOnly ? stableBytes : bytes
       if (readable === 0 && watch.hasReported) continue
       watch.hasReported = true
       watch.bytesLeft -= readable
-      if (watch.bytesLeft <= 0 && readable > 0) this.#watches.delete(watcher)
+      watch.hasEnded = watch.bytesLeft <= 0 && readable > 0
       watcher.onChange(this.#partition, readable)
     }
   }

@@ -30,7 +30,7 @@ export class FlushMonitor {
   readonly #env: Pick<Env, 'clock' | 'log'>
   readonly #directory: string
   /** Oldest first. */
-  readonly #pending = new Set<{ readonly startedAtMs: number }>()
+  readonly #pending: { readonly startedAtMs: number }[] = []
   readonly #unsyncedBytes = new Map<FileId, number>()
   #oldestSinceMs = 0
   #endedAtMs = -Infinity
@@ -55,7 +55,7 @@ export class FlushMonitor {
       },
       sync: (file, done) => {
         const bytes = unsynced.get(file) ?? 0
-        unsynced.delete(file)
+        if (bytes > 0) unsynced.set(file, 0)
         if (bytes > MEASURED_BYTES_MAX) disk.sync(file, done)
         else this.#timeSync((end) => disk.sync(file, end), done)
       },
@@ -67,14 +67,14 @@ export class FlushMonitor {
     const nowMs = this.#env.clock.monoMs()
     const { totalMs, count } = this.#window
     const latencyMs = totalMs / Math.max(1, count)
-    return this.#pending.size === 0
+    return this.#pending.length === 0
       ? { latencyMs, stalledMs: 0, idleMs: nowMs - this.#endedAtMs }
       : { latencyMs, stalledMs: nowMs - this.#oldestSinceMs, idleMs: 0 }
   }
 
   /** Measures an idle disk by syncing a temporary file. Skipped if a sync is pending or ended in the last `idleMsMin`. */
   maybeProbe(idleMsMin: number): void {
-    if (this.#pending.size > 0 || this.sample().idleMs < idleMsMin) return
+    if (this.#pending.length > 0 || this.sample().idleMs < idleMsMin) return
     const { disk } = this
     const path = `${this.#directory}/${PROBE_FILE}`
     // Probe errors are only logged. Partition logs will hit the same disk errors and handle them.
@@ -99,8 +99,9 @@ export class FlushMonitor {
     const sync = { startedAtMs: clock.monoMs() }
     start((error) => {
       const nowMs = clock.monoMs()
-      if (this.#pending.values().next().value === sync) this.#oldestSinceMs = nowMs
-      this.#pending.delete(sync)
+      const at = this.#pending.indexOf(sync)
+      if (at === 0) this.#oldestSinceMs = nowMs
+      if (at >= 0) this.#pending.splice(at, 1)
       this.#endedAtMs = nowMs
       if (nowMs - this.#window.startMs > WINDOW_MS) this.#window = { startMs: nowMs, totalMs: 0, count: 0 }
       this.#window.totalMs += nowMs - sync.startedAtMs
@@ -108,7 +109,7 @@ export class FlushMonitor {
       done(error)
     })
     // Register the sync only now, because `start` may throw.
-    if (this.#pending.size === 0) this.#oldestSinceMs = sync.startedAtMs
-    this.#pending.add(sync)
+    if (this.#pending.length === 0) this.#oldestSinceMs = sync.startedAtMs
+    this.#pending.push(sync)
   }
 }
