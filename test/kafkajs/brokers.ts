@@ -9,6 +9,7 @@ import { Authority } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
 import { PATIENT } from '../rig/patient-settings.ts'
 import { startKafkaWithListeners, unsignedToken, USER } from '../rig/secured-kafka.ts'
+import { SEVEN_SHARDS } from '../rig/shard-settings.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { AUDIENCE, ISSUER, TokenIssuer } from '../rig/token-issuer.ts'
 import type { Broker } from './program.ts'
@@ -60,7 +61,7 @@ async function startMillrace(running: AsyncDisposableStack): Promise<Broker> {
     config: {
       ...SETTINGS,
       ...PATIENT,
-      shards: 1,
+      ...SEVEN_SHARDS,
       'ssl.keystore.key': key,
       'ssl.keystore.certificate.chain': cert,
       'ssl.truststore.certificates': authority.cert,
