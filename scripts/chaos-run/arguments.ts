@@ -7,7 +7,7 @@ export class UsageError extends Error {
 }
 
 const TARGETS = ['local', 'compose', 'kubernetes'] as const
-export type TargetName = (typeof TARGETS)[number]
+type TargetName = (typeof TARGETS)[number]
 
 export interface ClusterArguments {
   readonly target: TargetName

@@ -25,7 +25,7 @@ export function drawShards(seed: number): ShardPlan {
   return shards === undefined ? {} : { shards }
 }
 
-export function forcedShards(): number | null {
+function forcedShards(): number | null {
   const text = process.env[FORCED] ?? ''
   return text === '' ? null : Number(text)
 }
