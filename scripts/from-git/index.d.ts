@@ -446,11 +446,18 @@ interface Disk {
 type FileHandle = {
   readonly '~brand': 'FileHandle';
 };
+/** Lets another thread open a file, and check that it got the same one. */
+interface FileAddress {
+  readonly path: string;
+  /** No other file has this identity while the file is open. */
+  readonly identity: string;
+}
 /** The operating system's cache of file content, from which a `FileSink` sends. Failures throw a `DiskError`. */
 interface PageCache {
   /** Whether a `FileSink` may send this file. False on file systems where `detach` does not work. */
   canSend(file: FileId): boolean;
   handleOf(file: FileId): FileHandle;
+  addressOf(file: FileId): FileAddress;
   /** Whether these bytes can be read without waiting for the disk. */
   has(file: FileId, position: number, length: number): boolean;
   /** Reads these bytes into the cache, on another thread. It never fails: the read that follows reports any error. */
@@ -498,7 +505,8 @@ interface Job<Input, Output> {
 export declare function formatEndpoint({ host, port }: Endpoint): string;
 declare class FileRange {
   readonly disk: Disk;
-  readonly file: FileId;
+  /** Valid between `beginUse` and `endUse`. */
+  file: FileId;
   readonly position: number;
   readonly length: number;
   /**
@@ -506,11 +514,19 @@ declare class FileRange {
    * incompatible between two client packages.
    */
   kept: Buffer | 'lost' | null;
+  /** Runs in `keep`, before the file changes. Set while another thread has borrowed the range. */
+  onKept: (() => void) | null;
   constructor(disk: Disk, file: FileId, position: number, length: number);
   /** False once `keep` was called. Only `bytes` may be used then. */
   get isInFile(): boolean;
   /** Copies the bytes into memory. Call it before the file is truncated or closed. */
   keep(): void;
+  /**
+   * Call this before using `file` or `bytes`, and `endUse` in the same callback. It matters if another thread owns the file.
+   * @returns false if the range can't be used now. `onReady` runs when it is worth trying again.
+   */
+  beginUse(_onReady: () => void): boolean;
+  endUse(): void;
   /** @returns the bytes in `[start, end)` of the range, which never change; null if they can't be read */
   bytes(start: number, end: number): Buffer | null;
 }
@@ -615,7 +631,7 @@ interface AclAction {
 /** The part of a node that handles an API, for each kind of listener. A listener that is left out does not serve it. */
 interface ServedBy {
   readonly broker?:
-  /** The shard that received the request. */
+  /** The shard that received the request. Its handler may ask other shards, as that of Fetch does. */
   'any-shard' |
   /** The shards that own the named partitions. Needs `route.partitions` or `route.splitByShard`, and `route.merge`. */
   'partition-shard' |
@@ -732,6 +748,7 @@ declare const apis: {
           leaderId: NodeId;
           leaderEpoch: LeaderEpoch;
         };
+        shardPort: number;
       }[];
     }[], readonly {
       readonly name?: string | undefined;
@@ -750,6 +767,7 @@ declare const apis: {
           readonly batchIndex: number;
           readonly batchIndexErrorMessage?: string | null | undefined;
         }[] | undefined;
+        readonly shardPort?: number | undefined;
       }[];
       readonly topicId?: Uuid | undefined;
     }[], false>;
@@ -946,7 +964,7 @@ declare const apis: {
       readonly rack?: string | null | undefined;
     }[], true>;
   }>, {
-    readonly broker: "partition-shard";
+    readonly broker: "any-shard";
     readonly controller: "quorum";
   }>;
   readonly ListOffsets: Api<"ListOffsets", MessageTypes<{
@@ -3767,6 +3785,7 @@ declare const apis: {
       readonly message: string;
       readonly task: string;
     }[], true>;
+    sourceIgnoresPins: Field$1<boolean, boolean, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
@@ -5645,7 +5664,7 @@ interface PartitionMetadata {
   readonly leaderEpoch: LeaderEpoch;
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
-  /** Direct port of the leader's thread for this partition; 0 if only the broker's main port serves it. */
+  /** Direct port of the leader's thread for this partition; 0 if it is unknown, or if there is none. */
   readonly shardPort: number;
 }
 /** A broker in the `MetadataCache`. */
@@ -7409,6 +7428,8 @@ declare class ReadReplica {
   get isFollower(): boolean;
   /** Whether the follower failed recently. Fetches then omit the rack, so that the leader doesn't redirect them again. */
   isAvoided(nowMs: number): boolean;
+  /** The time at which the follower, or the avoidance of one, expires; Infinity if there is neither. */
+  nextExpiryMs(nowMs: number): number;
   setPreferredFollower(follower: NodeId, leader: NodeId, expiresAtMs: number): void;
   /** Returns the follower for the next fetch, or undefined to use the leader. Drops an expired or out-of-sync follower. */
   selectFollower({ topic, partition }: TopicPartition, metadata: MetadataCache, nowMs: number): BrokerMetadata | undefined;
@@ -7431,6 +7452,13 @@ declare class SkippedRecordCounter {
   /** Counts the records to skip at or after `position`, which must not decrease between calls to `clear`. */
   countFrom(position: number): number;
   clear(): void;
+}
+/** What keeps a cursor for a fetch, or for several fetches of one session. */
+interface CursorHolder {
+  /** The time of the last response. It has confirmed the end offsets of the partitions that it omitted. */
+  readonly confirmedAtMs: number;
+  /** Releases the cursor as soon as no fetch is in flight for it. */
+  onChanged(cursor: PartitionCursor): void;
 }
 declare class PartitionCursor {
   #private;
@@ -7462,8 +7490,6 @@ declare class PartitionCursor {
   endOffset: number;
   /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd: number;
-  /** The time at which `readableEnd` was reported. */
-  readableEndAtMs: number;
   /** Leader epoch of the last fetched batch. The broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch;
   /** Id of the topic that the offsets belong to; null if brokers give no ids. */
@@ -7472,8 +7498,10 @@ declare class PartitionCursor {
   leader: NodeId;
   /** The leader epoch at the time of the last fetch; −1 if brokers don't report it. */
   leaderEpoch: LeaderEpoch;
-  /** A token for the lookup or fetch in flight; null if another may start. */
+  /** A token for the lookup in flight, or the holder; null if another lookup or fetch may start. */
   request: object | null;
+  /** Unlike `request`, it is not cleared by a seek. */
+  holder: CursorHolder | null;
   /** How many partitions may share this partition's offset lookup. It is lowered each time a combined lookup times out. */
   lookupSizeMax: number;
   /** Sequence number of the last fetch in which this partition came first. */
@@ -7511,6 +7539,8 @@ declare class PartitionCursor {
   get unresolvedStart(): Position | null;
   /** The stop position that still has to be looked up; null if there is none. */
   get unresolvedEnd(): Position | null;
+  /** The time at which a broker last reported `readableEnd`, or confirmed it by omitting the partition from a response. */
+  get readableEndAtMs(): number;
   get isStopped(): boolean;
   /** Whether delivery is paused, by the application or by the group. */
   get isPaused(): boolean;
@@ -7525,7 +7555,7 @@ declare class PartitionCursor {
   onReadableEnd(offset: number, atMs: number): void;
   canFetch(nowMs: number): boolean;
   needsOffsetLookup(nowMs: number): boolean;
-  /** Call it after any change that may allow or forbid a fetch or an offset lookup. */
+  /** Call it after any change that may allow, forbid or alter a fetch or an offset lookup. */
   markChanged(): void;
   onStartResolved(offset: number): void;
   /** @returns whether the new end is lower than the known one, which means that records were lost */
@@ -7565,6 +7595,11 @@ declare class PartitionCursor {
   /** Drops the fetched records, and fetches nothing until `endSchemaWait`, a seek, a pause or a recovery. */
   beginSchemaWait(): void;
   endSchemaWait(): void;
+  onHeld(holder: CursorHolder): void;
+  /** Call it when the holder's session has the same end offset as `readableEnd`. */
+  followHolder(holder: CursorHolder): void;
+  unfollowHolder(holder: CursorHolder | null): void;
+  onReleased(holder: CursorHolder): void;
   onRequestEnd(request: object): void;
   onSuccess(): void;
   /** Cancels the backoff if the leader has changed since the failed fetch. */
