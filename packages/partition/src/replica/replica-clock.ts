@@ -62,7 +62,7 @@ export class ReplicaClock implements TickScheduler {
     if (!hasWork(schedule)) return
     if (!schedule.isListed) this.#listed.push(schedule)
     schedule.isListed = true
-    if (tickNeed === 'prompt') this.#tickWithin(TICK_MS)
+    if (tickNeed === 'prompt') this.#tickWithin(this.#promptDelayMs)
     else if (this.#timer === null) this.#tickWithin(FIRST_TICK_MS)
   }
 
@@ -78,6 +78,12 @@ export class ReplicaClock implements TickScheduler {
     this.#timer = null
     this.#timerDueMs = Infinity
     for (const { replica } of this.#listed) this.forget(replica)
+  }
+
+  /** A running timer keeps its phase, so that a busy shard retries after half of `TICK_MS` on average. */
+  get #promptDelayMs(): number {
+    const leftMs = this.#timerDueMs - this.#clock.monoMs()
+    return this.#timer === null || leftMs <= TICK_MS ? TICK_MS : leftMs % TICK_MS || TICK_MS
   }
 
   #tickWithin(delayMs: number): void {

@@ -50,13 +50,13 @@ describe('the clock of replicas', () => {
     expect(replica.ticks).toBe(3)
   })
 
-  it('retries a failed fetch within 20 ms, although a later tick is scheduled', () => {
+  it('retries a failed fetch at the next multiple of 20 ms, although a later tick is scheduled', () => {
     const { time, clock, replica } = rig()
     commit(clock)
     time.advance(10)
     replica.tickNeed = 'prompt'
     clock.reschedule(replica)
-    time.advance(20)
+    time.advance(10)
     expect([replica.ticks, time.pendingTimers]).toEqual([1, 1])
   })
 
