@@ -50,4 +50,56 @@ export const shardMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'move-holds-nothing',
+    trap: 0,
+    foundBy: 'scenario shards-move-under-writes',
+    title: 'A shard passes on requests for a partition that is moving',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/shard.ts',
+        find: 'this.#requests.gate.hold(partitions)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'held-request-overtaken',
+    trap: 0,
+    foundBy: 'scenario shards-move-under-writes',
+    title: "A Produce request overtakes one that is held for another partition's move",
+    edits: [
+      {
+        file: 'packages/broker/src/shard/request-gate.ts',
+        find: 'return producers.has(connection)',
+        replace: "return namesPartition('Produce', request, this.#topics, this.#isMoving)",
+      },
+    ],
+  },
+  {
+    id: 'move-fails-waits',
+    trap: 0,
+    foundBy: 'scenario shards-move-under-writes',
+    title: 'A partition moves while appends wait for its followers',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/partition-handover.ts',
+        find: "return both.includes('busy') ? 'busy' : 'ready'",
+        replace: "return 'ready'",
+      },
+    ],
+  },
+  {
+    id: 'move-ends-epoch',
+    trap: 0,
+    foundBy: 'scenario shards-move-under-writes',
+    title: "A moved leader takes its own epoch for another process's",
+    edits: [
+      {
+        file: 'packages/broker/src/shard/partition-host.ts',
+        find: 'this.#settingsOf(topic), resumesEpochs: true',
+        replace: 'this.#settingsOf(topic), resumesEpochs: false',
+      },
+    ],
+  },
 ]

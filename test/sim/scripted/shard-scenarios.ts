@@ -1,6 +1,7 @@
 /** Brokers with seven shards, whose clients mostly connect to another shard than their partition's. */
 import { assert } from '@millrace/base'
 import { probeFetches } from '../invariant/fetch-probe.ts'
+import { probeMoves } from '../invariant/move-probe.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 
@@ -54,10 +55,18 @@ const movesUnderFetches: ScriptedScenario = {
   },
 }
 
+const moves: ScriptedScenario = {
+  id: 'shards-move-under-writes',
+  title: 'writers notice nothing when partitions move between shards',
+  shape: { controllers: 1, brokers: 2, shards: [-4] },
+  script: (cluster) => probeMoves(cluster, 10_000),
+}
+
 export const shardScenarios: readonly ScriptedScenario[] = [
   movesUnderFetches,
   wakeUps,
   deaths,
+  moves,
   ...sendfileScenarios.map((scenario) => ({
     ...scenario,
     id: `shards-${scenario.id}`,

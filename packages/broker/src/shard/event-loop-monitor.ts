@@ -20,10 +20,14 @@ export class EventLoopMonitor {
     this.#timers = timers
   }
 
-  /** Returns the delays measured so far, and starts measuring if necessary. The first result is empty. */
-  pollDelays(): DurationHistogram {
+  /**
+   * Returns the delays measured so far, and starts measuring if necessary. The first result is empty.
+   * @param hasWork false if the thread has nothing that a delay could affect, and so needs no timer
+   */
+  pollDelays(hasWork = true): DurationHistogram {
     this.#lastQueryMs = this.#clock.monoMs()
-    if (this.#timer === null) this.#scheduleSample()
+    if (!hasWork) this.close()
+    else if (this.#timer === null) this.#scheduleSample()
     return this.#delays
   }
 

@@ -179,6 +179,10 @@ export class Shard implements ShardControl {
   async metrics(): Promise<ShardMetrics> {
     const { env, permissions, topics, config } = this.#context
     const { timers, clock } = env
+    const hasWork =
+      topics.ownShard === 0 ||
+      this.#requests.server.connectionCount > 0 ||
+      this.#storage.host.partitions().next().done !== true
     return {
       connections: this.#requests.server.connectionCount,
       sentBytes: { ...this.#requests.server.sentBytes },
@@ -187,7 +191,7 @@ export class Shard implements ShardControl {
       quotas: this.#requests.clientQuotas.metrics(),
       refusals: permissions.denialCount,
       flushTimes: this.#replication.flushTimes,
-      loopDelays: this.#eventLoopMonitor.pollDelays(),
+      loopDelays: this.#eventLoopMonitor.pollDelays(hasWork),
       traffic: topics.traffic(),
       formerTraffic: topics.formerTraffic,
       partitions: await buildPartitionTable(this.#storage.host.partitions(), timers),

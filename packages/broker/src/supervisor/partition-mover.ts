@@ -7,8 +7,8 @@
  * 4. Every shard learns the new placement, and passes on the requests that it has held.
  *
  * Must not know: why partitions move.
- * Invariants: until step 3 the move can be abandoned, and is if a shard is slow or dies. No metadata is published during step 3
- * and 4. The shard map changes as soon as the logs are closed, so a shard that is restarted opens exactly its own logs.
+ * Invariants: until step 3 the move can be abandoned, and is if a shard is slow or dies. No metadata is published during step 3.
+ * The shard map changes as soon as the logs are closed, so a shard that is restarted opens exactly its own logs.
  */
 import type { Env } from '@millrace/base'
 import type { PartitionId, ShardPlacement } from '../shard/shard-control.ts'
@@ -26,6 +26,12 @@ export interface PartitionMoverOptions {
   withMetadataPaused<T>(work: () => Promise<T>): Promise<T>
   /** Restarts a shard that may have done only part of a step. */
   onFailed(slot: ShardSlot, error: Error): void
+}
+
+interface Handover {
+  readonly count: number
+  /** Resolves when every shard has passed on the requests that it held. */
+  readonly resumed: Promise<unknown>
 }
 
 /** How long the source waits for its pending requests. The partitions that still have some stay. */
@@ -51,27 +57,33 @@ export class PartitionMover {
     if (partitions.length === 0 || !areSameShards()) return 0
     const hold = { source: source.index, partitions }
     const held = slots.map((slot) => slot.callUnqueued((shard) => shard.holdRequests(hold)))
-    let moved: number | null = null
+    let handover: Handover | null = null
     try {
       if (!(await this.#endsWithin(STEP_TIMEOUT_MS, held))) return 0
       const settled = source.callUnqueued((shard) =>
         shard.settleMove({ partitions, timeoutMs: SETTLE_TIMEOUT_MS }),
       )
       if (!(await this.#endsWithin(SETTLE_TIMEOUT_MS + STEP_TIMEOUT_MS, [settled]))) return 0
-      moved = await this.#options.withMetadataPaused(async () => {
+      handover = await this.#options.withMetadataPaused(async () => {
         const applied = slots.map((slot) => slot.whenMetadataApplied())
         const isReady = (await this.#endsWithin(STEP_TIMEOUT_MS, applied)) && areSameShards()
         return isReady ? this.#handOver(source, target, partitions) : null
       })
-      return moved ?? 0
+      // Metadata need not wait for a slow shard here, but the next move must.
+      await handover?.resumed
+      return handover?.count ?? 0
     } finally {
       // Bypass the queues: a slow call in one of them may be why the move is abandoned.
-      if (moved === null)
+      if (handover === null)
         for (const slot of slots) void slot.callUnqueued((shard) => shard.resumeRequests([]))
     }
   }
 
-  async #handOver(source: ShardSlot, target: ShardSlot, partitions: readonly PartitionId[]): Promise<number> {
+  async #handOver(
+    source: ShardSlot,
+    target: ShardSlot,
+    partitions: readonly PartitionId[],
+  ): Promise<Handover> {
     const { map, checkpoints, slots, onFailed } = this.#options
     const restart =
       (slot: ShardSlot) =>
@@ -94,8 +106,7 @@ export class PartitionMover {
     const resumed = slots.map((slot) =>
       slot.callQueued((shard) => shard.resumeRequests(placements)).catch(restart(slot)),
     )
-    await Promise.all(resumed)
-    return released.length
+    return { count: released.length, resumed: Promise.all(resumed) }
   }
 
   async #endsWithin(timeoutMs: number, calls: readonly Promise<unknown>[]): Promise<boolean> {

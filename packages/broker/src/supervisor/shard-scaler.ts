@@ -151,7 +151,11 @@ export class ShardScaler {
 
   async #maybeStopShard(index: number): Promise<void> {
     const { pool, map } = this.#options
-    if (this.#isClosed || index < this.#policy.shardCount || !map.isEmpty(index)) return
+    const isUnused = (): boolean => !this.#isClosed && index >= this.#policy.shardCount && map.isEmpty(index)
+    if (!isUnused()) return
+    // Ask first, so that metadata doesn't wait for a shard that is blocked, or that will stay anyway.
+    const metrics = await pool.slotOf(index).callQueued((shard) => shard.metrics())
+    if (metrics?.connections !== 0 || !isUnused()) return
     await this.#exclusively(() => pool.stopIfUnused(index))
   }
 

@@ -6,6 +6,7 @@ import { ErrorCode } from '@millrace/protocol'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import type { BrokerConfig } from '../../src/config.ts'
 import type { ShardControl } from '../../src/shard/shard-control.ts'
+import { PARTITION_COLUMNS } from '../../src/shard/shard-metrics.ts'
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
 import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
 
@@ -96,6 +97,27 @@ describe('a broker that scales its shards', () => {
     expect((await broker.metrics()).get(0)!.traffic).toMatchObject([
       ['flights', { recordsIn: written.flat().length }],
     ])
+  })
+
+  it('starts a thread when its connections would crowd one shard, and ends it again', async () => {
+    const broker = await RunningBroker.start({
+      ...SCALING,
+      shards: 2,
+      limits: { connectionsMax: 20 },
+      scaling: { upMs: 60_000, downMs: 500 },
+    })
+    onTestFinished(() => broker.discard())
+    const partitionCounts = async () =>
+      [...(await broker.metrics()).values()].map(
+        ({ partitions }) => partitions.cells.length / PARTITION_COLUMNS,
+      )
+    broker.metadata.createTopic('flights', PARTITIONS)
+    const stop = keepWriting(await broker.connect('kafka'), -1)
+    const crowd = await Promise.all(Array.from({ length: 7 }, () => broker.connect()))
+    await expect.poll(partitionCounts).toEqual([3, 3])
+    for (const client of crowd) client.close()
+    await expect.poll(partitionCounts).toEqual([6])
+    await stop()
   })
 
   it('keeps a waiting fetch through a move, and completes it with a record from the new shard', async () => {

@@ -42,11 +42,12 @@ export default defineCommand<Options>({
     // Start the first shard thread while the rest of the server loads. The shard count is not known yet.
     const shards = options.shards ?? Number(options.set?.get('shards') ?? -1)
     if (shards !== 0) {
+      const shardsMax = shards > 0 ? shards : Number(options.set?.get('shards.max') ?? -1)
       const { defaultShardHeapBytes, ioThreadCount, prepareShardWorkers } =
         await import('@millrace/server/shard-workers')
       // libuv reads this variable when it starts its pool, which is before the config files have been read.
-      process.env['UV_THREADPOOL_SIZE'] ??= String(ioThreadCount(shards))
-      prepareShardWorkers(1, defaultShardHeapBytes(options.shards))
+      process.env['UV_THREADPOOL_SIZE'] ??= String(ioThreadCount(shardsMax))
+      prepareShardWorkers(1, defaultShardHeapBytes(shardsMax))
     }
     const settings = settingsFromFlags(options, output.format, [
       // Without --controllers, the process is both broker and controller.
