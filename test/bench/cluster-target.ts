@@ -9,6 +9,7 @@ import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
 import { freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
+import { PATIENT_CLIENT } from '../rig/patient-settings.ts'
 import {
   sentBytesAt,
   type SentBytes,
@@ -18,6 +19,7 @@ import {
   usageOf,
   used,
 } from '../rig/system.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
 
 const run = promisify(execFile)
 const TICK_SECONDS = 0.01
@@ -107,7 +109,7 @@ export function startTarget(name: string, options: TargetOptions = {}): Promise<
 
 /** A topic that the brokers lead in turn. It is deleted afterwards, so that no later load waits for its pages to be written. */
 export async function newTopic(target: Target, name: string, partitions = 3): Promise<AsyncDisposable> {
-  const admin = new Admin(target.client)
+  const admin = new Admin({ ...target.client, ...PATIENT_CLIENT, requestTimeoutMs: WAIT_MS })
   const brokers = target.brokerPids.length
   const configs = { 'min.insync.replicas': String(Math.min(2, brokers)), 'file.delete.delay.ms': '0' }
   const assignments = Array.from({ length: partitions }, (_, partition) =>

@@ -88,8 +88,8 @@ static void *read_all(void *argument) {
   rd_kafka_topic_t *topic = rd_kafka_topic_new(client, stream->topic, NULL);
   rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
   rd_kafka_topic_partition_list_t *ends = end_offsets(client, stream);
-  for (int i = 0; i < ends->cnt; i++) rd_kafka_consume_start_queue(topic, ends->elems[i].partition, ends->elems[i].offset, queue);
   for (int idle = stream->partitions; idle < stream->read_partitions; idle++) rd_kafka_consume_start_queue(topic, idle, 0, queue);
+  for (int i = 0; i < ends->cnt; i++) rd_kafka_consume_start_queue(topic, ends->elems[i].partition, ends->elems[i].offset, queue);
   stream->is_reading = 1;
   double deadline = seconds_now() + stream->records / stream->per_second + 60;
   while (stream->read + stream->failed < stream->records && seconds_now() < deadline) {

@@ -19,6 +19,10 @@ export class Samples {
     return [...this.#cells.keys()]
   }
 
+  columns(row: string): string[] {
+    return [...(this.#cells.get(row)?.keys() ?? [])]
+  }
+
   median(row: string, column: string): number {
     return medianOf(this.#values(row, column))
   }

@@ -2,7 +2,7 @@
  * What more shards cost: clusters with different numbers of them, interleaved in one run on this machine.
  *
  *   node --conditions=source test/bench/shards.ts [--parts speed,connections,light,idle] [--clients librdkafka,java,millrace]
- *     [--systems shards=1,shards=7] [--baseline COMMIT] [--rounds 3] [--scale 1] [--seconds 2.5] [--warm-up-seconds 12]
+ *     [--systems shards=1,shards=7] [--baseline COMMIT] [--rounds 3] [--scale 1] [--seconds 2] [--warm-up-seconds 12]
  *
  * 3 controllers and 3 brokers with the default flush policy, RF 3, acks=all, linger 5 ms, 48 partitions, records of 1 KB.
  *
@@ -13,16 +13,19 @@
  *
  * Each part has its own clusters and default systems. A system is Millrace's settings, such as `shards=7+replica.linger.ms=8` or
  * `shards=1@COMMIT`, or `kafka`. In `light`, it may be `bare-node`: only the sockets, writes and flushes. `--baseline` adds
- * `shards=1@COMMIT` to `speed`.
+ * `shards=1@COMMIT` to `speed`. `shards.max=7` gives the defaults of a machine with eight cores.
  *
  * A cluster repeats the load until it stops improving, but starts no round after `--warm-up-seconds` (Kafka: four times as long).
  * Clusters keep running while they wait for their turn, because pausing them would expire their sessions. Their CPU is no part of
  * another's figures, but it can slow that one down, so `waiting cores` shows it. CPU and memory cover all nodes. A thread's s/GB is
  * for the bytes that clients exchange with its broker. Prints medians with their range, then the medians of each round's ratios.
+ *
+ * `--save` stores each part that ran, with its command. `pnpm docs:generate` makes the manual's tables from them.
  */
 import { availableParallelism } from 'node:os'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { requireLinux } from '../rig/system.ts'
+import { savePart } from './results/stored-shards.ts'
 import { type Samples, short } from './samples.ts'
 import { CLIENTS } from './shards/clients.ts'
 import { fullSpeed } from './shards/full-speed.ts'
@@ -30,15 +33,17 @@ import { BUSY_RATE, IDLE_PARTITIONS, idlePartitions } from './shards/idle-partit
 import { lightLoad } from './shards/light-load.ts'
 import { PARTITIONS, type Plan } from './shards/plan.ts'
 
-const { values: flags } = scriptArguments(import.meta.filename, {
+const { values: flags, tokens } = scriptArguments(import.meta.filename, {
+  tokens: true,
   options: {
     parts: { type: 'string', default: 'speed,connections,light,idle' },
     clients: { type: 'string', default: 'librdkafka,java,millrace' },
+    save: { type: 'boolean', default: false },
     systems: { type: 'string' },
     baseline: { type: 'string' },
     rounds: { type: 'string', default: '3' },
     scale: { type: 'string', default: '1' },
-    seconds: { type: 'string', default: '2.5' },
+    seconds: { type: 'string', default: '2' },
     'warm-up-seconds': { type: 'string', default: '12' },
   },
 })
@@ -71,7 +76,7 @@ const PARTS = new Map<string, Part>(
     },
     light: {
       title: `Light loads with one reader, ${REPLICATED}`,
-      systems: ['shards=1', 'shards=7', 'kafka', 'bare-node'],
+      systems: ['shards=1', 'shards.max=7', 'shards=7', 'kafka', 'bare-node'],
       compared: ['cores', 'memory MB'],
       run: lightLoad,
     },
@@ -119,6 +124,16 @@ function printRatios(samples: Samples, columns: readonly string[]): void {
     }
 }
 
+/** The command that repeats a part's stored figures. */
+function commandOf(part: string): string {
+  const given = tokens.flatMap((token) =>
+    token.kind === 'option' && !['parts', 'baseline', 'save'].includes(token.name)
+      ? [token.rawName, token.value]
+      : [],
+  )
+  return ['bench shards --parts', part, ...given].join(' ')
+}
+
 requireLinux()
 const [parts, clientKinds] = [chosen('parts', PARTS), chosen('clients', CLIENTS)]
 const sizes = {
@@ -135,5 +150,6 @@ for (const [name, part] of parts) {
   samples.print(`${part.title}, ${availableParallelism()} cores shared with the clients`)
   console.log()
   printRatios(samples, part.compared)
+  if (flags.save) savePart(name, commandOf(name), samples)
   console.log(`\n${name} took ${Math.round((performance.now() - startMs) / 1000)} s\n`)
 }

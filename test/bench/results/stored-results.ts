@@ -44,11 +44,15 @@ export function saveResults(comparison: Comparison, samples: Samples, directory 
   const keys = Object.keys(rows).flatMap((row) => Object.keys(columns).map((column) => `${row}, ${column}`))
   const spread = Math.max(...keys.map((key) => samples.spread(key, 'MB/s')))
   const results: Results = {
-    machine: `${availableParallelism()} cores of ${cpus()[0]!.model.trim()}, Node ${process.versions.node}`,
+    machine: machineName(),
     spread: `Rates differ by up to ${spread.toFixed(1)}× between rounds.`,
     cells: Object.fromEntries(keys.map((key) => [key, cellOf(comparison, samples, key)])),
   }
   writeFileSync(join(directory, `${program}.json`), `${JSON.stringify(results, null, 2)}\n`)
+}
+
+export function machineName(): string {
+  return `${availableParallelism()} cores of ${cpus()[0]!.model.trim()}, Node ${process.versions.node}`
 }
 
 function cellOf(comparison: Comparison, samples: Samples, key: string): Cell {

@@ -99,6 +99,10 @@ public class RecordLoad {
     List<Double> readMs = new ArrayList<>(), acknowledgedMs = new ArrayList<>();
     var consumer = load.consumer(readPartitions);
     consumer.endOffsets(consumer.assignment()).forEach(consumer::seek);
+    // The load begins once the consumer has read a first record of each partition, because many partitions are slow to start.
+    var first = new Load(load.bootstrap, load.topic, load.partitions, load.bytes, load.partitions);
+    first.send(0, () -> {}, value -> {});
+    first.receive(consumer, value -> {});
     var reading = THREADS.submit(() -> load.receive(consumer, value -> readMs.add(ageMs(value))));
     load.send(1e9 / perSecond, () -> System.out.println("{}"), value -> acknowledgedMs.add(ageMs(value)));
     reading.get();

@@ -97,21 +97,26 @@ async function ownPaced(
 ): Promise<PacedResult> {
   await using producer = new Producer({ ...target.client, lingerMs: 5 })
   await using consumer = new Consumer(target.client)
-  // The reader starts after a first record in each partition, so it misses none however late it connects.
+  // The load begins once the reader has read an empty record from each partition, because many partitions are slow to start.
   const from = new Map<number, number>()
   await Promise.all(
     Array.from({ length: load.partitions }, async (_, partition) => {
-      from.set(partition, (await producer.send(name, { value: null, partition })).offset + 1)
+      from.set(partition, (await producer.send(name, { value: null, partition })).offset)
     }),
   )
   const [readMs, acknowledgedMs]: [number[], number[]] = [[], []]
+  const reading = Promise.withResolvers<void>()
   const read = async (): Promise<void> => {
     const partitions = Array.from({ length: readPartitions }, (_, partition) => partition)
-    for await (const { value } of consumer.read(name, { from, partitions }))
-      if (readMs.push(ageMs(value!)) === load.records) return
+    let emptyRecords = 0
+    for await (const { value } of consumer.read(name, { from, partitions })) {
+      if (value === null && ++emptyRecords === load.partitions) reading.resolve()
+      if (value !== null && readMs.push(ageMs(value)) === load.records) return
+    }
   }
   const write = async (): Promise<void> => {
     const sends: Promise<unknown>[] = []
+    await reading.promise
     await pace(load, (value, partition) => {
       sends.push(producer.send(name, { value, partition }).then(() => acknowledgedMs.push(ageMs(value))))
     })

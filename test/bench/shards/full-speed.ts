@@ -1,11 +1,13 @@
 /** The parts `speed` and `connections`: writes and reads as fast as the clients can. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { PATIENT } from '../../rig/patient-settings.ts'
 import { type ThreadUsage, touchFreeMemory } from '../../rig/system.ts'
 import { cpuMeter, memoryMb, newTopic, settled, type Target, threadMeter } from '../cluster-target.ts'
 import { Samples } from '../samples.ts'
 import { warmUp } from '../warm-up.ts'
 import type { LoadClient, Topic } from './clients.ts'
 import {
+  addRound,
   type Figures,
   isShard,
   PARTITIONS,
@@ -40,7 +42,8 @@ interface Measurement {
 
 export async function fullSpeed(plan: Plan, connections: number): Promise<Samples> {
   await using running = new AsyncDisposableStack()
-  const targets = await startTargets(running, plan.systems, { metrics: true })
+  // Many shards on few full cores can stall a node, and a failover would spoil the round.
+  const targets = await startTargets(running, plan.systems, { metrics: true, settings: PATIENT })
   const records = RECORDS * plan.scale
   for (const [system, target] of targets) {
     const warmUpRound = async () => {
@@ -59,8 +62,8 @@ export async function fullSpeed(plan: Plan, connections: number): Promise<Sample
     for (const [name, client] of plan.clients) {
       const measurements = writeAndRead(targets, { client, connections, records, isWarmUp: false })
       for await (const [load, system, { figures, threads }] of measurements) {
-        samples.add(`${load}, ${name}, ${system}`, figures)
-        if (connections > 1) console.log(`${load}, ${name}, ${system}: ${sharesOf(threads)}`)
+        addRound(samples, `${load}, ${name}, ${system}`, figures)
+        if (connections > 1) console.log(`  ${sharesOf(threads)}`)
       }
     }
   return samples
@@ -101,7 +104,9 @@ async function* writeAndRead(
   for (const [system, target] of targets) {
     await delay(Math.max(0, verifiedMs.get(system)! - performance.now()))
     const bytes = passes * connections * topicBytes
-    yield ['read', system, await measure(targets, target, bytes, () => read({ target, name }))]
+    const sendfileShare = await sendfileMeter(target)
+    const { figures, threads } = await measure(targets, target, bytes, () => read({ target, name }))
+    yield ['read', system, { figures: { ...figures, ...(await sendfileShare()) }, threads }]
   }
 }
 
@@ -112,7 +117,6 @@ async function measure(
   load: () => Promise<unknown>,
 ): Promise<Measurement> {
   await settled({ pids: [...targets.values()].flatMap(({ pids }) => pids) })
-  const sendfileShare = await sendfileMeter(target)
   const waitingCores = waitingMeter(targets.values(), target)
   const brokerMeters = target.brokerPids.map(threadMeter)
   const cpuSeconds = cpuMeter(target.pids)
@@ -136,12 +140,11 @@ async function measure(
     'memory MB': memoryMb(target),
     shards: shardCountOf(target),
     'waiting cores': waitingCores(),
-    ...(await sendfileShare()),
   }
   return { figures, threads }
 }
 
-/** The share is of all response bytes, so during a write it describes the followers' fetches. */
+/** The share is of all response bytes, including their headers. */
 async function sendfileMeter({ sentBytes }: Target): Promise<() => Promise<Figures>> {
   if (sentBytes === undefined) return () => Promise.resolve({})
   const before = await sentBytes()

@@ -3,13 +3,13 @@ import { newTopic, settled, type Target } from '../cluster-target.ts'
 import { Samples } from '../samples.ts'
 import { warmUp } from '../warm-up.ts'
 import type { LoadClient } from './clients.ts'
-import { type Figures, measurePaced, type Plan, startTargets, warmUpSecondsOf } from './plan.ts'
+import { addRound, type Figures, measurePaced, type Plan, startTargets, warmUpSecondsOf } from './plan.ts'
 
 export const IDLE_PARTITIONS = 5000
 export const BUSY_RATE = 200
 const WARM_UP_RATE = 1000
 /** A consumer needs longer to start with many partitions. */
-const LEAD_SECONDS = { alone: 0.3, 'with idle': 1.5 }
+const LEAD_SECONDS = { alone: 0.3, 'with idle': 1 }
 const TOPIC = 'idle'
 
 export async function idlePartitions(plan: Plan): Promise<Samples> {
@@ -32,7 +32,8 @@ export async function idlePartitions(plan: Plan): Promise<Samples> {
     for (const [name, client] of plan.clients)
       for (const [system, target] of targets)
         for (const kind of ['alone', 'with idle'] as const)
-          samples.add(
+          addRound(
+            samples,
             `${kind}, ${name}, ${system}`,
             await measure(target, client, kind, BUSY_RATE, plan.seconds),
           )

@@ -7,6 +7,7 @@ import { Samples } from '../samples.ts'
 import { warmUp } from '../warm-up.ts'
 import type { LoadClient } from './clients.ts'
 import {
+  addRound,
   type Figures,
   measurePaced,
   PARTITIONS,
@@ -55,7 +56,11 @@ export async function lightLoad(plan: Plan): Promise<Samples> {
           const waitingCores = waitingMeter(systems.values(), system)
           const figures = await measure(system, client, rate, plan.seconds)
           const row = `${rate} records/s, ${name === 'bare-node' ? '' : `${clientName}, `}${name}`
-          samples.add(row, { ...figures, shards: shardCountOf(system), 'waiting cores': waitingCores() })
+          addRound(samples, row, {
+            ...figures,
+            shards: shardCountOf(system),
+            'waiting cores': waitingCores(),
+          })
         }
     await measureRest(systems, plan.seconds, samples)
   }
@@ -91,7 +96,7 @@ async function measureRest(
   const meters = [...systems].map(([name, system]) => ({ name, system, cores: coreMeter(system) }))
   await delay(2000 * seconds)
   for (const { name, system, cores } of meters)
-    samples.add(`at rest, ${name}`, {
+    addRound(samples, `at rest, ${name}`, {
       cores: cores(),
       'memory MB': memoryMb(system),
       shards: shardCountOf(system),

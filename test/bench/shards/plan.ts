@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { threadsOf, type ThreadUsage } from '../../rig/system.ts'
 import { coreMeter, memoryMb, startTarget, type Target, type TargetOptions } from '../cluster-target.ts'
 import type { PacedLoad, PacedResult } from '../paced-load.ts'
+import { type Samples, short } from '../samples.ts'
 import type { LoadClient } from './clients.ts'
 
 export const RECORD_BYTES = 1024
@@ -31,6 +32,13 @@ export async function startTargets(
   const targets = new Map<string, Target>()
   for (const system of systems) targets.set(system, running.use(await startTarget(system, options)))
   return targets
+}
+
+/** Also prints the first figures, to show the progress of a long run. */
+export function addRound(samples: Samples, row: string, figures: Figures): void {
+  samples.add(row, figures)
+  const first = Object.entries(figures).slice(0, 3)
+  console.log(`${row}: ${first.map(([column, value]) => `${column} ${short(value)}`).join(', ')}`)
 }
 
 /** The JVM compiles for much longer than V8. */
