@@ -685,6 +685,7 @@ interface Api<Name extends string = string, Bodies = unknown, By extends ServedB
   readonly advertised: VersionRange;
   readonly clientThrottlesFrom: number;
   readonly entries: EntryLimits;
+  readonly isFrequent: boolean;
   readonly request: readonly FieldSpec[];
   readonly response: readonly FieldSpec[];
   readonly route: object;

@@ -12,6 +12,7 @@ export const alterPartition = defineApi({
   versions: '2-3',
   flexible: '0+',
   served: '2-3',
+  isFrequent: true,
   // A higher entry limit: a request may name every partition of a large broker, and each entry is cheap.
   entries: { max: 150_000 },
   request: {

@@ -13,6 +13,7 @@ export const brokerHeartbeat = defineApi({
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
+  isFrequent: true,
   request: {
     brokerId: nodeId(),
     /** The epoch that BrokerRegistration returned. */

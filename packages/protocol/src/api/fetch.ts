@@ -46,6 +46,7 @@ export const fetch = defineApi({
   versions: '0-18',
   flexible: '12+',
   served: '4-18',
+  isFrequent: true,
   clientThrottlesFrom: 8,
   // A higher entry limit: a request may name every partition of a large broker or group, and each entry is cheap.
   entries: { max: 150_000 },

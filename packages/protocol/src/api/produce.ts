@@ -29,6 +29,7 @@ export const produce = defineApi({
   flexible: '9+',
   served: '3-13',
   advertised: '0-13',
+  isFrequent: true,
   clientThrottlesFrom: 6,
   // A higher entry limit: a request may name every partition of a large broker, and each entry is cheap.
   entries: { max: 150_000 },

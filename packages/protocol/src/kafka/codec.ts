@@ -25,7 +25,7 @@ export function kafkaCodec(name: ApiName, direction: Direction, version: number)
 
 function compile(api: Api, direction: Direction, version: number): MessageCodec | undefined {
   if (!includesVersion(api.versions, version)) return undefined
-  const format = { version, flexible: includesVersion(api.flexible, version), loops: loopsFor(api.name) }
+  const format = { version, flexible: includesVersion(api.flexible, version), loops: loopsFor(api) }
   const fields = api[direction]
   // A client or server only encodes or only decodes a message, so each function is compiled at its first call.
   const codec: { decode: Decoder; encode: Encoder } & WireFormat = {

@@ -23,7 +23,7 @@ export function nativeCodec(name: ApiName, direction: Direction): Readonly<Nativ
 
 function compileCodec(name: ApiName, direction: Direction): NativeCodec {
   const fields = apiOf(name)[direction]
-  const loops = loopsFor(name)
+  const loops = loopsFor(apiOf(name))
   // A client or server only packs or only unpacks a message, so each function is compiled at its first call.
   const codec: NativeCodec = {
     pack: (...args) => (codec.pack = createFieldsPacker(fields, loops))(...args),

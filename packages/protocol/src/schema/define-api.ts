@@ -58,6 +58,8 @@ interface ApiDeclaration<
   /** The first version in which the client waits out throttling, instead of the broker (KIP-219). Default: 0. */
   readonly clientThrottlesFrom?: number
   readonly entries?: EntryLimits
+  /** Whether it is called all the time. For other APIs, generating the codecs' loops isn't worth the time and memory. */
+  readonly isFrequent?: boolean
   readonly request: Request
   readonly response: Response
   readonly route?: NoInfer<Route<ValueOf<Request>, InputOf<Response>, PartitionFieldsOf<ValueOf<Request>>>>
@@ -80,6 +82,7 @@ export interface Api<Name extends string = string, Bodies = unknown, By extends 
   readonly advertised: VersionRange
   readonly clientThrottlesFrom: number
   readonly entries: EntryLimits
+  readonly isFrequent: boolean
   readonly request: readonly FieldSpec[]
   readonly response: readonly FieldSpec[]
   // `route`, `permissions`, `resources` and `refuse` are loosely typed here. `apis.ts` gives them the types of the API's messages.
@@ -136,6 +139,7 @@ export function defineApi<
     advertised,
     clientThrottlesFrom: declaration.clientThrottlesFrom ?? 0,
     entries: declaration.entries ?? {},
+    isFrequent: declaration.isFrequent ?? false,
     route: declaration.route ?? {},
     permissions: declaration.permissions ?? {},
     resources: declaration.resources,

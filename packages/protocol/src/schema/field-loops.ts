@@ -81,11 +81,8 @@ const unrolledLoops: FieldLoops = {
   },
 }
 
-/** The APIs that nodes call all the time. For the others, generating code isn't worth the time and memory. */
-const FREQUENT_APIS = new Set(['Produce', 'Fetch', 'BrokerHeartbeat', 'AlterPartition'])
-
-export function loopsFor(api: string): FieldLoops {
-  return FREQUENT_APIS.has(api) && canGenerateCode() ? unrolledLoops : plainLoops
+export function loopsFor({ isFrequent }: { readonly isFrequent: boolean }): FieldLoops {
+  return isFrequent && canGenerateCode() ? unrolledLoops : plainLoops
 }
 
 function canGenerateCode(): boolean {

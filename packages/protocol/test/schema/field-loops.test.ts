@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
+import { apiOf } from '../../src/apis.ts'
 import { loopsFor, plainLoops } from '../../src/schema/field-loops.ts'
 
 const ODD = 'a "name"\n} that is no identifier'
@@ -8,7 +9,7 @@ const struct = { first: 1, [ODD]: 2, last: 3 }
 
 describe.for([
   ['plain', plainLoops],
-  ['unrolled', loopsFor('Fetch')],
+  ['unrolled', loopsFor(apiOf('Fetch'))],
 ] as const)('%s loops', ([, loops]) => {
   it('read and write the fields in order', () => {
     const values: unknown[] = []
@@ -32,14 +33,15 @@ describe.for([
   })
 })
 
-it('only the APIs that carry records are unrolled', () => {
-  expect(['Produce', 'Fetch', 'Metadata'].filter((api) => loopsFor(api) === plainLoops)).toEqual(['Metadata'])
+it('only frequent APIs are unrolled', () => {
+  const apis = ['Produce', 'Fetch', 'BrokerHeartbeat', 'Metadata'] as const
+  expect(apis.filter((api) => loopsFor(apiOf(api)) === plainLoops)).toEqual(['Metadata'])
 })
 
 it('the plain loops serve where code generation is forbidden', () => {
   const program = `
     import { loopsFor, plainLoops } from '${new URL('../../src/schema/field-loops.ts', import.meta.url).href}'
-    process.stdout.write(String(loopsFor('Fetch') === plainLoops))`
+    process.stdout.write(String(loopsFor({ isFrequent: true }) === plainLoops))`
   const flags = ['--disallow-code-generation-from-strings', '--input-type=module', '--eval', program]
   expect(execFileSync(process.execPath, flags, { encoding: 'utf8' })).toBe('true')
 })
