@@ -24,6 +24,6 @@ function textOf({ rate, cpu, rateRatio, cpuRatio }: Cell, unit: string): string 
   return `${figure(rate)} ${unit}${cost}${ratios}`
 }
 
-function figure(value: number): string {
+export function figure(value: number): string {
   return value < 1 ? value.toFixed(2) : value.toLocaleString('en-US')
 }
