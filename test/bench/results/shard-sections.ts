@@ -93,7 +93,7 @@ function summary({ rows }: StoredPart): string {
     return `${(seven!['s/GB']! / one!['s/GB']!).toFixed(1)}×`
   })
   return (
-    `With [seven shards](docs/reference/benchmarks.md#one-shard-versus-seven) on the same two cores, librdkafka's replicated writes take ${write} ` +
+    `With [seven shards](docs/reference/benchmarks.md#shards) on the same two cores, librdkafka's replicated writes take ${write} ` +
     `the CPU of one shard, and its reads ${read}.`
   )
 }
