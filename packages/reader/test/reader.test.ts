@@ -848,13 +848,8 @@ describe('memory', () => {
     cluster.nativeWire = NATIVE_WIRE_VERSION
     for (const partition of [0, 1, 2, 3]) fill(cluster, 1000, partition)
     // Fetches of a leader overlap, and are answered in turn.
-    cluster.intercept('Fetch', (body) => {
-      const answer = answerRequest(
-        cluster,
-        1,
-        { api: 'Fetch', body } as never,
-        { requester: { apiVersion: 12 } } as never,
-      )
+    cluster.intercept('Fetch', (body, _, context) => {
+      const answer = answerRequest(cluster, 1, { api: 'Fetch', body } as never, context)
       return new Promise((resolve) => cluster.world.timers.after(10, () => resolve(answer)))
     })
     const reader = consumer.read('flights', { from: 'beginning' })
