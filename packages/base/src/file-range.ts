@@ -50,6 +50,11 @@ export class FileRange {
 
   endUse(): void {}
 
+  /** Reads a part of the file into the page cache, as `PageCache.load` does. It ends the use of `file`. */
+  load(position: number, length: number, done: () => void): void {
+    this.disk.pages!.load(this.file, position, length, done)
+  }
+
   /** @returns the bytes in `[start, end)` of the range, which never change; null if they can't be read */
   bytes(start: number, end: number): Buffer | null {
     if (this.kept !== null) return this.kept === 'lost' ? null : this.kept.subarray(start, end)

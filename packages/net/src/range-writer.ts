@@ -145,7 +145,7 @@ export class RangeWriter {
     try {
       if (this.#pageCacheState === 'unknown' && !pages.has(range.file, position, length)) {
         this.#pageCacheState = 'loading'
-        pages.load(range.file, position, length, () => {
+        range.load(position, length, () => {
           this.#pageCacheState = 'loaded'
           this.#resume()
         })

@@ -49,6 +49,17 @@ export class BorrowedRange extends FileRange {
     this.#close()
   }
 
+  /** The load keeps the file open, but not locked. If it ended early, `sendfile` would block both shards on the disk. */
+  override load(position: number, length: number, done: () => void): void {
+    const { file } = this
+    this.file = NOT_OPEN
+    this.#owner.unlock()
+    this.disk.pages!.load(file, position, length, () => {
+      closeReadOnly(this.disk, file)
+      done()
+    })
+  }
+
   /** Replaces the file with its bytes. @param bytes null if they can't be read, which fails the response */
   replaceWith(bytes: Buffer | null): void {
     this.kept = bytes ?? 'lost'
@@ -81,11 +92,15 @@ export class BorrowedRange extends FileRange {
   #close(): void {
     const { file } = this
     this.file = NOT_OPEN
-    try {
-      if (file !== NOT_OPEN) this.disk.close(file)
-    } catch (error) {
-      // Nothing was written through this descriptor, and the kernel frees it despite the error.
-      if (!(error instanceof DiskError)) throw error
-    }
+    if (file !== NOT_OPEN) closeReadOnly(this.disk, file)
+  }
+}
+
+function closeReadOnly(disk: Disk, file: FileId): void {
+  try {
+    disk.close(file)
+  } catch (error) {
+    // Nothing was written through this descriptor, and the kernel frees it despite the error.
+    if (!(error instanceof DiskError)) throw error
   }
 }
