@@ -166,8 +166,8 @@ export class MetadataCache {
   }
 
   /**
-   * Routes a partition to its leader's main port, after an error that suggests a wrong route. Another broker on the same host may
-   * have taken over the direct port, and only the leader's own metadata would correct it.
+   * Routes a partition to its leader's main port, after an error that suggests a wrong route. The shard may have stopped, and
+   * another broker on the same host may have taken over its port. Metadata without a direct port would not correct that.
    * @unpublished
    */
   forgetShardPort({ topic, partition }: TopicPartition): void {

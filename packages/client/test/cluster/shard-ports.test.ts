@@ -120,3 +120,40 @@ it('a reader returns to the main port if the direct one has no such leader', () 
     await advance(100)
     expect(takePorts('Fetch').slice(0, 2)).toEqual([FIRST, MAIN])
   }))
+
+it('a producer with acks 0 follows a new leader whose epoch is the same', () =>
+  withShards(
+    async ({ cluster, partition, send, until, advance }) => {
+      await cluster.startBroker(2)
+      await until(send())
+      // A recreated topic starts with the same epoch, and brokers before Kafka 2.1 report none.
+      partition.leader = 2
+      for (let count = 0; count < 2; count++) {
+        await advance(150)
+        await until(send())
+      }
+      await advance(1)
+      expect(cluster.seen.findLast(({ request }) => request.api === 'Produce').brokerId).toBe(2)
+    },
+    { acks: 0 },
+  ))
+
+it('a producer forgets a direct port whose connection breaks, although its leader names no other', () =>
+  withShards(async ({ cluster, partition, send, until, takePorts }) => {
+    await until(send())
+    partition.shardPort = 0
+    cluster.intercept('Produce', vi.fn().mockReturnValueOnce('drop'))
+    await until(send())
+    expect(takePorts('Produce')).toEqual([MAIN, FIRST, MAIN])
+  }))
+
+it('a reader forgets a direct port whose connection breaks, although its leader names no other', () =>
+  withShards(async ({ cluster, partition, consumer, advance, takePorts }) => {
+    looping(consumer({ maxWaitMs: 50 }).read('flights', { from: 'beginning', partitions: [0] }))
+    await advance(120)
+    takePorts('Fetch')
+    partition.shardPort = 0
+    cluster.intercept('Fetch', vi.fn().mockReturnValueOnce('drop'))
+    await advance(300)
+    expect(takePorts('Fetch').slice(0, 2)).toEqual([FIRST, MAIN])
+  }))

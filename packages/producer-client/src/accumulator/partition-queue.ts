@@ -5,7 +5,7 @@
  * Invariants: batches are first sent in order. A failed batch is resent only once it is first in the queue, and nothing
  * new is sent while it waits. Without idempotence, only one batch is in flight at a time, which keeps the order.
  */
-import { assert } from '@millrace/base'
+import { assert, NO_NODE, type NodeId } from '@millrace/base'
 import { PartitionSequence } from '../idempotence/partition-sequence.ts'
 import type { ProducerIdentity } from '../idempotence/producer-ids.ts'
 import type { ProducerBatch } from './producer-batch.ts'
@@ -43,6 +43,7 @@ export class PartitionQueue {
   #isOpen = false
   /** After a failed attempt, the earliest time for the next. */
   #retryAtMs = 0
+  #leader = NO_NODE
   #leaderEpoch = UNKNOWN_LEADER_EPOCH
 
   constructor(topic: string, partition: number, limits: QueueLimits) {
@@ -57,6 +58,10 @@ export class PartitionQueue {
 
   get hasInFlight(): boolean {
     return this.#inFlight.length > 0
+  }
+
+  get leader(): NodeId {
+    return this.#leader
   }
 
   get leaderEpoch(): number {
@@ -89,7 +94,8 @@ export class PartitionQueue {
   }
 
   /** Records the current leader. A new leader cancels the backoff from a failure at the old one. */
-  onLeaderEpoch(leaderEpoch: number): void {
+  onLeader(leader: NodeId, leaderEpoch: number): void {
+    this.#leader = leader
     if (leaderEpoch === this.#leaderEpoch) return
     this.#leaderEpoch = leaderEpoch
     this.#retryAtMs = 0

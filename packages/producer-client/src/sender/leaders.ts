@@ -1,5 +1,5 @@
 /** The sender's state per leader address. Nested maps avoid building a `host:port` key for every request. */
-import type { Endpoint } from '@millrace/base'
+import type { Endpoint, NodeId } from '@millrace/base'
 import type { Link } from '@millrace/client'
 import type { PartitionQueue } from '../accumulator/partition-queue.ts'
 
@@ -30,6 +30,7 @@ export interface SendableQueues {
 
 interface LastSent {
   readonly leader: LeaderState
+  readonly nodeId: NodeId
   readonly leaderEpoch: number
   readonly isAcksZero: boolean
 }
@@ -40,14 +41,14 @@ export class LeaderStates {
   readonly #lastSent = new WeakMap<PartitionQueue, LastSent>()
 
   /**
-   * The address for a partition's next batch. Within a leader epoch it changes only if the partition has moved to another shard.
+   * The address for a partition's next batch. Under one leader it changes only if the partition has moved to another shard.
    * The old shard forwards batches, so one that is sent to the new shard could overtake them.
    * @returns null if the batch must wait for those in flight
    */
   choose(queue: PartitionQueue, endpoint: Endpoint): LeaderState | null {
     const wanted = this.getOrCreate(endpoint)
     const last = this.#lastSent.get(queue)
-    if (last === undefined || last.leader === wanted || last.leaderEpoch !== queue.leaderEpoch) return wanted
+    if (last === undefined || last.leader === wanted || !hasSameLeader(queue, last)) return wanted
     // Without acknowledgements, nothing shows that the earlier batches have arrived.
     if (last.isAcksZero && last.leader.acksZeroLink?.isOpen === true) return last.leader
     return queue.hasInFlight ? null : wanted
@@ -55,9 +56,8 @@ export class LeaderStates {
 
   onSent(queue: PartitionQueue, leader: LeaderState, isAcksZero: boolean): void {
     const last = this.#lastSent.get(queue)
-    const { leaderEpoch } = queue
-    if (last?.leader !== leader || last.leaderEpoch !== leaderEpoch || last.isAcksZero !== isAcksZero)
-      this.#lastSent.set(queue, { leader, leaderEpoch, isAcksZero })
+    if (last?.leader !== leader || !hasSameLeader(queue, last) || last.isAcksZero !== isAcksZero)
+      this.#lastSent.set(queue, { leader, nodeId: queue.leader, leaderEpoch: queue.leaderEpoch, isAcksZero })
   }
 
   getOrCreate(endpoint: Endpoint): LeaderState {
@@ -67,4 +67,9 @@ export class LeaderStates {
     if (leader === undefined) byPort.set(endpoint.port, (leader = new LeaderState(endpoint)))
     return leader
   }
+}
+
+/** The epoch alone is not enough: a recreated topic's epochs start over, and some brokers report none. */
+function hasSameLeader(queue: PartitionQueue, last: LastSent): boolean {
+  return queue.leader === last.nodeId && queue.leaderEpoch === last.leaderEpoch
 }

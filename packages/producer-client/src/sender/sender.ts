@@ -203,7 +203,7 @@ export class Sender {
         continue
       }
       const known = this.#cluster.metadata.partition(queue.topic, queue.partition)
-      if (known !== undefined) queue.onLeaderEpoch(known.leaderEpoch)
+      if (known !== undefined) queue.onLeader(known.leader, known.leaderEpoch)
       const readyAtMs = queue.readyAtMs(isUrgent)
       const isReady = readyAtMs <= nowMs
       if (!isReady) wakeAtMs = Math.min(wakeAtMs, readyAtMs)
@@ -344,7 +344,10 @@ export class Sender {
         this.#onResponse(sent, response, new ProduceResponseIndex(request, response))
       }
     } catch (error) {
-      if (needsRefresh(error) || error instanceof TimeoutError) this.#refreshMetadata()
+      if (needsRefresh(error) || error instanceof TimeoutError) {
+        for (const { batch } of sent) this.#cluster.metadata.forgetShardPort(batch)
+        this.#refreshMetadata()
+      }
       for (const { queue, batch } of sent) this.#onBatchFailed(queue, batch, error as Error, { mayBeSent })
     }
   }

@@ -98,6 +98,7 @@ export class FetchOutcomes {
     if (needsRefresh(error)) this.#refreshMetadata()
     for (const { cursor, generation } of targets) {
       if (cursor.generation !== generation) continue
+      if (needsRefresh(error)) this.#cluster.metadata.forgetShardPort(cursor)
       if (cursor.readReplica.isFollower) this.#fallBackToLeader(cursor, error)
       else this.#retryOrFail(cursor, error)
     }

@@ -71,6 +71,8 @@ export class FetchSession<Owner> {
   /** The epoch of the next request, or of the one in flight. */
   #epoch = INITIAL_EPOCH
   #isInFlight = false
+  /** Whether the last request asked for a session, or used one. */
+  #wantsSession = false
   /** Whether the session was opened with topic ids. A session can't switch between ids and names. */
   #hasTopicIds = false
   readonly #topics = new Map<string, SessionTopic<Owner>>()
@@ -127,13 +129,13 @@ export class FetchSession<Owner> {
     this.#isInFlight = true
     const { changed, forgotten } = this.isOpen ? this.#takeChanges() : this.#listAll()
     for (const partition of changed) partition.sent = partition.fetch
-    const wantsSession = this.isOpen || (mayOpen && versionMax >= SESSION_VERSION)
+    this.#wantsSession = this.isOpen || (mayOpen && versionMax >= SESSION_VERSION)
     const toWire = versionMax >= DIVERGING_EPOCH_VERSION ? withLastFetchedEpoch : withoutLastFetchedEpoch
     return {
       version: hasTopicIds ? undefined : Math.min(versionMax, TOPIC_NAME_VERSION_MAX),
       fields: {
         sessionId: this.#id,
-        sessionEpoch: wantsSession ? this.#epoch : FINAL_EPOCH,
+        sessionEpoch: this.#wantsSession ? this.#epoch : FINAL_EPOCH,
         topics: groupByTopic(changed, toWire),
         forgottenTopicsData: groupByTopic(forgotten, ({ partition }) => partition),
       },
@@ -153,8 +155,9 @@ export class FetchSession<Owner> {
         : { kind: 'full', listed: new Map() }
     }
     if (!wasIncremental) {
-      this.#id = sessionId
-      if (sessionId !== NO_SESSION) this.#epoch = 1
+      // A slot that is used for one fetch only would keep its cursors forever in a session that a broker opened unasked.
+      this.#id = this.#wantsSession ? sessionId : NO_SESSION
+      if (this.#id !== NO_SESSION) this.#epoch = 1
       return { kind: 'full', listed: this.#match(responses).listed }
     }
     this.#epoch = this.#epoch === EPOCH_MAX ? 1 : this.#epoch + 1

@@ -1,6 +1,7 @@
 /** Readers with fetch sessions (KIP-227), against fake brokers that keep them as Apache Kafka does. */
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { FakeSessions } from '../../../client/test/fake/fake-sessions.ts'
 import { PartitionCursor } from '../../src/fetch/partition-cursor.ts'
 import { looping, range, watched } from '../watched-rig.ts'
 
@@ -219,6 +220,22 @@ it('a broker that omits a newly added partition gets a full fetch', () =>
     rig.cluster.intercept('Fetch', vi.fn().mockReturnValueOnce({ responses: [] }))
     await rig.advance(100)
     expect(takeFetches(rig.cluster)).toEqual(['next -1', 'next +1@0', 'full +0@0 +1@0 +2@0'])
+  }, THREE))
+
+it('a session that a broker opens unasked is ignored', () =>
+  watched(async ({ consumer, cluster, put, advance }) => {
+    const begin = FakeSessions.prototype.begin
+    vi.spyOn(FakeSessions.prototype, 'begin').mockImplementation(function (request) {
+      return begin.call(this, { ...request, sessionEpoch: Math.max(0, request.sessionEpoch) }, true)
+    })
+    const seen = looping(consumer({ maxWaitMs: 100 }).read('flights', { ...START, partitions: [0] }))
+    await advance(350)
+    put(['x'], { partition: 0 })
+    await advance(10)
+    const sessions = cluster
+      .requests('Fetch')
+      .map(({ sessionId, sessionEpoch }) => `${sessionId} ${sessionEpoch}`)
+    expect([seen, new Set(sessions)]).toEqual([[0], new Set(['0 -1'])])
   }, THREE))
 
 it('partitions that return during a long poll get a second session on the native wire', () =>
