@@ -69,9 +69,7 @@ export class UnsentRecords {
   /** Call when records have been sent or discarded. */
   remove(bytes: number): void {
     this.#bytes -= bytes
-    if (this.#waits.size === 0 || this.#isWakeScheduled) return
-    this.#isWakeScheduled = true
-    this.#options.timers.endOfTurn(() => this.#wakeWaiters())
+    this.#scheduleWake()
   }
 
   /**
@@ -93,12 +91,20 @@ export class UnsentRecords {
     }
     const deadline = deadlines.after(WAIT_MS_MAX, () => wait.complete())
     this.#waits.add(wait)
+    // The memory may have been freed since the read, while the fetch waited for a message from another shard.
+    this.#scheduleWake()
     this.#schedulePressureSignal()
     return wait
   }
 
   completeAllWaits(): void {
     for (const wait of [...this.#waits]) wait.complete()
+  }
+
+  #scheduleWake(): void {
+    if (this.#waits.size === 0 || this.#isWakeScheduled) return
+    this.#isWakeScheduled = true
+    this.#options.timers.endOfTurn(() => this.#wakeWaiters())
   }
 
   #wakeWaiters(): void {

@@ -50,15 +50,6 @@ export class Deadlines {
     this.#heap.remove(deadline)
   }
 
-  /** Runs the deadline's callback at the end of this event loop turn, unless it is cancelled first. */
-  expireEarly(deadline: Deadline): void {
-    this.#timers.endOfTurn(() => {
-      if (deadline.position < 0) return
-      this.cancel(deadline)
-      deadline.onDue()
-    })
-  }
-
   /** Drops all deadlines without running them. Work in flight may still set new deadlines, and those are ignored too. */
   close(): void {
     this.#isClosed = true

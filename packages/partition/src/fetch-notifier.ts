@@ -16,6 +16,8 @@ interface WatchedPartition {
 /** One watcher stands for all fetches of a shard that have the same isolation level. */
 export interface FetchWatcher {
   readonly isCommittedOnly: boolean
+  /** True once its shard is gone. */
+  readonly isClosed?: boolean
   /**
    * Must not read the partition during the call.
    * @param bytes the bytes that have become readable; Infinity if waiting fetches must read again anyway
@@ -46,9 +48,12 @@ export class FetchNotifier {
 
   /** Reports the next change, and then all newly readable bytes until there have been `bytes` of them. */
   watch(watcher: FetchWatcher, bytes: number): void {
-    const watch = (this.#watches ??= new Map()).get(watcher)
-    if (watch === undefined)
-      return void this.#watches.set(watcher, { bytesLeft: bytes, hasReported: false, hasEnded: false })
+    const watches = (this.#watches ??= new Map<FetchWatcher, Watch>())
+    const watch = watches.get(watcher)
+    if (watch === undefined) {
+      for (const other of watches.keys()) if (other.isClosed === true) watches.delete(other)
+      return void watches.set(watcher, { bytesLeft: bytes, hasReported: false, hasEnded: false })
+    }
     watch.bytesLeft = Math.max(watch.bytesLeft, bytes)
     watch.hasReported = false
     watch.hasEnded = false

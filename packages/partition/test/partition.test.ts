@@ -345,6 +345,15 @@ describe('the watchers of fetches', () => {
     expect(changes).toEqual([size, size])
   })
 
+  it('are dropped once they are closed and another one arrives', () => {
+    const rig = new PartitionRig()
+    const closed = { isCommittedOnly: false, isClosed: true, onChange: () => expect.unreachable() }
+    rig.partition.watch(closed, 1)
+    const changes = watch(rig, 1)
+    rig.partition.wakeFetches()
+    expect(changes).toEqual([Infinity])
+  })
+
   it('are woken when the partition leaves this shard', () => {
     const rig = new PartitionRig()
     const changes = watch(rig, 1000)

@@ -54,6 +54,8 @@ interface CompletedRead {
  * reads them all again. With a large `minBytes` these repeated reads would hold up all other clients.
  */
 const MIN_BYTES_MAX = 1024 * 1024
+/** An incremental request that has more partitions to read waits for the end of the turn. */
+const IMMEDIATE_PARTITIONS_MAX = 64
 const SHARD_PORT_MIN_VERSION = 17
 
 export class DelayedFetch {
@@ -99,7 +101,11 @@ export class DelayedFetch {
       pending++
       source.whenCurrent(onCurrent)
     }
-    onCurrent()
+    // One socket read can hold thousands of incremental requests, and each could cost as much as a full one. While this one
+    // waits, its session rejects them.
+    const isCostly = this.#options.use.listed === null && this.#session.stale.size > IMMEDIATE_PARTITIONS_MAX
+    if (isCostly) this.#dependencies.timers.endOfTurn(onCurrent)
+    else onCurrent()
   }
 
   /** Responds with what is available, because the shard is about to stop. */

@@ -155,7 +155,8 @@ export class FetchSession {
 
   onRead(cached: CachedPartition, response: PartitionResponse, isCacheable: boolean): void {
     cached.response = response
-    if (!isCacheable) this.#stale.add(cached)
+    // A partition is not watched if it was unknown when its read began.
+    if (!isCacheable || cached.watch === null) this.#stale.add(cached)
   }
 
   close(): void {

@@ -4,7 +4,7 @@
  * Must not know: sessions, connections, how long the fetch may wait.
  */
 import type { Logger } from '@millrace/base'
-import type { FetchWatcher } from '@millrace/partition'
+import type { FetchWatcher, Partition } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
 import type { MemoryWait } from '../unsent-records.ts'
 import { failedRead } from './failed-read.ts'
@@ -32,18 +32,14 @@ export class LocalSource implements FetchSource {
   /** Changes on this shard are reported synchronously. */
   readonly isCurrent = true
   readonly #dependencies: LocalSourceDependencies
-  readonly #uncommittedWatcher: FetchWatcher
-  readonly #committedWatcher: FetchWatcher
+  readonly #uncommittedWatcher: SourceWatcher
+  readonly #committedWatcher: SourceWatcher
 
   /** @param onChange gets the changes of the partitions that were read through this source */
   constructor(dependencies: LocalSourceDependencies, onChange: ChangeListener) {
-    const newWatcher = (isCommittedOnly: boolean): FetchWatcher => ({
-      isCommittedOnly,
-      onChange: ({ topic, index }, bytes) => onChange(topic, index, isCommittedOnly, bytes),
-    })
     this.#dependencies = dependencies
-    this.#uncommittedWatcher = newWatcher(false)
-    this.#committedWatcher = newWatcher(true)
+    this.#uncommittedWatcher = new SourceWatcher(false, onChange)
+    this.#committedWatcher = new SourceWatcher(true, onChange)
   }
 
   read(slice: FetchSlice, onRead: (read: SliceRead) => void): void {
@@ -69,6 +65,12 @@ export class LocalSource implements FetchSource {
     callback()
   }
 
+  /** An idle partition keeps its watchers, and through their listener it would keep the memory of a shard that is gone. */
+  close(): void {
+    this.#uncommittedWatcher.listener = null
+    this.#committedWatcher.listener = null
+  }
+
   #readNow(slice: FetchSlice, mayBlock: PartitionFilter): SliceRead {
     const watcher = slice.isCommittedOnly ? this.#committedWatcher : this.#uncommittedWatcher
     try {
@@ -79,6 +81,24 @@ export class LocalSource implements FetchSource {
       this.#dependencies.logger.error({ api: 'Fetch', apiVersion, clientId, error }, 'a handler failed')
       return failedRead(slice, ErrorCode.UNKNOWN_SERVER_ERROR)
     }
+  }
+}
+
+class SourceWatcher implements FetchWatcher {
+  readonly isCommittedOnly: boolean
+  listener: ChangeListener | null
+
+  constructor(isCommittedOnly: boolean, listener: ChangeListener) {
+    this.isCommittedOnly = isCommittedOnly
+    this.listener = listener
+  }
+
+  get isClosed(): boolean {
+    return this.listener === null
+  }
+
+  onChange({ topic, index }: Pick<Partition, 'topic' | 'index'>, bytes: number): void {
+    this.listener?.(topic, index, this.isCommittedOnly, bytes)
   }
 }
 

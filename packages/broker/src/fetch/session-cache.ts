@@ -22,6 +22,8 @@ const TOPIC_ID_MIN_VERSION = 13
 const SESSIONS_PER_CONNECTION_MAX = 8
 /** A session's own memory, as a number of partitions. */
 const SESSION_PARTITIONS = 4
+/** A partition's share of the memory includes names up to this length. No valid topic has a longer one. */
+const NAME_LENGTH_MAX = 255
 /** A session that was unused for this long may be evicted for another one, as in Kafka. */
 const EVICTABLE_AFTER_MS = 120_000
 
@@ -86,7 +88,7 @@ export class SessionCache {
     slot.isInUse = true
     const listed = slot.session.replaceAll(request.topics)
     if (sessionEpoch === INITIAL_EPOCH) slot.id = this.#lastId = (this.#lastId % INT32_MAX) + 1
-    const isKept = connection !== null && this.#keep(slot, connection)
+    const isKept = connection !== null && this.#keep(slot, connection, request)
     return { slot, id: isKept ? slot.id : NO_SESSION, listed }
   }
 
@@ -105,7 +107,7 @@ export class SessionCache {
     if (slot.isInUse || request.sessionEpoch !== slot.nextEpoch) return ErrorCode.INVALID_FETCH_SESSION_EPOCH
     if (slot.usesTopicIds !== usesTopicIds) return ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR
     slot.session.update(request)
-    if (!this.#keep(slot, slot.connection!)) return ErrorCode.FETCH_SESSION_ID_NOT_FOUND
+    if (!this.#keep(slot, slot.connection!, request)) return ErrorCode.FETCH_SESSION_ID_NOT_FOUND
     slot.isInUse = true
     slot.nextEpoch = (slot.nextEpoch % INT32_MAX) + 1
     if (slot.session.size > 0) return { slot, id: slot.id, listed: null }
@@ -114,11 +116,11 @@ export class SessionCache {
   }
 
   /** Adds a session, or updates its size. @returns false if it does not fit, and is not kept */
-  #keep(slot: SessionSlot, connection: Connection): boolean {
+  #keep(slot: SessionSlot, connection: Connection, request: FetchRequest): boolean {
     const partitions = slot.session.size + SESSION_PARTITIONS
     this.#slots.delete(slot)
     slot.usedAtMs = this.#clock.monoMs()
-    if (!this.#makeRoom(partitions - slot.countedPartitions, slot.usedAtMs)) {
+    if (hasLongName(request) || !this.#makeRoom(partitions - slot.countedPartitions, slot.usedAtMs)) {
       if (slot.connection !== null) this.#evict(slot)
       return false
     }
@@ -170,4 +172,8 @@ export class SessionCache {
     slot.connection = null
     if (!slot.isInUse) slot.session.close()
   }
+}
+
+function hasLongName({ rackId, topics }: FetchRequest): boolean {
+  return rackId.length > NAME_LENGTH_MAX || topics.some(({ topic }) => topic.length > NAME_LENGTH_MAX)
 }

@@ -61,6 +61,7 @@ export class FetchLender {
   /** The other shard is gone, and with it the memory that it had borrowed. */
   close(): void {
     this.#isClosed = true
+    this.#source.close()
     this.#memoryWait?.abandon()
     for (const read of this.#lent.values()) read.release(true)
     this.#lent.clear()

@@ -1,8 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises'
+import { MessageChannel } from 'node:worker_threads'
 import { offset } from '@millrace/base'
 import { Permissions } from '@millrace/net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { LocalSource } from '../../src/fetch/local-source.ts'
+import { threadPort } from '../../src/node/thread-port.ts'
 import { ClientQuotas } from '../../src/quotas/client-quotas.ts'
 import { batchOf, ErrorCode, ShardFixture, TestConnection } from '../support/shard-fixture.ts'
 import { TwoShards } from '../support/two-shards.ts'
@@ -58,6 +60,7 @@ class Client {
 }
 
 const SIZE = batchOf(['a']).length
+const LONG = 'x'.repeat(30_000)
 
 /** Counts the partitions that any shard reads. */
 function countReads(): () => number {
@@ -176,6 +179,30 @@ describe('a fetch session', () => {
     expect(await second.fetch()).toBe(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
   })
 
+  it.for([
+    ['topic name', { topics: [{ topic: LONG, partitions: [{ partition: 0, fetchOffset: offset(0) }] }] }],
+    ['rack', { rackId: LONG }],
+  ] as const)('is not kept with a long %s, whose memory its limit would not count', async ([, fields]) => {
+    await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+    const client = new Client(fixture)
+    expect(await client.fetch({ 0: 0 }, fields)).toHaveLength(1)
+    expect(client.sessionId).toBe(0)
+    await client.fetch({ 0: 0 })
+    expect(await client.fetch({}, fields)).toBe(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+    expect(await client.fetch()).toBe(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+  })
+
+  it('reads its many partitions once for a burst of small requests that each make them stale', async () => {
+    await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+    const client = new Client(fixture)
+    await client.fetch(Object.fromEntries(Array.from({ length: 500 }, (_, partition) => [partition, 0])))
+    const reads = countReads()
+    await Promise.all(
+      [1, 2, 3, 4].map((count) => client.fetch({}, { sessionEpoch: count, minBytes: 1 + count })),
+    )
+    expect(reads()).toBe(500)
+  })
+
   it('replaces the least recently used of eight on its connection', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 } })
     const client = new Client(fixture)
@@ -225,6 +252,23 @@ describe('a fetch session', () => {
     errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
     expect(await client.fetch({}, { maxWaitMs: 60_000 })).toEqual(denied)
   })
+})
+
+it("an idle partition's watch keeps nothing of a shard that has stopped", async () => {
+  await using two = await TwoShards.open()
+  const connect = (): WeakRef<object> => {
+    const { port1, port2 } = new MessageChannel()
+    const port = threadPort(port2)
+    two.first.shard.connectPeer(1, threadPort(port1))
+    two.second.shard.connectPeer(0, port)
+    return new WeakRef(port)
+  }
+  const port = connect()
+  await new Client(two.first).fetch({ 1: 0 })
+  connect()
+  await crossing()
+  gc!()
+  expect(port.deref()).toBeUndefined()
 })
 
 describe.for([
@@ -333,6 +377,20 @@ describe.for([
     const waiting = fetch()
     await crossing()
     taken.shift()!()
+    expect(await waiting).toContain(`1:1:${batch.length}`)
+  })
+
+  it('does not wait for memory that was freed while the result of its read was on its way', async () => {
+    await using two = await TwoShards.open('os', { fetchResponseBytesMax: 1000 })
+    const fetch = await caughtUp(two, 2)
+    const batch = batchOf(['x'.repeat(3000)])
+    await two.second.produce('t', 1, Buffer.from(batch))
+    const partitions = [{ partition: 1, fetchOffset: offset(0), partitionMaxBytes: 1 << 20 }]
+    const body = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions }] }
+    const taken: (() => void)[] = []
+    for (let count = 0; count < 2; count++) await two.first.send('Fetch', body, { version: 12, taken })
+    const waiting = fetch()
+    for (const release of taken) release()
     expect(await waiting).toContain(`1:1:${batch.length}`)
   })
 })

@@ -191,6 +191,25 @@ describe.runIf(process.platform === 'linux')('a large fetch', () => {
     expect(soundBatches((await fetched).records!)).toBe(2)
   })
 
+  it('hears of records in a partition that was created while it waited for cold pages', async () => {
+    watchRanges()
+    await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+    await fixture.produce('t', 0, batchOf([LARGE]))
+    const has = vi.spyOn(NodePageCache.prototype, 'has').mockReturnValue(false)
+    const load = vi.spyOn(NodePageCache.prototype, 'load').mockReturnValue()
+    const { topics, ...limits } = fetchOf([0])
+    const body = { ...limits, topics: [...topics, { ...topics[0]!, topic: 'new' }] }
+    const options = { version: 12, connection: plainConnection() }
+    const first = fixture.send('Fetch', body, options)
+    fixture.broker.metadata.createTopic('new', 1)
+    await expect.poll(async () => (await fixture.fetch('new', 0, 0)).errorCode).toBe(0)
+    has.mockReturnValue(true)
+    load.mock.calls[0]![3]()
+    await first
+    await fixture.produce('new', 0, batchOf(['a']))
+    expect((await fixture.send('Fetch', body, options)).responses[1]!.partitions[0]!.highWatermark).toBe(1)
+  })
+
   it('lists aborted transactions, or is copied without them for a client that would not drop them', async () => {
     const { unreleased } = watchRanges()
     vi.spyOn(TransactionVerifier.prototype, 'verify').mockResolvedValue(0)
