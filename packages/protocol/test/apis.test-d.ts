@@ -80,9 +80,7 @@ describe('the list of handlers', () => {
     expectTypeOf<ApiNameOn<'broker', 'every-shard'>>().toEqualTypeOf<
       'DescribeLogDirs' | 'CutBackup' | 'RestorePartitions'
     >()
-    expectTypeOf<'Fetch'>().toExtend<
-      ApiNameOn<'broker', 'partition-shard'> & ApiNameOn<'controller', 'quorum'>
-    >()
+    expectTypeOf<'Fetch'>().toExtend<ApiNameOn<'broker', 'any-shard'> & ApiNameOn<'controller', 'quorum'>>()
     expectTypeOf<'SaslAuthenticate'>().toExtend<ApiNameOn<'broker'> & ApiNameOn<'controller'>>()
   })
 })

@@ -13,7 +13,7 @@ export interface Topic {
 }
 
 /** Each of `connections` clients writes or reads `records`, in all partitions. */
-export interface UnpacedLoad extends Omit<PacedLoad, 'rate'> {
+interface UnpacedLoad extends Omit<PacedLoad, 'rate'> {
   readonly connections: number
 }
 

@@ -123,7 +123,7 @@ describe.each(['kafka', 'native'])('on the %s wire', (wire) => {
       rig.cluster.createTopic('flights', 3)
       for (const partition of range(3)) rig.put(['new'], { partition })
       await rig.advance(1000)
-      expect(seen.toSorted()).toEqual(['0@0', '0@0', '1@0', '2@0'])
+      expect(seen.toSorted((a, b) => a.localeCompare(b))).toEqual(['0@0', '0@0', '1@0', '2@0'])
       rig.expectWarnings(...range(3).map(() => /created again/))
     }))
 
