@@ -44,7 +44,7 @@ export const acceptedDifferences: ReadonlyMap<string, AcceptedDifference> = new 
     'fetch sessions: a diverging epoch is repeated',
     {
       reason:
-        'a partition is listed once more after any special response, which tells the client that it is over',
+        'after a diverging epoch, as after an error, the next response lists the partition to show that it is normal again',
       millrace: (kafka: string[][]) => kafka.with(2, ['same session', '0: 0 to 1, 0 batches']),
     },
   ],

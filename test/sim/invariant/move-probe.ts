@@ -40,6 +40,7 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
     )
   }
   const before = states()
+  const movesBefore = cluster.moves
   const threadCounts = new Set<number>()
   const write = async (env: Env, writer: number): Promise<void> => {
     const endMs = env.clock.monoMs() + durationMs
@@ -67,6 +68,7 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
   if (states() !== before)
     cluster.checks.violate('invisible-move', `the epochs went from ${before} to ${states()}`)
   if (threadCounts.size < 2) throw new Error('the leader never changed its number of shards')
+  if (cluster.moves === movesBefore) throw new Error('no partition moved')
   machine.kill()
 }
 

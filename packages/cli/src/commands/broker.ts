@@ -32,7 +32,7 @@ export default defineCommand<Options>({
       )
       .option(
         '--shards <count>',
-        'worker threads; 0: none, -1: as many as fit the cores and the memory (shards)',
+        'worker threads; 0: none, -1: as many as the load needs, up to shards.max (shards)',
         integerParser(-1, 1024),
       )
     addGeneralNodeOptions(command)

@@ -315,7 +315,7 @@ All three paths respond under any host name, such as that of a Kubernetes servic
 
 When you read the values:
 
-- Counters begin at zero when the process, or one of its shards, starts.
+- Counters begin at zero when the process starts. A shard that crashes loses its counts.
 - A topic metric has one sample for each topic that has had traffic. One more sample, without the label \`topic\`, is the total.
 - Two metric names end in \`_count\`, as they do in Kafka. \`promtool check metrics\` warns about these two names, and about nothing else.
 - Quantiles of summaries cover the last minute or two, and at least the time since the previous scrape.
