@@ -157,6 +157,8 @@ export class PartitionHost {
       entry.slots[index] = { shard }
       partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
       if (!(await closeLog(log))) return this.#reopenWhenClosed(partition, Promise.resolve(false), {})
+      // Cancel its entries in this shard's journal, because the next shard may delete the directory that marks them as ended.
+      log.abandon()
       this.#admission.release(identityOf(entry, index))
       return { ...closedLogCheckpoint(replica, true), topicId }
     })

@@ -489,7 +489,7 @@ export class Log {
   }
 
   /**
-   * Stops the log because its partition was removed. Running operations, such as a truncation, no longer touch
+   * Stops the log because its partition was removed or has moved. Running operations, such as a truncation, no longer touch
    * checkpoints or files, because a new log may reuse the directory's name. Waiting flushes get an error. Call this before
    * removing the log from the checkpoints.
    */
