@@ -78,6 +78,7 @@ export class BrokerPorts {
     )
     slot.ownPort = ports.ownPort ?? 0
     slot.isServing = true
+    slot.hasServed = true
     if (ports.brokerPort !== null) this.#endpoint = { host, port: ports.brokerPort }
   }
 

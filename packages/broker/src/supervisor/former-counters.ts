@@ -1,9 +1,31 @@
 /**
  * Keeps the counters of shards that were stopped because they were no longer used. Otherwise the broker's totals would fall, which
- * monitoring systems take for a restart.
+ * monitoring systems take for a restart. Their clients in transition are kept too, because they may connect only now and then.
  */
 import type { MetadataImage } from '@millrace/metadata'
+import { newestTransitionClients, type TransitionClient } from '@millrace/net'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
+import type { StorageReport } from '../shard/storage-report.ts'
+
+/** A shard's last reports. */
+export interface StoppedShard {
+  readonly metrics: ShardMetrics
+  readonly storage: StorageReport
+  readonly transitionClients: readonly TransitionClient[]
+}
+
+export function addStoppedShard(
+  shard: StoppedShard,
+  earlier: StoppedShard | null,
+  image: MetadataImage,
+): StoppedShard {
+  if (earlier === null) return shard
+  return {
+    metrics: addCounters(shard.metrics, earlier.metrics, image),
+    storage: { ...shard.storage, repairs: sum(shard.storage.repairs, earlier.storage.repairs) },
+    transitionClients: newestTransitionClients([...shard.transitionClients, ...earlier.transitionClients]),
+  }
+}
 
 /**
  * @param former a stopped shard's last metrics

@@ -54,7 +54,7 @@ export class PartitionMover {
     // A shard that has started since would not hold its requests.
     const areSameShards = (): boolean =>
       this.#options.slots.every((slot, at) => slot.isServing && slot.shard === shards[at])
-    if (partitions.length === 0 || !areSameShards()) return 0
+    if (partitions.length === 0 || !slots.includes(target) || !areSameShards()) return 0
     const hold = { source: source.index, partitions }
     const held = slots.map((slot) => slot.callUnqueued((shard) => shard.holdRequests(hold)))
     let handover: Handover | null = null

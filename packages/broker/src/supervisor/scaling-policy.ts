@@ -6,7 +6,7 @@
  *
  * Must not know: how a shard is started, how a partition is moved.
  * Invariants: between one and `shardsMax` shards are in use. Either the broker's state fits on one shard with room to spare,
- * so that any placement is safe, or all shards are in use and share it evenly.
+ * so that any placement is safe, or all shards that can start are in use and share it evenly.
  */
 import { assert } from '@millrace/base'
 import type { PartitionId, PartitionWork, ShardLoad } from '../shard/shard-control.ts'
@@ -19,9 +19,11 @@ export interface ScalingConfig {
   readonly downMs: number
 }
 
+type SpreadReason = 'load' | 'memory' | 'low load' | 'failed start'
+
 export type ScalingDecision =
   /** Spread all partitions evenly over the first `shardCount` shards. */
-  | { readonly kind: 'spread'; readonly shardCount: number; readonly reason: 'load' | 'memory' | 'low load' }
+  | { readonly kind: 'spread'; readonly shardCount: number; readonly reason: SpreadReason }
   /** Move these partitions to another shard, which may be a new one. */
   | {
       readonly kind: 'offload'
@@ -48,6 +50,8 @@ const MEMORY_HIGH = 0.4
 const MEMORY_LOW = 0.2
 /** A partition is hot if it causes this share of its shard's work. */
 const HOT_SHARE = 0.4
+/** How long no shard is added after one has failed to start. */
+const START_BACKOFF_MS = 60_000
 
 /** @param memoryShare what the broker holds, as a share of what one shard can */
 export function needsAllShards(memoryShare: number): boolean {
@@ -60,6 +64,8 @@ export class ScalingPolicy {
   #shardCount: number
   #replicaShare = 0
   #isMemoryBound = false
+  /** Null unless a shard has failed to start a moment ago. */
+  #startFailedAtMs: number | null = null
   /** The period that decides whether to scale down, with the CPU time of all shards and their highest memory share in it. */
   #period: { readonly startMs: number; cpuMs: number; memoryShare: number } | null = null
 
@@ -91,6 +97,7 @@ export class ScalingPolicy {
   onLoad(shard: number, load: ShardLoad, isMoving: boolean): ScalingDecision | null {
     const last = this.#shards.get(shard)
     if (last !== undefined && load.atMs <= last.load.atMs) return null
+    if (load.atMs - (this.#startFailedAtMs ?? Infinity) >= START_BACKOFF_MS) this.#startFailedAtMs = null
     const cpuMs = last === undefined ? 0 : load.cpuMs - last.load.cpuMs
     const utilization = last === undefined ? null : cpuMs / (load.atMs - last.load.atMs)
     const isOverloaded = !isMoving && last !== undefined && utilization! >= OVERLOADED
@@ -114,12 +121,20 @@ export class ScalingPolicy {
     this.#shards.delete(shard)
   }
 
+  /** An added shard could not start, and has no partitions. */
+  onStartFailed(shard: number, nowMs: number): ScalingDecision | null {
+    this.#startFailedAtMs = nowMs
+    if (shard >= this.#shardCount) return null
+    this.#isMemoryBound = false
+    return this.#spread(shard, 'failed start')
+  }
+
   #checkMemory(): ScalingDecision | null {
     let stateShare = 0
     for (const { load } of this.#shards.values()) stateShare += load.memoryShare
     const share = Math.max(stateShare, this.#replicaShare)
     if (this.#period !== null) this.#period.memoryShare = Math.max(this.#period.memoryShare, share)
-    if (this.#isMemoryBound || !needsAllShards(share)) return null
+    if (this.#isMemoryBound || this.#startFailedAtMs !== null || !needsAllShards(share)) return null
     this.#isMemoryBound = true
     return this.#spread(this.#config.shardsMax, 'memory')
   }
@@ -131,7 +146,7 @@ export class ScalingPolicy {
     const totalBytes = sorted.reduce((sum, { bytes }) => sum + bytes, 0)
     let to = this.#findSpareShard(from)
     if (to === null) {
-      if (this.#shardCount === this.#config.shardsMax) return null
+      if (this.#shardCount === this.#config.shardsMax || this.#startFailedAtMs !== null) return null
       if ((sorted[0]?.bytes ?? 0) <= HOT_SHARE * totalBytes)
         return this.#spread(this.#shardCount * (utilization >= SATURATED ? 4 : 2), 'load')
       to = this.#shardCount++
@@ -172,7 +187,7 @@ export class ScalingPolicy {
     return needed <= this.#shardCount / 2 ? this.#spread(needed, 'low load') : null
   }
 
-  #spread(wanted: number, reason: 'load' | 'memory' | 'low load'): ScalingDecision {
+  #spread(wanted: number, reason: SpreadReason): ScalingDecision {
     this.#shardCount = Math.min(wanted, this.#config.shardsMax)
     this.#restartMeasuring()
     return { kind: 'spread', shardCount: this.#shardCount, reason }

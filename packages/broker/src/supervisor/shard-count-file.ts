@@ -24,8 +24,18 @@ export class ShardCountFile {
     )
   }
 
-  /** @returns null if the file is missing or unreadable, or if a shard now has much less heap */
-  read(): number | null {
+  /**
+   * Reads and removes the file, so that the next start uses all shards if this one fails. The count may be too low after a release
+   * that ignores the file has run.
+   * @returns null if the file is missing or unreadable, or if a shard now has much less heap
+   */
+  take(): number | null {
+    const count = this.#read()
+    this.#remove()
+    return count
+  }
+
+  #read(): number | null {
     const { disk } = this.#env
     try {
       const text = readFile(disk, this.#path)?.toString() ?? ''
@@ -47,14 +57,14 @@ export class ShardCountFile {
             { error },
             'the shard count could not be saved, so the next start uses all shards',
           )
-          this.remove()
+          this.#remove()
         }
         resolve()
       }),
     )
   }
 
-  remove(): void {
+  #remove(): void {
     const { disk, log } = this.#env
     try {
       if (disk.exists(this.#path)) disk.unlink(this.#path)

@@ -4,12 +4,12 @@
  * Owns: the slots. Must not know: why a shard is needed, what it does.
  * Invariant: a shard's journal is replayed before a successor opens its logs.
  */
-import { backoffMs, DiskError, type Env } from '@millrace/base'
+import { backoffMs, DiskError, type Env, queueMicrotask } from '@millrace/base'
 import type { LeftoverJournals } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
 import type { RecoveryCheckpoint, ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
-import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { BrokerPorts } from './broker-ports.ts'
+import type { StoppedShard } from './former-counters.ts'
 import type { PartitionDirectories } from './partition-directories.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 import { ShardSlot, throwIfShardDied } from './shard-slot.ts'
@@ -28,7 +28,11 @@ export interface ShardPoolOptions {
   /** Tells a shard that has started late what the others were told before. */
   catchUp(slot: ShardSlot): Promise<void>
   onEnded(shard: number): void
-  onStopped(lastMetrics: ShardMetrics): void
+  onStopped(lastReports: StoppedShard): void
+  /** Whether nothing is placed on the shard. */
+  isEmpty(shard: number): boolean
+  /** An added shard has died before it served, and is not restarted. */
+  onStartFailed(shard: number): void
 }
 
 /** No directory counts as verified for a restarted shard, so the shard checks the topic ids itself. */
@@ -80,15 +84,16 @@ export class ShardPool {
   }
 
   /** Stops a shard that has no partitions, unless it has connections. No metadata may be published meanwhile. */
-  async stopIfUnused(index: number): Promise<void> {
+  async stopIfUnused(slot: ShardSlot): Promise<void> {
     const { env, slots, ports, journals, onEnded, onStopped } = this.#options
-    const slot = this.slotOf(index)
-    const { shard } = slot
+    const { index, shard } = slot
     if (shard === null || !slot.isServing) return
     if ((await slot.callQueued((running) => running.drainIfUnused())) !== true) return
     const metrics = await slot.callQueued((running) => running.metrics())
-    if (metrics === null || slot.shard !== shard) return
-    onStopped(metrics)
+    const storage = await slot.callQueued((running) => running.storageReport())
+    const transitionClients = await slot.callQueued((running) => running.transitionClients())
+    if (metrics === null || storage === null || transitionClients === null || slot.shard !== shard) return
+    onStopped({ metrics, storage, transitionClients })
     slots.splice(slots.indexOf(slot), 1)
     onEnded(index)
     await ports.announce()
@@ -138,9 +143,12 @@ export class ShardPool {
     isRestart: boolean,
   ): Promise<boolean> {
     const { ports, catchUp } = this.#options
-    const shard = this.#launch(slot, points, isRestart)
+    let shard: LaunchedShard | undefined
     try {
+      shard = this.#launch(slot, points, isRestart)
+      slot.isOpening = true
       await throwIfShardDied(slot.callQueued((launched) => launched.open()))
+      slot.isOpening = false
       await catchUp(slot)
       if (this.state !== 'running' || slot.shard !== shard) return false
       await ports.listenOnShard(slot)
@@ -148,7 +156,9 @@ export class ShardPool {
       await ports.announce()
       return true
     } catch (error) {
-      if (slot.shard === shard) this.kill(slot, error as Error)
+      // The system has refused a thread. Report it later, like any other death, because the caller is changing the shard count.
+      if (shard === undefined) queueMicrotask(() => this.#onDeath(slot, error as Error))
+      else if (slot.shard === shard) this.kill(slot, error as Error)
       return false
     }
   }
@@ -168,6 +178,7 @@ export class ShardPool {
     if (this.state === 'starting') this.startFailure ??= reason
     if (this.state !== 'running' || !this.slots.includes(slot)) return
     onEnded(slot.index)
+    if (!slot.hasServed && this.#options.isEmpty(slot.index)) return this.#giveUp(slot, reason)
     const { first, max } = config.shardRestartBackoffMs
     // A shard that outlived the longest backoff had started successfully, so reset the backoff.
     if (env.clock.monoMs() - slot.startedAtMs > max) slot.deathsInARow = 0
@@ -180,6 +191,18 @@ export class ShardPool {
     env.timers.after(delayMs, () => {
       if (this.state === 'running') void this.#restart(slot)
     })
+  }
+
+  /** Restarting it would make the broker unready, stop all moves, and leave new partitions offline, for a shard that is optional. */
+  #giveUp(slot: ShardSlot, reason: Error): void {
+    const { env, slots, ports, onStartFailed } = this.#options
+    env.log.error(
+      { shard: slot.index, error: reason },
+      'a further shard could not start; it will be tried again',
+    )
+    slots.splice(slots.indexOf(slot), 1)
+    onStartFailed(slot.index)
+    void ports.announce()
   }
 
   async #restart(slot: ShardSlot): Promise<void> {

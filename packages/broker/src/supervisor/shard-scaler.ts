@@ -14,6 +14,7 @@ import { PartitionMover, type PartitionMoverOptions } from './partition-mover.ts
 import { type ScalingDecision, ScalingPolicy } from './scaling-policy.ts'
 import type { ShardCountFile } from './shard-count-file.ts'
 import type { ShardPool } from './shard-pool.ts'
+import type { ShardSlot } from './shard-slot.ts'
 
 export interface ShardScalerOptions extends Omit<PartitionMoverOptions, 'slots' | 'onFailed'> {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
@@ -65,6 +66,10 @@ export class ShardScaler {
 
   onShardEnded(shard: number): void {
     this.#policy.onShardEnded(shard)
+  }
+
+  onStartFailed(shard: number): void {
+    if (!this.#isClosed) this.#carryOut(this.#policy.onStartFailed(shard, this.#options.env.clock.monoMs()))
   }
 
   /** Starts the shards that the records' new replicas need. Call it before they are placed. */
@@ -145,18 +150,19 @@ export class ShardScaler {
       // Let clients catch up between two pauses.
       await new Promise<void>((resolve) => void env.timers.after(Math.min(tookMs, 200), resolve))
     }
-    for (const { index } of [...pool.slots]) await this.#maybeStopShard(index)
+    for (const slot of [...pool.slots]) await this.#maybeStopShard(slot)
     return map.pendingMoves(PARTITIONS_PER_MOVE).length === 0 && pool.slots.length === this.#policy.shardCount
   }
 
-  async #maybeStopShard(index: number): Promise<void> {
+  async #maybeStopShard(slot: ShardSlot): Promise<void> {
+    const { index } = slot
     const { pool, map } = this.#options
     const isUnused = (): boolean => !this.#isClosed && index >= this.#policy.shardCount && map.isEmpty(index)
     if (!isUnused()) return
     // Ask first, so that metadata doesn't wait for a shard that is blocked, or that will stay anyway.
-    const metrics = await pool.slotOf(index).callQueued((shard) => shard.metrics())
+    const metrics = await slot.callQueued((shard) => shard.metrics())
     if (metrics?.connections !== 0 || !isUnused()) return
-    await this.#exclusively(() => pool.stopIfUnused(index))
+    await this.#exclusively(() => pool.stopIfUnused(slot))
   }
 
   /** Keeps shards from being launched meanwhile, and placements from changing. */

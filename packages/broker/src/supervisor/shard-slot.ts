@@ -18,6 +18,10 @@ export class ShardSlot {
   ownPort = 0
   /** The shard has recovered its partitions and serves them. */
   isServing = false
+  /** The shard was launched while the broker serves, and has not opened its partitions yet. */
+  isOpening = false
+  /** Whether this shard, or one that it replaces, has ever served. */
+  hasServed = false
   /** The shard is no longer in use, and stops once it has no partitions and no connections. */
   isRetiring = false
   #shard: LaunchedShard | null = null

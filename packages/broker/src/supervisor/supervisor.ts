@@ -38,7 +38,7 @@ import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import type { BrokerSessionState } from '../view/cluster-view.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
-import { addCounters } from './former-counters.ts'
+import { addCounters, addStoppedShard, type StoppedShard } from './former-counters.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { Housekeeping } from './housekeeping.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
@@ -92,8 +92,8 @@ export class Supervisor {
   #leaseEndMs = -Infinity
   /** Null if the number of shards is fixed. */
   #scaler: ShardScaler | null = null
-  /** The summed counters of the shards that were stopped; null if none was. */
-  #formerCounters: ShardMetrics | null = null
+  /** The last reports of the shards that were stopped, merged; null if none was. */
+  #stopped: StoppedShard | null = null
   /** Null unless metadata updates are being delayed. */
   #delayedUpdates: (() => void)[] | null = null
   #lastDelayedUpdate: Promise<void> = Promise.resolve()
@@ -162,7 +162,9 @@ export class Supervisor {
       startOptions: () => this.#startOptions(),
       catchUp: (slot) => this.#catchUp(slot),
       onEnded: (shard) => this.#scaler?.onShardEnded(shard),
-      onStopped: (metrics) => (this.#formerCounters = this.#withFormerCounters(metrics)),
+      onStopped: (shard) => (this.#stopped = addStoppedShard(shard, this.#stopped, this.#image)),
+      isEmpty: (shard) => this.#shardMap.isEmpty(shard),
+      onStartFailed: (shard) => this.#scaler?.onStartFailed(shard),
     })
   }
 
@@ -224,7 +226,8 @@ export class Supervisor {
   }
 
   async transitionClients(): Promise<TransitionClient[]> {
-    return [...(await this.#callResponsiveShards((shard) => shard.transitionClients())).values()].flat()
+    const byShard = await this.#callResponsiveShards((shard) => shard.transitionClients())
+    return [...byShard.values(), this.#stopped?.transitionClients ?? []].flat()
   }
 
   async scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
@@ -234,20 +237,18 @@ export class Supervisor {
   }
 
   async storageReports(): Promise<StorageReport[]> {
-    return [...(await this.#callResponsiveShards((shard) => shard.storageReport())).values()]
+    const reports = [...(await this.#callResponsiveShards((shard) => shard.storageReport())).values()]
+    return this.#stopped === null ? reports : [...reports, this.#stopped.storage]
   }
 
   async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
-    const former = this.#formerCounters
+    const former = this.#stopped
     const byShard = await this.#callResponsiveShards((shard) => shard.metrics())
     // A shard was stopped meanwhile, and may be counted twice or not at all.
-    if (former !== this.#formerCounters) return this.metrics()
+    if (former !== this.#stopped) return this.metrics()
     const first = byShard.get(0)
-    return first === undefined ? byShard : byShard.set(0, this.#withFormerCounters(first))
-  }
-
-  #withFormerCounters(metrics: ShardMetrics): ShardMetrics {
-    return this.#formerCounters === null ? metrics : addCounters(metrics, this.#formerCounters, this.#image)
+    if (first === undefined || former === null) return byShard
+    return byShard.set(0, addCounters(first, former.metrics, this.#image))
   }
 
   /** @returns the responses by shard number. Shards that are blocked or down are left out. */
@@ -315,7 +316,7 @@ export class Supervisor {
   async #startShards(): Promise<void> {
     await this.#journals.replay(null)
     const claimed = await this.#directories.setStraysAside(() => () => true)
-    const count = this.#initialShardCount(claimed.size > 0)
+    const count = this.#initialShardCount()
     this.#shardMap.spreadOver(count)
     this.#shardMap.update(this.#image)
     await this.#pool.open(count, this.#directories.recoveryCheckpoints(claimed))
@@ -323,17 +324,15 @@ export class Supervisor {
     this.#ports.releaseClaims()
   }
 
-  #initialShardCount(hasLogs: boolean): number {
+  #initialShardCount(): number {
     const { shards, scalesShards, shardHeapBytes = Infinity, nodeId } = this.#options.config
-    if (scalesShards !== true) {
-      this.#countFile.remove()
-      return Math.max(1, shards)
-    }
+    const lastCount = this.#countFile.take()
+    if (scalesShards !== true) return Math.max(1, shards)
     let replicaCount = 0
     for (const { partitions } of this.#image.topics.values())
       for (const { replicas } of partitions) if (replicas.includes(nodeId)) replicaCount++
     if (needsAllShards(replicaCount / replicasMax(shardHeapBytes))) return shards
-    return hasLogs ? Math.min(shards, this.#countFile.read() ?? shards) : 1
+    return replicaCount > 0 ? Math.min(shards, lastCount ?? shards) : 1
   }
 
   #startScaler(): void {
@@ -444,9 +443,10 @@ export class Supervisor {
     this.#image = image
     const { position, controllerId } = image
     const update: ShardUpdate = { records, position, controllerId, placements }
-    const published = this.#slots.map((slot) =>
-      slot.publish(update).catch((error: unknown) => this.#onPublishFailed(slot, error)),
-    )
+    const published = this.#slots.map((slot) => {
+      const applied = slot.publish(update).catch((error: unknown) => this.#onPublishFailed(slot, error))
+      return this.#mayLag(slot) ? undefined : applied
+    })
     this.#lifecycle.onImage(image)
     await Promise.all(published)
     this.#lifecycle.onApplied(position.lastOffset)
@@ -494,7 +494,15 @@ export class Supervisor {
 
   async #whenMetadataApplied(): Promise<void> {
     if (this.#delayedUpdates !== null) await this.#lastDelayedUpdate
-    await Promise.all(this.#slots.map((slot) => slot.whenMetadataApplied()))
+    await Promise.all(this.#slots.flatMap((slot) => (this.#mayLag(slot) ? [] : slot.whenMetadataApplied())))
+  }
+
+  /**
+   * A thread may take seconds to start on a busy machine, and the lease would expire meanwhile. An empty shard needs no lease, and
+   * it applies its queued updates before it listens.
+   */
+  #mayLag({ isOpening, index }: ShardSlot): boolean {
+    return isOpening && this.#shardMap.isEmpty(index)
   }
 
   /** A shard that can't apply the metadata must stop serving. */

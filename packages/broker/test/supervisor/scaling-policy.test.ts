@@ -105,6 +105,22 @@ describe('ScalingPolicy', () => {
     expect(rig.run(125, all({ memory: 0.02 }))).toMatchObject({ shardCount: 1 })
   })
 
+  it.each([{ cpu: 1 }, { memory: 0.5 }])(
+    'adds no shard for a minute after one has failed to start: %j',
+    (busy) => {
+      const rig = new Rig()
+      expect(rig.run(4, [busy])).toMatchObject({ kind: 'spread' })
+      expect(rig.policy.onStartFailed(1, 4000)).toEqual({
+        kind: 'spread',
+        shardCount: 1,
+        reason: 'failed start',
+      })
+      expect(rig.policy.onStartFailed(2, 4000)).toBeNull()
+      expect(rig.run(55, [busy])).toBeNull()
+      expect(rig.run(10, [busy])).toMatchObject({ kind: 'spread' })
+    },
+  )
+
   it('uses all shards before it gets many replicas, and keeps them', () => {
     const rig = new Rig()
     expect(rig.policy.onReplicas(0.1)).toBeNull()

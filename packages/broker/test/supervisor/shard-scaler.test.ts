@@ -1,13 +1,16 @@
-import { rmSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import type { NodeId, ProducerEpoch, ProducerId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import type { ClientConnection } from '@millrace/net'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, metadataRecord } from '@millrace/protocol'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import type { BrokerConfig } from '../../src/config.ts'
 import type { ShardControl } from '../../src/shard/shard-control.ts'
 import { PARTITION_COLUMNS } from '../../src/shard/shard-metrics.ts'
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
+import { testConfig } from '../support/config.ts'
+import { NODE } from '../support/local-metadata.ts'
 import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
 
 const PARTITIONS = 6
@@ -235,5 +238,141 @@ describe('a broker that scales its shards', () => {
     expect(await restart(() => rmSync(`${broker.path}/shard-count`))).toEqual([2, 2, 2])
     expect(await restart()).toEqual([2, 2, 2])
     expect(broker.cleanShutdown).toBe(true)
+  })
+
+  it('starts all shards if it has replicas but no logs, because it cannot tell how much state will arrive', async () => {
+    const { broker } = await start()
+    await broker.stop()
+    const launcher = new Launcher()
+    const changes = { ...SCALING, scaling: { upMs: 20, downMs: 60_000 } }
+    const replaced = await RunningBroker.start(changes, { metadata: broker.metadata, launcher })
+    onTestFinished(() => replaced.discard())
+    expect(await launcher.partitionCounts()).toEqual([2, 2, 2])
+  })
+
+  it('starts all shards after fewer have failed to open the logs', async () => {
+    const { broker } = await start()
+    await broker.stop()
+    const changes = { ...SCALING, scaling: { upMs: 20, downMs: 60_000 } }
+    const launcher = new Launcher()
+    const parts = { metadata: broker.metadata, path: broker.path, launcher }
+    launcher.onLaunch = (shard) => (shard.open = () => Promise.reject(new Error('out of memory')))
+    await expect(RunningBroker.start(changes, parts)).rejects.toThrow('out of memory')
+    launcher.onLaunch = () => {}
+    const restarted = await RunningBroker.start(changes, parts)
+    onTestFinished(() => restarted.stop())
+    expect(await launcher.partitionCounts()).toEqual([2, 2, 2])
+  })
+
+  it.each(['launch', 'listen'])('goes on without new shards that fail to %s', async (step) => {
+    const { broker, launcher, client } = await start()
+    let failures = 0
+    const fail = (): never => {
+      failures++
+      throw new Error('too many open files')
+    }
+    if (step === 'launch') launcher.launch = fail
+    else launcher.onLaunch = (shard) => (shard.listen = async () => fail())
+    launcher.memoryShare = 1
+    await expect.poll(() => failures >= 2 && launcher.running.size).toBe(1)
+    await broker.metrics()
+    broker.metadata.createTopic('trains', 3)
+    await broker.metadata.applied
+    for (const index of [0, 1, 2])
+      expect(await produceTo(client, 'trains', index, batchOf(['a']))).toMatchObject({ baseOffset: 0 })
+    expect([failures, broker.notServingReason]).toEqual([2, null])
+  })
+
+  it('applies metadata, on which its lease depends, while new shards are slow to start', async () => {
+    const { broker, launcher } = await start()
+    const loaded = Promise.withResolvers<void>()
+    onTestFinished(() => loaded.resolve())
+    launcher.onLaunch = (shard) => {
+      const open = shard.open.bind(shard)
+      shard.open = () => loaded.promise.then(open)
+    }
+    launcher.memoryShare = 1
+    await expect.poll(() => launcher.running.size).toBe(3)
+    broker.metadata.electAgain('flights', 1)
+    const client = await broker.connect()
+    loaded.resolve()
+    await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
+    expect(await produceTo(client, 'flights', 1, batchOf(['a']))).toMatchObject({ baseOffset: 0 })
+  })
+
+  it('remembers the clients in transition and the repairs of a shard that it has stopped', async () => {
+    const { broker, launcher } = await start()
+    const late = { listener: 'CLIENTS', clientId: 'nightly', address: '::1', lacks: 'tls', lastSeenMs: 1 }
+    const repairs = { found: 1, repaired: 1, copiedBytes: 9 }
+    launcher.onLaunch = (shard) => {
+      shard.transitionClients = async () => [late]
+      shard.storageReport = async () => ({ repairs, ranges: [], uncleanablePartitions: 0 })
+    }
+    launcher.memoryShare = 1
+    await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
+    launcher.memoryShare = 0
+    await expect.poll(() => launcher.partitionCounts()).toEqual([6])
+    expect(await broker.transitionClients()).toEqual([late])
+    const reports = await broker.storageReports()
+    expect(reports.reduce((bytes, report) => bytes + report.repairs.copiedBytes, 0)).toBe(18)
+  })
+
+  it('survives a crash right after it has moved a log whose segments had just expired', async () => {
+    const { broker, launcher, client } = await start(new Launcher(), { checkpointIntervalMs: 10 })
+    broker.metadata.deleteTopic('flights')
+    broker.metadata.createTopic('trains', 2, { 'retention.ms': '1' })
+    await broker.metadata.applied
+    const producer = { producerId: 7 as ProducerId, producerEpoch: 0 as ProducerEpoch, baseSequence: 0 }
+    await produceTo(client, 'trains', 1, batchOf(['a'], { timestamp: Date.now() - 1000, ...producer }))
+    await expect
+      .poll(() => readFileSync(`${broker.path}/log-start-offset-checkpoint`, 'utf8'))
+      .toContain('trains 1 0')
+    const source = launcher.running.get(0)!
+    const release = source.releasePartitions.bind(source)
+    source.releasePartitions = (move) => {
+      void source.applyRetention()
+      return release(move)
+    }
+    const path = `${broker.path}-crashed`
+    launcher.onLaunch = (shard) => {
+      const adopt = shard.adoptPartitions.bind(shard)
+      shard.adoptPartitions = async (partitions) => {
+        await adopt(partitions)
+        if (partitions.length > 0) cpSync(broker.path, path, { recursive: true })
+      }
+    }
+    launcher.memoryShare = 1
+    await expect.poll(() => launcher.partitionCounts()).toEqual([1, 1, 0])
+    await broker.stop()
+    const crashed = await RunningBroker.start({}, { metadata: broker.metadata, path })
+    onTestFinished(() => crashed.discard())
+    const reader = await crashed.connect()
+    await expect
+      .poll(async () => (await fetchFrom(reader, 'trains', [0, 1]))[1])
+      .toMatchObject({ errorCode: ErrorCode.NONE, logStartOffset: 1, highWatermark: 1 })
+  })
+
+  it("does not replay a moved log's journal entries into a later replica of its partition", async () => {
+    const journal = { ...testConfig('').journal, logsMin: 1 }
+    const { broker, launcher, client } = await start(new Launcher(), { journal })
+    const { id: topicId } = broker.metadata.image.topics.byName('flights')!
+    const hasTicket = () => readdirSync(`${broker.path}/flights-1`).some((name) => name.endsWith('.ticket'))
+    while (!hasTicket()) await produceTo(client, 'flights', 1, batchOf(['old']))
+    for (const value of ['a', 'b', 'c']) await produceTo(client, 'flights', 1, batchOf([value]))
+    launcher.memoryShare = 1
+    await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
+    for (const leader of [2 as NodeId, NODE]) {
+      const state = { leader, replicas: [leader], isr: [leader] }
+      broker.metadata.commit([metadataRecord('PartitionChangeRecord', { topicId, partitionId: 1, ...state })])
+      await expect.poll(() => existsSync(`${broker.path}/flights-1`)).toBe(leader === NODE)
+    }
+    const path = `${broker.path}-crashed`
+    await produceTo(client, 'flights', 1, batchOf(['new']))
+    cpSync(broker.path, path, { recursive: true })
+    await broker.stop()
+    const crashed = await RunningBroker.start({}, { metadata: broker.metadata, path })
+    onTestFinished(() => crashed.discard())
+    // A journal is kept if its entries conflict with a log.
+    expect(readdirSync(`${path}/flush-journal`)).toEqual([])
   })
 })

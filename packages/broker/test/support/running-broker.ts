@@ -82,6 +82,7 @@ export class RunningBroker {
   readonly cleanShutdown: boolean
   readonly #broker: Broker
   readonly #clients: ClientConnection[] = []
+  #stopping: Promise<void> | null = null
 
   private constructor(metadata: LocalMetadata, directory: LogDirectory, broker: Broker, endpoint: Endpoint) {
     this.metadata = metadata
@@ -126,9 +127,21 @@ export class RunningBroker {
     return this.#broker.metrics()
   }
 
+  transitionClients(): ReturnType<Broker['transitionClients']> {
+    return this.#broker.transitionClients()
+  }
+
+  storageReports(): ReturnType<Broker['storageReports']> {
+    return this.#broker.storageReports()
+  }
+
+  get notServingReason(): string | null {
+    return this.#broker.notServingReason
+  }
+
   /** Stops the broker and leaves its folder for another one. */
   async stop(): Promise<void> {
-    await this.#broker.stop()
+    await (this.#stopping ??= this.#broker.stop())
     for (const client of this.#clients) client.close()
   }
 
