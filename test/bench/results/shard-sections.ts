@@ -89,12 +89,14 @@ function modelSection({ machine, rows }: StoredPart): string {
 
 function summary({ rows }: StoredPart): string {
   const [write, read] = ['write', 'read'].map((load) => {
-    const [one, seven] = [1, MEASURED_SHARDS].map((shards) => rows[`${load}, librdkafka, shards=${shards}`]!)
-    return `${(seven!['s/GB']! / one!['s/GB']!).toFixed(1)}×`
+    const ratios = Object.keys(rows)
+      .filter((key) => key.startsWith(load) && key.endsWith('shards=1'))
+      .map((key) => rows[key.replace(/1$/, String(MEASURED_SHARDS))]!['s/GB']! / rows[key]!['s/GB']!)
+    return `${Math.min(...ratios).toFixed(1)} to ${Math.max(...ratios).toFixed(1)}×`
   })
   return (
-    `With [seven shards](docs/reference/benchmarks.md#shards) on the same two cores, librdkafka's replicated writes take ${write} ` +
-    `the CPU of one shard, and its reads ${read}.`
+    `With [seven shards](docs/reference/benchmarks.md#shards) on the same two cores, replicated writes take ${write} ` +
+    `the CPU of one shard, and reads ${read}, depending on the client.`
   )
 }
 
@@ -114,5 +116,5 @@ function memoryText(medians: Medians): string {
 }
 
 function coresText(cores: number): string {
-  return cores.toPrecision(2)
+  return cores < 0.001 ? '< 0.001' : cores.toPrecision(2)
 }
