@@ -527,6 +527,8 @@ declare class FileRange {
    */
   beginUse(_onReady: () => void): boolean;
   endUse(): void;
+  /** Reads a part of the file into the page cache, as `PageCache.load` does. It ends the use of `file`. */
+  load(position: number, length: number, done: () => void): void;
   /** @returns the bytes in `[start, end)` of the range, which never change; null if they can't be read */
   bytes(start: number, end: number): Buffer | null;
 }
