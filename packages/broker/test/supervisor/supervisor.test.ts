@@ -512,8 +512,12 @@ describe('two shards', () => {
       minBytes: 0,
       topics: [{ topic: 'trains', partitions }],
     }
-    const { responses } = await client.request('Fetch', fetch, { timeoutMs: 10_000, version: 12 })
-    expect(responses[0]!.partitions.map(({ errorCode }) => errorCode)).toEqual([0, 0])
+    const errorCodes = async () => {
+      const { responses } = await client.request('Fetch', fetch, { timeoutMs: 10_000, version: 12 })
+      return responses[0]!.partitions.map(({ errorCode }) => errorCode)
+    }
+    // The other shard may get the topic later than the one that answered Metadata.
+    await expect.poll(errorCodes, { timeout: 10_000 }).toEqual([0, 0])
 
     const early = [0, 1].map((index) => produceTo(client, 'trains', index, batchOf(['early']), 1))
     // Once this is answered, they have arrived.
