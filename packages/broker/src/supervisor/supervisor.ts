@@ -445,7 +445,7 @@ export class Supervisor {
     const update: ShardUpdate = { records, position, controllerId, placements }
     const published = this.#slots.map((slot) => {
       const applied = slot.publish(update).catch((error: unknown) => this.#onPublishFailed(slot, error))
-      return this.#mayLag(slot) ? undefined : applied
+      return this.#mayLag(slot) ? Promise.resolve() : applied
     })
     this.#lifecycle.onImage(image)
     await Promise.all(published)
