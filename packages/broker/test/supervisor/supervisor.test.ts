@@ -517,7 +517,7 @@ describe('two shards', () => {
       return responses[0]!.partitions.map(({ errorCode }) => errorCode)
     }
     // The other shard may get the topic later than the one that answered Metadata.
-    await expect.poll(errorCodes, { timeout: 10_000 }).toEqual([0, 0])
+    await expect.poll(errorCodes).toEqual([0, 0])
 
     const early = [0, 1].map((index) => produceTo(client, 'trains', index, batchOf(['early']), 1))
     // Once this is answered, they have arrived.
