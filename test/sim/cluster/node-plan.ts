@@ -18,6 +18,7 @@ export interface NodePlan {
   /** One value of `shards` per start, used in rotation. */
   readonly shards: readonly number[]
   readonly shardHeapBytes?: number | undefined
+  readonly hasFirewall?: boolean | undefined
 }
 
 export const DATA_FOLDER = '/data'
@@ -59,6 +60,7 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
       ...shape.ownSettings?.get(id),
     },
     shardHeapBytes: shape.shardHeapBytes,
+    hasFirewall: shape.hasFirewall,
   }))
 }
 

@@ -8,6 +8,8 @@ export interface ShardPlan {
    * on the main thread. With -N, a broker starts and stops up to N shards at random times.
    */
   readonly shards?: readonly number[]
+  /** Whether only the brokers' listeners can be reached, and not their shards' own ports. */
+  readonly hasFirewall?: boolean
 }
 
 /** `--shards` sets this environment variable, so that it reaches the worker processes too. */
@@ -16,6 +18,14 @@ const COUNTS = [0, 1, 2, 3, 7, -3, -7]
 
 /** A quarter of the fresh seeds have shard threads. The remainder chooses them, so that the kept fresh seeds stay as they were. */
 export function drawShards(seed: number): ShardPlan {
+  const plan = drawCounts(seed)
+  const mayHaveFirewall = plan.shards !== undefined && seed >= FRESH_SEEDS_FROM
+  return mayHaveFirewall && seededRng(seed).fork('firewall').below(4) === 0
+    ? { ...plan, hasFirewall: true }
+    : plan
+}
+
+function drawCounts(seed: number): ShardPlan {
   const forced = forcedShards()
   if (forced !== null) return { shards: [forced] }
   if (seed < FRESH_SEEDS_FROM) return {}

@@ -59,6 +59,7 @@ export class SimCluster {
           checks: this.checks,
         }),
     )
+    for (const { name, hasFirewall = false } of plans) world.network.setFirewall(name, hasFirewall)
   }
 
   get controllers(): readonly ClusterNode[] {

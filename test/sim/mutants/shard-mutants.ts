@@ -90,6 +90,19 @@ export const shardMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'follower-has-no-fallback',
+    trap: 0,
+    foundBy: 'scenario shards-behind-firewall',
+    title: "A follower keeps trying a shard's port that a firewall blocks",
+    edits: [
+      {
+        file: 'packages/partition/src/replica/fetcher/leader-link.ts',
+        find: 'this.#route.onDialFailed()',
+        replace: '',
+      },
+    ],
+  },
+  {
     id: 'move-ends-epoch',
     trap: 0,
     foundBy: 'scenario shards-move-under-writes',

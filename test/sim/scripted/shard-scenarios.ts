@@ -62,11 +62,27 @@ const moves: ScriptedScenario = {
   script: (cluster) => probeMoves(cluster, 10_000),
 }
 
+const firewall: ScriptedScenario = {
+  id: 'shards-behind-firewall',
+  title: 'replication goes on when load starts shards whose ports a firewall blocks',
+  shape: { controllers: 1, brokers: 2, shards: [-4], hasFirewall: true },
+  script: (cluster) => probeMoves(cluster, 10_000),
+}
+
+const deathsBehindFirewall: ScriptedScenario = {
+  id: 'shards-die-behind-firewall',
+  title: 'followers whose fetches are forwarded outlast the deaths of both shards',
+  shape: { ...SEVEN_SHARDS, brokers: 2, hasFirewall: true },
+  script: (cluster) => deaths.script(cluster),
+}
+
 export const shardScenarios: readonly ScriptedScenario[] = [
   movesUnderFetches,
   wakeUps,
   deaths,
   moves,
+  firewall,
+  deathsBehindFirewall,
   ...sendfileScenarios.map((scenario) => ({
     ...scenario,
     id: `shards-${scenario.id}`,

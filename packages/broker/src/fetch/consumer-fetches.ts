@@ -6,6 +6,7 @@
 import type { Clock } from '@millrace/base'
 import { type DispatchStep, mapResponse, type Permissions, type RequestContext } from '@millrace/net'
 import { DeferredResponse, ErrorCode, isFromReplica, NO_RESPONSE, type NoResponse } from '@millrace/protocol'
+import { READ_COMMITTED } from '../handlers/list-offsets.ts'
 import { fetchPartitionsMax } from '../heap-shares.ts'
 import { DelayedFetch, type DelayedFetchDependencies } from './delayed-fetch.ts'
 import type { FetchRequest, FetchResponse } from './fetch-source.ts'
@@ -15,6 +16,7 @@ export interface ConsumerFetchesOptions extends DelayedFetchDependencies {
   readonly clock: Pick<Clock, 'monoMs'>
   readonly permissions: DelayedFetchDependencies['permissions'] & Pick<Permissions, 'cacheKey'>
   readonly heapBytes: number
+  readonly sessionsMax: number
   /** Writes the batches of the Produce requests that arrived in the same socket read, so that the fetch sees them. */
   writeStaged(): void
 }
@@ -26,7 +28,6 @@ interface AcquiredSession {
   isHandled: boolean
 }
 
-const READ_COMMITTED = 1
 /**
  * Each fetch starts reading at a different partition, so that a busy one can't starve the others. This is how far that start
  * moves between requests, as a fraction of the partition list. The golden ratio spreads the starts evenly, so each partition soon
@@ -50,7 +51,10 @@ export class ConsumerFetches {
   constructor(options: ConsumerFetchesOptions) {
     const { waiting, cached } = fetchPartitionsMax(options.heapBytes)
     this.#options = options
-    this.#sessions = new SessionCache(options.clock, options.watches, cached)
+    this.#sessions = new SessionCache(options.clock, options.watches, {
+      sessionsMax: options.sessionsMax,
+      partitionsMax: cached,
+    })
     this.#waitingPartitionsMax = waiting
   }
 

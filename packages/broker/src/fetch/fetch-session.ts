@@ -72,7 +72,7 @@ type ReportedOffsets = Pick<
 export type ListedPartitions = readonly (readonly CachedPartition[])[]
 
 export class FetchSession {
-  /** The shards that have had a partition of this session. */
+  /** The shards that have had a partition of this session since all were last read. */
   readonly shards = new Set<number>()
   /** Whether the session's reads stop at the last stable offset. */
   isCommittedOnly = false
@@ -137,6 +137,7 @@ export class FetchSession {
   }
 
   invalidateAll(): void {
+    this.shards.clear()
     for (const cached of this.#partitions()) this.#stale.add(cached)
     for (const cached of this.#repeated) this.#stale.add(cached)
   }

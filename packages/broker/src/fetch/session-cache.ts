@@ -3,7 +3,7 @@
  * its connection. It ends with it, and no other client can use or close it.
  *
  * Owns: the sessions of each connection, their ids and epochs. Must not know: how a fetch reads or waits.
- * Invariants: a session serves one request at a time. The kept sessions never have more than `partitionsMax` partitions.
+ * Invariants: a session serves one request at a time. The kept sessions never exceed the limits.
  */
 import type { Clock } from '@millrace/base'
 import type { Connection } from '@millrace/net'
@@ -36,6 +36,12 @@ export interface SessionUse {
   readonly listed: ListedPartitions | null
 }
 
+export interface SessionLimits {
+  readonly sessionsMax: number
+  /** For all sessions together. */
+  readonly partitionsMax: number
+}
+
 export class SessionSlot {
   readonly session: FetchSession
   readonly usesTopicIds: boolean
@@ -60,17 +66,17 @@ export class SessionSlot {
 export class SessionCache {
   readonly #clock: Pick<Clock, 'monoMs'>
   readonly #watches: PartitionWatches
-  readonly #partitionsMax: number
+  readonly #limits: SessionLimits
   readonly #byConnection = new Map<Connection, Map<number, SessionSlot>>()
   /** The kept sessions, least recently used first. */
   readonly #slots = new Set<SessionSlot>()
   #partitions = 0
   #lastId = NO_SESSION
 
-  constructor(clock: Pick<Clock, 'monoMs'>, watches: PartitionWatches, partitionsMax: number) {
+  constructor(clock: Pick<Clock, 'monoMs'>, watches: PartitionWatches, limits: SessionLimits) {
     this.#clock = clock
     this.#watches = watches
-    this.#partitionsMax = partitionsMax
+    this.#limits = limits
   }
 
   /** Applies a request to its session. Call `release` when the request has its response. @returns an error code if it is rejected */
@@ -132,11 +138,14 @@ export class SessionCache {
   }
 
   #makeRoom(partitions: number, nowMs: number): boolean {
-    if (this.#partitions + partitions <= this.#partitionsMax) return true
+    const { sessionsMax, partitionsMax } = this.#limits
+    const fits = (): boolean =>
+      this.#slots.size < sessionsMax && this.#partitions + partitions <= partitionsMax
+    if (fits()) return true
     for (const oldest of this.#slots) {
       if (nowMs - oldest.usedAtMs < EVICTABLE_AFTER_MS) return false
       this.#evict(oldest)
-      if (this.#partitions + partitions <= this.#partitionsMax) return true
+      if (fits()) return true
     }
     return false
   }

@@ -5,9 +5,9 @@
  * Invariant: memory that crosses to another thread is a copy, transferred, or lent until the other thread releases it.
  */
 import type { Disk, Timers } from '@millrace/base'
-import type { RequestContext } from '@millrace/net'
+import type { ConnectedContext, RequestContext } from '@millrace/net'
 import type { StagedWrites } from '@millrace/partition'
-import { DeferredResponse } from '@millrace/protocol'
+import { DeferredResponse, NO_RESPONSE } from '@millrace/protocol'
 import type {
   ApiName,
   ApiNameOn,
@@ -21,11 +21,13 @@ import type { CoordinatorPeers, ForwardedCoordinatorCall } from '../coordinator/
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import type { FetchSource } from '../fetch/fetch-source.ts'
 import type { PartitionWatches } from '../fetch/partition-watches.ts'
+import type { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
 import { RpcChannel, nullIfPortClosed } from '../thread/rpc-channel.ts'
 import type { Port } from '../thread/port.ts'
 import type { BatchRing } from './batch-ring.ts'
 import { FetchLender, type FetchLenderOptions } from './fetch-lender.ts'
 import type { OwnerCalls, ReaderCalls } from './fetch-link.ts'
+import { type FollowerCalls, FollowerLink } from './follower-link.ts'
 import { type ProduceCalls, ProduceLink } from './produce-link.ts'
 import { RemoteSource } from './remote-source.ts'
 import { SliceContext } from './slice-context.ts'
@@ -39,7 +41,7 @@ interface Slice<N extends SlicedApi = SlicedApi> {
   readonly origin: SliceOrigin
 }
 
-interface PeerCalls extends ProduceCalls, OwnerCalls, ReaderCalls {
+interface PeerCalls extends ProduceCalls, OwnerCalls, ReaderCalls, FollowerCalls {
   answer(slice: Slice): ResponseInputOf<SlicedApi>
   /** Asks the called shard to free memory by disconnecting clients that don't read their fetch responses. */
   signalPressure(nothing: null): void
@@ -63,6 +65,7 @@ export interface ShardPeersOptions {
   readonly reads: Omit<FetchLenderOptions, 'timed'>
   readonly watches: PartitionWatches
   readonly coordinators: ShardCoordinators
+  readonly replicaServing: ReplicaServing
   /** Runs a request forwarded by another shard, and charges the time to the client's quota. */
   readonly timed: <Result>(requester: RequestContext['requester'], work: () => Result) => Result
   /** Appends that a forwarded request has staged must be written, or they would wait until this shard next reads from a socket. */
@@ -75,6 +78,7 @@ export class ShardPeers implements CoordinatorPeers {
   readonly #options: ShardPeersOptions
   readonly #peers = new Map<number, RpcChannel<PeerCalls, PeerCalls>>()
   readonly #produceLinks = new Map<number, ProduceLink>()
+  readonly #followerLinks = new Map<number, FollowerLink>()
   readonly #fetchSources = new Map<number, RemoteSource>()
 
   constructor(options: ShardPeersOptions) {
@@ -84,17 +88,19 @@ export class ShardPeers implements CoordinatorPeers {
   /** Connects to a shard. After a restart this replaces the old pipe, and aborts the calls that waited on it. */
   connect(shard: number, port: Port): void {
     this.disconnect(shard)
-    const { timers, disk, reads, timed, watches, coordinators } = this.#options
+    const { timers, disk, reads, timed, watches, coordinators, replicaServing } = this.#options
     const notify: RpcChannel<PeerCalls, PeerCalls>['notify'] = (name, argument, transfer) =>
       channel.notify(name, argument, transfer)
     const lender = new FetchLender({ ...reads, timed }, notify)
     const source = new RemoteSource(disk, watches.onChange, notify)
     const produceLink = this.#newProduceLink(() => channel)
+    const followerLink = new FollowerLink(replicaServing, () => channel)
     const channel: RpcChannel<PeerCalls, PeerCalls> = new RpcChannel<PeerCalls, PeerCalls>(
       port,
       timers,
       {
         ...produceLink.calls,
+        ...followerLink.calls,
         ...lender.calls,
         ...source.calls,
         answer: (slice) => this.#handleSlice(slice),
@@ -106,7 +112,9 @@ export class ShardPeers implements CoordinatorPeers {
       },
       () => {
         this.#fetchSources.delete(shard)
+        this.#followerLinks.delete(shard)
         produceLink.close()
+        followerLink.close()
         lender.close()
         watches.onShardLost(shard)
         source.close()
@@ -115,6 +123,7 @@ export class ShardPeers implements CoordinatorPeers {
     )
     this.#peers.set(shard, channel)
     this.#produceLinks.set(shard, produceLink)
+    this.#followerLinks.set(shard, followerLink)
     this.#fetchSources.set(shard, source)
     lender.open()
   }
@@ -122,6 +131,18 @@ export class ShardPeers implements CoordinatorPeers {
   /** @returns undefined while that shard is down */
   fetchSource(shard: number): FetchSource | undefined {
     return this.#fetchSources.get(shard)
+  }
+
+  /** Closes the connection if that shard does not run. The follower then asks again where its partitions are. */
+  forwardFollowerFetch(
+    shard: number,
+    request: RequestOf<'Fetch'>,
+    context: ConnectedContext,
+  ): Promise<ResponseInputOf<'Fetch'> | NoResponse> | NoResponse {
+    const link = this.#followerLinks.get(shard)
+    if (link !== undefined) return link.forward(request, context)
+    context.connection.close('a follower has asked for a shard that does not run')
+    return NO_RESPONSE
   }
 
   #newProduceLink(channel: () => RpcChannel<PeerCalls, PeerCalls>): ProduceLink {

@@ -21,20 +21,33 @@
 import type { RequestContext } from '@millrace/net'
 import type { Handler } from '@millrace/protocol'
 import type { ConsumerFetches } from '../fetch/consumer-fetches.ts'
+import type { ShardPeers } from '../forwarding/shard-peers.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import type { TopicTable } from '../view/topic-table.ts'
 import { ReplicaServing } from './replica-fetch/replica-serving.ts'
 
 interface FetchDependencies {
   readonly consumerFetches: ConsumerFetches
   readonly replicaServing: ReplicaServing
+  readonly cluster: Pick<ClusterView, 'ports'>
+  readonly topics: TopicTable
+  readonly peers: () => Pick<ShardPeers, 'forwardFollowerFetch'>
 }
 
 export function fetchHandler({
   consumerFetches,
   replicaServing,
+  cluster,
+  topics,
+  peers,
 }: FetchDependencies): Handler<'Fetch', RequestContext> {
-  // Followers' fetches never go to another shard. The response names the port of the shard that has the partition.
-  return (request, context) =>
-    ReplicaServing.isFromFollower(request, context)
+  return (request, context) => {
+    if (!ReplicaServing.isFromFollower(request, context)) return consumerFetches.handle(request, context)
+    // A follower's fetch is never split. For another shard's partition, the response names that shard's port.
+    const shard =
+      request.shardPort === 0 ? topics.ownShard : cluster.ports.shardPorts.indexOf(request.shardPort)
+    return shard === topics.ownShard
       ? replicaServing.handle(request, context)
-      : consumerFetches.handle(request, context)
+      : peers().forwardFollowerFetch(shard, request, context)
+  }
 }

@@ -32,7 +32,7 @@ type Request = RequestOf<'ListOffsets'>
 type PartitionRequest = Request['topics'][number]['partitions'][number]
 type PartitionResponse = ResponseInputOf<'ListOffsets'>['topics'][number]['partitions'][number]
 
-const READ_COMMITTED = 1
+export const READ_COMMITTED = 1
 
 /** The first ListOffsets version that supports each special timestamp. */
 const MIN_VERSION_BY_TIMESTAMP: ReadonlyMap<number, number> = new Map([

@@ -30,6 +30,12 @@ export const resourceArea = configArea(
       unit: 'bytes',
       text: 'Memory that a shard keeps pooled for responses. It may keep as much again for the batches that it forwards to other shards. (ours)',
     }),
+    'max.incremental.fetch.session.cache.slots': intKey({
+      default: INT_MAX,
+      min: 0,
+      max: INT_MAX,
+      text: 'The maximum number of fetch sessions that a shard keeps for consumers. Its heap limits them too. With 0, every fetch lists and reads all its partitions.',
+    }),
     'log.flush.journal.bytes': intKey({
       default: 33_554_432,
       min: 0,
@@ -97,6 +103,7 @@ export const resourceArea = configArea(
     jobThreads: { codec: values['codec.threads'], maintenance: values['num.recovery.threads.per.data.dir'] },
     inlineValidationBytesMax: values['codec.inline.max.bytes'],
     bufferPoolBytesMax: values['buffer.pool.max.bytes'],
+    fetchSessionsMax: values['max.incremental.fetch.session.cache.slots'],
     /** A size of 0 disables the flush journal. */
     journal: {
       bytes: values['log.flush.journal.bytes'],

@@ -87,6 +87,7 @@ export class ShardRequests {
       reads,
       watches,
       coordinators: this.coordinators,
+      replicaServing,
       timed: (requester, work) => this.clientQuotas.runAndChargeTime(requester, work),
       ring: new BatchRing(config.bufferPoolBytesMax),
       stagedWrites: storage.stagedWrites,
@@ -194,6 +195,7 @@ export class ShardRequests {
       clock: env.clock,
       timers: env.timers,
       heapBytes: config.shardHeapBytes ?? Infinity,
+      sessionsMax: config.fetchSessionsMax,
       topics,
       cluster,
       permissions,
@@ -221,6 +223,7 @@ export class ShardRequests {
       consumerFetches: this.#consumerFetches,
       compactionOf: (partition) => this.#storage.cleaner.compactionState(partition),
       replicaServing: this.#replicaServing,
+      peers: () => this.peers,
       backupHandlers: this.backups.handlers,
       verifier: this.#verifier,
       writeMarker: (partition, marker) =>

@@ -179,6 +179,18 @@ describe('a fetch session', () => {
     expect(await second.fetch()).toBe(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
   })
 
+  it.for([0, 1])(
+    'is granted only to as many consumers as the setting allows: %i',
+    async (fetchSessionsMax) => {
+      await using fixture = await ShardFixture.open({ topics: { t: 1 }, config: { fetchSessionsMax } })
+      const clients = [new Client(fixture), new Client(fixture)]
+      for (const client of [...clients, ...clients]) await client.fetch({ 0: 0 })
+      expect(clients.filter(({ sessionId }) => sessionId !== 0)).toHaveLength(fetchSessionsMax)
+      await fixture.produce('t', 0, batchOf(['a']))
+      for (const client of clients) expect(await client.fetch({ 0: 0 })).toEqual([`0:1:${SIZE}`])
+    },
+  )
+
   it.for([
     ['topic name', { topics: [{ topic: LONG, partitions: [{ partition: 0, fetchOffset: offset(0) }] }] }],
     ['rack', { rackId: LONG }],
@@ -365,8 +377,8 @@ describe.for([
     expect(await waiting).toContain(`1:1:${SIZE}`)
   })
 
-  it('waits until the other shard has memory for its batch', async () => {
-    await using two = await TwoShards.open('os', { fetchResponseBytesMax: 1000 })
+  /** Has another client take all memory for responses. `taken` releases it. */
+  async function withoutMemory(two: TwoShards) {
     const fetch = await caughtUp(two, 2)
     const batch = batchOf(['x'.repeat(3000)])
     await two.second.produce('t', 1, Buffer.from(batch))
@@ -374,23 +386,23 @@ describe.for([
     const body = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions }] }
     const taken: (() => void)[] = []
     for (let count = 0; count < 2; count++) await two.first.send('Fetch', body, { version: 12, taken })
+    return { fetch, taken, expected: `1:1:${batch.length}` }
+  }
+
+  it('waits until the other shard has memory for its batch', async () => {
+    await using two = await TwoShards.open('os', { fetchResponseBytesMax: 1000 })
+    const { fetch, taken, expected } = await withoutMemory(two)
     const waiting = fetch()
     await crossing()
     taken.shift()!()
-    expect(await waiting).toContain(`1:1:${batch.length}`)
+    expect(await waiting).toContain(expected)
   })
 
   it('does not wait for memory that was freed while the result of its read was on its way', async () => {
     await using two = await TwoShards.open('os', { fetchResponseBytesMax: 1000 })
-    const fetch = await caughtUp(two, 2)
-    const batch = batchOf(['x'.repeat(3000)])
-    await two.second.produce('t', 1, Buffer.from(batch))
-    const partitions = [{ partition: 1, fetchOffset: offset(0), partitionMaxBytes: 1 << 20 }]
-    const body = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions }] }
-    const taken: (() => void)[] = []
-    for (let count = 0; count < 2; count++) await two.first.send('Fetch', body, { version: 12, taken })
+    const { fetch, taken, expected } = await withoutMemory(two)
     const waiting = fetch()
     for (const release of taken) release()
-    expect(await waiting).toContain(`1:1:${batch.length}`)
+    expect(await waiting).toContain(expected)
   })
 })

@@ -35,6 +35,7 @@ export function testConfig(dataDirectory: string, changes: Partial<BrokerConfig>
       topic: { partitions: 4, replicationFactor: 3, segmentBytes: 100 * 1024 * 1024 },
     },
     inlineValidationBytesMax: 32 * 1024,
+    fetchSessionsMax: Infinity,
     bufferPoolBytesMax: 16 * 1024 * 1024,
     checkpointIntervalMs: 60_000,
     cleaner: { isEnabled: true, intervalMs: 15_000, keyMapBytesMax: 2 ** 20, bytesPerSecondMax: Infinity },

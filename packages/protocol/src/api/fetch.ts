@@ -151,6 +151,11 @@ export const fetch = defineApi({
       },
       { versions: '17+', tag: 10_070, ignorable: true },
     ),
+    /**
+     * The port of the leader's shard that must serve this follower, which can't connect to that port itself; otherwise 0. Not part
+     * of Kafka's schema.
+     */
+    shardPort: int32({ versions: '17+', tag: 10_080, default: 0, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -29,7 +29,7 @@ const HARMLESS_KEYS_BY_REASON = {
     controller.quorum.retry.backoff.ms controller.socket.timeout.ms delete.records.purgatory.* fetch.purgatory.*
     group.consumer.regex.refresh.interval.ms
     group.coordinator.* internal.metadata.* log.cleaner.io.buffer.* log.cleaner.threads log.dir.failure.timeout.ms
-    log.flush.start.offset.checkpoint.interval.ms log.initial.task.delay.ms max.incremental.fetch.session.cache.slots
+    log.flush.start.offset.checkpoint.interval.ms log.initial.task.delay.ms
     num.io.threads num.network.threads num.replica.* offsets.load.buffer.size offsets.topic.compression.codec
     producer.id.expiration.check.interval.ms producer.purgatory.* queued.max.requests replica.fetch.* replica.socket.*
     server.max.startup.time.ms socket.connection.setup.* socket.listen.backlog.size socket.receive.buffer.bytes

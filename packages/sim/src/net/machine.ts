@@ -25,6 +25,8 @@ export class Machine {
   readonly name: string
   readonly rng: Rng
   readonly conns = new Set<SimConn>()
+  /** Whether a firewall drops other machines' attempts to connect to ephemeral ports. */
+  hasFirewall = false
   readonly #listeners = new Map<number, Listener[]>()
   #isUp = true
   #nextPort = 0
@@ -93,6 +95,10 @@ export class Machine {
     const kept = (this.#listeners.get(port) ?? []).filter((other) => other !== listener)
     if (kept.length === 0) this.#listeners.delete(port)
     else this.#listeners.set(port, kept)
+  }
+
+  blocks(port: number): boolean {
+    return this.hasFirewall && port >= EPHEMERAL_PORT_MIN
   }
 
   /** The listener that accepts a connection to `port`; a random one if there are several. */

@@ -82,6 +82,11 @@ export class Network {
     this.link(from, to).setDelay(delay)
   }
 
+  /** While a machine has a firewall, others can open connections only to its fixed ports. */
+  setFirewall(machine: string, hasFirewall: boolean): void {
+    this.#machines.get(machine)!.hasFirewall = hasFirewall
+  }
+
   /** Breaks every connection between two machines: both ends see a reset. */
   reset(a: string, b: string): void {
     for (const conn of this.#connectionsBetween(a, b)) {
@@ -180,7 +185,7 @@ export class Network {
     const arrives = Math.max(out.clogUntilMs - this.#scheduler.nowMs, 0) + out.sampleLatencyMs()
     this.#scheduler.schedule(arrives, EventKind.dial, null, () => {
       if (conn.isClosed) return
-      if (out.isCut || back.isCut || !to.isUp) {
+      if (out.isCut || back.isCut || !to.isUp || (from !== to && to.blocks(conn.remote.port))) {
         this.#scheduler.schedule(Math.max(0, retryMs - arrives), EventKind.dial, null, () => {
           if (!conn.isClosed) this.#sendSyn(conn, from, to, retryMs * 2)
         })

@@ -4,7 +4,7 @@
  *
  * Owns: one session per connection. Must not know: replication.
  */
-import type { ConnectedContext, Connection, RequestContext } from '@millrace/net'
+import type { ConnectedContext, RequestContext } from '@millrace/net'
 import { NO_NODE, NO_OFFSET } from '@millrace/base'
 import type { NodeId } from '@millrace/base'
 import { ErrorCode, DeferredResponse } from '@millrace/protocol'
@@ -12,7 +12,14 @@ import type { NoResponse, RequestOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
 import type { ClusterView } from '../../view/cluster-view.ts'
 import type { TopicTable } from '../../view/topic-table.ts'
-import { type FetchResponse, ReplicaSession, type ReplicaSessionDependencies } from './replica-session.ts'
+import {
+  type FetchResponse,
+  type FollowerConnection,
+  type FollowerContext,
+  NO_RECORDS,
+  ReplicaSession,
+  type ReplicaSessionDependencies,
+} from './replica-session.ts'
 
 type FetchRequest = RequestOf<'Fetch'>
 type TopicRequest = FetchRequest['topics'][number]
@@ -33,7 +40,6 @@ interface FetchActivity {
   reachesController: boolean
 }
 
-const NO_RECORDS = Buffer.alloc(0)
 /** A follower is inactive after this long without a fetch. Even an idle follower fetches at least twice a second. */
 const SILENCE_MAX_MS = 1200
 /**
@@ -45,7 +51,7 @@ const ACTIVE_MIN_MS = 250
 
 export class ReplicaServing {
   readonly #options: ReplicaServingOptions
-  readonly #sessions = new Map<Connection, ReplicaSession>()
+  readonly #sessions = new Map<FollowerConnection, ReplicaSession>()
   /** The times of each follower's first and latest fetch, reset when it is silent for longer than `SILENCE_MAX_MS`. */
   readonly #activity = new Map<NodeId, FetchActivity>()
 
@@ -62,7 +68,7 @@ export class ReplicaServing {
     return context.requester.wire === 'native'
   }
 
-  handle(request: FetchRequest, context: ConnectedContext): FetchResponse | DeferredResponse<FetchOutcome> {
+  handle(request: FetchRequest, context: FollowerContext): FetchResponse | DeferredResponse<FetchOutcome> {
     // Check the cluster id: a cloned cluster has the same topics, and its brokers may still connect to the original.
     if (request.clusterId !== null && request.clusterId !== this.#options.clusterId)
       return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, responses: [] }
@@ -130,7 +136,7 @@ export class ReplicaServing {
     } else this.#activity.set(id, { firstMs: nowMs, lastMs: nowMs, takesReaders, reachesController })
   }
 
-  #getOrCreateSession(connection: Connection): ReplicaSession {
+  #getOrCreateSession(connection: FollowerConnection): ReplicaSession {
     const existing = this.#sessions.get(connection)
     if (existing !== undefined) return existing
     // When a follower stops sending requests, the session drops its fetches. If the follower is still alive, closing

@@ -12,7 +12,7 @@
  */
 import type { BufferPool, Clock, LeaderEpoch, NodeId, Timers, Uuid } from '@millrace/base'
 import { NO_OFFSET } from '@millrace/base'
-import type { ConnectedContext, Connection } from '@millrace/net'
+import type { Connection, RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { DeferredResponse, NoResponse, ResponseInputOf } from '@millrace/protocol'
 import type { FetchReply } from '@millrace/replication'
@@ -31,6 +31,13 @@ import type {
 export type FetchResponse = ResponseInputOf<'Fetch'>
 type TopicResponse = FetchResponse['responses'][number]
 export type PartitionResponse = TopicResponse['partitions'][number]
+
+/** A follower's connection to this shard, or to the shard that forwards its requests. */
+export type FollowerConnection = Pick<Connection, 'unsentBytes' | 'sendsFiles' | 'close'>
+
+export interface FollowerContext extends Pick<RequestContext, 'afterWritten' | 'onClosed'> {
+  readonly connection: FollowerConnection
+}
 
 export interface ReplicaSessionDependencies {
   readonly clock: Clock
@@ -60,7 +67,7 @@ type ReadyReply =
 
 interface ParkedRequest {
   readonly answer: DeferredResponse<FetchResponse | NoResponse>
-  readonly context: ConnectedContext
+  readonly context: FollowerContext
   readonly deadline: Deadline
 }
 
@@ -84,7 +91,7 @@ const SEND_BYTES_PER_MS_MIN = 64
  * producers wait for those. A quarter of 8 MiB delays the follower by less than a millisecond.
  */
 const CATCH_UP_DIVISOR = 4
-const NO_RECORDS = Buffer.alloc(0)
+export const NO_RECORDS = Buffer.alloc(0)
 
 export class ReplicaSession implements ReplicaFetchWaiter {
   readonly #dependencies: ReplicaSessionDependencies
@@ -185,7 +192,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     this.#scheduleResponse()
   }
 
-  park(answer: ParkedRequest['answer'], context: ConnectedContext, maxWaitMs: number): void {
+  park(answer: ParkedRequest['answer'], context: FollowerContext, maxWaitMs: number): void {
     const parked = {
       answer,
       context,
@@ -212,7 +219,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   }
 
   /** Builds the response to the request of `context`, from all replies that fit. */
-  buildResponse(context: ConnectedContext): FetchResponse {
+  buildResponse(context: FollowerContext): FetchResponse {
     const answer = new FetchResponseBuilder(this.#dependencies)
     const catchUpBytesMax = Math.floor(this.#bytesMax / CATCH_UP_DIVISOR)
     this.#ready = this.#addInSyncReplies(answer, this.#bytesMax - catchUpBytesMax)
@@ -306,7 +313,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     parked.answer.complete(this.buildResponse(parked.context))
   }
 
-  #startIdleTimer(connection: Connection, waitedMs = IDLE_TIMEOUT_MS): void {
+  #startIdleTimer(connection: FollowerConnection, waitedMs = IDLE_TIMEOUT_MS): void {
     const before = connection.unsentBytes
     this.#idleTimer = this.#setTimer(IDLE_TIMEOUT_MS, () => {
       const { unsentBytes } = connection
@@ -355,7 +362,7 @@ class FetchResponseBuilder {
     this.add(fetch.replica.topicId, this.#readPartition(fetch, reply, bytesLeft))
   }
 
-  build(context: ConnectedContext): FetchResponse {
+  build(context: FollowerContext): FetchResponse {
     const reads = this.#reads
     if (reads.length > 0) context.afterWritten(() => reads.forEach((read) => read.release()))
     return { responses: this.#responses }

@@ -23,23 +23,21 @@ import type { ResponseOf } from '@millrace/protocol'
 import type { FollowerFetch } from '@millrace/replication'
 import type { FetchingReplica } from '../replica-fetch.ts'
 import { type FetchChanges, NO_CHANGES, PendingFetches, type SentFetch } from './pending-fetches.ts'
+import { ShardRoute, type ShardRouteOptions } from './shard-route.ts'
 
 export type PartitionResponse = ResponseOf<'Fetch'>['responses'][number]['partitions'][number]
 
-export interface LeaderLinkOptions {
+export interface LeaderLinkOptions extends Omit<ShardRouteOptions, 'dial'> {
   readonly env: Pick<Env, 'timers' | 'clock' | 'log'>
   readonly dialNode: DialNode
   readonly nodeId: NodeId
   /** Sent with each request, so that another cluster's broker rejects it if it has taken over the leader's address. */
   readonly clusterId: string
-  readonly leaderId: NodeId
   readonly pool: BufferPool
   /** Whether leaders may choose this broker as a preferred read replica. Default: false. */
   readonly takesReaders?: () => boolean
   /** Whether a controller has just accepted a heartbeat of this broker. Default: false. */
   readonly reachesController?: () => boolean
-  /** The leader's current address; null if it has none. */
-  endpoint(): Endpoint | null
   /** `response` is valid only during the call. It is null if no response arrived. */
   onResponse(sent: SentFetch, response: PartitionResponse | null): void
   /** Called when `lostAtMs` changes, including on a reconnect. */
@@ -68,6 +66,7 @@ export class LeaderLink {
   readonly leaderId: NodeId
   readonly #options: LeaderLinkOptions
   readonly #fetches = new PendingFetches()
+  readonly #route: ShardRoute
   #connection: ClientConnection | null = null
   #dialling: { readonly endpoint: Endpoint; readonly attempt: AbortController } | null = null
   #failures = 0
@@ -85,6 +84,7 @@ export class LeaderLink {
   constructor(options: LeaderLinkOptions) {
     this.leaderId = options.leaderId
     this.#options = options
+    this.#route = new ShardRoute({ ...options, dial: (endpoint, signal) => this.#connect(endpoint, signal) })
     this.#lastUsedMs = options.env.clock.monoMs()
   }
 
@@ -134,7 +134,7 @@ export class LeaderLink {
    * @param isNewProcess whether the leader has registered again, which ends the backoff
    */
   onImage(isNewProcess: boolean): void {
-    const endpoint = this.#options.endpoint()
+    const { endpoint } = this.#route
     const current = this.#connection?.endpoint ?? this.#dialling?.endpoint
     const hasMoved = current !== undefined && endpoint !== null && !isSameEndpoint(current, endpoint)
     if (hasMoved) {
@@ -178,25 +178,30 @@ export class LeaderLink {
   }
 
   #dial(): void {
-    const { dialNode, nodeId, pool } = this.#options
-    const endpoint = this.#options.endpoint()
+    const { endpoint } = this.#route
     if (endpoint === null) return this.#failAndBackOff(`broker ${this.leaderId} is not registered`)
     const attempt = new AbortController()
     this.#dialling = { endpoint, attempt }
-    dialNode(endpoint, {
-      pool,
-      clientId: `broker-${nodeId}`,
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      signal: attempt.signal,
-    }).then(
+    this.#connect(endpoint, attempt.signal).then(
       (connection) => this.#onConnected(connection),
       (error: unknown) => {
         this.#dialling = null
+        this.#route.onDialFailed()
         // Only a refused connection suggests that the process is dead.
         if (!(error instanceof ConnectionError && error.reason === 'refused')) this.#setLostAt(null)
-        if (!this.#isClosed) this.#failAndBackOff(String(error))
+        if (!this.#isClosed) this.#failAndBackOff(String(error), this.#route.forwardedTo !== 0)
       },
     )
+  }
+
+  #connect(endpoint: Endpoint, signal: AbortSignal): Promise<ClientConnection> {
+    const { dialNode, nodeId, pool } = this.#options
+    return dialNode(endpoint, {
+      pool,
+      clientId: `broker-${nodeId}`,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      signal,
+    })
   }
 
   #onConnected(connection: ClientConnection): void {
@@ -207,6 +212,7 @@ export class LeaderLink {
     this.#setLostAt(null)
     connection.onceClosed((error) => {
       this.#connection = null
+      this.#route.cancelProbe()
       if (error.reason === 'eof' || error.reason === 'reset')
         this.#setLostAt(this.#options.env.clock.monoMs())
       if (!this.#isClosed) this.#failAndBackOff(error.message)
@@ -220,13 +226,16 @@ export class LeaderLink {
     if (!this.#isClosed) this.#options.onLostChanged()
   }
 
-  /** Completes all fetches with null, and backs off before the next connection attempt. */
-  #failAndBackOff(reason: string): void {
+  /**
+   * Completes all fetches with null, and backs off before the next connection attempt.
+   * @param hasFallback the broker's port has yet to be tried, so the leader does not count as unreachable
+   */
+  #failAndBackOff(reason: string, hasFallback = false): void {
     const { env } = this.#options
     env.log.debug({ leader: this.leaderId, reason }, 'no connection to a leader')
     const pending = this.#fetches.takeAll()
     this.#failures++
-    if (pending.length > 0) this.#failedAtMs = env.clock.monoMs()
+    if (pending.length > 0 && !hasFallback) this.#failedAtMs = env.clock.monoMs()
     this.#backoff ??= env.timers.after(backoffMs(BACKOFF, this.#failures), () => {
       this.#backoff = null
       this.#sendPending()
@@ -272,6 +281,7 @@ export class LeaderLink {
           flushReports,
           takesReaders: this.#options.takesReaders?.(),
           reachesController: this.#options.reachesController?.(),
+          shardPort: this.#route.forwardedTo,
         },
         { timeoutMs: SILENCE_MAX_MS, onProgress: () => this.#maybeSendHeartbeat(connection) },
       )
@@ -320,6 +330,7 @@ export class LeaderLink {
     }
     this.#lastUsedMs = this.#options.env.clock.monoMs()
     this.#failures = 0
+    this.#route.maybeProbe(() => connection.close())
     for (const { topicId, partitions } of responses) {
       for (const response of partitions) {
         const sent = this.#fetches.takeCompleted(topicId, response.partitionIndex, response.fetchId)

@@ -1,6 +1,6 @@
 /** Sends the fetches of this shard's followers to their leaders, validates the responses, and delivers them to the replicas. */
 import { asBuffer, assert, NO_NODE } from '@millrace/base'
-import type { BufferPool, Endpoint, Env, NodeId } from '@millrace/base'
+import type { BufferPool, Env, NodeId } from '@millrace/base'
 import { MetadataImage } from '@millrace/metadata'
 import type { DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -145,18 +145,13 @@ export class ReplicaFetcher implements ReplicaFetchSender {
     const link = new LeaderLink({
       ...this.#options,
       leaderId,
-      endpoint: () => this.#endpointOf(leaderId, port),
+      shardPort: port,
+      brokerEndpoint: () => this.#image.brokers.get(leaderId)?.endpoints[0] ?? null,
       onResponse: (sent, response) => this.#onResponse(sent, response),
       onLostChanged: () => this.#options.onLostChanged(leaderId, this.lostAtMs(leaderId) !== null),
     })
     this.#links.set(routeKey(route), link)
     return link
-  }
-
-  #endpointOf(leaderId: NodeId, port: number): Endpoint | null {
-    const [endpoint] = this.#image.brokers.get(leaderId)?.endpoints ?? []
-    if (endpoint === undefined) return null
-    return { host: endpoint.host, port: port === 0 ? endpoint.port : port }
   }
 
   #onResponse(sent: SentFetch, response: PartitionResponse | null): void {

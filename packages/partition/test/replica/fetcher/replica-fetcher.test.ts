@@ -477,6 +477,43 @@ describe('a partition on another shard of the leader', () => {
     expect(first.last.named).toEqual([[0, 2]])
   })
 
+  it("is reached through the broker's port for as long as its own is closed", async () => {
+    const rig = new FetcherRig()
+    const first = rig.listen(9092)
+    const follower = new TestFollower(0)
+    const redirect = async () => {
+      const fetchId = rig.fetch(follower)
+      await rig.world.settle()
+      first.last.answer({ fetchId, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, shardPort: 9200 })
+      await rig.world.advance(100)
+    }
+    const keepWaiting = async (polls: number) => {
+      for (let poll = 0; poll < polls; poll++) {
+        const open = first.asked.filter((fetch) => !answered.has(fetch))
+        for (const fetch of open) answered.add(fetch)
+        for (const fetch of open) fetch.answer()
+        await rig.world.advance(500)
+      }
+    }
+    await redirect()
+    expect(rig.fetcher.unreachableLeaders()).toEqual([])
+    await redirect()
+    const answered = new Set(first.asked.slice(0, 2))
+    expect(first.last.body.shardPort).toBe(9200)
+    expect(first.last.named).toEqual([[0, 2]])
+    await keepWaiting(40)
+    expect(follower.answers).toEqual([[1, null]])
+    expect(rig.world.lines.filter(({ level }) => level === 'warn')).toMatchObject([
+      { message: expect.stringContaining('allow all TCP ports'), fields: { leader: 1, port: 9200 } },
+    ])
+
+    const second = rig.listen(9200)
+    while (follower.answers.length < 2) await keepWaiting(1)
+    await redirect()
+    expect(second.last.body.shardPort).toBe(0)
+    expect(second.last.named).toEqual([[0, 3]])
+  })
+
   it('is not followed in circles', async () => {
     const rig = new FetcherRig()
     const [first, second] = [rig.listen(9092), rig.listen(9200)]
