@@ -52,17 +52,6 @@ type Frame =
       readonly endpoint: Endpoint | null
     }
 
-/** Wraps a value so that its memory is transferred to the other thread instead of cloned. */
-export class WithTransfer<T> {
-  readonly value: T
-  readonly transfer: readonly Transfer[]
-
-  constructor(value: T, transfer: readonly Transfer[]) {
-    this.value = value
-    this.transfer = transfer
-  }
-}
-
 interface PendingCall {
   resolve(value: unknown): void
   reject(error: Error): void
@@ -164,9 +153,7 @@ export class RpcChannel<Remote extends CallTable<Remote>, Local extends CallTabl
   async #handleCall(id: number, name: string, argument: unknown): Promise<void> {
     try {
       const value = await this.#local[name]!(argument)
-      if (value instanceof WithTransfer)
-        this.#send({ kind: 'answer', id, value: value.value }, value.transfer)
-      else this.#send({ kind: 'answer', id, value }, [])
+      this.#send({ kind: 'answer', id, value }, [])
     } catch (error) {
       const { message, code, endpoint = null } = error as Error & Partial<NetError>
       this.#send({ kind: 'failure', id, message, code, endpoint }, [])

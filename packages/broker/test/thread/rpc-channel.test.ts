@@ -2,12 +2,12 @@ import { MessageChannel } from 'node:worker_threads'
 import { afterEach, describe, expect, it } from 'vitest'
 import { nodeTimers } from '@millrace/base/node'
 import { threadPort } from '../../src/node/thread-port.ts'
-import { RpcChannel, WithTransfer, PortClosedError, RemoteError } from '../../src/thread/rpc-channel.ts'
+import { RpcChannel, PortClosedError, RemoteError } from '../../src/thread/rpc-channel.ts'
 import type { Port } from '../../src/thread/port.ts'
 
 interface Adder {
   add(numbers: readonly [number, number]): number
-  fill(bytes: number): Uint8Array
+  sum(bytes: Uint8Array): number
   append(value: number): readonly number[]
   fail(code: string): void
   never(argument: undefined): void
@@ -31,16 +31,11 @@ function joined() {
       port1.postMessage(message, transfer)
     },
   }
-  const handed: Uint8Array[] = []
   const appended: number[] = []
   const near = new RpcChannel<Adder, Nothing>(counting, nodeTimers, { nothing() {} })
   const far = new RpcChannel<Nothing, Adder>(threadPort(port2), nodeTimers, {
     add: ([a, b]) => a + b,
-    fill(bytes) {
-      const memory = new Uint8Array(bytes).fill(7)
-      handed.push(memory)
-      return new WithTransfer(memory, [memory.buffer])
-    },
+    sum: (bytes) => bytes.reduce((sum, byte) => sum + byte, 0),
     append(value) {
       appended.push(value)
       return [...appended]
@@ -51,7 +46,7 @@ function joined() {
     never: () => new Promise(() => {}),
   })
   open.push(near)
-  return { near, far, messages, handed }
+  return { near, far, messages }
 }
 
 describe('Calls', () => {
@@ -76,11 +71,10 @@ describe('Calls', () => {
   })
 
   it('hands memory over instead of copying it', async () => {
-    const { near, handed } = joined()
-    const filled = await near.call('fill', 100_000)
-    expect(filled).toHaveLength(100_000)
-    expect(filled[99_999]).toBe(7)
-    expect(handed[0]!.byteLength).toBe(0)
+    const { near } = joined()
+    const memory = new Uint8Array(100_000).fill(7)
+    expect(await near.call('sum', memory, [memory.buffer])).toBe(700_000)
+    expect(memory.byteLength).toBe(0)
   })
 
   it('rejects a call that the other side could not answer, with its message and code', async () => {
