@@ -54,7 +54,7 @@ export interface RecoveryCheckpoint extends TopicPartition {
 /** A partition's offsets for the checkpoint files. Fields that are left out keep their saved value. */
 export interface PartitionCheckpoint extends TopicPartition, PartitionOffsets {}
 
-/** A partition whose log was closed cleanly, so that another shard can open it. */
+/** A partition whose log no shard has open, so that any shard can open it. */
 export interface ReleasedPartition extends RecoveryCheckpoint, PartitionId {}
 
 /** A log that is due for compaction. */

@@ -21,6 +21,8 @@ export class BrokerPorts {
   #claims: ClaimedPort[] = []
   /** Whether all shards listen on the broker's port. */
   #sharesPort = false
+  /** Pending while a shard binds the broker's port as the first, which fails if another shard binds it meanwhile. */
+  #firstListen: Promise<unknown> | null = null
 
   constructor(net: Env['net'], config: BrokerConfig, slots: readonly ShardSlot[]) {
     this.#net = net
@@ -67,12 +69,19 @@ export class BrokerPorts {
   }
 
   async listenOnShard(slot: ShardSlot): Promise<void> {
+    while (this.#firstListen !== null) await this.#firstListen
+    const isFirst = this.#slots.every(({ isServing }) => !isServing)
+    const listening = this.#listen(slot, isFirst)
+    if (isFirst) this.#firstListen = Promise.allSettled([listening]).then(() => (this.#firstListen = null))
+    await listening
+  }
+
+  async #listen(slot: ShardSlot, isFirst: boolean): Promise<void> {
     const { host, port } = this.#endpoint
     const brokerPort = slot.index === 0 || this.#sharesPort ? port : null
     const clientPorts = this.#clientPorts
     const ownPort = this.#config.shards > 1
     const reusePort = this.#sharesPort
-    const isFirst = this.#slots.every(({ isServing }) => !isServing)
     const ports = await throwIfShardDied(
       slot.callQueued((shard) => shard.listen({ brokerPort, clientPorts, ownPort, reusePort, isFirst })),
     )

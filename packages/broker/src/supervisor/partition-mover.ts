@@ -6,13 +6,16 @@
  * 3. The source closes the logs. The target opens them, and goes on in the same leader epoch.
  * 4. Every shard learns the new placement, and passes on the requests that it has held.
  *
+ * The partitions of a dead shard need only the second half of step 3, and step 4.
+ *
  * Must not know: why partitions move.
  * Invariants: until step 3 the move can be abandoned, and is if a shard is slow or dies. No metadata is published during step 3.
  * The shard map changes as soon as the logs are closed, so a shard that is restarted opens exactly its own logs.
  */
-import type { Env } from '@millrace/base'
-import type { PartitionId, ShardPlacement } from '../shard/shard-control.ts'
+import type { Env, Timers } from '@millrace/base'
+import type { PartitionId, ReleasedPartition, ShardPlacement } from '../shard/shard-control.ts'
 import type { CheckpointWriter } from './checkpoint-writer.ts'
+import type { PartitionDirectories } from './partition-directories.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { ShardSlot } from './shard-slot.ts'
 
@@ -22,6 +25,7 @@ export interface PartitionMoverOptions {
   readonly slots: readonly ShardSlot[]
   readonly map: ShardMap
   readonly checkpoints: CheckpointWriter
+  readonly directories: Pick<PartitionDirectories, 'checkpointsAfterCrash'>
   /** Delays metadata updates until `work` has ended. */
   withMetadataPaused<T>(work: () => Promise<T>): Promise<T>
   /** Restarts a shard that may have done only part of a step. */
@@ -48,6 +52,7 @@ export class PartitionMover {
 
   /** @returns how many of the partitions have moved */
   async move(source: ShardSlot, target: ShardSlot, wanted: readonly PartitionId[]): Promise<number> {
+    const { timers } = this.#options.env
     const partitions = (await source.callUnqueued((shard) => shard.prepareMove(wanted))) ?? []
     const slots = [...this.#options.slots]
     const shards = slots.map(({ shard }) => shard)
@@ -59,14 +64,14 @@ export class PartitionMover {
     const held = slots.map((slot) => slot.callUnqueued((shard) => shard.holdRequests(hold)))
     let handover: Handover | null = null
     try {
-      if (!(await this.#endsWithin(STEP_TIMEOUT_MS, held))) return 0
+      if (!(await endsWithin(timers, STEP_TIMEOUT_MS, held))) return 0
       const settled = source.callUnqueued((shard) =>
         shard.settleMove({ partitions, timeoutMs: SETTLE_TIMEOUT_MS }),
       )
-      if (!(await this.#endsWithin(SETTLE_TIMEOUT_MS + STEP_TIMEOUT_MS, [settled]))) return 0
+      if (!(await endsWithin(timers, SETTLE_TIMEOUT_MS + STEP_TIMEOUT_MS, [settled]))) return 0
       handover = await this.#options.withMetadataPaused(async () => {
         const applied = slots.map((slot) => slot.whenMetadataApplied())
-        const isReady = (await this.#endsWithin(STEP_TIMEOUT_MS, applied)) && areSameShards()
+        const isReady = (await endsWithin(timers, STEP_TIMEOUT_MS, applied)) && areSameShards()
         return isReady ? this.#handOver(source, target, partitions) : null
       })
       // Metadata need not wait for a slow shard here, but the next move must.
@@ -79,44 +84,71 @@ export class PartitionMover {
     }
   }
 
+  /**
+   * Gives a dead shard's partitions to the shards on which they belong, if those serve. Otherwise a shard that has too much to
+   * hold would crash again before it could hand anything over.
+   */
+  async moveFromDead(dead: ShardSlot): Promise<void> {
+    const { map, slots, directories } = this.#options
+    const { timers } = this.#options.env
+    await this.#options.withMetadataPaused(async () => {
+      // A shard that is blocked must not keep the dead one from restarting.
+      const applied = slots.map((slot) => slot.whenMetadataApplied())
+      if (!(await endsWithin(timers, STEP_TIMEOUT_MS, applied))) return
+      for (const { target, partitions } of map.pendingMovesFrom(dead.index)) {
+        const slot = slots.find(({ index }) => index === target)
+        if (slot?.isServing === true) await this.#adopt(slot, directories.checkpointsAfterCrash(partitions))
+      }
+    })
+  }
+
   async #handOver(
     source: ShardSlot,
     target: ShardSlot,
     partitions: readonly PartitionId[],
   ): Promise<Handover> {
-    const { map, checkpoints, slots, onFailed } = this.#options
-    const restart =
-      (slot: ShardSlot) =>
-      (error: Error): null => {
-        onFailed(slot, error)
-        return null
-      }
     const release = { partitions, target: target.index }
     const released =
-      (await source.callUnqueued((shard) => shard.releasePartitions(release)).catch(restart(source))) ?? []
+      (await source.callUnqueued((shard) => shard.releasePartitions(release)).catch(this.#restart(source))) ??
+      []
+    this.#options.checkpoints.onMoved(released)
+    return this.#adopt(target, released)
+  }
+
+  async #adopt(target: ShardSlot, released: readonly ReleasedPartition[]): Promise<Handover> {
+    const { map, slots } = this.#options
     const placements: ShardPlacement[] = released.map(({ topicId, partition }) => ({
       topicId,
       partition,
       shard: target.index,
     }))
     for (const placement of placements) map.onMoved(placement)
-    checkpoints.onMoved(released)
     // These calls are queued, because they must follow `open` if a shard has just been restarted.
-    await target.callQueued((shard) => shard.adoptPartitions(released)).catch(restart(target))
+    await target.callQueued((shard) => shard.adoptPartitions(released)).catch(this.#restart(target))
     const resumed = slots.map((slot) =>
-      slot.callQueued((shard) => shard.resumeRequests(placements)).catch(restart(slot)),
+      slot.callQueued((shard) => shard.resumeRequests(placements)).catch(this.#restart(slot)),
     )
     return { count: released.length, resumed: Promise.all(resumed) }
   }
 
-  async #endsWithin(timeoutMs: number, calls: readonly Promise<unknown>[]): Promise<boolean> {
-    const { timers } = this.#options.env
-    const late = Promise.withResolvers<boolean>()
-    const timer = timers.after(timeoutMs, () => late.resolve(false))
-    try {
-      return await Promise.race([Promise.all(calls).then(() => true), late.promise])
-    } finally {
-      timers.cancel(timer)
+  #restart(slot: ShardSlot): (error: Error) => null {
+    return (error) => {
+      this.#options.onFailed(slot, error)
+      return null
     }
+  }
+}
+
+export async function endsWithin(
+  timers: Timers,
+  timeoutMs: number,
+  calls: readonly Promise<unknown>[],
+): Promise<boolean> {
+  const late = Promise.withResolvers<boolean>()
+  const timer = timers.after(timeoutMs, () => late.resolve(false))
+  try {
+    return await Promise.race([Promise.all(calls).then(() => true), late.promise])
+  } finally {
+    timers.cancel(timer)
   }
 }

@@ -121,6 +121,13 @@ export class ScalingPolicy {
     this.#shards.delete(shard)
   }
 
+  /** A shard has run out of heap, so the reports have understated what the broker holds. */
+  onOutOfMemory(): ScalingDecision {
+    this.#isMemoryBound = true
+    this.#period = null
+    return this.#spread(this.#config.shardsMax, 'memory')
+  }
+
   /** An added shard could not start, and has no partitions. */
   onStartFailed(shard: number, nowMs: number): ScalingDecision | null {
     this.#startFailedAtMs = nowMs

@@ -104,7 +104,7 @@ export class ShardMap {
    * The replicas that are not where they belong, in batches of at most `size`. A coordinator's partitions get batches of their own,
    * because other partitions' pending requests may need the coordinator, and its own may need them.
    */
-  pendingMoves(size: number): PendingMove[] {
+  pendingMoves(size = Number.MAX_SAFE_INTEGER): PendingMove[] {
     const routes = new Map<string, PendingMove & { readonly partitions: PartitionId[] }>()
     const counts = [...this.#partitionCountByShard]
     for (const [topicId, topic] of this.#topics) {
@@ -125,6 +125,10 @@ export class ShardMap {
         partitions: partitions.slice(at * size, (at + 1) * size),
       })),
     )
+  }
+
+  pendingMovesFrom(shard: number): PendingMove[] {
+    return this.pendingMoves().filter(({ source }) => source === shard)
   }
 
   onMoved({ topicId, partition, shard }: ShardPlacement): void {

@@ -28,15 +28,15 @@ export interface ShardPoolOptions {
   /** Tells a shard that has started late what the others were told before. */
   catchUp(slot: ShardSlot): Promise<void>
   onEnded(shard: number): void
+  onOutOfMemory(): void
+  /** The dead shard's logs may now be opened by others. */
+  beforeRestart(slot: ShardSlot): Promise<void>
   onStopped(lastReports: StoppedShard): void
   /** Whether nothing is placed on the shard. */
   isEmpty(shard: number): boolean
   /** An added shard has died before it served, and is not restarted. */
   onStartFailed(shard: number): void
 }
-
-/** No directory counts as verified for a restarted shard, so the shard checks the topic ids itself. */
-const NONE_CLAIMED: ReadonlySet<string> = new Set()
 
 export class ShardPool {
   readonly slots: readonly ShardSlot[]
@@ -186,6 +186,7 @@ export class ShardPool {
     slot.deathsInARow++
     slot.crashLoop.onDeath(env.clock.monoMs())
     env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, 'a shard died')
+    if ((reason as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY') this.#options.onOutOfMemory()
     // Announce the ports again, so that clients are no longer sent to the dead shard's port.
     void ports.announce()
     env.timers.after(delayMs, () => {
@@ -215,11 +216,9 @@ export class ShardPool {
       return this.#onDeath(slot, error as Error)
     }
     await directories.setDeletedDirsAside(slot)
+    await this.#options.beforeRestart(slot)
     if (this.state !== 'running') return
-    // Force recovery: the shard has written to its logs since the clean-shutdown marker was read at startup.
-    const points = directories
-      .recoveryCheckpoints(NONE_CLAIMED)
-      .map((point) => ({ ...point, cleanShutdown: false }))
+    const points = directories.checkpointsAfterCrash()
     if (await this.#bringUp(slot, points, true)) env.log.info({ shard: slot.index }, 'the shard is back')
   }
 }

@@ -10,7 +10,7 @@ import type { MetadataRecord } from '@millrace/metadata'
 import type { BrokerConfig } from '../config.ts'
 import { replicasMax } from '../heap-shares.ts'
 import type { ShardLoad } from '../shard/shard-control.ts'
-import { PartitionMover, type PartitionMoverOptions } from './partition-mover.ts'
+import { endsWithin, PartitionMover, type PartitionMoverOptions } from './partition-mover.ts'
 import { type ScalingDecision, ScalingPolicy } from './scaling-policy.ts'
 import type { ShardCountFile } from './shard-count-file.ts'
 import type { ShardPool } from './shard-pool.ts'
@@ -27,6 +27,8 @@ export interface ShardScalerOptions extends Omit<PartitionMoverOptions, 'slots' 
 const PARTITIONS_PER_MOVE = 16
 /** For partitions that could not move, and shards that still have connections. */
 const RETRY_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
+/** How long a dead shard's restart waits for the shards that should take some of its partitions. */
+const START_TIMEOUT_MS = 5000
 
 export class ShardScaler {
   readonly #options: ShardScalerOptions
@@ -37,6 +39,8 @@ export class ShardScaler {
   #isPassOutdated = false
   #isMoving = false
   #ignoresLoad = false
+  /** Resolves when all work that pauses metadata has ended. */
+  #exclusive: Promise<unknown> = Promise.resolve()
   #retryTimer: TimerId | null = null
   #retries = 0
   #saved: Promise<void>
@@ -68,6 +72,19 @@ export class ShardScaler {
     this.#policy.onShardEnded(shard)
   }
 
+  onOutOfMemory(): void {
+    // Wait, because no shard may be launched during a move.
+    void this.#exclusively(async () => this.#isClosed || this.#carryOut(this.#policy.onOutOfMemory()))
+  }
+
+  /** Call when a dead shard's logs may be opened again, before it restarts. */
+  async beforeRestart(slot: ShardSlot): Promise<void> {
+    const { env, pool, map } = this.#options
+    if (map.pendingMovesFrom(slot.index).length === 0) return
+    await endsWithin(env.timers, START_TIMEOUT_MS, [pool.whenStarted()])
+    if (!this.#isClosed) await this.#mover.moveFromDead(slot)
+  }
+
   onStartFailed(shard: number): void {
     if (!this.#isClosed) this.#carryOut(this.#policy.onStartFailed(shard, this.#options.env.clock.monoMs()))
   }
@@ -89,6 +106,7 @@ export class ShardScaler {
     this.#isClosed = true
     this.#cancelRetry()
     await this.#pass
+    await this.#exclusive
     await this.#saved
   }
 
@@ -141,15 +159,24 @@ export class ShardScaler {
     // Retries must not keep the policy from measuring, because some partitions may be unable to move for a long time.
     this.#isMoving = this.#retries === 0
     await pool.whenStarted()
+    const passStartMs = env.clock.monoMs()
+    let movedInAll = 0
     for (const { source, target, partitions } of map.pendingMoves(PARTITIONS_PER_MOVE)) {
       if (this.#isClosed || this.#isPassOutdated) return false
       const startMs = env.clock.monoMs()
       const moved = await this.#mover.move(pool.slotOf(source), pool.slotOf(target), partitions)
+      movedInAll += moved
       const tookMs = Math.ceil(env.clock.monoMs() - startMs)
       env.log.debug({ source, target, moved, left: partitions.length - moved, tookMs }, 'moved partitions')
       // Let clients catch up between two pauses.
       await new Promise<void>((resolve) => void env.timers.after(Math.min(tookMs, 200), resolve))
     }
+    const left = map.pendingMoves().reduce((sum, { partitions }) => sum + partitions.length, 0)
+    if (movedInAll > 0)
+      env.log.info(
+        { moved: movedInAll, left, tookMs: Math.ceil(env.clock.monoMs() - passStartMs) },
+        'partitions have moved between shards',
+      )
     for (const slot of [...pool.slots]) await this.#maybeStopShard(slot)
     return map.pendingMoves(PARTITIONS_PER_MOVE).length === 0 && pool.slots.length === this.#policy.shardCount
   }
@@ -166,13 +193,17 @@ export class ShardScaler {
   }
 
   /** Keeps shards from being launched meanwhile, and placements from changing. */
-  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
-    this.#ignoresLoad = true
-    try {
-      return await this.#options.withMetadataPaused(work)
-    } finally {
-      this.#ignoresLoad = false
-    }
+  #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#exclusive.then(async () => {
+      this.#ignoresLoad = true
+      try {
+        return await this.#options.withMetadataPaused(work)
+      } finally {
+        this.#ignoresLoad = false
+      }
+    })
+    this.#exclusive = Promise.allSettled([result])
+    return result
   }
 
   #cancelRetry(): void {

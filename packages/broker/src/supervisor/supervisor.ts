@@ -162,6 +162,8 @@ export class Supervisor {
       startOptions: () => this.#startOptions(),
       catchUp: (slot) => this.#catchUp(slot),
       onEnded: (shard) => this.#scaler?.onShardEnded(shard),
+      onOutOfMemory: () => this.#scaler?.onOutOfMemory(),
+      beforeRestart: async (slot) => this.#scaler?.beforeRestart(slot),
       onStopped: (shard) => (this.#stopped = addStoppedShard(shard, this.#stopped, this.#image)),
       isEmpty: (shard) => this.#shardMap.isEmpty(shard),
       onStartFailed: (shard) => this.#scaler?.onStartFailed(shard),
@@ -341,6 +343,7 @@ export class Supervisor {
       pool: this.#pool,
       map: this.#shardMap,
       checkpoints: this.#checkpoints,
+      directories: this.#directories,
       countFile: this.#countFile,
       withMetadataPaused: (work) => this.#withMetadataPaused(work),
     })

@@ -9,6 +9,7 @@ import type { BrokerConfig } from '../../src/config.ts'
 import type { ShardControl } from '../../src/shard/shard-control.ts'
 import { PARTITION_COLUMNS } from '../../src/shard/shard-metrics.ts'
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
+import type { ShardLauncher } from '../../src/supervisor/shard-launcher.ts'
 import { testConfig } from '../support/config.ts'
 import { NODE } from '../support/local-metadata.ts'
 import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
@@ -27,14 +28,18 @@ class Launcher extends InlineLauncher {
   /** The partitions that each shard has adopted. */
   adopted = 0
   readonly running = new Map<number, ShardControl>()
+  readonly deathListeners = new Map<number, (reason: Error) => void>()
   onLaunch: (shard: ShardControl) => void = () => {}
 
   constructor() {
     super(nodeEnv({ log: silentLog }))
   }
 
-  override launch(...options: Parameters<InlineLauncher['launch']>): ReturnType<InlineLauncher['launch']> {
-    const shard = super.launch(...options)
+  override launch(
+    ...[options, calls, onDeath]: Parameters<ShardLauncher['launch']>
+  ): ReturnType<InlineLauncher['launch']> {
+    const shard = super.launch(options, calls)
+    this.deathListeners.set(shard.index, onDeath)
     const [checkHealth, adopt, close] = [
       shard.checkHealth.bind(shard),
       shard.adoptPartitions.bind(shard),
@@ -118,9 +123,10 @@ describe('a broker that scales its shards', () => {
     const stop = keepWriting(await broker.connect('kafka'), -1)
     const crowd = await Promise.all(Array.from({ length: 7 }, () => broker.connect()))
     await expect.poll(partitionCounts).toEqual([3, 3])
+    // The writers' load could keep the second thread in use.
+    await stop()
     for (const client of crowd) client.close()
     await expect.poll(partitionCounts).toEqual([6])
-    await stop()
   })
 
   it('keeps a waiting fetch through a move, and completes it with a record from the new shard', async () => {
@@ -149,6 +155,25 @@ describe('a broker that scales its shards', () => {
     launcher.memoryShare = 1
     await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
     await stop()
+  })
+
+  it('restarts a shard that has run out of heap with only its share of the partitions', async () => {
+    const { broker, launcher, client } = await start(new Launcher(), {
+      scaling: { upMs: 60_000, downMs: 60_000 },
+    })
+    const values = Array.from({ length: PARTITIONS }, (_, index) => [`to ${index}`])
+    for (const [index, value] of values.entries()) await produceTo(client, 'flights', index, batchOf(value))
+    const opened: number[] = []
+    launcher.onLaunch = (shard) => {
+      const open = shard.open.bind(shard)
+      shard.open = () => open().then(async () => void opened.push((await shard.checkpoints()).length))
+    }
+    const first = launcher.running.get(0)!
+    await first.drain()
+    await first.close()
+    launcher.deathListeners.get(0)!(Object.assign(new Error('no heap'), { code: 'ERR_WORKER_OUT_OF_MEMORY' }))
+    await expect.poll(() => opened).toEqual([0, 0, 2])
+    await expect.poll(async () => readBack(await broker.connect(), 'flights', PARTITIONS)).toEqual(values)
   })
 
   it('applies a deletion that arrives while the partitions are between two shards', async () => {
