@@ -880,6 +880,7 @@ declare const apis: {
       readonly epochStartedAtMs?: number | undefined;
       readonly knownInEpoch?: number | undefined;
     }, true>;
+    shardPort: Field$1<number, number, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
