@@ -35,6 +35,7 @@ export class PartitionDirectories {
         const leaving = this.#options.map.pendingRemovalsOf(index)
         return (dirName) => leaving.has(dirName)
       })
+      this.#options.map.allDirectoriesRemoved(index)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#options.env.log.error(

@@ -25,7 +25,7 @@ export interface PartitionMoverOptions {
   readonly slots: readonly ShardSlot[]
   readonly map: ShardMap
   readonly checkpoints: CheckpointWriter
-  readonly directories: Pick<PartitionDirectories, 'checkpointsAfterCrash'>
+  readonly directories: Pick<PartitionDirectories, 'checkpointsAfterCrash' | 'setDeletedDirsAside'>
   /** Delays metadata updates until `work` has ended. */
   withMetadataPaused<T>(work: () => Promise<T>): Promise<T>
   /** Restarts a shard that may have done only part of a step. */
@@ -95,6 +95,8 @@ export class PartitionMover {
       // A shard that is blocked must not keep the dead one from restarting.
       const applied = slots.map((slot) => slot.whenMetadataApplied())
       if (!(await endsWithin(timers, STEP_TIMEOUT_MS, applied))) return
+      // A partition may have the name of a deleted one, whose directory only the dead shard knew of.
+      await directories.setDeletedDirsAside(dead)
       for (const { target, partitions } of map.pendingMovesFrom(dead.index)) {
         const slot = slots.find(({ index }) => index === target)
         if (slot?.isServing === true) await this.#adopt(slot, directories.checkpointsAfterCrash(partitions))

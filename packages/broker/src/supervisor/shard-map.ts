@@ -143,6 +143,11 @@ export class ShardMap {
     this.#pendingRemovals.delete(partitionName({ topic, partition }))
   }
 
+  /** Call when the directories that a dead shard had yet to remove have been renamed. */
+  allDirectoriesRemoved(shard: number): void {
+    for (const dirName of this.pendingRemovalsOf(shard)) this.#pendingRemovals.delete(dirName)
+  }
+
   /** Names of the directories that this shard has yet to remove. */
   pendingRemovalsOf(shard: number): ReadonlySet<string> {
     return new Set([...this.#pendingRemovals].flatMap(([dirName, at]) => (at === shard ? [dirName] : [])))

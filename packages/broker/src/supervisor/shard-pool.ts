@@ -215,8 +215,10 @@ export class ShardPool {
       // retries the restart after a pause.
       return this.#onDeath(slot, error as Error)
     }
-    await directories.setDeletedDirsAside(slot)
     await this.#options.beforeRestart(slot)
+    if (this.state !== 'running') return
+    // This must be the last wait, because the new shard knows nothing of topics that were deleted before its launch.
+    await directories.setDeletedDirsAside(slot)
     if (this.state !== 'running') return
     const points = directories.checkpointsAfterCrash()
     if (await this.#bringUp(slot, points, true)) env.log.info({ shard: slot.index }, 'the shard is back')

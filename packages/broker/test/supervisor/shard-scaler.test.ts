@@ -1,5 +1,5 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeId, ProducerEpoch, ProducerId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import type { ClientConnection } from '@millrace/net'
@@ -10,6 +10,7 @@ import type { ShardControl } from '../../src/shard/shard-control.ts'
 import { PARTITION_COLUMNS } from '../../src/shard/shard-metrics.ts'
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
 import type { ShardLauncher } from '../../src/supervisor/shard-launcher.ts'
+import { ShardScaler } from '../../src/supervisor/shard-scaler.ts'
 import { testConfig } from '../support/config.ts'
 import { NODE } from '../support/local-metadata.ts'
 import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
@@ -55,6 +56,13 @@ class Launcher extends InlineLauncher {
     this.running.set(shard.index, shard)
     this.onLaunch(shard)
     return shard
+  }
+
+  async runOutOfHeap(index: number): Promise<void> {
+    const shard = this.running.get(index)!
+    await shard.drain()
+    await shard.close()
+    this.deathListeners.get(index)!(Object.assign(new Error('no heap'), { code: 'ERR_WORKER_OUT_OF_MEMORY' }))
   }
 
   async partitionCounts(): Promise<number[]> {
@@ -168,12 +176,54 @@ describe('a broker that scales its shards', () => {
       const open = shard.open.bind(shard)
       shard.open = () => open().then(async () => void opened.push((await shard.checkpoints()).length))
     }
-    const first = launcher.running.get(0)!
-    await first.drain()
-    await first.close()
-    launcher.deathListeners.get(0)!(Object.assign(new Error('no heap'), { code: 'ERR_WORKER_OUT_OF_MEMORY' }))
+    await launcher.runOutOfHeap(0)
     await expect.poll(() => opened).toEqual([0, 0, 2])
     await expect.poll(async () => readBack(await broker.connect(), 'flights', PARTITIONS)).toEqual(values)
+  })
+
+  it.for(['open', 'adoptPartitions'] as const)(
+    "opens a topic that is recreated while a dead shard waits for another shard's %s",
+    async (step) => {
+      const { broker, launcher, client } = await start(new Launcher(), {
+        scaling: { upMs: 60_000, downMs: 60_000 },
+      })
+      for (let index = 0; index < PARTITIONS; index++)
+        await produceTo(client, 'flights', index, batchOf(['old']))
+      const beforeRestart = vi.spyOn(ShardScaler.prototype, 'beforeRestart')
+      onTestFinished(() => beforeRestart.mockRestore())
+      const recreated = Promise.withResolvers<void>()
+      launcher.onLaunch = (shard) => {
+        if (shard !== launcher.running.get(1)) return
+        const run = shard[step].bind(shard)
+        shard[step] = async (partitions?: never) => {
+          shard[step] = run as never
+          await expect.poll(() => beforeRestart).toHaveBeenCalled()
+          broker.metadata.deleteTopic('flights')
+          broker.metadata.createTopic('flights', PARTITIONS)
+          recreated.resolve()
+          return run(partitions!)
+        }
+      }
+      await launcher.runOutOfHeap(0)
+      await recreated.promise
+      await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
+      const again = await broker.connect()
+      for (let index = 0; index < PARTITIONS; index++)
+        await expect
+          .poll(() => produceTo(again, 'flights', index, batchOf(['new'])))
+          .toMatchObject({ baseOffset: 0 })
+    },
+  )
+
+  it('stops a shard that was dead when its topic was deleted', async () => {
+    const { broker, launcher } = await start()
+    launcher.memoryShare = 1
+    await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
+    await launcher.runOutOfHeap(2)
+    broker.metadata.deleteTopic('flights')
+    await expect.poll(() => launcher.partitionCounts()).toEqual([0, 0, 0])
+    launcher.memoryShare = 0
+    await expect.poll(() => launcher.partitionCounts()).toEqual([0])
   })
 
   it('applies a deletion that arrives while the partitions are between two shards', async () => {
