@@ -42,6 +42,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
   readonly #links = new Map<number, LeaderLink>()
   /** Each replica's route. The map is weak because `cancel` is not called for a replica that stops during a flush. */
   #routes = new WeakMap<FetchingReplica, Route>()
+  readonly #blockedLeaders = new Set<NodeId>()
   readonly #throttled: ThrottledFetches
   #image = MetadataImage.empty('')
 
@@ -146,6 +147,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       ...this.#options,
       leaderId,
       shardPort: port,
+      blockedLeaders: this.#blockedLeaders,
       brokerEndpoint: () => this.#image.brokers.get(leaderId)?.endpoints[0] ?? null,
       onResponse: (sent, response) => this.#onResponse(sent, response),
       onLostChanged: () => this.#options.onLostChanged(leaderId, this.lostAtMs(leaderId) !== null),

@@ -13,6 +13,8 @@ export interface ShardRouteOptions {
   readonly leaderId: NodeId
   /** The shard's own port; 0 for whichever shard accepts the connection. */
   readonly shardPort: number
+  /** The leaders whose shards' ports seem to be blocked. All routes share it, so that only the first waits for a timeout. */
+  readonly blockedLeaders: Set<NodeId>
   /** The leader's current address; null if it has none. */
   brokerEndpoint(): Endpoint | null
   dial(endpoint: Endpoint, signal: AbortSignal): Promise<ClientConnection>
@@ -22,13 +24,14 @@ const PROBE_INTERVAL_MS = 5000
 
 export class ShardRoute {
   readonly #options: ShardRouteOptions
-  #isForwarded = false
+  #isForwarded: boolean
   #probe: AbortController | null = null
   #nextProbeAtMs = -Infinity
   #failedProbes = 0
 
   constructor(options: ShardRouteOptions) {
     this.#options = options
+    this.#isForwarded = options.shardPort !== 0 && options.blockedLeaders.has(options.leaderId)
   }
 
   /** The address to connect to; null if the leader has none. */
@@ -65,6 +68,7 @@ export class ShardRoute {
         this.#probe = null
         this.#isForwarded = false
         this.#failedProbes = 0
+        this.#options.blockedLeaders.delete(this.#options.leaderId)
         reconnect()
       },
       (error: unknown) => signal.aborted || this.#onProbeFailed(error),
@@ -78,11 +82,12 @@ export class ShardRoute {
   }
 
   #onProbeFailed(error: unknown): void {
-    const { env, leaderId: leader, shardPort: port } = this.#options
+    const { env, leaderId: leader, shardPort: port, blockedLeaders } = this.#options
     this.#probe = null
     this.#nextProbeAtMs = env.clock.monoMs() + PROBE_INTERVAL_MS
     // A single failure may be the end of a network outage.
-    if (++this.#failedProbes !== 2) return
+    if (++this.#failedProbes !== 2 || blockedLeaders.has(leader)) return
+    blockedLeaders.add(leader)
     env.log.warn(
       { leader, port, error },
       "can't connect to a leader's shard, so replication uses the broker's port and more CPU: allow all TCP ports between brokers",

@@ -481,10 +481,13 @@ describe('a partition on another shard of the leader', () => {
     const rig = new FetcherRig()
     const first = rig.listen(9092)
     const follower = new TestFollower(0)
-    const redirect = async () => {
-      const fetchId = rig.fetch(follower)
+    const answered = new Set<typeof first.last>()
+    const redirect = async (replica = follower, shardPort = 9200) => {
+      const fetchId = rig.fetch(replica)
       await rig.world.settle()
-      first.last.answer({ fetchId, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, shardPort: 9200 })
+      answered.add(first.last)
+      const errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER
+      first.last.answer({ fetchId, partitionIndex: replica.index, errorCode, shardPort })
       await rig.world.advance(100)
     }
     const keepWaiting = async (polls: number) => {
@@ -498,11 +501,18 @@ describe('a partition on another shard of the leader', () => {
     await redirect()
     expect(rig.fetcher.unreachableLeaders()).toEqual([])
     await redirect()
-    const answered = new Set(first.asked.slice(0, 2))
     expect(first.last.body.shardPort).toBe(9200)
     expect(first.last.named).toEqual([[0, 2]])
     await keepWaiting(40)
     expect(follower.answers).toEqual([[1, null]])
+
+    // A firewall that drops packets would delay each further shard by the connect timeout.
+    const other = new TestFollower(1)
+    await redirect(other, 9300)
+    expect(first.last.body.shardPort).toBe(9300)
+    await keepWaiting(40)
+    expect(other.answers).toEqual([])
+    rig.fetcher.cancel(other)
     expect(rig.world.lines.filter(({ level }) => level === 'warn')).toMatchObject([
       { message: expect.stringContaining('allow all TCP ports'), fields: { leader: 1, port: 9200 } },
     ])
@@ -511,7 +521,7 @@ describe('a partition on another shard of the leader', () => {
     while (follower.answers.length < 2) await keepWaiting(1)
     await redirect()
     expect(second.last.body.shardPort).toBe(0)
-    expect(second.last.named).toEqual([[0, 3]])
+    expect(second.last.named).toEqual([[0, 4]])
   })
 
   it('is not followed in circles', async () => {
