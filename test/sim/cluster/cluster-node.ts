@@ -254,8 +254,11 @@ export class ClusterNode {
       // A failing or full disk can also make the cleanup after a failed start fail.
       const isOfDisk = error instanceof SuppressedError && error.error instanceof DiskError
       const cause: unknown = isOfDisk ? error.suppressed : error
-      if (!(cause instanceof StartupError)) throw error
-      this.#onExit(env, cause, life)
+      // A broker does not restart a shard that is killed during the broker's start. It exits with the thread's error.
+      const isShardKilled = cause instanceof Error && cause.message === 'the thread ended'
+      if (cause instanceof StartupError) this.#onExit(env, cause, life)
+      else if (isShardKilled) this.#exitSoon()
+      else throw error
     }
   }
 
@@ -265,6 +268,10 @@ export class ClusterNode {
     if (this.#mustRun && !wasTold && !this.#isForeseen(error.message)) {
       this.#options.checks.violate('starts', `node ${this.id} can't start: ${error.code}: ${error.message}`)
     }
+    this.#exitSoon()
+  }
+
+  #exitSoon(): void {
     this.#options.world.scheduler.schedule(0, EventKind.task, null, () => this.machine.kill())
   }
 

@@ -12,7 +12,7 @@ import type { BrokerPorts } from './broker-ports.ts'
 import type { StoppedShard } from './former-counters.ts'
 import type { PartitionDirectories } from './partition-directories.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
-import { ShardSlot, throwIfShardDied } from './shard-slot.ts'
+import { ShardDiedError, ShardSlot, throwIfShardDied } from './shard-slot.ts'
 
 export interface ShardPoolOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log' | 'host'>
@@ -42,9 +42,10 @@ export class ShardPool {
   readonly slots: readonly ShardSlot[]
   /** A shard that dies is started again only while this is `running`. */
   state: 'starting' | 'running' | 'stopping' = 'starting'
-  /** The error that killed a shard during startup. Saved because calls to a dead shard just return null. */
-  startFailure: Error | null = null
   readonly #options: ShardPoolOptions
+  /** The error that killed a shard during startup. Saved because calls to a dead shard just return null. */
+  #startFailure: Error | null = null
+  readonly #firstDeath = Promise.withResolvers<void>()
   #started: Promise<unknown> = Promise.resolve()
 
   constructor(options: ShardPoolOptions) {
@@ -61,6 +62,12 @@ export class ShardPool {
     const added = Array.from({ length: count }, (_, index) => this.#add(index))
     for (const slot of added) this.#launch(slot, points, false)
     await Promise.all(added.map((slot) => throwIfShardDied(slot.callQueued((shard) => shard.open()))))
+  }
+
+  /** What has made the broker's start fail. A shard's calls may fail before its thread has ended and reported why. */
+  async causeOf(error: unknown): Promise<unknown> {
+    if (error instanceof ShardDiedError) await this.#firstDeath.promise
+    return this.#startFailure ?? error
   }
 
   /** Launches the missing shards below `count`. The other shards accept no more connections on the broker's ports. */
@@ -175,7 +182,8 @@ export class ShardPool {
   #onDeath(slot: ShardSlot, reason: Error): void {
     const { env, config, ports, onEnded } = this.#options
     slot.detach()
-    if (this.state === 'starting') this.startFailure ??= reason
+    if (this.state === 'starting') this.#startFailure ??= reason
+    this.#firstDeath.resolve()
     if (this.state !== 'running' || !this.slots.includes(slot)) return
     onEnded(slot.index)
     if (!slot.hasServed && this.#options.isEmpty(slot.index)) return this.#giveUp(slot, reason)

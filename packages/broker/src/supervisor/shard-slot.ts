@@ -86,8 +86,12 @@ export class ShardSlot {
   }
 }
 
+export class ShardDiedError extends Error {
+  override readonly name = 'ShardDiedError'
+}
+
 export async function throwIfShardDied<T>(result: Promise<T | null>): Promise<T> {
   const value = await result
-  if (value === null) throw new Error('the shard died while it was starting')
+  if (value === null) throw new ShardDiedError('the shard died while it was starting')
   return value
 }

@@ -302,8 +302,9 @@ export class Supervisor {
       await this.#lifecycle.unfence()
       await this.#whenMetadataApplied()
     } catch (error) {
+      const cause = await this.#pool.causeOf(error)
       await this.#abandonStart(error)
-      throw this.#pool.startFailure ?? error
+      throw cause
     }
     this.#isStarted = true
     return this.#ports.endpoint
