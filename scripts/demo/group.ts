@@ -32,6 +32,8 @@ export async function shareInGroup(bootstrap: string, topic: string, records: nu
       owners.set(partition, index)
     }),
   )
+  let readyCount = 0
+  for (const member of members) member.once('message', () => readyCount++)
   try {
     const giveUpMs = performance.now() + PATIENCE_MS
     const until = async (isDone: () => boolean): Promise<void> => {
@@ -41,6 +43,8 @@ export async function shareInGroup(bootstrap: string, topic: string, records: nu
         await delay(5)
       }
     }
+    await until(() => readyCount === MEMBERS)
+    for (const member of members) member.send('join')
     await until(() => Math.min(...counts) > 0)
     members[0]!.kill('SIGKILL')
     killedMs = performance.now()
@@ -59,9 +63,9 @@ function startMember(
 ): ChildProcess {
   const program = fileURLToPath(new URL('member.ts', import.meta.url))
   const child = spawn(process.execPath, [program, bootstrap, 'demo', topic], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
   })
-  createInterface(child.stdout).on('line', (line) => {
+  createInterface(child.stdout!).on('line', (line) => {
     const [partition, offset] = line.split(' ')
     if (partition !== undefined && offset !== undefined) onProcessed(partition, offset)
   })
