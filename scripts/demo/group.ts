@@ -27,7 +27,7 @@ export async function shareInGroup(bootstrap: string, topic: string, records: nu
       counts[index]! += 1
       const place = `${partition} ${offset}`
       times.set(place, (times.get(place) ?? 0) + 1)
-      if (performance.now() > killedMs && takenOverMs === 0 && owners.get(partition) === 0)
+      if (index !== 0 && performance.now() > killedMs && takenOverMs === 0 && owners.get(partition) === 0)
         takenOverMs = performance.now() - killedMs
       owners.set(partition, index)
     }),
