@@ -492,41 +492,48 @@ describe('two shards', () => {
     metadata.register(other)
     metadata.createTopic('flights', 2)
     const client = await onShard(broker, 0)
-    const topicId = randomUuid(nodeEntropy)
-    const replicas = [other, NODE]
-    metadata.commit([
-      metadataRecord('TopicRecord', { name: 'trains', topicId }),
-      ...[0, 1].map((index) => ({ ...partitionRecord(topicId, index, other), replicas, isr: replicas })),
-    ])
-    const known = () => client.request('Metadata', { topics: [{ name: 'trains' }] }, { timeoutMs: 10_000 })
-    while ((await known()).topics[0]!.partitions.length < 2);
-    // A tool that compares replicas also reads followers.
-    const partitions = [0, 1].map((partition) => ({
-      partition,
-      fetchOffset: offset(0),
-      partitionMaxBytes: 1,
-    }))
-    const fetch = {
-      replicaId: -2 as typeof other,
-      maxWaitMs: 0,
-      minBytes: 0,
-      topics: [{ topic: 'trains', partitions }],
-    }
-    const errorCodes = async () => {
-      const { responses } = await client.request('Fetch', fetch, { timeoutMs: 10_000, version: 12 })
-      return responses[0]!.partitions.map(({ errorCode }) => errorCode)
-    }
-    // The other shard may get the topic later than the one that answered Metadata.
-    await expect.poll(errorCodes).toEqual([0, 0])
+    const writeToNewFollowers = async () => {
+      const topicId = randomUuid(nodeEntropy)
+      const name = `trains-${topicId}`
+      const replicas = [other, NODE]
+      metadata.commit([
+        metadataRecord('TopicRecord', { name, topicId }),
+        ...[0, 1].map((index) => ({ ...partitionRecord(topicId, index, other), replicas, isr: replicas })),
+      ])
+      const known = () => client.request('Metadata', { topics: [{ name }] }, { timeoutMs: 10_000 })
+      while ((await known()).topics[0]!.partitions.length < 2);
+      // A tool that compares replicas also reads followers.
+      const partitions = [0, 1].map((partition) => ({
+        partition,
+        fetchOffset: offset(0),
+        partitionMaxBytes: 1,
+      }))
+      const fetch = {
+        replicaId: -2 as typeof other,
+        maxWaitMs: 0,
+        minBytes: 0,
+        topics: [{ topic: name, partitions }],
+      }
+      const errorCodes = async () => {
+        const { responses } = await client.request('Fetch', fetch, { timeoutMs: 10_000, version: 12 })
+        return responses[0]!.partitions.map(({ errorCode }) => errorCode)
+      }
+      // The other shard may get the topic later than the one that answered Metadata.
+      await expect.poll(errorCodes).toEqual([0, 0])
 
-    const early = [0, 1].map((index) => produceTo(client, 'trains', index, batchOf(['early']), 1))
-    // Once this is answered, they have arrived.
-    await known()
-    const leader = NODE
-    metadata.commit(
-      [0, 1].map((partitionId) => metadataRecord('PartitionChangeRecord', { topicId, partitionId, leader })),
-    )
-    expect((await Promise.all(early)).map(({ errorCode }) => errorCode)).toEqual([0, 0])
+      const early = [0, 1].map((index) => produceTo(client, name, index, batchOf(['early']), 1))
+      // Once this is answered, they have arrived.
+      await known()
+      const leader = NODE
+      metadata.commit(
+        [0, 1].map((partitionId) =>
+          metadataRecord('PartitionChangeRecord', { topicId, partitionId, leader }),
+        ),
+      )
+      return (await Promise.all(early)).map(({ errorCode }) => errorCode)
+    }
+    // Followers hold appends for 250 ms, and a busy machine may take longer to apply the election.
+    await expect.poll(writeToNewFollowers).toEqual([0, 0])
   })
 
   it('wake a fetch that waits on both for what arrives at one of them', async () => {

@@ -45,7 +45,11 @@ afterAll(async () => {
 await transactionalTopic(bootstrap, 'paid')
 
 const cli = (line: string) => callCli([...wordsOf(line), '--bootstrap', bootstrap])
-const json = async (line: string) => JSON.parse((await cli(`${line} --output json`)).stdout)
+async function json(line: string) {
+  const { stdout, stderr } = await cli(`${line} --output json`)
+  expect(stdout, stderr).not.toBe('')
+  return JSON.parse(stdout)
+}
 
 test('a hanging transaction is listed, and gets a marker only when the user insists', async () => {
   const producer = `--producer ${HANGING_PRODUCER}`
