@@ -82,6 +82,8 @@ export class BrokerPorts {
     const clientPorts = this.#clientPorts
     const ownPort = this.#config.shards > 1
     const reusePort = this.#sharesPort
+    // The shard's first connection may ask for Metadata, which names the ports.
+    void this.#announceTo([slot])
     const ports = await throwIfShardDied(
       slot.callQueued((shard) => shard.listen({ brokerPort, clientPorts, ownPort, reusePort, isFirst })),
     )
@@ -91,13 +93,17 @@ export class BrokerPorts {
     if (ports.brokerPort !== null) this.#endpoint = { host, port: ports.brokerPort }
   }
 
-  async announce(): Promise<void> {
+  announce(): Promise<void> {
+    return this.#announceTo(this.#slots)
+  }
+
+  async #announceTo(recipients: readonly ShardSlot[]): Promise<void> {
     const slots = this.#slots
     const shardPorts = Array.from({ length: slots.length > 1 ? slots.at(-1)!.index + 1 : 0 }, () => 0)
     if (slots.length > 1) for (const { index, ownPort } of slots) shardPorts[index] = ownPort
     const shardCount = slots.filter(({ isRetiring }) => !isRetiring).length
     const ports = { brokerPort: this.#endpoint.port, clientPorts: this.#clientPorts, shardPorts, shardCount }
-    await Promise.all(this.#slots.map((slot) => slot.callQueued((shard) => shard.announce(ports))))
+    await Promise.all(recipients.map((slot) => slot.callQueued((shard) => shard.announce(ports))))
   }
 }
 

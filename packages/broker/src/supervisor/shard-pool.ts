@@ -26,7 +26,7 @@ export interface ShardPoolOptions {
   readonly directories: PartitionDirectories
   startOptions(): Omit<ShardStartOptions, 'shard' | 'startingPoints' | 'isRestart'>
   /** Tells a shard that has started late what the others were told before. */
-  catchUp(slot: ShardSlot): Promise<void>
+  catchUp(slot: ShardSlot): void
   onEnded(shard: number): void
   onOutOfMemory(): void
   /** The dead shard's logs may now be opened by others. */
@@ -153,10 +153,11 @@ export class ShardPool {
     let shard: LaunchedShard | undefined
     try {
       shard = this.#launch(slot, points, isRestart)
+      // Other shards forward requests for a partition as soon as it is open.
+      catchUp(slot)
       slot.isOpening = true
       await throwIfShardDied(slot.callQueued((launched) => launched.open()))
       slot.isOpening = false
-      await catchUp(slot)
       if (this.state !== 'running' || slot.shard !== shard) return false
       await ports.listenOnShard(slot)
       await this.#updateAccepting(slot)

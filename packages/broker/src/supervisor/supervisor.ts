@@ -412,10 +412,11 @@ export class Supervisor {
     }
   }
 
-  async #catchUp(slot: ShardSlot): Promise<void> {
-    await slot.callQueued((shard) => shard.setLeaseEnd(this.#leaseEndMs))
-    await slot.callQueued((shard) => shard.setSessionState(this.#sessionState))
-    this.#publishDiskState()
+  /** Bypasses the queue, so that `open` follows at once. Until then, the shard would reject forwarded requests for lack of metadata. */
+  #catchUp(slot: ShardSlot): void {
+    void slot.callUnqueued((shard) => shard.setLeaseEnd(this.#leaseEndMs))
+    void slot.callUnqueued((shard) => shard.setSessionState(this.#sessionState))
+    void slot.callUnqueued((shard) => shard.setDiskFull(this.#options.space?.isFull ?? false))
   }
 
   async #withMetadataPaused<T>(work: () => Promise<T>): Promise<T> {

@@ -3,7 +3,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeId, ProducerEpoch, ProducerId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import type { ClientConnection } from '@millrace/net'
-import { ErrorCode, metadataRecord } from '@millrace/protocol'
+import { ErrorCode, metadataRecord, type ResponseOf } from '@millrace/protocol'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import type { BrokerConfig } from '../../src/config.ts'
 import type { ShardControl } from '../../src/shard/shard-control.ts'
@@ -13,7 +14,7 @@ import type { ShardLauncher } from '../../src/supervisor/shard-launcher.ts'
 import { ShardScaler } from '../../src/supervisor/shard-scaler.ts'
 import { testConfig } from '../support/config.ts'
 import { NODE } from '../support/local-metadata.ts'
-import { fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
+import { connectTo, fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
 
 const PARTITIONS = 6
 const SCALING: Partial<BrokerConfig> = {
@@ -96,6 +97,23 @@ function keepWriting(client: ClientConnection, acks: number): () => Promise<stri
     expect((await all).filter(({ status }) => status === 'rejected')).toEqual([])
     return written
   }
+}
+
+function describeFlights(client: ClientConnection): Promise<ResponseOf<'Metadata'>> {
+  const request = { topics: [{ name: 'flights' }], allowAutoTopicCreation: false }
+  return client.request('Metadata', request, { timeoutMs: WAIT_MS })
+}
+
+function shardPortsIn({ topics }: ResponseOf<'Metadata'>): number[] {
+  return topics[0]!.partitions.map(({ shardPort }) => shardPort)
+}
+
+/** Waits until the moves have ended. A shard has its new partitions a moment before Metadata says so. */
+async function threeShardPorts(broker: RunningBroker): Promise<number[]> {
+  const client = await broker.connect()
+  const ports = async () => [...new Set(shardPortsIn(await describeFlights(client)))].filter(Boolean)
+  await expect.poll(ports).toHaveLength(3)
+  return ports().finally(() => client.close())
 }
 
 describe('a broker that scales its shards', () => {
@@ -215,6 +233,46 @@ describe('a broker that scales its shards', () => {
     },
   )
 
+  it("names the broker's ports from a shard's first connection on, whether it is first, added or restarted", async () => {
+    const launcher = new Launcher()
+    const responses: ResponseOf<'Metadata'>[] = []
+    launcher.onLaunch = (shard) => {
+      const listen = shard.listen.bind(shard)
+      shard.listen = async (options) => {
+        const ports = await listen(options)
+        const client = await connectTo({ host: '127.0.0.1', port: ports.ownPort! })
+        responses.push(await describeFlights(client))
+        client.close()
+        return ports
+      }
+    }
+    const { broker } = await start(launcher)
+    launcher.memoryShare = 1
+    const [first, second] = await threeShardPorts(broker)
+    await launcher.runOutOfHeap(2)
+    await expect.poll(() => responses).toHaveLength(4)
+    expect(responses.map(({ brokers }) => brokers[0]!.port)).toEqual(Array(4).fill(broker.endpoint.port))
+    expect(shardPortsIn(responses[3]!).slice(0, 2)).toEqual([first, second])
+  })
+
+  it('tells a restarted shard of the session and the disk before other shards can forward requests to it', async () => {
+    const { broker, launcher } = await start()
+    launcher.memoryShare = 1
+    await threeShardPorts(broker)
+    const untold = Promise.withResolvers<string[]>()
+    launcher.onLaunch = (shard) => {
+      const calls = ['setLeaseEnd', 'setSessionState', 'setDiskFull'] as const
+      const spies = calls.map((call) => vi.spyOn(shard, call))
+      const open = shard.open.bind(shard)
+      shard.open = () => {
+        untold.resolve(calls.filter((_, at) => spies[at]!.mock.calls.length === 0))
+        return open()
+      }
+    }
+    await launcher.runOutOfHeap(2)
+    expect(await untold.promise).toEqual([])
+  })
+
   it('stops a shard that was dead when its topic was deleted', async () => {
     const { broker, launcher } = await start()
     launcher.memoryShare = 1
@@ -266,18 +324,8 @@ describe('a broker that scales its shards', () => {
   it('keeps an unused shard until its last connection closes, and gives it no new ones', async () => {
     const { broker, launcher, client } = await start()
     launcher.memoryShare = 1
-    await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
-    const native = await broker.connect()
-    const { topics } = await native.request(
-      'Metadata',
-      { topics: [{ name: 'flights' }] },
-      { timeoutMs: 60_000 },
-    )
-    native.close()
-    const direct = await broker.connect('native', {
-      ...broker.endpoint,
-      port: topics[0]!.partitions[2]!.shardPort,
-    })
+    const ports = await threeShardPorts(broker)
+    const direct = await broker.connect('native', { ...broker.endpoint, port: ports[2]! })
     launcher.memoryShare = 0
     await expect.poll(() => [...launcher.running.keys()]).toEqual([0, 2])
     for (let count = 0; count < 10; count++) await broker.connect()

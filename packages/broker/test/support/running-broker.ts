@@ -112,13 +112,7 @@ export class RunningBroker {
   /** Waits for the shards to apply the metadata, so that a first request finds the topics that a test has made. */
   async connect(wire: WireName = 'native', endpoint = this.endpoint): Promise<ClientConnection> {
     await this.metadata.applied
-    const client = await connect({
-      env: nodeClientEnv(),
-      endpoint,
-      clientId: 'test',
-      wire,
-      connectTimeoutMs: TIMEOUT_MS,
-    })
+    const client = await connectTo(endpoint, wire)
     this.#clients.push(client)
     return client
   }
@@ -149,6 +143,10 @@ export class RunningBroker {
     await this.stop()
     rmSync(this.path, { recursive: true })
   }
+}
+
+export function connectTo(endpoint: Endpoint, wire: WireName = 'native'): Promise<ClientConnection> {
+  return connect({ env: nodeClientEnv(), endpoint, clientId: 'test', wire, connectTimeoutMs: TIMEOUT_MS })
 }
 
 export type Produced = ResponseOf<'Produce'>['responses'][number]['partitionResponses'][number]
