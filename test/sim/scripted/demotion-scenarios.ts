@@ -1,6 +1,8 @@
-/** A broker sends heartbeats, but its disk hangs or is slow, or its followers can't reach it. */
+/** A broker sends heartbeats, but its disk hangs or is slow, a shard hangs, or its followers can't reach it. */
 import { assert, nodeId } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
+import { stub } from '@millrace/sim'
+import { Shard } from '../../../packages/broker/src/shard/shard.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { GrayFault } from '../fault/gray-fault.ts'
@@ -92,6 +94,44 @@ function faultyLeader(
       load.requireStable()
       assert(shape?.isCombined === true || faulty.view!.health().demotedFor > 0, 'the demotion ended early')
       heal()
+      load.requireReturnOf(faulty)
+    },
+  }
+}
+
+const MOVE_STEPS = ['holdRequests', 'settleMove', 'releasePartitions', 'adoptPartitions'] as const
+type MoveStep = (typeof MOVE_STEPS)[number]
+
+/** Runs until one of the broker's shards begins this step, and pauses that thread. @returns a function that resumes it */
+function hangIn(step: MoveStep, { world }: SimCluster, { machine }: ClusterNode): () => void {
+  const run = Shard.prototype[step]
+  let hung: (typeof machine.threads)[number] | undefined
+  const unstub = stub(Shard.prototype, step, function (this: Shard, argument: never) {
+    hung ??= machine.threads.find(({ incarnation }) => incarnation === world.scheduler.owner)
+    hung?.pause()
+    return run.call(this, argument)
+  })
+  try {
+    world.runUntil(() => hung !== undefined, CHANGE_MS, step)
+  } finally {
+    unstub()
+  }
+  return () => hung!.resume()
+}
+
+function hungMove(step: MoveStep): ScriptedScenario {
+  return {
+    id: `demoted-shard-hangs-in-${step}`,
+    title: `writes resume if a shard hangs while partitions move (${step}), and nothing is lost`,
+    shape: { ...SHAPE, shards: [-3] },
+    script(cluster) {
+      const faulty = cluster.node(1)
+      const load = new Workload(cluster, faulty)
+      for (const name of ['second', 'third']) load.create(name, cluster.brokers, 2)
+      const resume = hangIn(step, cluster, faulty)
+      cluster.world.runUntil(() => leaderOf(cluster) !== faulty, RESUME_MS, 'the demotion')
+      requireWrites(cluster, RESUME_MS, load.write)
+      resume()
       load.requireReturnOf(faulty)
     },
   }
@@ -231,6 +271,7 @@ export const demotionScenarios: readonly ScriptedScenario[] = [
     shape: COMBINED,
     victim: (cluster) => requireActive(cluster, CHANGE_MS),
   }),
+  ...MOVE_STEPS.map(hungMove),
   slowFollower,
   neededInSync,
   equallySlow,
