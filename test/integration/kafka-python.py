@@ -13,6 +13,16 @@ records = 500
 result = {}
 # By default a client fails if the broker does not reveal its version within two seconds.
 connection = {"bootstrap_servers": bootstrap, "api_version_auto_timeout_ms": 60000}
+partition = TopicPartition(topic, 0)
+
+
+def wait_for_end_offset(offset):
+    consumer = KafkaConsumer(**connection)
+    deadline = time.monotonic() + 60
+    while consumer.end_offsets([partition])[partition] < offset:
+        assert time.monotonic() < deadline, "the log does not reach offset %d" % offset
+    consumer.close()
+
 
 for acks in (0, 1, "all"):
     producer = KafkaProducer(acks=acks, linger_ms=5, **connection)
@@ -22,8 +32,9 @@ for acks in (0, 1, "all"):
     if acks != 0:
         result["last offset acks=%s" % acks] = future.get(60).offset
     producer.close()
-
-partition = TopicPartition(topic, 0)
+    if acks == 0:
+        # The next producer may connect to another shard, and overtake records that the broker has not read yet.
+        wait_for_end_offset(records)
 
 
 def read_from(start, count):
