@@ -5,7 +5,6 @@ import {
   existsSync,
   mkdtempSync,
   openSync,
-  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -18,6 +17,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { threadsOf } from '../../../test/rig/system.ts'
 import { WAIT_MS } from '../../../test/rig/time-limits.ts'
 import { callCli, runCli } from './run-cli.ts'
 import { installedMain } from '../../../test/rig/installed-main.ts'
@@ -69,9 +69,8 @@ describe('millrace broker', () => {
   test.runIf(process.platform === 'linux' && parseInt(process.versions.node) >= 24)(
     "sizes libuv's thread pool for its shards",
     async () => {
-      const tasks = `/proc/${(await startBroker('--shards', '2')).child.pid}/task`
-      const names = readdirSync(tasks).map((id) => readFileSync(`${tasks}/${id}/comm`, 'utf8').trim())
-      expect(names.filter((name) => name === 'libuv-worker')).toHaveLength(7)
+      const threads = threadsOf((await startBroker('--shards', '2')).child.pid!)
+      expect(threads.filter(({ name }) => name === 'libuv-worker')).toHaveLength(7)
     },
   )
 

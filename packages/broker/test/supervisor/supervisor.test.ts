@@ -196,7 +196,7 @@ describe('a clean stop', () => {
         topics: [{ name: 'late', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
         timeoutMs: 1,
       },
-      { timeoutMs: 10_000 },
+      { timeoutMs: WAIT_MS },
     )
     while (broker.metadata.requests.length === 0) await new Promise(setImmediate)
     const stopped = running.pop()!.discard()
@@ -422,7 +422,7 @@ describe('a topic request', () => {
           topics: [{ name, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }],
           timeoutMs: 1,
         },
-        { timeoutMs: 10_000 },
+        { timeoutMs: WAIT_MS },
       )
       expect(topics[0]!.errorCode).toBe(0)
       const produced = await Promise.all(
@@ -439,7 +439,7 @@ describe('two shards', () => {
     broker.metadata.createTopic('flights', 2)
     const { topics } = await (
       await broker.connect()
-    ).request('Metadata', { topics: [{ name: 'flights' }] }, { timeoutMs: 10_000 })
+    ).request('Metadata', { topics: [{ name: 'flights' }] }, { timeoutMs: WAIT_MS })
     const ports = topics[0]!.partitions.map(({ shardPort }) => shardPort)
     expect(new Set(ports).size).toBe(2)
     expect(ports).not.toContain(0)
@@ -477,7 +477,7 @@ describe('two shards', () => {
     )
     const client = await broker.connect()
     const ask = async () =>
-      (await client.request('Metadata', { topics: [{ name: 'flights' }] }, { timeoutMs: 10_000 })).topics[0]!
+      (await client.request('Metadata', { topics: [{ name: 'flights' }] }, { timeoutMs: WAIT_MS })).topics[0]!
         .partitions
     let partitions = await ask()
     while (partitions.length < 2 || partitions.some(({ leaderId }) => leaderId !== other))
@@ -500,7 +500,7 @@ describe('two shards', () => {
         metadataRecord('TopicRecord', { name, topicId }),
         ...[0, 1].map((index) => ({ ...partitionRecord(topicId, index, other), replicas, isr: replicas })),
       ])
-      const known = () => client.request('Metadata', { topics: [{ name }] }, { timeoutMs: 10_000 })
+      const known = () => client.request('Metadata', { topics: [{ name }] }, { timeoutMs: WAIT_MS })
       while ((await known()).topics[0]!.partitions.length < 2);
       // A tool that compares replicas also reads followers.
       const partitions = [0, 1].map((partition) => ({
@@ -515,7 +515,7 @@ describe('two shards', () => {
         topics: [{ topic: name, partitions }],
       }
       const errorCodes = async () => {
-        const { responses } = await client.request('Fetch', fetch, { timeoutMs: 10_000, version: 12 })
+        const { responses } = await client.request('Fetch', fetch, { timeoutMs: WAIT_MS, version: 12 })
         return responses[0]!.partitions.map(({ errorCode }) => errorCode)
       }
       // The other shard may get the topic later than the one that answered Metadata.
@@ -580,7 +580,7 @@ describe('a shard that dies', () => {
     await produceTo(client, 'flights', 1, batchOf(['kept']))
     const waiting = fetchFrom(client, 'flights', [0, 1], { maxWaitMs: 30_000 })
     // Once this is answered, the slice of the fetch waits on the other shard.
-    await client.request('Metadata', { topics: [] }, { timeoutMs: 10_000 })
+    await client.request('Metadata', { topics: [] }, { timeoutMs: WAIT_MS })
     await threads[1]!.terminate()
     const [own, other] = await waiting
     expect(own!.errorCode).toBe(0)
@@ -675,7 +675,7 @@ async function onShard(broker: RunningBroker, partition: number) {
   const { topics } = await finder.request(
     'Metadata',
     { topics: [{ name: 'flights' }] },
-    { timeoutMs: 10_000 },
+    { timeoutMs: WAIT_MS },
   )
   const port = topics[0]!.partitions.find(({ partitionIndex }) => partitionIndex === partition)!.shardPort
   return broker.connect('native', { host: '127.0.0.1', port })
