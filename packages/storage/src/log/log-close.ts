@@ -1,6 +1,7 @@
 /** A log's clean close: saves its indexes and producers, makes everything durable, and closes the files. */
 import type { DiskError } from '@millrace/base'
 import { type DiskCallback, catchDiskError, runDiskStep } from '../files/disk-step.ts'
+import { isOutOfSpace } from '../files/out-of-space.ts'
 import type { LogComponents } from './log-components.ts'
 import { closeSegments } from '../segment/segment.ts'
 
@@ -18,13 +19,15 @@ export function closeLogFiles(parts: LogComponents, done: DiskCallback): void {
   }
   const { active } = segments
   // Write the indexes before the flush, which makes the names of new index files durable.
-  if (log.failure === null) flusher.runOrFailLog(() => active.finalizeIndexes())
+  const writeError = log.failure === null ? catchDiskError(() => active.finalizeIndexes()) : null
+  // A lack of space or descriptors only makes the close unclean: the next opening rebuilds the indexes.
+  if (writeError !== null && !isOutOfSpace(writeError)) flusher.fail(writeError)
   if (parts.isHealthy()) {
     flusher.runOrFailLog(() => producers.takeSnapshot(active.endOffset, segments.all))
   }
   flusher.markDirectoryDirty(options.directory)
   flusher.requestFinalFlush((error) => {
-    if (error !== null) return finish(error)
+    if (error !== null || writeError !== null) return finish(error ?? writeError)
     runDiskStep(finish, () => {
       active.offsetIndex.file.sync((indexError) => {
         if (indexError !== null) return onIndexSynced(indexError)

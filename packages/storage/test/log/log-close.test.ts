@@ -55,3 +55,19 @@ test.each(['.index', 'leader-epoch-checkpoint', 'partition.metadata'])(
 test('a log is not at rest after a crash', () => {
   expect(openLog(closedDisk(), { recoveryPoint: offset(8) }).closeIfUnmodified()).toBe(false)
 })
+
+test.each([
+  { operation: 'open', code: 'EMFILE', failure: undefined },
+  { operation: 'pwritev', code: 'ENOSPC', failure: undefined },
+  { operation: 'pwritev', code: 'EIO', failure: 'EIO' },
+])('$code on an index makes a close unclean, and only an I/O error fails the log', async (fault) => {
+  const disk = simDisk()
+  const log = openLog(disk)
+  write(log)
+  disk.injectFault({ ...fault, path: /\.timeindex$/ })
+  const closed = new Promise((resolve) => log.close(resolve))
+  disk.settle()
+  expect(await closed).toMatchObject({ code: fault.code })
+  expect(log.failure?.code).toBe(fault.failure)
+  expect(readAll(openLog(disk))).toHaveLength(1)
+})
