@@ -7,7 +7,7 @@
  */
 import { DiskError } from '@millrace/base'
 import type { Disk } from '@millrace/base'
-import { isOutOfSpace } from '../files/out-of-space.ts'
+import { isOutOfDescriptors, isOutOfSpace } from '../files/out-of-space.ts'
 import type { RecentWrites } from '../segment/recent-writes.ts'
 import type { Segment } from '../segment/segment.ts'
 
@@ -87,6 +87,8 @@ export class StagedBatches {
       this.#disk.truncate(segment.file, position)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
+      // Nothing was written, because a file keeps its descriptor between two consecutive calls.
+      if (isOutOfDescriptors(cause) && isOutOfDescriptors(error)) return
       throw new DirtyTailError(cause.code, segment.logPath, `write, then (${error.code}) truncate`)
     }
   }

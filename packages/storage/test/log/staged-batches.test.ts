@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { StagedBatches } from '../../src/log/staged-batches.ts'
+import { baseOffsets, openLog, readAll, simDisk, write } from '../rig.ts'
 
 it('writes more batches than a function call takes arguments, in order, through short writes', () => {
   const expected = Buffer.from(Array.from({ length: 600_000 }, (_, i) => i % 251))
@@ -9,4 +10,15 @@ it('writes more batches than a function call takes arguments, in order, through 
   for (let at = 0; at < expected.length; at += 3) staged.add(expected.subarray(at, at + 3))
   staged.write({ file: 1, writtenBytes: 0, onWritten() {} })
   expect(file.equals(expected)).toBe(true)
+})
+
+it('rejects a write that gets no descriptor, and accepts the next', () => {
+  const disk = simDisk()
+  const log = openLog(disk)
+  write(log)
+  for (const operation of ['pwritev', 'truncate']) disk.injectFault({ operation, code: 'EMFILE' })
+  expect(() => write(log)).toThrow('EMFILE')
+  expect(log.failure).toBeNull()
+  write(log)
+  expect(baseOffsets(readAll(log))).toEqual([0, 1])
 })
