@@ -175,7 +175,7 @@ export class DescriptorCache {
       if (!isOutOfDescriptors(error) || this.#evictionQueue.size === 0) throw error
       // The rest of the process needs more descriptors than the budget assumed.
       this.#max = Math.max(DESCRIPTORS_MIN, this.#evictionQueue.size >> 1)
-      this.#evict(this.#evictionQueue.size - this.#max + 1)
+      this.#evict(Math.max(1, this.#evictionQueue.size - this.#max + 1))
       return open()
     }
   }

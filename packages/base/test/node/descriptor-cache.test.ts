@@ -101,3 +101,11 @@ test('files that were closed do not stay in memory', () => {
   // The stack may still hold the last round.
   expect(queryObjects(OpenFile, { format: 'count' }) - before).toBeLessThan(MAX)
 })
+
+test('a thread with few open files also frees a descriptor when the system has none left', () => {
+  for (const name of ['a', 'b', 'c']) descriptors.open(`${root}/${name}`, CREATE)
+  const open = (): void => {
+    if (descriptors.openCount === 3) throw Object.assign(new Error('EMFILE'), { code: 'EMFILE' })
+  }
+  expect(() => descriptors.retryAfterEviction(open)).not.toThrow()
+})
