@@ -4,7 +4,13 @@
  *
  * Owns: the pools. Must not know: what a job does.
  */
-import { type Job, type JobRunner, disableReportDnsLookups, type Logger } from '@millrace/base'
+import {
+  type Job,
+  type JobRunner,
+  disableReportDnsLookups,
+  loadNativeModule,
+  type Logger,
+} from '@millrace/base'
 import { platform } from '@millrace/base/node/platform'
 import type { Piscina } from 'piscina'
 
@@ -73,8 +79,7 @@ export class PooledJobs implements JobRunner {
     // Loading Piscina generates a `process.report`, in this thread and in its workers. Stop those reports from using the network
     // (see `loadNativeModule` in `@millrace/base`).
     disableReportDnsLookups()
-    // Imported lazily: most brokers never have to validate a large compressed batch.
-    const { Piscina } = await import('piscina')
+    const { Piscina } = await loadPiscina()
     const pool = new Piscina({
       minThreads: 0,
       maxThreads: this.#options.threads[name],
@@ -91,6 +96,16 @@ export class PooledJobs implements JobRunner {
       if (pool.threads.length === 0) void pool.destroy()
     })
     return pool
+  }
+}
+
+/** Piscina is loaded lazily, because most brokers never have to validate a large compressed batch. */
+async function loadPiscina(): Promise<{ Piscina: typeof Piscina }> {
+  try {
+    return await import('piscina')
+  } catch {
+    // Node remembers a failed import, even if it only lacked a file descriptor. `require` tries again, and throws if it fails too.
+    return loadNativeModule('piscina', import.meta.url) as { Piscina: typeof Piscina }
   }
 }
 

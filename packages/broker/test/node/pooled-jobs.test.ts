@@ -1,9 +1,11 @@
+import { execFileSync } from 'node:child_process'
 import { getPriority } from 'node:os'
 import { afterEach, describe, expect, it } from 'vitest'
 import { silentLog } from '@millrace/base/node'
 import { batchValidation, CompressionType } from '@millrace/record'
 import { PooledJobs } from '../../src/node/pooled-jobs.ts'
 import { asPlatform } from '../../../../test/rig/as-platform.ts'
+import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 
 const LIMITS = { maxBatchBytes: 1 << 20, maxDecompressedBytes: 1 << 24, requireKey: false }
@@ -61,6 +63,12 @@ describe('PooledJobs', () => {
     await expect(jobs.run(batchValidation, { batch: sound, limits: LIMITS })).rejects.toThrow()
     threads.codec = 1
     expect(await jobs.run(batchValidation, { batch: sound, limits: LIMITS })).toBeNull()
+  })
+
+  it('runs the next job if Piscina could not be loaded for lack of descriptors', () => {
+    const program = `${import.meta.dirname}/job-without-descriptors.ts`
+    const output = execFileSync(process.execPath, [...FROM_SOURCES, program])
+    expect(String(output)).toBe('rejected fulfilled\n')
   })
 
   it('rejects a job if its thread fails to start, and runs the next one', async () => {
