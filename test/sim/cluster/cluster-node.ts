@@ -202,7 +202,6 @@ export class ClusterNode {
     this.#mustRun = false
     const life = this.#life
     this.#stoppedLife = life
-    const running = this.#running
     const isOver = (): boolean => this.#life !== life || !this.machine.isAlive
     const ended = (): void => {
       if (isOver()) return
@@ -221,8 +220,8 @@ export class ClusterNode {
           later()
         })
       // If the start completes despite the abort, close the node afterwards, as a real process does.
-      if (running === null) this.#onStarted = close
-      else close(running)
+      if (this.#running === null) this.#onStarted = close
+      else close(this.#running)
     })
     world.scheduler.schedule(STOP_MS_MAX, EventKind.task, null, () => {
       if (!isOver()) checks.violate('stops', `node ${this.id} has not stopped within ${STOP_MS_MAX} ms`)

@@ -17,6 +17,7 @@ export interface LoggedBatch {
 
 const HEADER_BYTES = 61
 const LENGTH_AT = 8
+const LAST_OFFSET_DELTA_AT = 23
 const OVERHEAD_BYTES = 12
 /**
  * Also matches the temporary name during a renewal, which the next start completes (`storage/src/recovery/renewal.ts`).
@@ -34,14 +35,21 @@ export function snapshotEndOf(name: string): number | null {
   return match === null ? null : Number(match[1])
 }
 
+/** Reads the header directly, because any field may be corrupt. */
+function isCovered(bytes: Buffer, at: number, snapshotEnd: number): boolean {
+  return Number(bytes.readBigUInt64BE(at)) + bytes.readUInt32BE(at + LAST_OFFSET_DELTA_AT) < snapshotEnd
+}
+
 /**
  * @param filePosition the position of `bytes` in the file
  * @param mustBeSound stop at a batch that a recovery would not keep
+ * @param snapshotEnd a recovery does not read the batches below this offset, so they may be corrupt
  */
 export function readBatches(
   bytes: Buffer,
   filePosition: number,
   mustBeSound: boolean,
+  snapshotEnd = -Infinity,
 ): { readonly batches: LoggedBatch[]; readonly end: number } {
   const batches: LoggedBatch[] = []
   const view = new RecordBatchView(bytes)
@@ -49,7 +57,8 @@ export function readBatches(
   while (at + HEADER_BYTES <= bytes.length) {
     const end = at + OVERHEAD_BYTES + bytes.readInt32BE(at + LENGTH_AT)
     if (end <= at + OVERHEAD_BYTES || end > bytes.length) break
-    if (mustBeSound && checkBatch(bytes, at, bytes.length) !== null) break
+    const isCorrupt = mustBeSound && checkBatch(bytes, at, bytes.length) !== null
+    if (isCorrupt && !isCovered(bytes, at, snapshotEnd)) break
     const { baseOffset, lastOffset, partitionLeaderEpoch: epoch, crc, isControl } = view.at(bytes, at)
     const position = filePosition + at
     batches.push({

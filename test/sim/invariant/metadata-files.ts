@@ -118,11 +118,11 @@ export class MetadataFiles {
       if (name === undefined || name.includes('/')) continue
       const state = newFile()
       state.isNamed = true
-      const content = disk.contentOf(path)
-      if (isSegment(name)) this.#take(state, content, true)
-      else if (name === VOTE_FILE) this.#durableVote = this.#vote = parseVote(content)
+      if (name === VOTE_FILE) this.#durableVote = this.#vote = parseVote(disk.contentOf(path))
       this.#files.set(name, state)
     }
+    for (const [name, state] of this.#files)
+      if (isSegment(name)) this.#take(state, disk.contentOf(`${this.folder}/${name}`), true)
     this.#reorder()
   }
 
@@ -220,7 +220,12 @@ export class MetadataFiles {
   /** Whole batches move from the tail into the file's list. */
   #take(file: FileState, bytes: Buffer, isOnDisk: boolean): LoggedBatch[] {
     const unread = file.tail.length === 0 ? bytes : Buffer.concat([file.tail, bytes])
-    const { batches, end } = readBatches(unread, file.tailPosition, isOnDisk)
+    const { batches, end } = readBatches(
+      unread,
+      file.tailPosition,
+      isOnDisk,
+      isOnDisk ? this.durableSnapshotEnd : 0,
+    )
     for (const batch of batches) {
       batch.file = file
       batch.change = isOnDisk ? 0 : file.changes
