@@ -126,6 +126,17 @@ export class LiveGroups {
     return group?.members.size === 0 ? undefined : group
   }
 
+  /** Whether a member has no connection, as after a load, or has yet to do its part in an incremental rebalance. */
+  get isAwaitingMember(): boolean {
+    const isAbsent = ({ connectionIds }: Session): boolean => connectionIds.length === 0
+    for (const { members } of this.#classicGroups.values())
+      for (const member of members.values()) if (isAbsent(member)) return true
+    for (const { members } of this.#consumerGroups.values())
+      for (const member of members.values())
+        if (isAbsent(member) || member.awaitedSinceMonoMs !== null) return true
+    return false
+  }
+
   // Groups of the consumer protocol
 
   /** The consumer-protocol groups that have members. */

@@ -32,6 +32,18 @@ describe('while the log is loaded', () => {
 })
 
 describe('a new leader', () => {
+  it('awaits each member until it has sent a heartbeat or expired', () => {
+    const driver = new GroupDriver()
+    const { memberIds, generationId } = stableGroup(driver, 2)
+    expect(driver.core.live!.isAwaitingMember).toBe(false)
+    driver.failOver()
+    driver.advance(29_000)
+    heartbeat(driver, memberIds[0]!, generationId)
+    expect(driver.core.live!.isAwaitingMember).toBe(true)
+    driver.advance(1000)
+    expect(driver.core.live!.isAwaitingMember).toBe(false)
+  })
+
   it('knows members, assignments and generations, and gives each a whole session', () => {
     const driver = new GroupDriver()
     const { memberIds, generationId } = stableGroup(driver, 2)

@@ -103,6 +103,19 @@ export const shardMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'move-restarts-timeouts',
+    trap: 0,
+    foundBy: 'scenario consumer-group-moving-coordinator',
+    title: 'A group coordinator moves while it waits for a member',
+    edits: [
+      {
+        file: 'packages/broker/src/coordinator/group-kind.ts',
+        find: 'live?.isAwaitingMember === true',
+        replace: 'false',
+      },
+    ],
+  },
+  {
     id: 'move-ends-epoch',
     trap: 0,
     foundBy: 'scenario shards-move-under-writes',

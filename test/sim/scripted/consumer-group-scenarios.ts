@@ -47,8 +47,9 @@ function watched(
 }
 
 /** The first member had all partitions, and has just been told to give half of them to the second. */
-function beginHandover(cluster: SimCluster) {
+function beginHandover(cluster: SimCluster, rebalanceTimeoutMs = REVOKE_MS) {
   const [first, second] = [new RawMember(cluster, 'first'), new RawMember(cluster, 'second')]
+  first.rebalanceTimeoutMs = rebalanceTimeoutMs
   first.awaitPartitions(PARTITIONS)
   const { assigned: all, memberEpoch: oldEpoch } = first
   first.awaitPartitions(PARTITIONS / 2, () => second.heartbeat())
@@ -86,16 +87,37 @@ const lostAnswer = watched(
   },
 )
 
+function keepRevokedPartitions(cluster: SimCluster, timeoutMs: number): void {
+  const { first, second, all } = beginHandover(cluster, timeoutMs)
+  const startMs = cluster.world.nowMs
+  while (second.partitions.length === 0 && cluster.world.nowMs < startMs + timeoutMs) {
+    cluster.world.runFor(200)
+    first.heartbeat(all)
+    second.heartbeat()
+  }
+  second.awaitPartitions(PARTITIONS, () => first.heartbeat(all))
+  const tookMs = cluster.world.nowMs - startMs
+  assert(tookMs >= timeoutMs && tookMs < timeoutMs + 1000, `the member was removed after ${tookMs} ms`)
+}
+
 const stubborn = watched(
   'stubborn-owner',
   'a member that keeps a revoked partition is removed after its rebalance timeout',
-  (cluster) => {
-    const { first, second, all } = beginHandover(cluster)
-    const startMs = cluster.world.nowMs
-    second.awaitPartitions(PARTITIONS, () => first.heartbeat(all))
-    assert(cluster.world.nowMs - startMs >= REVOKE_MS, 'the member was removed early')
-  },
+  (cluster) => keepRevokedPartitions(cluster, REVOKE_MS),
 )
+
+const stubbornUnderMoves: ScriptedScenario = {
+  ...watched('moving-coordinator', "moves between shards don't restart a rebalance timeout", (cluster) => {
+    keepRevokedPartitions(cluster, 60_000)
+    assert(cluster.moves > 0, 'no partition moved')
+  }),
+  // With this count, the group's partition does not belong on shard 0.
+  shape: {
+    ...stubborn.shape,
+    shards: [-4],
+    ownSettings: new Map([[1, { 'offsets.topic.num.partitions': 9 }]]),
+  },
+}
 
 const silent = watched(
   'silent-owner',
@@ -282,6 +304,7 @@ export const consumerGroupScenarios: readonly ScriptedScenario[] = [
   handover,
   lostAnswer,
   stubborn,
+  stubbornUnderMoves,
   silent,
   grown,
   reordered,

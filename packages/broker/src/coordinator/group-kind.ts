@@ -120,6 +120,7 @@ export function createGroupKind(
     }),
     completeCall: (call) => withTopicAccess(call, permissions),
     proofFor: (api) => (api === 'Heartbeat' || api === 'ConsumerGroupHeartbeat' ? 'min-isr' : 'followers'),
+    isAwaitingTimeout: ({ live }) => live?.isAwaitingMember === true,
     errorResponse: groupErrorResponse,
     mapCommitError: toCoordinatorError,
   }

@@ -29,6 +29,19 @@ function changeTopics(driver, topics) {
 }
 
 describe('a handover', () => {
+  it('awaits a member until it has let go, and each member again after a failover', () => {
+    const { driver, a, b } = handover()
+    expect(driver.core.live!.isAwaitingMember).toBe(true)
+    settle(a, b)
+    expect(driver.core.live!.isAwaitingMember).toBe(false)
+    driver.failOver()
+    for (const member of [a, b]) {
+      expect(driver.core.live!.isAwaitingMember).toBe(true)
+      member.beat()
+    }
+    expect(driver.core.live!.isAwaitingMember).toBe(false)
+  })
+
   it('repeats a lost assignment once on a new connection, even for a heartbeat without fields', () => {
     const { driver, a, b } = handover()
     const told = ({ memberId, epoch }: Member, connectionId: number) =>

@@ -59,6 +59,8 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   completeCall?(call: T['call']): T['call']
   /** How the coordinator must confirm its leadership to serve this API while it has no lease. Default: `followers`. */
   proofFor?(api: T['call']['request']['api']): LeadershipProof
+  /** Whether the coordinator waits for a timeout that would start again if another shard loaded it. Default: false. */
+  isAwaitingTimeout?(view: T['view']): boolean
   /** The response to a request that failed as a whole. */
   errorResponse(request: T['call']['request'], errorCode: ErrorCode): T['response']
   /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */

@@ -78,6 +78,8 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   get moveReadiness(): MoveReadiness {
+    // Otherwise frequent moves would keep a dead member in its group forever.
+    if (this.#core !== null && this.#kind.isAwaitingTimeout?.(this.#core) === true) return 'blocked'
     const [oldest] = this.#waiting.values()
     if (oldest === undefined) return 'ready'
     return this.#dependencies.clock.monoMs() - oldest.sinceMonoMs < LONG_WAIT_MS ? 'busy' : 'blocked'
