@@ -36,6 +36,8 @@ export class SimCluster {
   readonly bootstrap: string
   /** How often a broker has moved partitions between its shards. */
   moves = 0
+  /** When the last shard that has died is due to restart. */
+  shardRestartAtMs = 0
 
   constructor(world: World, { plans, bootstrap, loaded }: LoadedPlans) {
     this.world = world
@@ -48,6 +50,8 @@ export class SimCluster {
     this.bootstrap = bootstrap
     world.log.listeners.push(({ fields }) => {
       if ('moved' in fields && 'source' in fields && fields.moved !== 0) this.moves++
+      if ('restartInMs' in fields)
+        this.shardRestartAtMs = Math.max(this.shardRestartAtMs, world.nowMs + Number(fields.restartInMs))
     })
     this.nodes = plans.map(
       (plan, index) =>

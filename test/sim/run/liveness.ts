@@ -23,6 +23,7 @@ function restlessness(cluster: SimCluster, history: Pick<History, 'pending'>): s
   // What is not committed yet counts, too: the next decision builds on it.
   const image = active.quorum.latestImage
   if (history.pending.length > 0) return `pending: ${JSON.stringify(history.pending[0])}`
+  if (cluster.world.nowMs < cluster.shardRestartAtMs) return 'a shard waits for its restart'
   for (const node of cluster.nodes) {
     const broker = node.plan.isBroker ? image.brokers.get(nodeId(node.id)) : undefined
     if (!node.isUp) {
