@@ -55,6 +55,8 @@ interface LogCompactionOptions {
 
 /** Offsets of a segment are relative to its base, as int32. */
 const SEGMENT_OFFSETS_MAX = 0x7fffffff
+/** A swap holds three descriptors for each segment that it replaces, beyond the thread's budget. Later runs merge further. */
+const GROUP_SEGMENTS_MAX = 32
 
 export class LogCompaction {
   readonly #components: LogComponents
@@ -416,7 +418,8 @@ function groupSegmentsBySize(segments: readonly Segment[], { segmentBytes }: Log
     const group = groups.at(-1)
     const offsets = group === undefined ? 0 : segment.endOffset - group[0]!.baseOffset
     bytes += segment.sizeBytes
-    if (group !== undefined && bytes <= segmentBytes && offsets <= SEGMENT_OFFSETS_MAX) group.push(segment)
+    const fits = bytes <= segmentBytes && offsets <= SEGMENT_OFFSETS_MAX
+    if (group !== undefined && fits && group.length < GROUP_SEGMENTS_MAX) group.push(segment)
     else {
       groups.push([segment])
       bytes = segment.sizeBytes

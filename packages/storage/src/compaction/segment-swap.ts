@@ -14,8 +14,9 @@
  * Must not know: what is in the files. `LogCompaction` keeps other code from changing the log meanwhile.
  */
 import type { Disk, Offset } from '@millrace/base'
-import { awaitDiskStep } from '../files/disk-step.ts'
+import { awaitDiskStep, catchDiskError } from '../files/disk-step.ts'
 import { FileSuffix, INDEX_SUFFIXES, segmentFileName } from '../files/file-name.ts'
+import { isOutOfDescriptors } from '../files/out-of-space.ts'
 import { syncFailureCounter, syncDirectory } from '../flush/failed-sync.ts'
 import { AbandonedCleaningError } from './cleaning-error.ts'
 
@@ -26,7 +27,7 @@ export interface SegmentSwapOptions {
   readonly replaced: readonly Offset[]
   /** Called just before these files are unlinked. */
   onRemoved(paths: readonly string[]): void
-  /** Called once the new segment has its final name. */
+  /** Called once the new segment has its final name, and again if it throws for lack of descriptors. */
   onReplaced(): void
   /** Whether the log has been removed, in which case the swap must not touch any more files. */
   isAbandoned(): boolean
@@ -56,10 +57,13 @@ export async function swapSegments(options: SegmentSwapOptions): Promise<void> {
       options.onReplaced()
     },
   ]
-  for (const change of steps) {
+  for (let step = 0; step < steps.length;) {
     if (isAbandoned()) throw new AbandonedCleaningError(`${directory} is gone`)
     const syncFailuresBefore = syncFailureCounter(disk, directory)
-    change()
+    const error = catchDiskError(steps[step]!)
+    // A swap can't be undone, so a step that lacks a descriptor is repeated. The sync waits until one is free.
+    if (error === null) step++
+    else if (!isOutOfDescriptors(error)) throw error
     await awaitDiskStep((done) => syncDirectory(disk, directory, syncFailuresBefore, done))
   }
 }

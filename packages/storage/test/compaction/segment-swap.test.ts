@@ -2,7 +2,7 @@ import { type CrashMode, type SimDisk, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
 import { runs, stride } from '../../../../test/rig/volume.ts'
 import type { Log } from '../../src/index.ts'
-import { epoch, flush, offset, openLog, segmentFiles, simDisk } from '../rig.ts'
+import { epoch, flush, offset, openLog, segmentFiles, simDisk, write } from '../rig.ts'
 import { clean, keyedBatch, readRecordsOf, statesOf } from './cleaning-rig.ts'
 
 const MODES: readonly CrashMode[] = ['none', 'subset', 'random']
@@ -102,6 +102,35 @@ test('what is left of a compaction whose segments went meanwhile takes nothing w
     expect(after.corruption, `after ${changes} changes`).toBeNull()
     expect(statesOf(readRecordsOf(after)), `after ${changes} changes`).toEqual(states)
   }
+})
+
+test.each(['open', 'unlink'] as const)(
+  'a lack of descriptors at any %s leaves the log usable',
+  async (operation) => {
+    for (let after = 0; after < 40; after++) {
+      const { disk, log } = await smallSegments(1)
+      const states = statesOf(readRecordsOf(log))
+      disk.injectFault({ operation, code: 'EMFILE', after, times: 3 })
+      await clean(log, disk).catch((error) => expect(error.code).toBe('EMFILE'))
+      disk.clearFaults()
+      expect(log.failure, `after ${after} calls`).toBeNull()
+      expect(statesOf(readRecordsOf(log))).toEqual(states)
+      expect(segmentFiles(disk, '.swap')).toEqual([])
+      disk.crash({ mode: 'subset' })
+      expect(statesOf(readRecordsOf(reopened(disk, log)))).toEqual(states)
+    }
+  },
+)
+
+test('a swap replaces at most 32 segments, because it keeps all their files open', async () => {
+  const disk = simDisk()
+  const log = openLog(disk, { config: { ...CONFIG, segmentBytes: 1 } })
+  for (let index = 0; index <= 3 * 32; index++) write(log, keyedBatch([{ key: `k${index}`, value: 'v' }]))
+  flush(log, disk)
+  log.updateConfig({ ...log.config, segmentBytes: 2 ** 30 })
+  await clean(log, disk)
+  expect(segmentFiles(disk)).toHaveLength(4)
+  expect(readRecordsOf(log)).toHaveLength(3 * 32 + 1)
 })
 
 test('readers find their records while segments change places', async () => {
