@@ -126,11 +126,14 @@ export class LiveGroups {
     return group?.members.size === 0 ? undefined : group
   }
 
-  /** Whether a member has no connection, as after a load, or has yet to do its part in an incremental rebalance. */
+  /** Whether a member has no connection, as after a load, or has yet to do its part in a rebalance. */
   get isAwaitingMember(): boolean {
     const isAbsent = ({ connectionIds }: Session): boolean => connectionIds.length === 0
-    for (const { members } of this.#classicGroups.values())
+    for (const { members, state } of this.#classicGroups.values()) {
+      // Until the rebalance ends, the log still lists the members that were removed, and a load would bring them back.
+      if (state === 'PreparingRebalance' || state === 'CompletingRebalance') return true
       for (const member of members.values()) if (isAbsent(member)) return true
+    }
     for (const { members } of this.#consumerGroups.values())
       for (const member of members.values())
         if (isAbsent(member) || member.awaitedSinceMonoMs !== null) return true

@@ -32,7 +32,7 @@ describe('while the log is loaded', () => {
 })
 
 describe('a new leader', () => {
-  it('awaits each member until it has sent a heartbeat or expired', () => {
+  it('awaits each member until it has sent a heartbeat, or its removal is in the log', () => {
     const driver = new GroupDriver()
     const { memberIds, generationId } = stableGroup(driver, 2)
     expect(driver.core.live!.isAwaitingMember).toBe(false)
@@ -41,7 +41,15 @@ describe('a new leader', () => {
     heartbeat(driver, memberIds[0]!, generationId)
     expect(driver.core.live!.isAwaitingMember).toBe(true)
     driver.advance(1000)
+    const memberId = memberIds[0]!
+    expect(describeGroup(driver).members).toMatchObject([{ memberId }])
+    expect(driver.core.live!.isAwaitingMember).toBe(true)
+    join(driver, { memberId })
+    expect(driver.core.live!.isAwaitingMember).toBe(true)
+    sync(driver, memberId, generationId + 1, { [memberId]: 'all' })
     expect(driver.core.live!.isAwaitingMember).toBe(false)
+    driver.failOver()
+    expect(describeGroup(driver).members).toMatchObject([{ memberId }])
   })
 
   it('knows members, assignments and generations, and gives each a whole session', () => {
