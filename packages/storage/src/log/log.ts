@@ -16,6 +16,7 @@ import { type Compaction, LogCompaction } from '../compaction/log-compaction.ts'
 import { DroppedSegments } from './dropped-segments.ts'
 import { writeSyncFailedMarker } from '../flush/failed-sync.ts'
 import { retiredDirectoryPath } from '../files/file-name.ts'
+import { isOutOfDescriptors } from '../files/out-of-space.ts'
 import { Flusher } from '../flush/flusher.ts'
 import { type EpochEndOffset, type EpochEntry, LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { type AppendInfo, LogAppender } from './log-appender.ts'
@@ -558,7 +559,8 @@ export class Log {
 
   #onWriteError(error: DiskError): void {
     if (isCausedByFullDisk(error)) {
-      this.#options.logger.error({ error, directory: this.directory }, 'no space left for the log')
+      const resource = isOutOfDescriptors(error) ? 'file descriptor' : 'space'
+      this.#options.logger.error({ error, directory: this.directory }, `no ${resource} left for the log`)
     } else {
       this.#flusher.fail(error)
     }

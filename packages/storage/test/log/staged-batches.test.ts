@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { StagedBatches } from '../../src/log/staged-batches.ts'
-import { baseOffsets, openLog, readAll, simDisk, write } from '../rig.ts'
+import { baseOffsets, openLog, readAll, simDisk, TestLogger, write } from '../rig.ts'
 
 it('writes more batches than a function call takes arguments, in order, through short writes', () => {
   const expected = Buffer.from(Array.from({ length: 600_000 }, (_, i) => i % 251))
@@ -14,10 +14,12 @@ it('writes more batches than a function call takes arguments, in order, through 
 
 it('rejects a write that gets no descriptor, and accepts the next', () => {
   const disk = simDisk()
-  const log = openLog(disk)
+  const logger = new TestLogger()
+  const log = openLog(disk, { logger })
   write(log)
   for (const operation of ['pwritev', 'truncate']) disk.injectFault({ operation, code: 'EMFILE' })
   expect(() => write(log)).toThrow('EMFILE')
+  expect(logger.lines).toEqual(['no file descriptor left for the log'])
   expect(log.failure).toBeNull()
   write(log)
   expect(baseOffsets(readAll(log))).toEqual([0, 1])
