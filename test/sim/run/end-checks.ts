@@ -159,7 +159,9 @@ function unusedFolder({ active, brokers }: SimCluster): string | null {
 function droppedFile(cluster: SimCluster, history: History): string | null {
   for (const { place, folder, node } of soundReplicas(cluster)) {
     const deleted = history.of(place).deletedBefore
-    const file = deleted === 0 ? null : fileBelow(node.machine.disk, folder, deleted)
+    // A partition that may have lost records may have lost a deletion too, but must still remove its `.deleted` files.
+    const knownDeleted = history.isKept(place) ? deleted : 0
+    const file = deleted === 0 ? null : fileBelow(node.machine.disk, folder, knownDeleted)
     if (file !== null) return `node ${node.id} has ${file}, and all before ${deleted} was deleted`
   }
   return null
