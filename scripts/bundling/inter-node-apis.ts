@@ -16,9 +16,11 @@ const INTER_NODE_APIS = [
   'Envelope',
   'FetchSnapshot',
   'ReadReplica',
+  'ReadShareState',
   'RestorePartitions',
   'UpdateRaftVoter',
   'Vote',
+  'WriteShareState',
 ]
 const NAME = `(?:${INTER_NODE_APIS.join('|')})`
 /** An entry of the table as the compiler writes it: one line of JavaScript, or a type of many lines. */

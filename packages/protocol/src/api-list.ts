@@ -9,6 +9,7 @@ import { alterPartitionReassignments } from './api/alter-partition-reassignments
 import { alterPartition } from './api/alter-partition.ts'
 import { alterRemoteState } from './api/alter-remote-state.ts'
 import { alterReplicaLogDirs } from './api/alter-replica-log-dirs.ts'
+import { alterShareGroupOffsets } from './api/alter-share-group-offsets.ts'
 import { alterUserScramCredentials } from './api/alter-user-scram-credentials.ts'
 import { apiVersions } from './api/api-versions.ts'
 import { backup } from './api/backup.ts'
@@ -24,6 +25,7 @@ import { cutBackup } from './api/cut-backup.ts'
 import { deleteAcls } from './api/delete-acls.ts'
 import { deleteGroups } from './api/delete-groups.ts'
 import { deleteRecords } from './api/delete-records.ts'
+import { deleteShareGroupOffsets } from './api/delete-share-group-offsets.ts'
 import { deleteTopics } from './api/delete-topics.ts'
 import { describeAcls } from './api/describe-acls.ts'
 import { describeClientQuotas } from './api/describe-client-quotas.ts'
@@ -33,6 +35,7 @@ import { describeGroups } from './api/describe-groups.ts'
 import { describeLogDirs } from './api/describe-log-dirs.ts'
 import { describeProducers } from './api/describe-producers.ts'
 import { describeQuorum } from './api/describe-quorum.ts'
+import { describeShareGroupOffsets } from './api/describe-share-group-offsets.ts'
 import { describeTopicPartitions } from './api/describe-topic-partitions.ts'
 import { describeTransactions } from './api/describe-transactions.ts'
 import { describeUserScramCredentials } from './api/describe-user-scram-credentials.ts'
@@ -60,6 +63,7 @@ import { offsetFetch } from './api/offset-fetch.ts'
 import { offsetForLeaderEpoch } from './api/offset-for-leader-epoch.ts'
 import { produce } from './api/produce.ts'
 import { readReplica } from './api/read-replica.ts'
+import { readShareState } from './api/read-share-state.ts'
 import { removeRaftVoter } from './api/remove-raft-voter.ts'
 import { restorePartitions } from './api/restore-partitions.ts'
 import { restoreTopic } from './api/restore-topic.ts'
@@ -67,12 +71,17 @@ import { saslAuthenticate } from './api/sasl-authenticate.ts'
 import { saslHandshake } from './api/sasl-handshake.ts'
 import { schemaRegistry } from './api/schema-registry.ts'
 import { scrub } from './api/scrub.ts'
+import { shareAcknowledge } from './api/share-acknowledge.ts'
+import { shareFetch } from './api/share-fetch.ts'
+import { shareGroupDescribe } from './api/share-group-describe.ts'
+import { shareGroupHeartbeat } from './api/share-group-heartbeat.ts'
 import { syncGroup } from './api/sync-group.ts'
 import { txnOffsetCommit } from './api/txn-offset-commit.ts'
 import { unregisterBroker } from './api/unregister-broker.ts'
 import { updateFeatures } from './api/update-features.ts'
 import { updateRaftVoter } from './api/update-raft-voter.ts'
 import { vote } from './api/vote.ts'
+import { writeShareState } from './api/write-share-state.ts'
 import { writeTxnMarkers } from './api/write-txn-markers.ts'
 
 export const apis = {
@@ -140,9 +149,16 @@ export const apis = {
   ConsumerGroupDescribe: consumerGroupDescribe,
   ListConfigResources: listConfigResources,
   DescribeTopicPartitions: describeTopicPartitions,
+  ShareGroupHeartbeat: shareGroupHeartbeat,
+  ShareGroupDescribe: shareGroupDescribe,
+  ShareFetch: shareFetch,
+  ShareAcknowledge: shareAcknowledge,
   AddRaftVoter: addRaftVoter,
   RemoveRaftVoter: removeRaftVoter,
   UpdateRaftVoter: updateRaftVoter,
+  DescribeShareGroupOffsets: describeShareGroupOffsets,
+  AlterShareGroupOffsets: alterShareGroupOffsets,
+  DeleteShareGroupOffsets: deleteShareGroupOffsets,
   SchemaRegistry: schemaRegistry,
   Backup: backup,
   CutBackup: cutBackup,
@@ -151,4 +167,6 @@ export const apis = {
   Scrub: scrub,
   RestoreTopic: restoreTopic,
   RestorePartitions: restorePartitions,
+  ReadShareState: readShareState,
+  WriteShareState: writeShareState,
 } as const

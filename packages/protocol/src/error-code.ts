@@ -107,10 +107,15 @@ export const ErrorCode = {
   UNKNOWN_CONTROLLER_ID: 116,
   INVALID_REGISTRATION: 119,
   TRANSACTION_ABORTABLE: 120,
+  INVALID_RECORD_STATE: 121,
+  SHARE_SESSION_NOT_FOUND: 122,
+  INVALID_SHARE_SESSION_EPOCH: 123,
+  FENCED_STATE_EPOCH: 124,
   INVALID_VOTER_KEY: 125,
   DUPLICATE_VOTER: 126,
   VOTER_NOT_FOUND: 127,
   INVALID_REGULAR_EXPRESSION: 128,
+  SHARE_SESSION_LIMIT_REACHED: 133,
 } as const
 
 export type ErrorName = keyof typeof ErrorCode
@@ -257,10 +262,15 @@ const errorDetails: Readonly<Record<ErrorName, Omit<ErrorInfo, 'name'>>> = {
   UNKNOWN_CONTROLLER_ID: nonRetriable('no controller with this id is known'),
   INVALID_REGISTRATION: nonRetriable('the controller does not accept what the broker registered'),
   TRANSACTION_ABORTABLE: nonRetriable('the transaction failed and has to be aborted'),
+  INVALID_RECORD_STATE: nonRetriable('the member does not hold the lock on the record'),
+  SHARE_SESSION_NOT_FOUND: retriable('the broker has no such share session'),
+  INVALID_SHARE_SESSION_EPOCH: retriable('the epoch of the share session is not the expected one'),
+  FENCED_STATE_EPOCH: nonRetriable("the share group's offsets were reset or deleted in the meantime"),
   INVALID_VOTER_KEY: nonRetriable('the request is meant for a voter with another directory'),
   DUPLICATE_VOTER: nonRetriable('the node is a voter already'),
   VOTER_NOT_FOUND: nonRetriable('the node is not a voter'),
   INVALID_REGULAR_EXPRESSION: nonRetriable('the regular expression can not be read'),
+  SHARE_SESSION_LIMIT_REACHED: retriable('the broker has no room for another share session'),
 }
 
 const infos = new Map<number, ErrorInfo>()

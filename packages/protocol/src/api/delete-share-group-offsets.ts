@@ -1,0 +1,31 @@
+/** DeleteShareGroupOffsets: removes the state that an empty share group has for some topics (KIP-932). */
+import { defineApi } from '../schema/define-api.ts'
+import { array, int16, int32, string, struct, uuid } from '../schema/field.ts'
+import { groupActions } from '../schema/resource.ts'
+
+export const deleteShareGroupOffsets = defineApi({
+  key: 92,
+  name: 'DeleteShareGroupOffsets',
+  servedBy: {},
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: { groupId: string(), topics: array(struct({ topicName: string() })) },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    errorCode: int16({ default: 0 }),
+    errorMessage: string({ nullable: '0+', default: null }),
+    responses: array(
+      struct({
+        topicName: string(),
+        topicId: uuid(),
+        errorCode: int16({ default: 0 }),
+        errorMessage: string({ nullable: '0+', default: null }),
+      }),
+      { default: [] },
+    ),
+  },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId }) => groupActions('Delete', [groupId]),
+  refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
+})

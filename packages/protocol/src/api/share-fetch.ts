@@ -1,0 +1,88 @@
+/** ShareFetch: a member of a share group acknowledges records and acquires more, within its share session (KIP-932). */
+import { defineApi } from '../schema/define-api.ts'
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  int8,
+  offset,
+  servedRecords,
+  string,
+  struct,
+  uuid,
+} from '../schema/field.ts'
+import { groupActions } from '../schema/resource.ts'
+import { acknowledgementBatches, currentLeader, nodeEndpoints } from './share-fields.ts'
+
+export const shareFetch = defineApi({
+  key: 78,
+  name: 'ShareFetch',
+  servedBy: {},
+  versions: '1-2',
+  flexible: '0+',
+  served: '1-2',
+  isFrequent: true,
+  request: {
+    groupId: string({ nullable: '0+', default: null }),
+    memberId: string({ nullable: '0+' }),
+    shareSessionEpoch: int32(),
+    maxWaitMs: int32(),
+    minBytes: int32(),
+    maxBytes: int32({ default: 0x7fffffff }),
+    maxRecords: int32(),
+    /** The preferred size of a range of `acquiredRecords`. */
+    batchSize: int32(),
+    shareAcquireMode: int8({ versions: '2+', default: 0, ignorable: true }),
+    /** Set if the request renews locks. Its wait, bytes and records must then be zero. */
+    isRenewAck: bool({ versions: '2+', default: false }),
+    /** A partition stays in the session until `forgottenTopicsData` names it. */
+    topics: array(
+      struct({
+        topicId: uuid(),
+        partitions: array(struct({ partitionIndex: int32(), acknowledgementBatches })),
+      }),
+    ),
+    forgottenTopicsData: array(struct({ topicId: uuid(), partitions: array(int32()) }), { default: [] }),
+    /**
+     * Set if the member writes records at the delivery limit to a dead-letter queue. If it loses the lock on one, the broker
+     * makes the record available again, instead of archiving it. Not part of Kafka's schema.
+     */
+    handlesDeliveryLimit: bool({ tag: 10_000, default: false, ignorable: true }),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    errorCode: int16({ default: 0 }),
+    errorMessage: string({ nullable: '0+', default: null }),
+    acquisitionLockTimeoutMs: int32({ default: 0 }),
+    responses: array(
+      struct({
+        topicId: uuid(),
+        partitions: array(
+          struct({
+            partitionIndex: int32(),
+            errorCode: int16({ default: 0 }),
+            errorMessage: string({ nullable: '0+', default: null }),
+            acknowledgeErrorCode: int16({ default: 0 }),
+            acknowledgeErrorMessage: string({ nullable: '0+', default: null }),
+            currentLeader,
+            /** Whole batches. Only the offsets in `acquiredRecords` belong to the member. */
+            records: servedRecords(),
+            acquiredRecords: array(
+              struct({ firstOffset: offset(), lastOffset: offset(), deliveryCount: int16() }),
+              {
+                default: [],
+              },
+            ),
+          }),
+        ),
+      }),
+      { default: [] },
+    ),
+    nodeEndpoints,
+    /** The group's `share.delivery.count.limit`; −1 if the broker doesn't say. Not part of Kafka's schema. */
+    deliveryCountLimit: int16({ tag: 10_000, default: -1, ignorable: true }),
+  },
+  resources: ({ groupId }) => groupActions('Read', [groupId ?? '']),
+  refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
+})
