@@ -28,7 +28,7 @@ const KAFKA_NAMES: ReadonlyMap<string, ApiName> = new Map([
   ['SASLHandshake', 'SaslHandshake'],
 ])
 
-const vectors = ['messages', 'messages-quorum-kafka', 'messages-replication-kafka']
+const vectors = ['messages', 'messages-quorum-kafka', 'messages-replication-kafka', 'messages-share-kafka']
   .map((name) => new URL(`../../../../test/vectors/${name}.ndjson`, import.meta.url))
   .flatMap((file) => readFileSync(file, 'utf8').trim().split('\n'))
   .map((line) => (line.includes('"clientMetricsResources"') ? renamedByKip1142(line) : line))
