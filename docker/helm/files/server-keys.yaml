@@ -127,6 +127,22 @@ group.consumer.max.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","val
 group.consumer.max.size: {"type":"int","min":1,"valid":"≥ 1"}
 group.consumer.assignors: {"type":"list"}
 group.consumer.migration.policy: {"type":"enum","values":["bidirectional","upgrade","downgrade","disabled"],"valid":"one of bidirectional, upgrade, downgrade, disabled"}
+group.share.session.timeout.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.min.session.timeout.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.max.session.timeout.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.min.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.max.heartbeat.interval.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.record.lock.duration.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.min.record.lock.duration.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.max.record.lock.duration.ms: {"type":"int","min":1,"unit":"ms","valid":"≥ 1"}
+group.share.delivery.count.limit: {"type":"int","min":2,"max":32767,"valid":"2 … 32767"}
+group.share.min.delivery.count.limit: {"type":"int","min":2,"max":32767,"valid":"2 … 32767"}
+group.share.max.delivery.count.limit: {"type":"int","min":2,"max":32767,"valid":"2 … 32767"}
+group.share.partition.max.record.locks: {"type":"int","min":1,"max":10000,"valid":"1 … 10000"}
+group.share.min.partition.max.record.locks: {"type":"int","min":1,"max":10000,"valid":"1 … 10000"}
+group.share.max.partition.max.record.locks: {"type":"int","min":1,"max":10000,"valid":"1 … 10000"}
+group.share.max.size: {"type":"int","min":1,"valid":"≥ 1"}
 offset.metadata.max.bytes: {"type":"int","min":0,"unit":"bytes","valid":"≥ 0"}
 offsets.retention.minutes: {"type":"int","min":1,"valid":"≥ 1"}
 offsets.retention.check.interval.ms: {"type":"long","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}

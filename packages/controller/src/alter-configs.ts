@@ -256,7 +256,7 @@ function resolveGroupTarget(
       if (changed.size === 0) return null
       return (
         checkGroupVersion(image, 'Configs of groups') ??
-        validateGroupConfig(changed, { keys: config.brokerKeys, sources })
+        validateGroupConfig(changed, { keys: config.brokerKeys, sources }, image)
       )
     },
     admit: (changed) => capacity.reserve(groupId, entries, changed),

@@ -1,5 +1,6 @@
 /** The group coordinator's config keys and settings. */
 import { configArea, type ConfigOf, enumKey, INT_MAX, intKey, listKey, longKey } from '@millrace/base'
+import { shareGroupArea } from './share/share-config.ts'
 
 export { transactionCoordinatorArea } from './transactions/transaction-config.ts'
 
@@ -90,6 +91,7 @@ export const groupCoordinatorArea = configArea(
       ignoresCase: true,
       text: 'Whether a group with members may change from the classic protocol to the consumer protocol (`upgrade`), and back (`downgrade`).',
     }),
+    ...shareGroupArea.keys,
     'offset.metadata.max.bytes': intKey({
       default: 4096,
       min: 0,
@@ -131,6 +133,7 @@ export const groupCoordinatorArea = configArea(
     consumerAssignors: values['group.consumer.assignors'].flatMap((name) => ASSIGNOR_NAMES.get(name) ?? []),
     unknownAssignors: values['group.consumer.assignors'].filter((name) => !ASSIGNOR_NAMES.has(name)),
     consumerMigrationPolicy: values['group.consumer.migration.policy'],
+    share: shareGroupArea.read(values),
     offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
     offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,
     offsetsRetentionCheckIntervalMs: values['offsets.retention.check.interval.ms'],

@@ -6,7 +6,7 @@
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
  * registrations record whether the disk is full. Level 2: ACLs, SCRAM credentials, client quotas and transactions.
  * Level 3: broker-side schema validation, groups of the consumer protocol, configs of groups, reads from followers, and
- * remote storage. Level 4: pinned backups, and restores of single topics.
+ * remote storage. Level 4: pinned backups, restores of single topics, and share groups.
  *
  * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in
  * `RECORD_LEVELS`, and let the decision that writes it ask `canWriteRecord` first. The metadata log rejects a record that

@@ -22,6 +22,11 @@ export {
   type ThrottledPartitions,
   throttledPartitions,
 } from './config/replication-throttle.ts'
+export {
+  type ShareGroupSettings,
+  shareGroupSettings,
+  type ShareOffsetReset,
+} from './config/share-group-config.ts'
 export { validateTopicConfig, type TopicConfig, topicConfigTable } from './config/topic-config-keys.ts'
 export { topicDefaultKeys } from './config/topic-defaults.ts'
 export { applyPartitionChange } from './delta/apply-partition-change.ts'
@@ -79,6 +84,7 @@ export {
 } from './feature-level.ts'
 export {
   checkGroupVersion,
+  checkShareVersion,
   supportsTransactions,
   KAFKA_FEATURES,
   TRANSACTIONS_LEVEL,

@@ -7,6 +7,7 @@ import type { MetadataImage } from './image/metadata-image.ts'
 
 export const TRANSACTIONS_LEVEL = 2
 const CONSUMER_GROUPS_LEVEL = 3
+const SHARE_GROUPS_LEVEL = 4
 
 interface KafkaFeature {
   readonly name: string
@@ -20,6 +21,8 @@ export const KAFKA_FEATURES: readonly KafkaFeature[] = [
   { name: 'transaction.version', version: 2, fromLevel: TRANSACTIONS_LEVEL },
   // Groups may use the consumer protocol (KIP-848).
   { name: 'group.version', version: 1, fromLevel: CONSUMER_GROUPS_LEVEL },
+  // Share groups (KIP-932).
+  { name: 'share.version', version: 1, fromLevel: SHARE_GROUPS_LEVEL },
 ]
 
 export function versionAtLevel({ version, fromLevel }: KafkaFeature, level: number): number {
@@ -38,4 +41,12 @@ export function checkGroupVersion(image: Pick<MetadataImage, 'features'>, what: 
   return featureLevel(image) >= CONSUMER_GROUPS_LEVEL
     ? null
     : formatLevelRequired(what, CONSUMER_GROUPS_LEVEL)
+}
+
+/**
+ * Returns an error message if the cluster doesn't have `share.version` 1 yet, or else null.
+ * @param what the feature's name for the message, as a plural noun
+ */
+export function checkShareVersion(image: Pick<MetadataImage, 'features'>, what: string): string | null {
+  return featureLevel(image) >= SHARE_GROUPS_LEVEL ? null : formatLevelRequired(what, SHARE_GROUPS_LEVEL)
 }

@@ -393,6 +393,7 @@ describe('ApiVersions', () => {
       'millrace.version',
       'transaction.version',
       'group.version',
+      'share.version',
     ])
     expect(finalizedFeatures).toEqual([])
   })

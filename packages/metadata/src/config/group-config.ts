@@ -1,10 +1,11 @@
 /**
- * The keys that a group of the consumer protocol can set (KIP-848). The key `consumer.X` has its default in the broker's
- * `group.consumer.X`, and its bounds in `group.consumer.min.X` and `group.consumer.max.X`.
+ * The keys that a group can set: `consumer.*` for the consumer protocol (KIP-848), and `share.*` for share groups. A numeric key
+ * `TYPE.X` has its default in the broker's `group.TYPE.X`, and its bounds in `group.TYPE.min.X` and `group.TYPE.max.X`.
  */
-import { intKey } from '@millrace/base'
+import { formatConfigValue, intKey } from '@millrace/base'
 import { type ConfigEntries, ConfigResourceType } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
+import { checkShareVersion } from '../kafka-features.ts'
 import { ConfigTable } from './config-table.ts'
 import {
   type BrokerConfigSources,
@@ -12,12 +13,11 @@ import {
   type EffectiveConfig,
   effectiveBrokerConfig,
 } from './effective-config.ts'
+import { INHERITED_KEY, OFFSET_RESET, parseOffsetReset, shareGroupKeys } from './share-group-config.ts'
 
 const SESSION_TIMEOUT = 'consumer.session.timeout.ms'
 const HEARTBEAT_INTERVAL = 'consumer.heartbeat.interval.ms'
-/** A placeholder default that means "use the broker's value". It is below the minimum, so no group can set it. */
-const INHERITED = 0
-const DURATION_KEY_OPTIONS = { default: INHERITED, min: 1, unit: 'ms', update: 'dynamic' } as const
+const DURATION_KEY_OPTIONS = { ...INHERITED_KEY, unit: 'ms' } as const
 
 export const groupConfigTable = new ConfigTable({
   [HEARTBEAT_INTERVAL]: intKey({ ...DURATION_KEY_OPTIONS, text: "Time between a member's heartbeats." }),
@@ -25,6 +25,7 @@ export const groupConfigTable = new ConfigTable({
     ...DURATION_KEY_OPTIONS,
     text: 'A member is removed if it is silent for this long.',
   }),
+  ...shareGroupKeys,
 })
 
 /** Limits the groups with config overrides. Every thread of every node keeps them in memory, even after the group is gone. */
@@ -54,7 +55,11 @@ export function* groupIdsWithOverrides({ configs }: Pick<MetadataImage, 'configs
 
 /** @param name a key of `groupConfigTable` */
 export function effectiveGroupConfig(name: string, own: ConfigEntries, node: NodeConfig): EffectiveConfig {
-  const inherited = { ...effectiveNodeConfig(`group.${name}`, node), name, key: groupConfigTable.key(name)! }
+  const key = groupConfigTable.key(name)!
+  const fallback = isInherited(name)
+    ? effectiveNodeConfig(`group.${name}`, node)
+    : { value: formatConfigValue(key, key.default), source: ConfigSource.DEFAULT, synonyms: [] }
+  const inherited = { ...fallback, name, key }
   const value = own.get(name)
   if (value === undefined) return inherited
   const synonym = { name, value, source: ConfigSource.GROUP }
@@ -62,22 +67,42 @@ export function effectiveGroupConfig(name: string, own: ConfigEntries, node: Nod
 }
 
 /** @returns why a group can't have this configuration; null if it can */
-export function validateGroupConfig(own: ConfigEntries, node: NodeConfig): string | null {
+export function validateGroupConfig(
+  own: ConfigEntries,
+  node: NodeConfig,
+  image: Pick<MetadataImage, 'features'>,
+): string | null {
   for (const [name, text] of own) {
-    const problem = groupConfigTable.validateEntry(name, text) ?? checkBounds(name, Number(text), node)
+    const problem =
+      (name.startsWith('share.') ? checkShareVersion(image, 'Configs of share groups') : null) ??
+      groupConfigTable.validateEntry(name, text) ??
+      checkValue(name, text, node)
     if (problem !== null) return problem
   }
-  const valueOf = (name: string): number => Number(effectiveGroupConfig(name, own, node).value)
-  if (valueOf(HEARTBEAT_INTERVAL) < valueOf(SESSION_TIMEOUT)) return null
-  return `${HEARTBEAT_INTERVAL} (${valueOf(HEARTBEAT_INTERVAL)}) must be less than ${SESSION_TIMEOUT} (${valueOf(SESSION_TIMEOUT)}).`
+  return checkHeartbeatInterval('consumer', own, node) ?? checkHeartbeatInterval('share', own, node)
 }
 
-function checkBounds(name: string, value: number, node: NodeConfig): string | null {
-  const min = effectiveNodeConfig(name.replace('consumer.', 'group.consumer.min.'), node)
-  const max = effectiveNodeConfig(name.replace('consumer.', 'group.consumer.max.'), node)
+function checkHeartbeatInterval(type: string, own: ConfigEntries, node: NodeConfig): string | null {
+  const [interval, timeout] = [`${type}.heartbeat.interval.ms`, `${type}.session.timeout.ms`]
+  const valueOf = (name: string): number => Number(effectiveGroupConfig(name, own, node).value)
+  if (!(own.has(interval) || own.has(timeout)) || valueOf(interval) < valueOf(timeout)) return null
+  return `${interval} (${valueOf(interval)}) must be less than ${timeout} (${valueOf(timeout)}).`
+}
+
+function checkValue(name: string, text: string, node: NodeConfig): string | null {
+  if (name === OFFSET_RESET && parseOffsetReset(text.trim()) === null)
+    return `${name} must be earliest, latest, or by_duration: and an ISO 8601 duration such as PT1H, not ${text}.`
+  if (!isInherited(name)) return null
+  const value = Number(text)
+  const min = effectiveNodeConfig(`group.${name.replace('.', '.min.')}`, node)
+  const max = effectiveNodeConfig(`group.${name.replace('.', '.max.')}`, node)
   if (value < Number(min.value)) return `${name} must be at least ${min.value} (${min.name}), not ${value}.`
   if (value > Number(max.value)) return `${name} must be at most ${max.value} (${max.name}), not ${value}.`
   return null
+}
+
+function isInherited(name: string): boolean {
+  return groupConfigTable.key(name)!.default === INHERITED_KEY.default
 }
 
 function effectiveNodeConfig(name: string, { keys, sources }: NodeConfig): EffectiveConfig {

@@ -92,7 +92,10 @@ async function resolveSetting(
   const setting = { ...written, value }
   const rule = keyRule ?? kafkaValueRule(key, value)
   if (rule !== null) return { ...setting, rule }
-  return configTable.validateEntry(key, value) ?? findTypingMistake(setting) ?? { ...setting, written, files }
+  const problem = configTable.validateEntry(key, value) ?? findTypingMistake(setting)
+  // Releases without share groups ignore these keys whatever their values, and their config files must keep working.
+  if (problem !== null && key.startsWith('group.share.')) return { ...setting, rule: 'harmless' }
+  return problem ?? { ...setting, written, files }
 }
 
 /** Checks a value for likely typing mistakes. Skips secrets, and a `log.dirs` that names an existing directory. */

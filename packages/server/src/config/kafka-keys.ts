@@ -42,8 +42,10 @@ const HARMLESS_KEYS_BY_REASON = {
   'how long the metadata log keeps records that a snapshot covers': `
     metadata.log.segment.min.bytes metadata.log.segment.ms metadata.max.idle.interval.ms metadata.max.retention.*`,
   'features that no client can use here': `
-    delegation.token.* eligible.leader.replicas.enable group.share.* group.streams.*
-    sasl.kerberos.* share.* transaction.two.phase.commit.enable unstable.*`,
+    delegation.token.* eligible.leader.replicas.enable group.streams.*
+    sasl.kerberos.* transaction.two.phase.commit.enable unstable.*`,
+  "Kafka's share coordinator and its plug-ins: the group coordinator stores the state of share groups": `
+    group.share.* share.*`,
   'plug-ins and threads of tiered storage: `remote.storage.url` names the bucket': `
     remote.fetch.* remote.list.* remote.log.* rlmm.* rsm.*`,
   'checks that are always made': `

@@ -55,6 +55,11 @@ test.for(['*', '/data'])('the cordon %s in a file is ignored with a warning', as
   expect(warnings).toEqual([expect.stringContaining(`cordoned.log.dirs=${value}`)])
 })
 
+test('an invalid value of a share group key is ignored with a warning, as older releases accept it', async () => {
+  const { warnings } = await loadConfig(properties('group.share.max.size=0'))
+  expect(warnings).toEqual([expect.stringContaining('group.share.max.size=0')])
+})
+
 /** Each guard, with a value that it refuses, and lines that it accepts. */
 const GUARDED: readonly (readonly [key: string, refused: string, accepted: string])[] = [
   ['alter.config.policy.class.name', 'com.acme.Policy', ''],
