@@ -44,6 +44,7 @@ export type {
   GroupDescription,
   GroupListing,
   GroupMemberDescription,
+  GroupOffsetOptions,
   ListTransactionsOptions,
   NewAcl,
   NewPartitions,

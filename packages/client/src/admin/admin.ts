@@ -31,15 +31,9 @@ import { describeTopics } from './describe-topics.ts'
 import type { TopicDescription } from './describe-topics.ts'
 import { electLeaders } from './elect-leaders.ts'
 import type { ElectionOutcome, ElectionType } from './elect-leaders.ts'
-import {
-  alterGroupOffsets,
-  deleteGroupOffsets,
-  deleteGroups,
-  findPendingOffsets,
-  listGroupOffsets,
-  listGroups,
-  removeGroupMembers,
-} from './group-operations.ts'
+import { alterOffsetsOfGroup, deleteOffsetsOfGroup, listOffsetsOfGroup } from './group-offsets.ts'
+import type { GroupOffsetOptions } from './group-offsets.ts'
+import { deleteGroups, findPendingOffsets, listGroups, removeGroupMembers } from './group-operations.ts'
 import type { CommittedOffset, GroupListing } from './group-operations.ts'
 import { addVoter, describeQuorum, removeVoter } from './quorum-operations.ts'
 import type { NewVoter, QuorumDescription, VoterKey } from './quorum-operations.ts'
@@ -256,8 +250,8 @@ export class Admin {
 
   /**
    * State and members, in the order of `groups`.
-   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` reads a topic that
-   * the client may not describe
+   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` or `share` reads a
+   * topic that the client may not describe
    */
   describeGroups(
     groups: readonly string[],
@@ -269,17 +263,15 @@ export class Admin {
   /**
    * A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag.
    * `includeNegative` adds the −1 and −2 that kafkajs commits to reset a group. Consumers treat those as no offset.
+   *
+   * For a share group, these are the start offsets, and `share` has the lag. `includeNegative` adds −1 for partitions that
+   * the group has not fetched from yet, or that the broker can't describe now.
    */
   listGroupOffsets(
     group: string,
-    options: CallOptions & { readonly includeNegative?: boolean | undefined } = {},
+    options: GroupOffsetOptions & { readonly includeNegative?: boolean | undefined } = {},
   ): Promise<CommittedOffset[]> {
-    return listGroupOffsets(
-      this.#cluster,
-      group,
-      options.includeNegative ?? false,
-      this.#cluster.scope(options),
-    )
+    return listOffsetsOfGroup(this.#cluster, group, options)
   }
 
   /**
@@ -302,37 +294,37 @@ export class Admin {
    * Each offset gets its leader epoch, so that consumers notice a later loss of records (KIP-320). It is stored without
    * one if it is outside the log on the leader's disk, or if the leader does not respond within a second.
    *
+   * In a share group, this sets the start offsets: all later records are delivered again, even those that were finished. A
+   * group that does not exist becomes a consumer group, unless `type` is `share`.
+   *
    * @example
    * ```ts
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])
    * ```
-   * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members
+   * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members; NON_EMPTY_GROUP for a share group
    */
   alterGroupOffsets(
     group: string,
     offsets: readonly (TopicPartition & { readonly offset: number })[],
-    options: CallOptions & {
+    options: GroupOffsetOptions & {
       readonly allowNegative?: boolean | undefined
       readonly metadata?: string | undefined
     } = {},
   ): Promise<void> {
-    const { allowNegative = false, metadata = '' } = options
-    return alterGroupOffsets(
-      this.#cluster,
-      group,
-      offsets,
-      { allowNegative, metadata },
-      this.#cluster.scope(options),
-    )
+    return alterOffsetsOfGroup(this.#cluster, group, offsets, options)
   }
 
-  /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
+  /**
+   * Deletes a group's offsets for partitions that no member reads. A share group must have no members, and loses its offsets
+   * only for whole topics.
+   * @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC; NON_EMPTY_GROUP for a share group
+   */
   deleteGroupOffsets(
     group: string,
     partitions: readonly TopicPartition[],
-    options: CallOptions = {},
+    options: GroupOffsetOptions = {},
   ): Promise<void> {
-    return deleteGroupOffsets(this.#cluster, group, partitions, this.#cluster.scope(options))
+    return deleteOffsetsOfGroup(this.#cluster, group, partitions, options)
   }
 
   /**

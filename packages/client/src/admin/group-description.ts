@@ -1,4 +1,4 @@
-/** Converts the responses of DescribeGroups and ConsumerGroupDescribe to one description for both group types. */
+/** Converts the responses of DescribeGroups, ConsumerGroupDescribe and ShareGroupDescribe to one description. */
 import {
   decodeConsumerAssignment,
   encodeConsumerAssignment,
@@ -9,14 +9,17 @@ import { groupByTopic, partitionName } from '../cluster/topic-partition.ts'
 import type { TopicPartition } from '../cluster/topic-partition.ts'
 import type { GroupListing } from './group-operations.ts'
 
-/** A member of a group, with its assignment. The fields from `protocol` on exist only in groups of type `consumer`. */
+/**
+ * A member of a group, with its assignment. The fields from `protocol` on exist in groups of type `consumer`. Of these, a share
+ * group has `memberEpoch` and `topics`.
+ */
 export interface GroupMemberDescription {
   readonly memberId: string
   /** Null if the member is not static. */
   readonly groupInstanceId: string | null
   readonly clientId: string
   readonly host: string
-  /** The partitions that the member owns now, including `revoking`. */
+  /** The partitions that the member owns now, including `revoking`. In a share group, other members may read them too. */
   readonly partitions: readonly TopicPartition[]
   /** The undecoded member fields of DescribeGroups, for protocols with their own encoding. Set only with `includeRaw`. */
   readonly raw?: { readonly host: string; readonly metadata: Uint8Array; readonly assignment: Uint8Array }
@@ -46,14 +49,15 @@ export interface GroupDescription extends GroupListing {
   readonly members: readonly GroupMemberDescription[]
   /** Says which members a rebalance is waiting for, or is null. Apache Kafka does not report this for classic groups. */
   readonly waitingFor: string | null
-  /** Only for type `consumer`. It increases whenever members, subscriptions or topics change. */
+  /** Not for classic groups. It increases whenever members, subscriptions or topics change. */
   readonly groupEpoch?: number
-  /** Only for type `consumer`: the group epoch for which the members' target partitions were computed. */
+  /** Not for classic groups: the group epoch for which the members' target partitions were computed. */
   readonly assignmentEpoch?: number
 }
 
 type ClassicGroup = ResponseOf<'DescribeGroups'>['groups'][number]
 type ConsumerGroup = ResponseOf<'ConsumerGroupDescribe'>['groups'][number]
+type ShareGroup = ResponseOf<'ShareGroupDescribe'>['groups'][number]
 type ConsumerMember = Required<Omit<GroupMemberDescription, 'raw'>>
 
 const MEMBER_TYPES = ['classic', 'consumer'] as const
@@ -104,16 +108,47 @@ export function describeConsumerGroup(found: ConsumerGroup, includeRaw: boolean)
   }
 }
 
+export function describeShareGroup(found: ShareGroup, includeRaw: boolean): GroupDescription {
+  const { groupId: group, groupState: state, assignorName: assignor, groupEpoch, assignmentEpoch } = found
+  const members = found.members.map(({ memberId, memberEpoch, clientId, clientHost, ...subscription }) => {
+    const member = {
+      memberId,
+      groupInstanceId: null,
+      clientId,
+      host: stripLeadingSlash(clientHost),
+      partitions: assignedPartitionsOf(subscription.assignment),
+      memberEpoch,
+      topics: subscription.subscribedTopicNames,
+    }
+    return includeRaw ? { ...member, raw: encodeRawMember(member, clientHost) } : member
+  })
+  return {
+    group,
+    type: 'share',
+    state,
+    protocolType: 'share',
+    assignor,
+    waitingFor: null,
+    groupEpoch,
+    assignmentEpoch,
+    members,
+  }
+}
+
+function assignedPartitionsOf({
+  topicPartitions,
+}: ShareGroup['members'][number]['assignment']): TopicPartition[] {
+  return topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  )
+}
+
 function toConsumerMember(found: ConsumerGroup['members'][number]): ConsumerMember {
   const [assigned, targetPartitions, revoking] = [
     found.assignment,
     found.targetAssignment,
     found.revoking,
-  ].map(({ topicPartitions }) =>
-    topicPartitions.flatMap(({ topicName: topic, partitions }) =>
-      partitions.map((partition) => ({ topic, partition })),
-    ),
-  )
+  ].map((assignment) => assignedPartitionsOf(assignment))
   return {
     memberId: found.memberId,
     groupInstanceId: found.instanceId,
@@ -131,7 +166,7 @@ function toConsumerMember(found: ConsumerGroup['members'][number]): ConsumerMemb
 }
 
 function encodeRawMember(
-  { topics, partitions }: ConsumerMember,
+  { topics, partitions }: Pick<ConsumerMember, 'topics' | 'partitions'>,
   host: string,
 ): NonNullable<GroupMemberDescription['raw']> {
   const assignedPartitions = groupByTopic(partitions).map(([topic, inTopic]) => ({

@@ -19,21 +19,33 @@ import { requireList } from './require-list.ts'
 /** One group in the result of `listGroups`. */
 export interface GroupListing {
   readonly group: string
-  /** `classic`, or `consumer` if the broker assigns the partitions (KIP-848). Apache Kafka also lists `share` and `streams`. */
+  /**
+   * `classic`; `consumer` if the broker assigns the partitions (KIP-848); or `share` for a queue (KIP-932). Apache Kafka also
+   * lists `streams`.
+   */
   readonly type: string
   /**
    * Kafka's name, such as `Stable` or `Empty`; empty on brokers before 2.6. A rebalance is `PreparingRebalance` and
    * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`.
    */
   readonly state: string
-  /** `consumer` for consumer groups. */
+  /** `consumer` for consumer groups, and `share` for share groups. */
   readonly protocolType: string
 }
 
 export interface CommittedOffset extends TopicPartition {
-  /** Offset of the next message that the group will read. */
+  /** Offset of the next message that the group will read. In a share group, the start offset: all earlier records are finished. */
   readonly offset: number
   readonly metadata: string
+  /** Only in a share group. A count is null if the broker does not report it. */
+  readonly share?: {
+    /** The records from the start offset on that are not finished. Apache Kafka reports this from 4.2 on. */
+    readonly lag: number | null
+    /** The records of the lag that members have acquired. Only Millrace reports this. */
+    readonly acquiredCount: number | null
+    /** The records that were rejected, or reached the delivery limit, since the last reset. Only Millrace reports this. */
+    readonly discardedCount: number | null
+  }
 }
 
 export async function listGroups(
@@ -82,12 +94,12 @@ export async function listGroupOffsets(
         return { topic: names(topic), partition, offset, metadata: metadata ?? '' }
       }),
     )
-    return found
-      .filter(({ offset }) => includeNegative || offset >= 0)
-      .sort((one, other) =>
-        one.topic === other.topic ? one.partition - other.partition : one.topic < other.topic ? -1 : 1,
-      )
+    return found.filter(({ offset }) => includeNegative || offset >= 0).sort(compareTopicPartitions)
   })
+}
+
+export function compareTopicPartitions(one: TopicPartition, other: TopicPartition): number {
+  return one.topic === other.topic ? one.partition - other.partition : one.topic < other.topic ? -1 : 1
 }
 
 /** A partition with one of these error codes has no pending offset. Its topic may have been deleted meanwhile. */
@@ -329,7 +341,7 @@ export async function removeGroupMembers(
   })
 }
 
-async function sendToCoordinator<Name extends ApiName>(
+export async function sendToCoordinator<Name extends ApiName>(
   cluster: Cluster,
   group: string,
   api: Name,
@@ -344,7 +356,7 @@ function requireNoError(errorCode: number, what: string, needs?: RequiredAcls): 
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what, null, needs)
 }
 
-function hintForError(errorCode: number): string | null {
+export function hintForError(errorCode: number): string | null {
   const isBusy =
     errorCode === ErrorCode.UNKNOWN_MEMBER_ID ||
     errorCode === ErrorCode.NON_EMPTY_GROUP ||

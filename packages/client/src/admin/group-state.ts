@@ -111,8 +111,10 @@ export async function resetGroupOffsets(
   admin: Admin,
   group: string,
   offsets: readonly (TopicPartition & { readonly offset: number })[],
+  type?: string,
 ): Promise<void> {
-  const commits = new Map((await admin.listGroupOffsets(group)).map((each) => [partitionName(each), each]))
+  const listed = await admin.listGroupOffsets(group, { type })
+  const commits = new Map(listed.map((each) => [partitionName(each), each]))
   const byMetadata = Map.groupBy(offsets, (target) => {
     const commit = commits.get(partitionName(target))
     const { watermark } = parseCommitMetadata(commit?.metadata)
@@ -121,14 +123,15 @@ export async function resetGroupOffsets(
       watermark: target.offset < commit!.offset ? { ...watermark, ...UNKNOWN_TIMES } : watermark,
     })
   })
-  for (const [metadata, targets] of byMetadata) await admin.alterGroupOffsets(group, targets, { metadata })
+  for (const [metadata, targets] of byMetadata)
+    await admin.alterGroupOffsets(group, targets, { metadata, type })
 }
 
 /** Whether the group has state stores, judged by the topics and commits that the caller is authorized to see. */
 export async function hasStores(admin: Admin, group: string): Promise<boolean> {
   const checkpoints = changelogTopicOf(group, '_checkpoint')
   if ((await admin.listTopics()).some(({ name }) => name === checkpoints)) return true
-  return stateTotals(await admin.listGroupOffsets(group), () => false) !== null
+  return stateTotals(await admin.listGroupOffsets(group, { type: 'consumer' }), () => false) !== null
 }
 
 /** Whether the new offsets would make the group reprocess records that its state stores already include. */

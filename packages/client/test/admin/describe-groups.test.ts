@@ -37,6 +37,9 @@ async function described(group: Partial<Group>, classicStates: string[] = []) {
   fake.intercept('DescribeGroups', () => ({
     groups: [{ ...head, groupState: classicStates.shift() ?? 'Dead', protocolType: '', protocolData: '' }],
   }))
+  fake.intercept('ShareGroupDescribe', () => ({
+    groups: [{ ...head, errorCode: ErrorCode.GROUP_ID_NOT_FOUND }],
+  }))
   fake.intercept('ConsumerGroupDescribe', () => ({
     groups: [
       {

@@ -49,7 +49,7 @@ async function fetchCommittedOffsets(
 ): Promise<Map<string, CommittedOffset[]>> {
   const described = await client.describeTopics(topics)
   const all = Map.groupBy(
-    await client.listGroupOffsets(groupId, { includeNegative: true }),
+    await client.listGroupOffsets(groupId, { includeNegative: true, type: 'classic' }),
     ({ topic }) => topic,
   )
   if (topics.length === 0) return all
@@ -126,7 +126,7 @@ async function commitGroupOffsets(
   await client.alterGroupOffsets(
     groupId,
     resolved.map(({ partition, offset }) => ({ topic, partition, offset })),
-    { allowNegative: true },
+    { allowNegative: true, type: 'classic' },
   )
 }
 

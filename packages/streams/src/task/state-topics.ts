@@ -222,7 +222,7 @@ export class StateTopics {
   async #requireNoAbandonedStage(signal: AbortSignal): Promise<void> {
     if (this.#formerTopics.length === 0) return
     const { stages, removedSteps } = this.#plan
-    const stores = (await this.#topics.admin.listGroupOffsets(this.#group, { signal }))
+    const stores = (await this.#topics.admin.listGroupOffsets(this.#group, { signal, type: 'consumer' }))
       .filter(({ topic }) => this.#formerTopics.includes(topic))
       .flatMap(({ metadata }) => parseCommitMetadata(metadata).statistics?.stores ?? [])
       .map((store) => [store.name, store] as const)
@@ -233,7 +233,7 @@ export class StateTopics {
 
   async #findStrandedRecord(signal: AbortSignal): Promise<Origin | null> {
     for (const topic of this.#formerTopics) {
-      const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal })
+      const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal, type: 'consumer' })
       const offsets = new Map(
         commits.filter((each) => each.topic === topic).map(({ partition, offset }) => [partition, offset]),
       )

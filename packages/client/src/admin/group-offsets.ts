@@ -1,0 +1,82 @@
+/**
+ * Chooses between the offset APIs of consumer groups and those of share groups. If the caller does not give the group's type,
+ * the consumer groups' API goes first, so that those groups need no further request.
+ */
+import { PartialFailureError } from '../cluster/batch-operation.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { TopicPartition } from '../cluster/topic-partition.ts'
+import { BrokerError } from '../errors.ts'
+import type { CallOptions, CallScope } from '../retry/call-scope.ts'
+import { isShareGroup } from './describe-groups.ts'
+import { alterGroupOffsets, deleteGroupOffsets, listGroupOffsets } from './group-operations.ts'
+import type { CommittedOffset } from './group-operations.ts'
+import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
+
+/** Options of the calls that read or change a group's offsets. */
+export interface GroupOffsetOptions extends CallOptions {
+  /** The group's `type`, as in `listGroups`. By default the client finds it out, which can take more requests. */
+  readonly type?: string | undefined
+}
+
+export async function listOffsetsOfGroup(
+  cluster: Cluster,
+  group: string,
+  options: GroupOffsetOptions & { readonly includeNegative?: boolean | undefined },
+): Promise<CommittedOffset[]> {
+  const { type, includeNegative = false } = options
+  const scope = cluster.scope(options)
+  // OffsetFetch reports no error for a share group, only no offsets.
+  const committed = type === 'share' ? [] : await listGroupOffsets(cluster, group, includeNegative, scope)
+  if (committed.length > 0 || (type !== undefined && type !== 'share')) return committed
+  return await listShareOffsets(cluster, group, includeNegative, scope)
+}
+
+export function alterOffsetsOfGroup(
+  cluster: Cluster,
+  group: string,
+  offsets: readonly (TopicPartition & { readonly offset: number })[],
+  options: GroupOffsetOptions & {
+    readonly allowNegative?: boolean | undefined
+    readonly metadata?: string | undefined
+  },
+): Promise<void> {
+  const { type, allowNegative = false, metadata = '' } = options
+  const scope = cluster.scope(options)
+  return changeByType(cluster, group, type, scope, {
+    consumer: () => alterGroupOffsets(cluster, group, offsets, { allowNegative, metadata }, scope),
+    share: () => alterShareOffsets(cluster, group, offsets, scope),
+  })
+}
+
+export function deleteOffsetsOfGroup(
+  cluster: Cluster,
+  group: string,
+  partitions: readonly TopicPartition[],
+  options: GroupOffsetOptions,
+): Promise<void> {
+  const scope = cluster.scope(options)
+  return changeByType(cluster, group, options.type, scope, {
+    consumer: () => deleteGroupOffsets(cluster, group, partitions, scope),
+    share: () => deleteShareOffsets(cluster, group, partitions, scope),
+  })
+}
+
+async function changeByType(
+  cluster: Cluster,
+  group: string,
+  type: string | undefined,
+  scope: CallScope,
+  change: Record<'consumer' | 'share', () => Promise<void>>,
+): Promise<void> {
+  if (type !== undefined) return await change[type === 'share' ? 'share' : 'consumer']()
+  try {
+    await change.consumer()
+  } catch (error) {
+    const errors = error instanceof PartialFailureError ? [...error.failures.values()] : [error]
+    const isNotFound = errors.some(
+      (each) => each instanceof BrokerError && each.code === 'GROUP_ID_NOT_FOUND',
+    )
+    if (!isNotFound || !(await isShareGroup(cluster, group, scope))) throw error
+    await change.share()
+  }
+}
