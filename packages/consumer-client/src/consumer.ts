@@ -1,34 +1,19 @@
-/** The `Consumer` class. It owns the connections and options that its readers share. */
-import {
-  ClosedError,
-  Cluster,
-  ConfigError,
-  MessagingTracer,
-  rawTopic,
-  warnOfUnknownOptions,
-} from '@millrace/client'
-import type { CallOptions, ClientOptions, TypedPattern } from '@millrace/client'
+/** The `Consumer` class: the public methods, with their types and docs. */
+import { ConfigError, rawTopic } from '@millrace/client'
+import type { CallOptions, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
-  CONSUMER_OPTION_NAMES,
-  GROUP_OPTION_NAMES,
-  GroupMember,
   GroupReader,
   LoopWork,
   newCursor,
-  WaitTimeout,
   createReadPlan,
-  ProcessSpans,
   READ_OPTION_NAMES,
   Reader,
   requirePosition,
   requireSubscribeOptions,
   checkUnfinishedOption,
-  resolveConsumerOptions,
-  resolveGroupOptions,
   SUBSCRIBE_OPTION_NAMES,
   parseSubscription,
-  type ReaderPlan,
   shouldWaitForTopics,
 } from '@millrace/reader'
 import type {
@@ -36,15 +21,11 @@ import type {
   BatchOf,
   ConsumedTopic,
   ConsumerOptions,
-  GroupMemberOptions,
   KeyOf,
   MessageOf,
-  OffsetReset,
   OneOrMore,
   Processable,
   ReadOptions,
-  ResolvedConsumerOptions,
-  ResolvedGroupOptions,
   SeveralTopics,
   SubscribeOptions,
   ValueOf,
@@ -53,33 +34,21 @@ import type {
   BatchHandler,
   DeadLettersOptions,
   Handler,
-  DeadLetterHost,
   RedriveOptions,
   RedriveResult,
-  Route,
   RunBatchesOptions,
-  RunArguments,
+  Run,
   RunOptions,
-  RunPlan,
 } from '@millrace/handlers'
-import { DeadLetters, handlesTopic, requireCompatibleRuns, Run, RunTopics } from '@millrace/handlers'
-import { planRun } from '@millrace/streams'
+import { DeadLetters } from '@millrace/handlers'
 import type { AggregateOptions, JoinedMessage, JoinedTopic, JoinOptions } from '@millrace/streams'
 import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@millrace/streams'
+import { ConsumerCore } from './consumer-core.ts'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
 type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>
 type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
-
-type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
-
-const STATE_RESTORE_OPTIONS = {
-  offsetReset: 'earliest',
-  isolationLevel: 'read_committed',
-  minBytes: 1,
-  prefetchBytes: 2 * 1024 * 1024,
-} as const
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -93,49 +62,16 @@ const STATE_RESTORE_OPTIONS = {
  * ```
  */
 export class Consumer {
-  readonly #cluster: Cluster
-  readonly #options: ResolvedConsumerOptions
-  /** Weak references, because most readers are never closed. An abandoned reader's prefetched records can then be freed. */
-  readonly #readers = new Set<WeakRef<Reader<unknown, unknown>>>()
-  /** Aborts when the consumer is closed, which closes its tables. */
-  readonly #closing = new AbortController()
-  /** Members of groups, which leave when the consumer is closed. */
-  readonly #members = new Map<{ close(): Promise<void> }, LoopWork>()
-  readonly #runs = new Map<Run, Route>()
-  /** The options for the internal producer and admin client that `run` creates. */
-  readonly #clientOptions: ClientOptions
-  readonly #group: ResolvedGroupOptions | null
-  readonly #spans: ProcessSpans | null
-  /** The values that the application passed, if any. Their defaults depend on the kind of reader, so they apply later. */
-  readonly #explicitOptions: {
-    readonly apiTimeoutMs: number | undefined
-    readonly offsetReset: OffsetReset | undefined
-  }
-  readonly #deadLetterHost: DeadLetterHost
-  #nextLane = 1
+  readonly #core: ConsumerCore
 
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
-    this.#options = resolveConsumerOptions(options)
-    this.#group = options.group === undefined ? null : resolveGroupOptions(options)
-    this.#cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
-    this.#clientOptions = { ...options }
-    this.#explicitOptions = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
-    this.#checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
-    const tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
-    this.#spans = tracer && new ProcessSpans(tracer, options.group)
-    this.#deadLetterHost = {
-      cluster: this.#cluster,
-      options,
-      closing: this.#closing.signal,
-      read: (topic, read, own) =>
-        this.#openReader(createReadPlan(topic, read, this.#createWaitTimeout(false)), own),
-    }
+    this.#core = new ConsumerCore(options)
   }
 
   /** Connects to the cluster now instead of at the first message. */
   connect(options: CallOptions = {}): Promise<void> {
-    return this.#cluster.connect(this.#cluster.scope(options))
+    return this.#core.cluster.connect(this.#core.cluster.scope(options))
   }
 
   /**
@@ -170,9 +106,9 @@ export class Consumer {
   ): Reader<Key, Value> {
     if (options === undefined)
       throw new ConfigError("read needs a start: read('orders', { from: 'beginning' })")
-    this.#checkOptionNames('read', options, READ_OPTION_NAMES)
-    const plan = createReadPlan(topics, options, this.#createWaitTimeout(options.until === undefined))
-    return this.#openReader({ ...plan, shares: 'batches' })
+    this.#core.checkOptionNames('read', options, READ_OPTION_NAMES)
+    const plan = createReadPlan(topics, options, this.#core.createWaitTimeout(options.until === undefined))
+    return this.#core.openReader({ ...plan, shares: 'batches' })
   }
 
   /**
@@ -189,13 +125,13 @@ export class Consumer {
     topic: TableTopic<Key, Value, KeyInput>,
     options: TableOptions = {},
   ): Table<Key, Value, KeyInput> {
-    const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])])
-    this.#checkOptionNames('table', options, ['signal'])
+    const signal = AbortSignal.any([this.#core.closing.signal, ...(options.signal ? [options.signal] : [])])
+    this.#core.checkOptionNames('table', options, ['signal'])
     const open = <K, V>(stored: ConsumedTopic<K, V>, read: ReadOptions): Reader<K, V> =>
-      this.#openWithoutTimeout(stored, read, { offsetReset: 'error' })
+      this.#core.openWithoutTimeout(stored, read, { offsetReset: 'error' })
     return new Table(
       topic,
-      { open, warnings: this.#cluster.warnings, clock: this.#cluster.env.clock },
+      { open, warnings: this.#core.cluster.warnings, clock: this.#core.cluster.env.clock },
       { signal },
     )
   }
@@ -213,7 +149,7 @@ export class Consumer {
     options: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'> = {},
   ): Reader<Buffer | null, Buffer | null> {
     const { missingTopic, unfinished, signal } = options
-    this.#checkOptionNames('assign', options, ['missingTopic', 'unfinished', 'signal'])
+    this.#core.checkOptionNames('assign', options, ['missingTopic', 'unfinished', 'signal'])
     checkUnfinishedOption(unfinished)
     const cursors = assignments.map(({ topic, partition, from, until }) => {
       requirePosition('from', from)
@@ -222,14 +158,14 @@ export class Consumer {
     })
     const { key, value } = rawTopic('')
     const isEndless = assignments.some(({ until }) => until === undefined)
-    return this.#openReader({
+    return this.#core.openReader({
       key,
       value,
       cursors,
       wholeTopics: null,
       shares: 'batches',
       waitsForTopics: shouldWaitForTopics(missingTopic, isEndless),
-      waitTimeout: this.#createWaitTimeout(isEndless),
+      waitTimeout: this.#core.createWaitTimeout(isEndless),
       unfinished,
       signal,
     })
@@ -268,21 +204,21 @@ export class Consumer {
     topics: OneOrMore<string | RegExp | TypedTopics<Key, Value>>,
     options: SubscribeOptions = {},
   ): GroupReader<Key, Value> {
-    const group = this.#requireGroup('subscribe')
+    const group = this.#core.requireGroup('subscribe')
     requireSubscribeOptions(options)
-    this.#checkOptionNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
+    this.#core.checkOptionNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
     const { serdes, pattern, patternSerdesOf } = parseSubscription('subscribe', topics)
     const untyped = rawTopic('')
     const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }
     const work = new LoopWork()
-    const onClosed = (): void => void this.#members.delete(member)
+    const onClosed = (): void => void this.#core.members.delete(member)
     const plan = { group, subscription, subscribe: options, work, signal: options.signal, onClosed }
-    const groupMember = this.#createGroupMember(
+    const groupMember = this.#core.createGroupMember(
       plan,
       (topic) => serdes.get(topic) ?? patternSerdesOf?.(topic) ?? untyped,
     )
     const member = new GroupReader<Key, Value>(groupMember, work)
-    this.#members.set(member, work)
+    this.#core.members.set(member, work)
     return member
   }
 
@@ -320,7 +256,7 @@ export class Consumer {
     options?: NoInfer<RunOptions<Key, Value>>,
   ): Run
   run(topics: AnyTopics, handler: unknown, options: object = {}): Run {
-    return this.#startRun('run', topics, handler, options)
+    return this.#core.startRun('run', topics, handler, options)
   }
 
   /**
@@ -345,7 +281,7 @@ export class Consumer {
     options?: NoInfer<RunBatchesOptions<Key, Value>>,
   ): Run
   runBatches(topics: AnyTopics, handler: unknown, options: object = {}): Run {
-    return this.#startRun('runBatches', topics, handler, options)
+    return this.#core.startRun('runBatches', topics, handler, options)
   }
 
   /**
@@ -379,7 +315,7 @@ export class Consumer {
     options?: NoInfer<TransformOptions<Key, Value>>,
   ): Run
   transform(topics: AnyTopics, handler: unknown, options: object = {}): Run {
-    return this.#startRun('transform', topics, handler, options)
+    return this.#core.startRun('transform', topics, handler, options)
   }
 
   /**
@@ -393,7 +329,7 @@ export class Consumer {
     topic: string | ConsumedTopic<Key, Value>,
     options: AggregateOptions<NoInfer<Key>, NoInfer<Value>, Sum>,
   ): Run {
-    return this.#startRun('aggregate', topic, null, options)
+    return this.#core.startRun('aggregate', topic, null, options)
   }
 
   /**
@@ -408,7 +344,7 @@ export class Consumer {
     right: Right,
     options: JoinOptions<JoinedMessage<Left>, JoinedMessage<Right>, Result, Kind>,
   ): Run {
-    return this.#startRun('join', [left, right], null, options)
+    return this.#core.startRun('join', [left, right], null, options)
   }
 
   /**
@@ -418,7 +354,7 @@ export class Consumer {
    * @example `consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))`
    */
   pipeline<Key, Value>(steps: Stream<Key, Value>, options: PipelineOptions = {}): Run {
-    return this.#startRun('pipeline', steps, null, options)
+    return this.#core.startRun('pipeline', steps, null, options)
   }
 
   /**
@@ -428,12 +364,12 @@ export class Consumer {
    * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
    */
   async traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>> {
-    return await (this.#spans === null ? work() : this.#spans.runInSpan(message, work))
+    return await (this.#core.spans === null ? work() : this.#core.spans.runInSpan(message, work))
   }
 
   /** A group's dead-letter queue, to count, list, read and redrive. Default: `dlq.<group>` of the consumer's `group`. */
   deadLetters(options: DeadLettersOptions = {}): DeadLetters {
-    return new DeadLetters(this.#deadLetterHost, options)
+    return new DeadLetters(this.#core.deadLetterHost, options)
   }
 
   /** Sends the group's dead letters back for reprocessing. Short for `deadLetters({ topic }).redrive(options)`. */
@@ -449,151 +385,10 @@ export class Consumer {
    * and returns at once.
    */
   close(): Promise<void> {
-    const isInCallback =
-      [...this.#members.values()].some(({ member }) => member.callback.isInsideCallback) ||
-      [...this.#runs.keys()].some((run) => Run.isInCallback(run))
-    const closing = this.#close()
-    if (!isInCallback) return closing
-    // Ignore the rejection: if a callback fails, the reader's loop throws that error.
-    closing.catch(() => undefined)
-    return Promise.resolve()
+    return this.#core.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
-  }
-
-  async #close(): Promise<void> {
-    this.#closing.abort()
-    const leaving = [...this.#members].map(async ([reader, { member }]) => {
-      await reader.close()
-      await member.closed
-    })
-    await Promise.allSettled([...leaving, ...[...this.#runs.keys()].map((run) => Run.end(run))])
-    await Promise.all([...this.#readers].map(async (reader) => await reader.deref()?.close()))
-    this.#cluster.close()
-    // Now that everything is closed, rethrow any error from the application's rebalance callbacks.
-    await Promise.all(leaving)
-  }
-
-  #requireGroup(method: string): ResolvedGroupOptions {
-    if (this.#group !== null) return this.#group
-    throw new ConfigError(`${method} needs a group: new Consumer({ bootstrap, group: 'billing' })`)
-  }
-
-  #createGroupMember(plan: MemberPlan, serdesOf: ReaderPlan<unknown, unknown>['serdesOf']): GroupMember {
-    const offsetReset =
-      this.#explicitOptions.offsetReset ?? (plan.subscribe.from === 'end' ? 'latest' : 'earliest')
-    const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
-    const shares = plan.work instanceof LoopWork ? 'batches' : undefined
-    const groupMember = new GroupMember({
-      ...plan,
-      cluster: this.#cluster,
-      waitTimeout: this.#createWaitTimeout(true),
-      lane: `group-${this.#nextLane++}`,
-      rack: this.#options.rack,
-      open: (readerPlan) =>
-        this.#openReader({ ...readerPlan, serdesOf, shares }, { offsetReset, isolationLevel }),
-    })
-    for (const [member, earlier] of this.#members) {
-      // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
-      if (earlier.maybeSupersede(groupMember.driver)) member.close().catch(() => undefined)
-    }
-    return groupMember
-  }
-
-  #startRun(
-    method: RunArguments['method'],
-    topics: unknown,
-    handler: unknown,
-    options: RunArguments['options'],
-  ): Run {
-    const cluster = this.#cluster
-    const { route, group } = planRun(
-      { method, topics, handler, options },
-      this.#requireGroup(method),
-      cluster,
-    )
-    requireCompatibleRuns(route, [...this.#runs.values()])
-    if (this.#closing.signal.aborted) throw new ClosedError('consumer')
-    if (route.isTransform && this.#options.isolationLevel !== 'read_committed') {
-      const text =
-        "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
-      cluster.warnings.warn('transform:isolation', text)
-    }
-    const join: RunPlan['join'] = (work, read, signal) => {
-      const subscription = { ...read, commit: 'processed' as const }
-      return this.#createGroupMember(
-        { group, subscription, subscribe: options, work, signal },
-        route.serdesOf,
-      )
-    }
-    const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
-    const run = new Run({
-      cluster,
-      clientOptions: this.#clientOptions,
-      group,
-      route,
-      findRoute: (topic) =>
-        [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic)),
-      topics: new RunTopics(cluster, this.#clientOptions, group.group, route, () => [...this.#runs.values()]),
-      spans: this.#spans,
-      prefetchBytes: this.#options.prefetchBytes,
-      maxWaitMs: this.#options.maxWaitMs,
-      hasOffsetReset: this.#explicitOptions.offsetReset !== undefined,
-      read: (topic, read) => this.#openWithoutTimeout(topic, read, STATE_RESTORE_OPTIONS),
-      waitTimeout: this.#createWaitTimeout(true),
-      signal: options.signal,
-      join,
-      onClosed: () => this.#onRunClosed(run),
-    })
-    this.#runs.set(run, route)
-    return run
-  }
-
-  /** Disconnects once no run or reader is left, so that open connections don't keep the process from exiting. */
-  #onRunClosed(run: Run): void {
-    this.#runs.delete(run)
-    if (this.#runs.size === 0 && this.#readers.size === 0) this.#cluster.disconnect()
-  }
-
-  #createWaitTimeout(isEndless: boolean): WaitTimeout {
-    return new WaitTimeout(
-      this.#explicitOptions.apiTimeoutMs ?? (isEndless ? Infinity : this.#cluster.options.apiTimeoutMs),
-    )
-  }
-
-  #checkOptionNames(what: string, options: object, known: readonly string[]): void {
-    warnOfUnknownOptions(this.#cluster.warnings, what, options, known)
-  }
-
-  /** Opens a reader for a table or state store. These update in the background, where nobody could handle a timeout. */
-  #openWithoutTimeout<Key, Value>(
-    topic: string | ConsumedTopic<Key, Value>,
-    read: ReadOptions,
-    options: Partial<ResolvedConsumerOptions>,
-  ): Reader<Key, Value> {
-    return this.#openReader(
-      createReadPlan(topic, { ...read, tracing: false }, new WaitTimeout(Infinity)),
-      options,
-    )
-  }
-
-  #openReader<Key, Value>(
-    plan: ReaderPlan<Key, Value>,
-    options: Partial<ResolvedConsumerOptions> = {},
-  ): Reader<Key, Value> {
-    if (this.#closing.signal.aborted) throw new ClosedError('consumer')
-    for (const other of this.#readers) if (other.deref() === undefined) this.#readers.delete(other)
-    const reader = new Reader(plan, {
-      cluster: this.#cluster,
-      options: { ...this.#options, ...options },
-      lane: `fetch-${this.#nextLane++}`,
-      spans: plan.tracing === false ? null : this.#spans,
-      onClosed: () => this.#readers.delete(known),
-    })
-    const known = new WeakRef<Reader<unknown, unknown>>(reader)
-    this.#readers.add(known)
-    return reader
   }
 }

@@ -1,0 +1,217 @@
+/** Owns a consumer's connections and options, and opens and closes the readers, group members and runs that share them. */
+import { ClosedError, Cluster, ConfigError, MessagingTracer, warnOfUnknownOptions } from '@millrace/client'
+import type { ClientOptions } from '@millrace/client'
+import {
+  CONSUMER_OPTION_NAMES,
+  GROUP_OPTION_NAMES,
+  GroupMember,
+  LoopWork,
+  WaitTimeout,
+  createReadPlan,
+  ProcessSpans,
+  Reader,
+  resolveConsumerOptions,
+  resolveGroupOptions,
+  type ReaderPlan,
+} from '@millrace/reader'
+import type {
+  ConsumedTopic,
+  ConsumerOptions,
+  GroupMemberOptions,
+  OffsetReset,
+  ReadOptions,
+  ResolvedConsumerOptions,
+  ResolvedGroupOptions,
+} from '@millrace/reader'
+import type { DeadLetterHost, Route, RunArguments, RunPlan } from '@millrace/handlers'
+import { handlesTopic, requireCompatibleRuns, Run, RunTopics } from '@millrace/handlers'
+import { planRun } from '@millrace/streams'
+
+type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
+
+const STATE_RESTORE_OPTIONS = {
+  offsetReset: 'earliest',
+  isolationLevel: 'read_committed',
+  minBytes: 1,
+  prefetchBytes: 2 * 1024 * 1024,
+} as const
+
+export class ConsumerCore {
+  readonly cluster: Cluster
+  readonly #options: ResolvedConsumerOptions
+  /** Weak references, because most readers are never closed. An abandoned reader's prefetched records can then be freed. */
+  readonly #readers = new Set<WeakRef<Reader<unknown, unknown>>>()
+  /** Aborts when the consumer is closed, which closes its tables. */
+  readonly closing = new AbortController()
+  /** Members of groups, which leave when the consumer is closed. */
+  readonly members = new Map<{ close(): Promise<void> }, LoopWork>()
+  readonly #runs = new Map<Run, Route>()
+  /** The options for the internal producer and admin client that `run` creates. */
+  readonly #clientOptions: ClientOptions
+  readonly #group: ResolvedGroupOptions | null
+  readonly spans: ProcessSpans | null
+  /** The values that the application passed, if any. Their defaults depend on the kind of reader, so they apply later. */
+  readonly #explicitOptions: {
+    readonly apiTimeoutMs: number | undefined
+    readonly offsetReset: OffsetReset | undefined
+  }
+  readonly deadLetterHost: DeadLetterHost
+  #nextLane = 1
+
+  /** @throws ConfigError for invalid options */
+  constructor(options: ConsumerOptions) {
+    this.#options = resolveConsumerOptions(options)
+    this.#group = options.group === undefined ? null : resolveGroupOptions(options)
+    this.cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
+    this.#clientOptions = { ...options }
+    this.#explicitOptions = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
+    this.checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
+    const tracer = MessagingTracer.of(options, this.cluster.options.clientId)
+    this.spans = tracer && new ProcessSpans(tracer, options.group)
+    this.deadLetterHost = {
+      cluster: this.cluster,
+      options,
+      closing: this.closing.signal,
+      read: (topic, read, own) =>
+        this.openReader(createReadPlan(topic, read, this.createWaitTimeout(false)), own),
+    }
+  }
+
+  close(): Promise<void> {
+    const isInCallback =
+      [...this.members.values()].some(({ member }) => member.callback.isInsideCallback) ||
+      [...this.#runs.keys()].some((run) => Run.isInCallback(run))
+    const closing = this.#close()
+    if (!isInCallback) return closing
+    // Ignore the rejection: if a callback fails, the reader's loop throws that error.
+    closing.catch(() => undefined)
+    return Promise.resolve()
+  }
+
+  async #close(): Promise<void> {
+    this.closing.abort()
+    const leaving = [...this.members].map(async ([reader, { member }]) => {
+      await reader.close()
+      await member.closed
+    })
+    await Promise.allSettled([...leaving, ...[...this.#runs.keys()].map((run) => Run.end(run))])
+    await Promise.all([...this.#readers].map(async (reader) => await reader.deref()?.close()))
+    this.cluster.close()
+    // Now that everything is closed, rethrow any error from the application's rebalance callbacks.
+    await Promise.all(leaving)
+  }
+
+  requireGroup(method: string): ResolvedGroupOptions {
+    if (this.#group !== null) return this.#group
+    throw new ConfigError(`${method} needs a group: new Consumer({ bootstrap, group: 'billing' })`)
+  }
+
+  createGroupMember(plan: MemberPlan, serdesOf: ReaderPlan<unknown, unknown>['serdesOf']): GroupMember {
+    const offsetReset =
+      this.#explicitOptions.offsetReset ?? (plan.subscribe.from === 'end' ? 'latest' : 'earliest')
+    const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
+    const shares = plan.work instanceof LoopWork ? 'batches' : undefined
+    const groupMember = new GroupMember({
+      ...plan,
+      cluster: this.cluster,
+      waitTimeout: this.createWaitTimeout(true),
+      lane: `group-${this.#nextLane++}`,
+      rack: this.#options.rack,
+      open: (readerPlan) =>
+        this.openReader({ ...readerPlan, serdesOf, shares }, { offsetReset, isolationLevel }),
+    })
+    for (const [member, earlier] of this.members) {
+      // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
+      if (earlier.maybeSupersede(groupMember.driver)) member.close().catch(() => undefined)
+    }
+    return groupMember
+  }
+
+  startRun(
+    method: RunArguments['method'],
+    topics: unknown,
+    handler: unknown,
+    options: RunArguments['options'],
+  ): Run {
+    const cluster = this.cluster
+    const { route, group } = planRun({ method, topics, handler, options }, this.requireGroup(method), cluster)
+    requireCompatibleRuns(route, [...this.#runs.values()])
+    if (this.closing.signal.aborted) throw new ClosedError('consumer')
+    if (route.isTransform && this.#options.isolationLevel !== 'read_committed') {
+      const text =
+        "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
+      cluster.warnings.warn('transform:isolation', text)
+    }
+    const join: RunPlan['join'] = (work, read, signal) => {
+      const subscription = { ...read, commit: 'processed' as const }
+      return this.createGroupMember({ group, subscription, subscribe: options, work, signal }, route.serdesOf)
+    }
+    const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
+    const run = new Run({
+      cluster,
+      clientOptions: this.#clientOptions,
+      group,
+      route,
+      findRoute: (topic) =>
+        [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic)),
+      topics: new RunTopics(cluster, this.#clientOptions, group.group, route, () => [...this.#runs.values()]),
+      spans: this.spans,
+      prefetchBytes: this.#options.prefetchBytes,
+      maxWaitMs: this.#options.maxWaitMs,
+      hasOffsetReset: this.#explicitOptions.offsetReset !== undefined,
+      read: (topic, read) => this.openWithoutTimeout(topic, read, STATE_RESTORE_OPTIONS),
+      waitTimeout: this.createWaitTimeout(true),
+      signal: options.signal,
+      join,
+      onClosed: () => this.#onRunClosed(run),
+    })
+    this.#runs.set(run, route)
+    return run
+  }
+
+  /** Disconnects once no run or reader is left, so that open connections don't keep the process from exiting. */
+  #onRunClosed(run: Run): void {
+    this.#runs.delete(run)
+    if (this.#runs.size === 0 && this.#readers.size === 0) this.cluster.disconnect()
+  }
+
+  createWaitTimeout(isEndless: boolean): WaitTimeout {
+    return new WaitTimeout(
+      this.#explicitOptions.apiTimeoutMs ?? (isEndless ? Infinity : this.cluster.options.apiTimeoutMs),
+    )
+  }
+
+  checkOptionNames(what: string, options: object, known: readonly string[]): void {
+    warnOfUnknownOptions(this.cluster.warnings, what, options, known)
+  }
+
+  /** Opens a reader for a table or state store. These update in the background, where nobody could handle a timeout. */
+  openWithoutTimeout<Key, Value>(
+    topic: string | ConsumedTopic<Key, Value>,
+    read: ReadOptions,
+    options: Partial<ResolvedConsumerOptions>,
+  ): Reader<Key, Value> {
+    return this.openReader(
+      createReadPlan(topic, { ...read, tracing: false }, new WaitTimeout(Infinity)),
+      options,
+    )
+  }
+
+  openReader<Key, Value>(
+    plan: ReaderPlan<Key, Value>,
+    options: Partial<ResolvedConsumerOptions> = {},
+  ): Reader<Key, Value> {
+    if (this.closing.signal.aborted) throw new ClosedError('consumer')
+    for (const other of this.#readers) if (other.deref() === undefined) this.#readers.delete(other)
+    const reader = new Reader(plan, {
+      cluster: this.cluster,
+      options: { ...this.#options, ...options },
+      lane: `fetch-${this.#nextLane++}`,
+      spans: plan.tracing === false ? null : this.spans,
+      onClosed: () => this.#readers.delete(known),
+    })
+    const known = new WeakRef<Reader<unknown, unknown>>(reader)
+    this.#readers.add(known)
+    return reader
+  }
+}
