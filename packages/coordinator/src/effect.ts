@@ -1,9 +1,18 @@
 /** The actions that the coordinator asks its driver to perform. The driver runs them in order and decides nothing. */
-import type { Offset } from '@millrace/base'
+import type { Offset, Uuid } from '@millrace/base'
 import type { CoordinatorRecord } from '@millrace/protocol'
 import type { GroupResponse, TransactionalProducer, TransactionMarker } from './message.ts'
 
-export type CoordinatorEffect = CoreEffect<GroupResponse, CoordinatorRecord>
+export type CoordinatorEffect = CoreEffect<GroupResponse, CoordinatorRecord> | EndOffsetsTask
+
+/** Ask the partitions' leaders for their end offsets, and then send one `end-offsets` event, even if they fail. */
+export interface EndOffsetsTask {
+  readonly kind: 'task'
+  readonly committedOffset: Offset
+  /** The share group whose isolation level applies. */
+  readonly groupId: string
+  readonly partitions: readonly { readonly topicId: Uuid; readonly partition: number }[]
+}
 
 /** The effects shared by all coordinators, parameterized by the response type and the log record type. */
 export type CoreEffect<Response, Stored> =

@@ -3,7 +3,7 @@
  * interface. A core lives for one leader epoch. It first loads the log, and returns COORDINATOR_LOAD_IN_PROGRESS until
  * it has every record that existed at its start.
  */
-import type { Offset, ProducerId } from '@millrace/base'
+import type { LeaderEpoch, Offset, ProducerId, Uuid } from '@millrace/base'
 import type { CoordinatorRecord, ErrorCode } from '@millrace/protocol'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
 import type { GroupRequest, MarkerRequest, Requester, TopicsView } from './message.ts'
@@ -37,7 +37,20 @@ export interface IncomingGroupRequest {
   readonly memberUuid: string
 }
 
+/** The result of an `EndOffsetsTask`. It lacks the partitions whose end offsets are not known. */
+export interface EndOffsetsListed {
+  readonly kind: 'end-offsets'
+  readonly groupId: string
+  readonly partitions: readonly {
+    readonly topicId: Uuid
+    readonly partition: number
+    readonly offset: Offset
+    readonly leaderEpoch: LeaderEpoch
+  }[]
+}
+
 export type CoordinatorEvent =
+  | EndOffsetsListed
   | CoreEvent<IncomingGroupRequest, CoordinatorRecord>
   | { readonly kind: 'config'; readonly config: GroupCoordinatorConfig }
 

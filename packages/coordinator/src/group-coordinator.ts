@@ -20,6 +20,7 @@ import { DeletedTopics } from './offsets/deleted-topics.ts'
 import { RestoredOffsets } from './offsets/restored-offsets.ts'
 import { OffsetExpiry } from './offsets/offset-expiry.ts'
 import { groupErrorResponse } from './error-responses.ts'
+import { onEndOffsetsListed } from './share/new-partitions.ts'
 import type { StoredGroup } from './stored-group.ts'
 import { NO_COMMIT_WAIT, CoordinatorStep, type PendingWrite } from './coordinator-step.ts'
 
@@ -28,11 +29,20 @@ export interface GroupCoordinatorOptions {
   readonly topics: TopicsView
   /** How full the memory budget shared by this shard's coordinators is, where 1 means full. Default: no limit. */
   readonly shardFill?: () => number
-  /** Cluster-wide settings. By default, consumer-protocol groups are allowed and no group has its own config. */
+  /** Cluster-wide settings. By default, all types of group are allowed and no group has its own config. */
   readonly cluster?: GroupCluster
 }
 
-const DEFAULT_CLUSTER: GroupCluster = { consumerGroupsRefusal: () => null, groupConfig: () => ({}) }
+function defaultCluster({ share }: GroupCoordinatorConfig): GroupCluster {
+  let stateEpoch = 0
+  return {
+    consumerGroupsRefusal: () => null,
+    groupConfig: () => ({}),
+    shareGroupsRefusal: () => null,
+    shareSettings: () => ({ ...share.defaults, offsetReset: { kind: 'latest' } }),
+    newStateEpoch: () => ++stateEpoch,
+  }
+}
 
 /** A timer that fires this late means that the broker stalled, so missing heartbeats may not be the members' fault. */
 const STALL_THRESHOLD_MS = 1000
@@ -74,7 +84,12 @@ export class GroupCoordinator {
   /** After a stall of the broker, nothing expires before this time. Null if expiry is not postponed. */
   #expiryPostponedToMonoMs: number | null = null
 
-  constructor({ config, topics, shardFill = () => 0, cluster = DEFAULT_CLUSTER }: GroupCoordinatorOptions) {
+  constructor({
+    config,
+    topics,
+    shardFill = () => 0,
+    cluster = defaultCluster(config),
+  }: GroupCoordinatorOptions) {
     this.#host = { shardFill, cluster }
     this.#config = config
     this.#topics = topics
@@ -120,6 +135,8 @@ export class GroupCoordinator {
         return live === null
           ? undefined
           : onConnectionClosed(live, turn, event.connectionId, event.unansweredMs)
+      case 'end-offsets':
+        return onEndOffsetsListed({ live: live!, topics: this.#topics, turn }, event)
       case 'timer':
         return this.#onTimer(turn)
       case 'metadata':
@@ -158,6 +175,7 @@ export class GroupCoordinator {
     const sessionStartMonoMs = isRestored ? monoMs - SESSION_MS_MAX : monoMs
     for (const group of this.store.groups()) {
       if (group.consumer !== null) live.refreshConsumerGroup(group.groupId, sessionStartMonoMs)
+      else if (group.share !== null) live.refreshShareGroup(group.groupId, sessionStartMonoMs)
       else if (isRestored) live.loadClassicGroup(group, sessionStartMonoMs)
       else restoreGroup(live, group, turn)
     }

@@ -18,12 +18,14 @@ import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { ConsumerGroupRecord } from './consumer/records.ts'
 import { StoredConsumerGroup } from './consumer/stored-consumer-group.ts'
 import { PendingOffsets, type ReadonlyPendingOffsets } from './pending-offsets.ts'
+import { isShareGroupRecord, type ShareGroupRecord, StoredShareGroup } from './share/stored-share-group.ts'
 import { groupBytes, metadataBytes, offsetBytes, topicBytes } from './state-bytes.ts'
 import type { CommittedOffset, GroupMetadataValue, OffsetKey, StoredGroup } from './stored-group.ts'
 
 interface MutableGroup extends StoredGroup {
   metadata: GroupMetadataValue | null
   consumer: StoredConsumerGroup | null
+  share: StoredShareGroup | null
   readonly offsets: Map<string, Map<number, CommittedOffset>>
   endOffset: Offset
 }
@@ -32,6 +34,7 @@ export class GroupStore {
   readonly #groups = new Map<string, MutableGroup>()
   /** Maps each topic to the ids of the groups that have committed offsets for it. */
   readonly #groupIdsByTopic = new Map<string, Set<string>>()
+  readonly #shareGroups = new Set<StoredShareGroup>()
   readonly #pending = new PendingOffsets()
   #bytes = 0
   #endOffset = 0 as Offset
@@ -64,6 +67,10 @@ export class GroupStore {
     return this.#groups.values()
   }
 
+  shareGroups(): Iterable<StoredShareGroup> {
+    return this.#shareGroups
+  }
+
   committedOffset(groupId: string, topic: string, partition: number): CommittedOffset | undefined {
     return this.#groups.get(groupId)?.offsets.get(topic)?.get(partition)
   }
@@ -92,7 +99,9 @@ export class GroupStore {
       case 'GroupMetadata':
         return this.#replayMetadata(record.key.group, record.value)
       default:
-        return this.#replayConsumerGroup(record)
+        return isShareGroupRecord(record)
+          ? this.#replayShareGroup(offset, record)
+          : this.#replayConsumerGroup(record)
     }
   }
 
@@ -177,24 +186,46 @@ export class GroupStore {
     this.#removeIfEmpty(group)
   }
 
+  #replayShareGroup(offset: Offset, record: ShareGroupRecord): void {
+    const group = this.#getOrCreate(record.key.groupId)
+    const share = group.share ?? new StoredShareGroup(group.groupId)
+    this.#bytes -= share.bytes
+    share.replay(offset, record)
+    this.#bytes += share.bytes
+    group.endOffset = this.#endOffset
+    group.share = share.bytes === 0 ? null : share
+    if (group.share === null) this.#shareGroups.delete(share)
+    else this.#shareGroups.add(share)
+    this.#removeIfEmpty(group)
+  }
+
   #getOrCreate(groupId: string): MutableGroup {
     const known = this.#groups.get(groupId)
     if (known !== undefined) return known
-    const group = { groupId, metadata: null, consumer: null, offsets: new Map(), endOffset: this.#endOffset }
+    const group = {
+      groupId,
+      metadata: null,
+      consumer: null,
+      share: null,
+      offsets: new Map(),
+      endOffset: this.#endOffset,
+    }
     this.#groups.set(groupId, group)
     this.#bytes += groupBytes(groupId)
     return group
   }
 
-  #removeIfEmpty({ groupId, metadata, consumer, offsets }: MutableGroup): void {
-    if (metadata !== null || consumer !== null || offsets.size > 0 || this.#pending.hasGroup(groupId)) return
+  #removeIfEmpty({ groupId, metadata, consumer, share, offsets }: MutableGroup): void {
+    if ((metadata ?? consumer ?? share) !== null || offsets.size > 0 || this.#pending.hasGroup(groupId))
+      return
     this.#groups.delete(groupId)
     this.#bytes -= groupBytes(groupId)
   }
 
   /** The records that a fully compacted log of this state would have, without those of open transactions. */
   *records(): IterableIterator<CoordinatorRecord> {
-    for (const { groupId: group, metadata, consumer, offsets } of this.#groups.values()) {
+    for (const { groupId: group, metadata, consumer, share, offsets } of this.#groups.values()) {
+      if (share !== null) yield* share.records()
       if (consumer !== null) yield* consumer.records()
       if (metadata !== null) yield coordinatorRecord('GroupMetadata', { group }, metadata)
       for (const [topic, partitions] of offsets) {

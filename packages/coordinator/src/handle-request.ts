@@ -19,6 +19,14 @@ import { handleOffsetDelete } from './offsets/offset-delete.ts'
 import { handleOffsetFetch } from './offsets/offset-fetch.ts'
 import { handleRestoreCommit } from './offsets/restore-commit.ts'
 import { handleMarker, handleTxnOffsetCommit } from './offsets/txn-offset-commit.ts'
+import { handleShareGroupDescribe } from './share/share-group-describe.ts'
+import { handleShareGroupHeartbeat } from './share/share-group-heartbeat.ts'
+import {
+  handleAlterShareGroupOffsets,
+  handleDeleteShareGroupOffsets,
+  handleDescribeShareGroupOffsets,
+} from './share/share-offsets.ts'
+import { handleReadShareState, handleWriteShareState } from './share/share-state.ts'
 import { groupErrorResponse } from './error-responses.ts'
 import { NO_COMMIT_WAIT, type CoordinatorStep } from './coordinator-step.ts'
 
@@ -38,6 +46,20 @@ export function handleRequest(
       return handleConsumerGroupHeartbeat({ ...context, request: body, memberUuid })
     case 'ConsumerGroupDescribe':
       return handleConsumerGroupDescribe(context, requestId, body)
+    case 'ShareGroupHeartbeat':
+      return handleShareGroupHeartbeat({ ...context, request: body })
+    case 'ShareGroupDescribe':
+      return handleShareGroupDescribe(context, requestId, body)
+    case 'ReadShareState':
+      return handleReadShareState(context, requestId, body)
+    case 'WriteShareState':
+      return handleWriteShareState(context, requestId, body)
+    case 'DescribeShareGroupOffsets':
+      return handleDescribeShareGroupOffsets(context, requestId, body)
+    case 'AlterShareGroupOffsets':
+      return handleAlterShareGroupOffsets(context, requestId, body)
+    case 'DeleteShareGroupOffsets':
+      return handleDeleteShareGroupOffsets(context, requestId, body)
     case 'JoinGroup': {
       const join = { ...context, request: body, memberUuid }
       const stored = live.store.get(body.groupId)?.consumer

@@ -1,8 +1,9 @@
-export type { CoordinatorEffect, CoreEffect } from './effect.ts'
+export type { CoordinatorEffect, CoreEffect, EndOffsetsTask } from './effect.ts'
 export { GroupCoordinator } from './group-coordinator.ts'
 export type {
   CoordinatorEvent,
   CoreEvent,
+  EndOffsetsListed,
   IncomingGroupRequest,
   LoadedMarker,
   LoadedRecord,

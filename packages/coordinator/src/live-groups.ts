@@ -1,9 +1,10 @@
 /**
  * The groups that have members or pending member ids, with their sessions, deadlines and connections, and the limits on
- * their memory. A group is classic or uses the consumer protocol, never both.
+ * their memory. A group id has one type at a time: classic, consumer or share.
  *
  * This state is in memory only: each new leader rebuilds it from the groups in the log, and starts all sessions afresh.
  */
+import { getOrInsert } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { Connections, type ConnectedMember, type Session } from './connections.ts'
 import { ConsumerGroup } from './consumer/consumer-group.ts'
@@ -14,6 +15,7 @@ import type { Group } from './group.ts'
 import type { GroupCluster, Requester } from './message.ts'
 import { IdleGroups } from './idle-groups.ts'
 import { joinErrorResponse, syncErrorResponse } from './error-responses.ts'
+import { ShareGroup } from './share/share-group.ts'
 import { groupBytes, memberBytes, pendingMemberBytes } from './state-bytes.ts'
 import type { StoredGroup } from './stored-group.ts'
 import type { CoordinatorStep } from './coordinator-step.ts'
@@ -40,7 +42,7 @@ const LARGE_GROUPS_FILL_MAX = 0.9
 
 /**
  * A consumer-protocol group's assignment may grow to cover new topics and partitions until memory use reaches
- * this multiple of the budget.
+ * this multiple of the budget. So may the state of a share-partition that exists.
  */
 const TOPICS_FILL_MAX = 1.4
 
@@ -60,6 +62,7 @@ export class LiveGroups {
   readonly idle: IdleGroups
   readonly #classicGroups = new Map<string, ClassicGroup>()
   readonly #consumerGroups = new Map<string, ConsumerGroup>()
+  readonly #shareGroups = new Map<string, ShareGroup>()
   /** Pending member ids (given out, but not yet used to join), oldest first. */
   readonly #pending = new Set<PendingMember>()
   readonly #pendingByConnection = new Map<number, number>()
@@ -114,15 +117,24 @@ export class LiveGroups {
     return this.#bytes < this.config.stateBytesMax && this.#shardFill() < MEMBERS_FILL_MAX
   }
 
-  /** Whether there is memory for a consumer-protocol group to grow. Stored and in-memory state both count. */
+  /** Whether there is memory for a consumer-protocol or share group to grow. Stored and in-memory state both count. */
   hasRoomForConsumers(groupId: string, cause: 'members' | 'topics'): boolean {
     if (this.store.get(groupId) === undefined && !this.hasRoomForState()) return false
-    const fill = Math.max((this.store.bytes + this.#bytes) / this.config.stateBytesMax, this.#shardFill())
-    return fill < (cause === 'members' ? MEMBERS_FILL_MAX : TOPICS_FILL_MAX)
+    return this.#totalFill() < (cause === 'members' ? MEMBERS_FILL_MAX : TOPICS_FILL_MAX)
+  }
+
+  /** Whether there is memory for more state batches. New members and share-partitions can't use up this margin. */
+  hasRoomForShareState(): boolean {
+    return this.#totalFill() < TOPICS_FILL_MAX
+  }
+
+  #totalFill(): number {
+    return Math.max((this.store.bytes + this.#bytes) / this.config.stateBytesMax, this.#shardFill())
   }
 
   getNonEmptyGroup(groupId: string): Group | undefined {
-    const group = this.#consumerGroups.get(groupId) ?? this.#classicGroups.get(groupId)
+    const group =
+      this.#consumerGroups.get(groupId) ?? this.#shareGroups.get(groupId) ?? this.#classicGroups.get(groupId)
     return group?.members.size === 0 ? undefined : group
   }
 
@@ -134,7 +146,7 @@ export class LiveGroups {
       if (state === 'PreparingRebalance' || state === 'CompletingRebalance') return true
       for (const member of members.values()) if (isAbsent(member)) return true
     }
-    for (const { members } of this.#consumerGroups.values())
+    for (const { members } of [...this.#consumerGroups.values(), ...this.#shareGroups.values()])
       for (const member of members.values())
         if (isAbsent(member) || member.awaitedSinceMonoMs !== null) return true
     return false
@@ -161,6 +173,28 @@ export class LiveGroups {
     this.#consumerGroups.set(groupId, group)
     for (const memberId of stored.members.keys()) group.syncSession(memberId, nowMonoMs)
     return group
+  }
+
+  // Share groups
+
+  /** The share groups that have members. */
+  get shareGroups(): ReadonlyMap<string, ShareGroup> {
+    return this.#shareGroups
+  }
+
+  /** Whether the id belongs to a consumer or classic group, which may have nothing but offsets or a pending member. */
+  hasOtherTypeThanShare(groupId: string): boolean {
+    return this.store.get(groupId)?.share === null || this.#classicGroups.has(groupId)
+  }
+
+  /** Creates or drops a group's in-memory state to match the log. Returns the group if it has members. */
+  refreshShareGroup(groupId: string, nowMonoMs: number): ShareGroup | undefined {
+    const stored = this.store.get(groupId)?.share
+    if (stored && stored.members.size > 0)
+      return getOrInsert(this.#shareGroups, groupId, () => new ShareGroup(stored, this, nowMonoMs))
+    this.#shareGroups.get(groupId)?.close()
+    this.#shareGroups.delete(groupId)
+    return undefined
   }
 
   // Classic groups

@@ -1,14 +1,17 @@
-/** Dispatches member timeouts and closed connections to the classic or the consumer protocol's handler. */
+/** Dispatches member timeouts and closed connections to the handler of the group's type. */
 import { expireClassicMembers, onClassicDisconnected } from './classic/expire-members.ts'
 import { expireConsumerMembers } from './consumer/remove-members.ts'
 import type { LiveGroups } from './live-groups.ts'
 import type { TopicsView } from './message.ts'
+import { expireShareMembers } from './share/remove-share-members.ts'
 import type { CoordinatorStep } from './coordinator-step.ts'
 
 export function expireMembers(live: LiveGroups, topics: TopicsView, turn: CoordinatorStep): void {
   for (const groupId of live.deadlines.takeDue(turn.now.monoMs)) {
     const group = live.consumerGroups.get(groupId)
-    if (group === undefined) expireClassicMembers(live, turn, groupId)
+    const shareGroup = live.shareGroups.get(groupId)
+    if (shareGroup !== undefined) expireShareMembers({ live, topics, turn }, shareGroup)
+    else if (group === undefined) expireClassicMembers(live, turn, groupId)
     else expireConsumerMembers({ live, topics, turn }, group)
   }
 }
@@ -25,7 +28,7 @@ export function onConnectionClosed(
   unansweredMs = 0,
 ): void {
   for (const member of live.connections.removeConnection(connectionId)) {
-    const group = live.consumerGroups.get(member.groupId)
+    const group = live.consumerGroups.get(member.groupId) ?? live.shareGroups.get(member.groupId)
     if (group === undefined) onClassicDisconnected(live, turn, member, connectionId)
     else group.onDisconnected(member.memberId, connectionId, unansweredMs, turn.now.monoMs)
   }

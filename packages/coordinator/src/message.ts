@@ -1,5 +1,5 @@
 /** The requests that a group coordinator serves, and what the driver knows about their senders. */
-import type { Offset, ProducerEpoch, ProducerId, Uuid } from '@millrace/base'
+import type { LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid } from '@millrace/base'
 import type { ApiNameOn, ErrorCode, RequestOf, ResponseInputOf } from '@millrace/protocol'
 
 export type GroupApiName = ApiNameOn<'broker', 'group-coordinator'>
@@ -51,7 +51,7 @@ export interface Requester {
   readonly connectionId: number
   /** Whether the client library is known to heartbeat while the application is busy, and to reconnect by itself. */
   readonly heartbeatsInBackground?: boolean
-  /** True if the client's library waits only one heartbeat interval for the response to ConsumerGroupHeartbeat. */
+  /** True if the client's library waits only one heartbeat interval for the response to a consumer-protocol or share heartbeat. */
   readonly intervalIsTimeout?: boolean
   /** Whether the client library is known to drop its partitions when JoinGroup returns UNKNOWN_MEMBER_ID. */
   readonly dropsPartitionsIfUnknown?: boolean
@@ -73,7 +73,17 @@ export interface GroupCluster {
   /** The group's own overrides of the broker's defaults. */
   groupConfig(groupId: string): { readonly sessionTimeoutMs?: number; readonly heartbeatIntervalMs?: number }
   /** The group's offsets in restored topics, until the restore has had them stored. Default: none. */
-  restoredOffsets?(groupId: string): readonly RestoredTopicOffsets[]
+  restoredOffsets?(groupId: string, type?: 'share'): readonly RestoredTopicOffsets[]
+  /** As `consumerGroupsRefusal`, for share groups. */
+  shareGroupsRefusal(): ReturnType<GroupCluster['consumerGroupsRefusal']>
+  /** The share group's own configs, or else the broker's defaults. */
+  shareSettings(groupId: string): {
+    readonly sessionTimeoutMs: number
+    readonly heartbeatIntervalMs: number
+    readonly offsetReset: { readonly kind: 'earliest' | 'latest' | 'by-duration' }
+  }
+  /** A state epoch that no coordinator has used. A counter in the log would not do, because the log may be truncated or restored. */
+  newStateEpoch(): number
 }
 
 export interface RestoredTopicOffsets {
@@ -102,6 +112,13 @@ export interface TopicsView {
 export interface TopicView {
   readonly name: string
   readonly id: Uuid
+  readonly partitions: ArrayLike<PartitionView>
+}
+
+interface PartitionView {
+  /** −1 if the partition has no leader. */
+  readonly leader?: number
+  readonly leaderEpoch?: LeaderEpoch
   /** `staleEndOffset` is the end of a partition that a partial backup had in an earlier state than the groups; otherwise −1. */
-  readonly partitions: ArrayLike<{ readonly head?: { readonly staleEndOffset: Offset } | undefined }>
+  readonly head?: { readonly staleEndOffset: Offset } | undefined
 }

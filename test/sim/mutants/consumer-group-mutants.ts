@@ -84,7 +84,7 @@ export const consumerGroupMutants: readonly Mutant[] = [
     title: 'A new coordinator starts no session for a member until it hears from it',
     edits: [
       {
-        file: `${COORDINATOR}/consumer/consumer-group.ts`,
+        file: `${COORDINATOR}/heartbeat-group.ts`,
         find: 'countBytes(SESSION_BYTES)\n    this.renewSession(session, nowMonoMs)',
         replace: 'countBytes(SESSION_BYTES)',
       },

@@ -1,13 +1,22 @@
-/** The `CoordinatorKind` for consumer groups: `__consumer_offsets`, its records, and the core in `@millrace/coordinator`. */
+/** The `CoordinatorKind` for consumer and share groups: `__consumer_offsets`, its records, and the core in `@millrace/coordinator`. */
 import type { Entropy } from '@millrace/base'
 import { toCoordinatorError, GroupCoordinator, groupErrorResponse } from '@millrace/coordinator'
 import type {
+  EndOffsetsListed,
+  EndOffsetsTask,
   IncomingGroupRequest,
   GroupCluster,
   GroupResponse,
   TransactionMarker,
 } from '@millrace/coordinator'
-import { featureLevel, groupOverrides, checkGroupVersion, type MetadataImage } from '@millrace/metadata'
+import {
+  featureLevel,
+  groupOverrides,
+  checkGroupVersion,
+  checkShareVersion,
+  shareGroupSettings,
+  type MetadataImage,
+} from '@millrace/metadata'
 import type { Permissions, Requester } from '@millrace/net'
 import {
   type CoordinatorRecord,
@@ -18,6 +27,7 @@ import {
 } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import { clientWorkarounds } from '../client-workarounds.ts'
+import { type EndOffsetDependencies, listEndOffsets } from './end-offsets.ts'
 import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
 import type { TransactionalCalls } from './runtime/transactional-calls.ts'
 
@@ -28,6 +38,9 @@ const BATCH_BYTES_MAX = 4 * 1024 * 1024
 
 /** From this version on, TxnOffsetCommit itself adds the offsets' partition to the transaction (KIP-890). */
 const IMPLICIT_ADD_VERSION = 5
+
+/** The most random bytes that a number holds exactly. */
+const STATE_EPOCH_BYTES = 6
 
 interface RoutedGroupRequest extends IncomingGroupRequest {
   /**
@@ -42,45 +55,56 @@ export interface GroupCoordinatorTypes {
   readonly response: GroupResponse
   readonly record: CoordinatorRecord
   readonly view: Pick<GroupCoordinator, 'groups' | 'live'>
-  readonly task: never
-  readonly outcome: never
+  readonly task: EndOffsetsTask
+  readonly outcome: EndOffsetsListed
 }
 
-interface GroupDependencies {
+interface GroupDependencies extends EndOffsetDependencies {
   readonly entropy: Entropy
   readonly permissions: Pick<Permissions, 'authorizerFor' | 'cacheKey'>
   readonly verify: TransactionalCalls<IncomingGroupRequest>['verify']
-  readonly image: () => MetadataImage
   /** How full the shard's memory budget for groups is, where 1 means full. */
   readonly shardFill: () => number
 }
 
 /**
- * Rejects consumer-protocol groups while the feature level is too low. At level 0 the error is retriable, not the fatal
+ * Rejects a type of group while the feature level is too low. At level 0 the error is retriable, not the fatal
  * UNSUPPORTED_VERSION, because a new cluster stays at level 0 until all controllers have reported their levels.
+ * @param errorMessage the result of the feature's check
  */
-function checkConsumerGroupsEnabled(image: MetadataImage): ReturnType<GroupCluster['consumerGroupsRefusal']> {
-  const errorMessage = checkGroupVersion(image, 'Groups with group.protocol=consumer')
+function featureRejection(
+  image: MetadataImage,
+  errorMessage: string | null,
+): ReturnType<GroupCluster['consumerGroupsRefusal']> {
   if (errorMessage === null) return null
   const errorCode =
     featureLevel(image) === 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.UNSUPPORTED_VERSION
   return { errorCode, errorMessage }
 }
 
+function createGroupCluster({ coordinator }: ShardConfig['groups'], { image, entropy }: GroupDependencies) {
+  return {
+    consumerGroupsRefusal: () =>
+      featureRejection(image(), checkGroupVersion(image(), 'Groups with group.protocol=consumer')),
+    shareGroupsRefusal: () => featureRejection(image(), checkShareVersion(image(), 'Share groups')),
+    groupConfig: (groupId) => groupOverrides(image(), groupId),
+    shareSettings: (groupId) => shareGroupSettings(image(), groupId, coordinator.share.defaults),
+    newStateEpoch: () => Buffer.from(entropy.bytes(STATE_EPOCH_BYTES)).readUIntBE(0, STATE_EPOCH_BYTES),
+    restoredOffsets: (groupId, type) =>
+      (image().remoteStore?.topicRestores ?? []).flatMap(({ topicId, removesMembers, groups: restored }) =>
+        restored
+          .filter((one) => one.groupId === groupId && one.isShare === (type === 'share'))
+          .map(({ offsets }) => ({ topicId, removesMembers, offsets })),
+      ),
+  } satisfies GroupCluster
+}
+
 export function createGroupKind(
   { groups }: Pick<ShardConfig, 'groups'>,
-  { entropy, permissions, verify, image, shardFill }: GroupDependencies,
+  dependencies: GroupDependencies,
 ): CoordinatorKind<GroupCoordinatorTypes> {
-  const cluster: GroupCluster = {
-    consumerGroupsRefusal: () => checkConsumerGroupsEnabled(image()),
-    groupConfig: (groupId) => groupOverrides(image(), groupId),
-    restoredOffsets: (groupId) =>
-      (image().remoteStore?.topicRestores ?? []).flatMap(({ topicId, removesMembers, groups: restored }) =>
-        restored.flatMap((one) =>
-          one.groupId === groupId ? [{ topicId, removesMembers, offsets: one.offsets }] : [],
-        ),
-      ),
-  }
+  const { entropy, permissions, verify, shardFill } = dependencies
+  const cluster = createGroupCluster(groups, dependencies)
   return {
     noun: 'group',
     topic: { name: GROUPS_TOPIC, ...groups.topic, minInSyncReplicas: 2, batchBytesMax: BATCH_BYTES_MAX },
@@ -112,18 +136,28 @@ export function createGroupKind(
         heartbeatsInBackground: !clientWorkarounds.keepSilentMember.appliesTo(connection ?? {}),
         dropsPartitionsIfUnknown: !clientWorkarounds.admitRemovedMember.appliesTo(connection ?? {}),
         intervalIsTimeout:
-          request.api === 'ConsumerGroupHeartbeat' &&
+          setsHeartbeatInterval(request.api) &&
           clientWorkarounds.allowHeartbeatTimeout.appliesTo(connection ?? {}),
       },
       memberUuid: mayNeedMemberId(request) ? randomJavaUuid(entropy) : '',
       ...(request.api === 'ConsumerGroupHeartbeat' && { subscriber: requester }),
     }),
     completeCall: (call) => withTopicAccess(call, permissions),
-    proofFor: (api) => (api === 'Heartbeat' || api === 'ConsumerGroupHeartbeat' ? 'min-isr' : 'followers'),
+    proofFor: (api) => (api === 'Heartbeat' || setsHeartbeatInterval(api) ? 'min-isr' : 'followers'),
     isAwaitingTimeout: ({ live }) => live?.isAwaitingMember === true,
     errorResponse: groupErrorResponse,
     mapCommitError: toCoordinatorError,
+    runTask: ({ groupId, partitions }, owner) => {
+      const isReadCommitted = cluster.shareSettings(groupId).isolationLevel === 'read_committed'
+      void listEndOffsets(dependencies, partitions, isReadCommitted).then((listed) =>
+        owner.report({ kind: 'end-offsets', groupId, partitions: listed }),
+      )
+    },
   }
+}
+
+function setsHeartbeatInterval(api: IncomingGroupRequest['request']['api']): boolean {
+  return api === 'ConsumerGroupHeartbeat' || api === 'ShareGroupHeartbeat'
 }
 
 /** Builds the broker-internal call that makes a group coordinator write a transaction marker. */

@@ -18,6 +18,7 @@ import { MarkerHold } from '../transactions/marker-hold.ts'
 import { MarkerSender, type MarkerSenderOptions } from '../transactions/marker-sender.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
+import type { EndOffsetDependencies } from './end-offsets.ts'
 import { createGroupKind, type GroupCoordinatorTypes, createMarkerRequest } from './group-kind.ts'
 import { evictIdleIds } from './idle-ids.ts'
 import type { CoordinatorKind, CoordinatorTypes } from './runtime/coordinator-kind.ts'
@@ -40,6 +41,7 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   readonly verifier: Pick<TransactionVerifier, 'verify'>
   readonly producerIds: Pick<ProducerIds, 'take'>
   readonly sendMarkers: MarkerSenderOptions['send']
+  readonly brokers: EndOffsetDependencies['brokers']
   peers(): CoordinatorPeers
   /** The memory budget for producer state, which shares the heap with groups and transactional ids. */
   readonly producers: Pick<ProducerBudget, 'usedBytes' | 'makeRoom'>
@@ -93,6 +95,8 @@ export class ShardCoordinators {
     this.groups = this.#registerKind(
       createGroupKind(config, {
         entropy: env.entropy,
+        logger: env.log,
+        brokers: options.brokers,
         permissions: options.permissions,
         verify: (write) => options.verifier.verify(write),
         image: () => options.cluster.image,

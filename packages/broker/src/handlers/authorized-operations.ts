@@ -27,7 +27,7 @@ export function clusterOperations(permit: RequestAuthorizer): number {
   return permit.allows(clusterAction('Describe')) ? authorizedOperations(permit, 'cluster', CLUSTER_NAME) : 0
 }
 
-type DescribingApi = 'DescribeGroups' | 'ConsumerGroupDescribe'
+type DescribingApi = 'DescribeGroups' | 'ConsumerGroupDescribe' | 'ShareGroupDescribe'
 
 /** Adds each group's authorized operations to a describe response, because coordinators know nothing about ACLs. */
 export function withGroupOperations<N extends DescribingApi>(
@@ -36,7 +36,7 @@ export function withGroupOperations<N extends DescribingApi>(
 ): Handler<N, RequestContext> {
   return (request, context) => {
     const pending = describe(request, context)
-    // The compiler can't see through `N` that both APIs have these fields.
+    // The compiler can't see through `N` that all these APIs have these fields.
     if (!(request as RequestOf<DescribingApi>).includeAuthorizedOperations) return pending
     return toResponsePromise<N>(pending).then((resolved) => {
       const response = resolved as ResponseInputOf<DescribingApi>

@@ -143,6 +143,7 @@ export function brokerHandlers(
           createErrorResponse('DeleteTopics', request, deletionDisabledError(requester.apiVersion)),
     DescribeGroups: withGroupOperations(routed.DescribeGroups, permissions),
     ConsumerGroupDescribe: withGroupOperations(routed.ConsumerGroupDescribe, permissions),
+    ShareGroupDescribe: withGroupOperations(routed.ShareGroupDescribe, permissions),
     ListGroups: (request, context) => routed.ListGroups(normalizeListFilters(request), context),
   }
 }

@@ -43,6 +43,7 @@ const ESSENTIAL_APIS: ReadonlySet<ApiName> = new Set([
   'FindCoordinator',
   'Heartbeat',
   'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
 ])
 /** Milliseconds of work per second that each percentage point of `request_percentage` allows. */
 const MS_PER_PERCENT = 10

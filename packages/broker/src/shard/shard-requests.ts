@@ -306,6 +306,7 @@ export class ShardRequests {
       producerIds: this.#producerIds,
       sendMarkers: (broker, request, timeoutMs) =>
         this.brokerRequests.send(broker, 'WriteTxnMarkers', request, timeoutMs),
+      brokers: () => this.brokerRequests,
       peers: () => this.peers,
       producers: this.#storage.producerBudget,
       verifier: this.#verifier,

@@ -12,7 +12,7 @@ import type { Handler, HandlersOf, RequestInputOf, RequestOf, ResponseInputOf } 
 import { copyByteFields } from '../forwarding/byte-fields.ts'
 import { SliceContext } from '../forwarding/slice-context.ts'
 
-/** The APIs that brokers call on each other for transactions, metrics, the schema registry and backups. */
+/** The APIs that brokers call on each other for transactions, share groups, metrics, the schema registry and backups. */
 type InterBrokerApi =
   | 'AddPartitionsToTxn'
   | 'WriteTxnMarkers'
@@ -21,6 +21,8 @@ type InterBrokerApi =
   | 'CutBackup'
   | 'RestorePartitions'
   | 'OffsetCommit'
+  | 'ReadShareState'
+  | 'WriteShareState'
 
 export interface BrokerRequestsOptions {
   readonly nodeId: NodeId

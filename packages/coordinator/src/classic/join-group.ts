@@ -49,6 +49,8 @@ export function handleJoinGroup(join: JoinContext): void {
   const { live, request } = join
   const errorCode = validateJoin(join)
   if (errorCode !== ErrorCode.NONE) return rejectJoin(join, errorCode)
+  if (live.store.get(request.groupId)?.share)
+    return rejectJoin(join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '')
   const known = live.getClassic(request.groupId)
   if (known === undefined && request.memberId !== '') return rejectJoin(join, ErrorCode.UNKNOWN_MEMBER_ID)
   // A restarted static member sends no member id, so look it up by group.instance.id.

@@ -1,7 +1,9 @@
 /** ConsumerGroupDescribe v0–1. A classic group gets GROUP_ID_NOT_FOUND, after which clients ask DescribeGroups. */
 import type { Offset } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import type { ConsumerGroup, MemberSession } from './consumer-group.ts'
+import { IS_SHARE_GROUP } from '../group.ts'
+import type { MemberSession } from '../heartbeat-group.ts'
+import type { ConsumerGroup } from './consumer-group.ts'
 import { MemberState } from './consumer-member.ts'
 import type { GroupContext } from './group-change.ts'
 import { listOwnedPartitions, listTargetPartitions, type TopicPartitions } from './partitions.ts'
@@ -30,7 +32,8 @@ function describeGroup(context: GroupContext, groupId: string): DescribedGroup {
   const stored = live.store.get(groupId)?.consumer
   if (!stored) {
     const exists = (live.store.get(groupId) ?? live.getNonEmptyGroup(groupId)) !== undefined
-    const errorMessage = exists ? 'The group uses the classic protocol.' : 'There is no such group.'
+    const otherType = live.store.get(groupId)?.share ? IS_SHARE_GROUP : 'The group uses the classic protocol.'
+    const errorMessage = exists ? otherType : 'There is no such group.'
     const blank = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
     if (groupId === '') return { ...blank, groupId, errorCode: ErrorCode.INVALID_GROUP_ID }
     return { ...blank, groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage }

@@ -85,7 +85,7 @@ export function metadataHashOf(names: Iterable<string>, topics: TopicsView): num
   )
 }
 
-function partitionCountsOf(names: Iterable<string>, topics: TopicsView): Map<Uuid, number> {
+export function partitionCountsOf(names: Iterable<string>, topics: TopicsView): Map<Uuid, number> {
   const counts = new Map<Uuid, number>()
   for (const name of names) {
     const topic = topics.byName(name)

@@ -1,5 +1,5 @@
 /**
- * DescribeGroups v0–6. An unknown group, or a consumer-protocol group, is reported as Dead up to v5 and as GROUP_ID_NOT_FOUND
+ * DescribeGroups v0–6. An unknown group, or one of another type, is reported as Dead up to v5 and as GROUP_ID_NOT_FOUND
  * from v6 on (KIP-1043). Member metadata is returned only for stable groups. During a rebalance, v6 uses the error message to
  * list the members that the group waits for.
  */
@@ -7,6 +7,7 @@ import type { Offset } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { ClassicGroup } from '../classic/classic-group.ts'
 import { protocolMetadataOf } from '../classic/classic-member.ts'
+import { IS_SHARE_GROUP } from '../group.ts'
 import type { LiveGroups } from '../live-groups.ts'
 import type { CoordinatorStep } from '../coordinator-step.ts'
 
@@ -38,11 +39,12 @@ function describeGroup(live: LiveGroups, groupId: string, version: number): Desc
   const stored = live.store.get(groupId)
   if (group !== undefined && group.members.size > 0) return describeNonEmptyGroup(group, version)
   const emptyGroup = { errorCode: ErrorCode.NONE, groupId, protocolData: '', members: [] }
-  if (stored?.consumer === null) {
+  if (stored?.consumer === null && stored.share === null) {
     return { ...emptyGroup, groupState: 'Empty', protocolType: stored.metadata?.protocolType ?? '' }
   }
   if (version < 6) return { ...emptyGroup, groupState: 'Dead', protocolType: '' }
-  const errorMessage = stored ? 'The group uses the consumer protocol.' : 'There is no such group.'
+  const otherType = stored?.share ? IS_SHARE_GROUP : 'The group uses the consumer protocol.'
+  const errorMessage = stored ? otherType : 'There is no such group.'
   const missing = { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage }
   return { ...emptyGroup, ...missing, groupState: 'Dead', protocolType: '' }
 }

@@ -2,6 +2,7 @@
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { CONSUMER_PROTOCOL_TYPE, type Group } from '../group.ts'
 import type { LiveGroups } from '../live-groups.ts'
+import { SHARE_PROTOCOL_TYPE } from '../share/share-group.ts'
 import type { StoredGroup } from '../stored-group.ts'
 
 const KNOWN_STATES_AND_TYPES: ReadonlySet<string> = new Set([
@@ -13,6 +14,7 @@ const KNOWN_STATES_AND_TYPES: ReadonlySet<string> = new Set([
   'reconciling',
   'classic',
   'consumer',
+  'share',
 ])
 
 /**
@@ -54,12 +56,14 @@ function* listAllGroups(live: LiveGroups) {
 }
 
 function toListedGroup(groupId: string, group: Group | undefined, stored?: StoredGroup) {
+  const groupState = group?.state ?? 'Empty'
+  if (stored?.share) return { groupId, protocolType: SHARE_PROTOCOL_TYPE, groupState, groupType: 'share' }
   return {
     groupId,
     protocolType: stored?.consumer
       ? CONSUMER_PROTOCOL_TYPE
       : (group?.protocolType ?? stored?.metadata?.protocolType ?? ''),
-    groupState: group?.state ?? 'Empty',
+    groupState,
     groupType: group?.type ?? (stored?.consumer ? 'consumer' : 'classic'),
   }
 }

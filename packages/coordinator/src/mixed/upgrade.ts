@@ -20,7 +20,7 @@ import {
   targetAssignmentRecord,
 } from '../consumer/records.ts'
 import { StoredConsumerGroup } from '../consumer/stored-consumer-group.ts'
-import { CONSUMER_PROTOCOL_TYPE } from '../group.ts'
+import { CONSUMER_PROTOCOL_TYPE, IS_SHARE_GROUP } from '../group.ts'
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
 import type { CoordinatorStep } from '../coordinator-step.ts'
@@ -32,6 +32,7 @@ const STICKY_ASSIGNORS: ReadonlySet<string | null> = new Set(['sticky', 'coopera
 /** Starts the change that converts a classic, new or offsets-only group. Returns an error message if that is impossible. */
 export function upgradeToConsumerGroup(context: GroupContext, groupId: string): GroupChange | string {
   const { live, topics } = context
+  if (live.store.get(groupId)?.share) return IS_SHARE_GROUP
   const classic = live.getClassic(groupId)
   const base = new StoredConsumerGroup(groupId)
   if (classic === undefined && !live.store.get(groupId)?.metadata) return new GroupChange(context, base)

@@ -45,6 +45,9 @@ export class DeletedTopics {
       if (!isDone && formerId !== undefined)
         this.#unfinished.push({ topic, topicId: formerId, atWallMs: turn.now.wallMs })
     }
+    // Share groups know topics by id, so their state does no harm until `OffsetExpiry` deletes what doesn't fit here.
+    for (const group of this.#store.shareGroups())
+      tombstones.addShareTopics(group, (id) => now.byId(id) === undefined && before.byId(id) !== undefined)
     this.#writeTombstones(turn, tombstones)
   }
 

@@ -84,6 +84,7 @@ export function handleOffsetCommit(commit: CommitContext): void {
 function validateAndRenewSession(commit: CommitContext): ErrorCode {
   const { live, turn, version, request } = commit
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
+  if (live.store.get(groupId)?.share) return ErrorCode.GROUP_ID_NOT_FOUND
   const consumerGroup = live.consumerGroups.get(groupId)
   if (consumerGroup !== undefined) return validateConsumerGroupCommit(commit, consumerGroup)
   const group = live.getClassic(groupId)

@@ -22,7 +22,7 @@ export function handleOffsetDelete(
   const isEmpty = group === undefined
   const reject = (nextTurn: CoordinatorStep, errorCode: ErrorCode) =>
     nextTurn.respond(requestId, { errorCode, topics: [] })
-  if (stored === undefined && isEmpty) return reject(turn, ErrorCode.GROUP_ID_NOT_FOUND)
+  if (stored?.share || (stored === undefined && isEmpty)) return reject(turn, ErrorCode.GROUP_ID_NOT_FOUND)
   if (!isEmpty && group.protocolType !== 'consumer') return reject(turn, ErrorCode.NON_EMPTY_GROUP)
   const subscribed = isEmpty ? new Set<string>() : group.subscribedTopics()
   const validatePartition = (topic: string, partition: number): ErrorCode => {

@@ -7,6 +7,8 @@
  *
  * Nothing expires during a rebalance. A commit with its own retention time (OffsetCommit v2–4) uses that
  * time. An offset stays while an open transaction commits to its partition, and so does the group.
+ *
+ * A share group never expires. Only its state in deleted topics is removed.
  */
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
@@ -71,6 +73,7 @@ export class OffsetExpiry {
       this.#unfinishedGroupId = null
       if (group === undefined) return true
       for (const partitions of group.offsets.values()) scanned += partitions.size
+      scanned += group.share?.topics.size ?? 0
       if (!this.#expireGroupOffsets(turn, topics, group, tombstones)) this.#unfinishedGroupId = group.groupId
     }
     return false
@@ -83,6 +86,8 @@ export class OffsetExpiry {
     group: StoredGroup,
     tombstones: Tombstones,
   ): boolean {
+    if (group.share !== null)
+      return tombstones.addShareTopics(group.share, (id) => topics.byId(id) === undefined)
     const { wallMs, expiryMs = wallMs, monoMs } = turn.now
     const { offsetsRetentionMs } = this.#live.config
     const start = this.#retentionStart(group, monoMs)

@@ -4,6 +4,7 @@
  *
  * Kafka's consumers keep their position when a topic is recreated, and commit it by the topic's name. That position may come from
  * another log. So the members are removed, which makes them fetch the stored offsets, and their commits are overwritten.
+ * A share group's members have no position, so they stay.
  */
 import { NO_LEADER_EPOCH, NO_TIMESTAMP, type TimestampMs } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord, ErrorCode } from '@millrace/protocol'
@@ -11,6 +12,7 @@ import { handleLeaveGroup } from '../classic/leave-group.ts'
 import { removeMembers } from '../consumer/remove-members.ts'
 import { type CoordinatorStep, NO_COMMIT_WAIT } from '../coordinator-step.ts'
 import { groupErrorResponse, toCoordinatorError } from '../error-responses.ts'
+import { restoredShareRecords } from '../share/new-partitions.ts'
 import { recordGroupActivity } from './commit-rules.ts'
 import type { CommitContext } from './offset-commit.ts'
 
@@ -24,7 +26,10 @@ export function handleRestoreCommit(commit: CommitContext): void {
   // The topic and its offsets appear in the same change of the metadata, which this broker may not have yet.
   const topic = request.topics.length === 1 ? topics.byId(request.topics[0]!.topicId) : undefined
   if (topic === undefined) return turn.respond(requestId, responseWith(ErrorCode.UNKNOWN_TOPIC_ID))
-  const restored = live.cluster.restoredOffsets?.(groupId).find(({ topicId }) => topicId === topic.id)
+  // The id may have gone to a share group since the backup.
+  const restored = live.store.get(groupId)?.share
+    ? undefined
+    : live.cluster.restoredOffsets?.(groupId).find(({ topicId }) => topicId === topic.id)
   const { removesMembers = false, offsets = [] } = restored ?? {}
   const records = offsets.flatMap(({ partition, offset, metadata }): CoordinatorRecord[] => {
     const isCommitted = live.store.committedOffset(groupId, topic.name, partition)?.topicId === topic.id
@@ -33,6 +38,7 @@ export function handleRestoreCommit(commit: CommitContext): void {
     const value = { offset, metadata, leaderEpoch: NO_LEADER_EPOCH, topicId: topic.id, ...times }
     return [coordinatorRecord('OffsetCommit', { group: groupId, topic: topic.name, partition }, value)]
   })
+  for (const record of restoredShareRecords(live, groupId, topic)) records.push(record)
   if (records.length === 0)
     return turn.respond(
       requestId,

@@ -1,6 +1,6 @@
 /**
  * After the restore of a partial backup, rewinds the committed offsets that lie beyond the end of a stale partition. New records get
- * those offsets, so the group would skip them.
+ * those offsets, so the group would skip them. The same goes for the state of share-partitions.
  *
  * Invariant: the coordinator serves no request while `isRewinding`.
  */
@@ -9,6 +9,8 @@ import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { CoordinatorStep } from '../coordinator-step.ts'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
+import { truncateState } from '../share/state-batches.ts'
+import { stateRecord, type StoredShareGroup } from '../share/stored-share-group.ts'
 
 /** The write is rejected until the restored partition has enough in-sync replicas. */
 const RETRY_MS = 250
@@ -28,7 +30,7 @@ export class RestoredOffsets {
 
   /** Call it only while all offsets are from before the restore. */
   rewind(topics: TopicsView, turn: CoordinatorStep): void {
-    const records: CoordinatorRecord[] = []
+    const records = [...this.#store.shareGroups()].flatMap((group) => [...rewindShareGroup(group, topics)])
     for (const { groupId: group, offsets } of this.#store.groups()) {
       for (const [topic, ofTopic] of offsets) {
         for (const [partition, committed] of ofTopic) {
@@ -43,5 +45,15 @@ export class RestoredOffsets {
     this.nextMonoMs = records.length === 0 ? Infinity : turn.now.monoMs + RETRY_MS
     if (records.length > 0)
       turn.write({ records, onAppended: () => (this.nextMonoMs = Infinity), onRefused: () => {} })
+  }
+}
+
+function* rewindShareGroup(group: StoredShareGroup, topics: TopicsView): Generator<CoordinatorRecord> {
+  for (const [topicId, { states }] of group.topics) {
+    for (const [partition, state] of states) {
+      const endOffset = topics.byId(topicId)?.partitions[partition]?.head?.staleEndOffset
+      const rewound = endOffset === undefined || endOffset < 0 ? state : truncateState(state, endOffset)
+      if (rewound !== state) yield stateRecord(group.groupId, topicId, partition, rewound)
+    }
   }
 }

@@ -1,6 +1,8 @@
 /** Collects the records that delete offsets and groups. */
+import type { Uuid } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { ReadonlyPendingOffsets } from '../pending-offsets.ts'
+import type { ShareGroupRecord, StoredShareGroup } from '../share/stored-share-group.ts'
 import type { StoredGroup } from '../stored-group.ts'
 
 /**
@@ -36,9 +38,25 @@ export class Tombstones {
     this.#bytes += records.length * (RECORD_OVERHEAD_BYTES + groupId.length)
   }
 
+  /** Adds tombstones for a share group's state in some topics. Returns false if they don't all fit. */
+  addShareTopics(group: StoredShareGroup, isDeleted: (topicId: Uuid) => boolean): boolean {
+    for (const topicId of group.topics.keys())
+      if (isDeleted(topicId) && !this.#addShareRecords(group.topicRecords(topicId))) return false
+    return true
+  }
+
+  #addShareRecords(records: Iterable<ShareGroupRecord>): boolean {
+    for (const record of records) {
+      if (this.isFull) return false
+      this.records.push({ ...record, value: null })
+      this.#bytes += RECORD_OVERHEAD_BYTES + record.key.groupId.length
+    }
+    return true
+  }
+
   /** Adds tombstones for all of the group's records. Returns false if they don't all fit. */
   addGroup(group: StoredGroup, pending: ReadonlyPendingOffsets): boolean {
-    if (this.isFull) return false
+    if (this.isFull || !this.#addShareRecords(group.share?.records() ?? [])) return false
     for (const [topic, partitions] of group.offsets) {
       for (const partition of partitions.keys())
         if (!this.addOffset(group.groupId, topic, partition)) return false

@@ -73,6 +73,7 @@ export function handleTxnOffsetCommit(commit: CommitContext<Request>): void {
 function validateTxnCommit({ live, topics, request }: CommitContext<Request>): ErrorCode {
   const { groupId, memberId, groupInstanceId, generationId } = request
   if (groupId === '') return ErrorCode.INVALID_GROUP_ID
+  if (live.store.get(groupId)?.share) return ErrorCode.GROUP_ID_NOT_FOUND
   const group = live.getClassic(groupId)
   const isEmpty = live.getNonEmptyGroup(groupId) === undefined
   if (generationId < 0 && (isEmpty || (memberId === '' && groupInstanceId === null))) return ErrorCode.NONE

@@ -1,12 +1,14 @@
 /** AlterShareGroupOffsets: sets start offsets of an empty share group, and discards the state of their records (KIP-932). */
+import { ZERO_UUID } from '@millrace/base'
+import { ErrorCode } from '../error-code.ts'
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
-import { groupActions } from '../schema/resource.ts'
+import { groupActions, topicAction } from '../schema/resource.ts'
 
 export const alterShareGroupOffsets = defineApi({
   key: 91,
   name: 'AlterShareGroupOffsets',
-  servedBy: {},
+  servedBy: { broker: 'group-coordinator' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -39,6 +41,19 @@ export const alterShareGroupOffsets = defineApi({
     ),
   },
   route: { key: ({ groupId }) => groupId },
-  resources: ({ groupId }) => groupActions('Read', [groupId]),
-  refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
+  resources: ({ groupId, topics }) => [
+    ...groupActions('Read', [groupId]),
+    ...topics.map(({ topicName }) => topicAction('Read', { name: topicName })),
+  ],
+  permissions: { parts: { lists: ['topics'], results: 'responses' } },
+  refuse: ({ topics }, { errorCode, errorMessage }) =>
+    errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED
+      ? {
+          responses: topics.map(({ topicName, partitions }) => ({
+            topicName,
+            topicId: ZERO_UUID,
+            partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage })),
+          })),
+        }
+      : { errorCode, errorMessage },
 })

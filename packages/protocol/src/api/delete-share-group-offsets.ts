@@ -1,12 +1,14 @@
 /** DeleteShareGroupOffsets: removes the state that an empty share group has for some topics (KIP-932). */
+import { ZERO_UUID } from '@millrace/base'
+import { ErrorCode } from '../error-code.ts'
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct, uuid } from '../schema/field.ts'
-import { groupActions } from '../schema/resource.ts'
+import { groupActions, topicAction } from '../schema/resource.ts'
 
 export const deleteShareGroupOffsets = defineApi({
   key: 92,
   name: 'DeleteShareGroupOffsets',
-  servedBy: {},
+  servedBy: { broker: 'group-coordinator' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -26,6 +28,20 @@ export const deleteShareGroupOffsets = defineApi({
     ),
   },
   route: { key: ({ groupId }) => groupId },
-  resources: ({ groupId }) => groupActions('Delete', [groupId]),
-  refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
+  resources: ({ groupId, topics }) => [
+    ...groupActions('Delete', [groupId]),
+    ...topics.map(({ topicName }) => topicAction('Read', { name: topicName })),
+  ],
+  permissions: { parts: { lists: ['topics'], results: 'responses' } },
+  refuse: ({ topics }, { errorCode, errorMessage }) =>
+    errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED
+      ? {
+          responses: topics.map(({ topicName }) => ({
+            topicName,
+            topicId: ZERO_UUID,
+            errorCode,
+            errorMessage,
+          })),
+        }
+      : { errorCode, errorMessage },
 })

@@ -1,14 +1,15 @@
 /** DescribeShareGroupOffsets: the start offset of each share-partition (KIP-932), and from version 1 its lag (KIP-1226). */
-import { NO_LEADER_EPOCH, NO_OFFSET } from '@millrace/base'
+import { NO_LEADER_EPOCH, NO_OFFSET, ZERO_UUID } from '@millrace/base'
+import { ErrorCode } from '../error-code.ts'
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, int64, leaderEpoch, offset, string, struct, uuid } from '../schema/field.ts'
-import { groupActions } from '../schema/resource.ts'
+import { groupActions, topicAction, topicActions } from '../schema/resource.ts'
 import { splitRequestList } from '../schema/route.ts'
 
 export const describeShareGroupOffsets = defineApi({
   key: 90,
   name: 'DescribeShareGroupOffsets',
-  servedBy: {},
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
@@ -33,7 +34,7 @@ export const describeShareGroupOffsets = defineApi({
             partitions: array(
               struct({
                 partitionIndex: int32(),
-                /** −1 until the group first fetches from the partition. */
+                /** −1 until the group's start in the partition is chosen. */
                 startOffset: offset({ default: NO_OFFSET }),
                 leaderEpoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
                 /** The records from the start offset on whose delivery is not complete; −1 if unknown. */
@@ -61,10 +62,36 @@ export const describeShareGroupOffsets = defineApi({
       splitRequestList(request, 'groups', ({ groupId }) => partitionOf(groupId)),
     merge: (responses) => ({ groups: responses.flatMap(({ groups }) => groups) }),
   },
-  resources: ({ groups }) =>
-    groupActions(
+  resources: ({ groups }) => [
+    ...groupActions(
       'Describe',
       groups.map(({ groupId }) => groupId),
     ),
+    ...topicActions('Describe', null),
+  ],
+  permissions: {
+    parts: { lists: ['groups'], results: 'groups' },
+    // A topic that the caller may not describe is left out. If the request named it, its partitions get an error instead.
+    visible: (response, permit, request) => {
+      const mayDescribe = ({ topicName }: { readonly topicName: string }): boolean =>
+        permit.allows(topicAction('Describe', { name: topicName }))
+      const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+      const requested = Map.groupBy(request.groups, ({ groupId }) => groupId)
+      const groups = response.groups.map((group) => {
+        if (group.errorCode) return group
+        const named = (requested.get(group.groupId) ?? []).flatMap(({ topics }) => topics ?? [])
+        requested.delete(group.groupId)
+        const rejected = named
+          .filter((topic) => !mayDescribe(topic))
+          .map(({ topicName, partitions }) => ({
+            topicName,
+            topicId: ZERO_UUID,
+            partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode })),
+          }))
+        return { ...group, topics: [...(group.topics ?? []).filter(mayDescribe), ...rejected] }
+      })
+      return { ...response, groups }
+    },
+  },
   refuse: ({ groups }, rejection) => ({ groups: groups.map(({ groupId }) => ({ groupId, ...rejection })) }),
 })

@@ -9,7 +9,7 @@ import { groupActions, topicAction } from '../schema/resource.ts'
 export const shareGroupHeartbeat = defineApi({
   key: 76,
   name: 'ShareGroupHeartbeat',
-  servedBy: {},
+  servedBy: { broker: 'group-coordinator' },
   versions: '1',
   flexible: '0+',
   served: '1',

@@ -10,7 +10,7 @@ import { shareStateFields } from './share-state-fields.ts'
 export const writeShareState = defineApi({
   key: 1009,
   name: 'WriteShareState',
-  servedBy: {},
+  servedBy: { broker: 'group-coordinator' },
   versions: '0',
   flexible: '0+',
   served: '0',

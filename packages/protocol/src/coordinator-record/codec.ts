@@ -17,7 +17,7 @@ export interface EncodedCoordinatorRecord {
   readonly value: Uint8Array | null
 }
 
-/** A record of an unknown type, written by a newer version or by Kafka's share groups. Loading skips it. */
+/** A record of an unknown type, written by a newer version or by Kafka. Loading skips it. */
 export interface UnknownCoordinatorRecord {
   readonly kind: 'unknown-record'
   readonly recordType: number

@@ -13,12 +13,14 @@ import type { RecordSchema } from '../schema/define-record.ts'
 import { consumerGroupRecords } from './consumer-group-metadata.ts'
 import { groupMetadata } from './group-metadata.ts'
 import { legacyOffsetCommit, offsetCommit } from './offset-commit.ts'
+import { shareGroupRecords } from './share-group-metadata.ts'
 
 export const coordinatorRecordSchemas = [
   legacyOffsetCommit,
   offsetCommit,
   groupMetadata,
   ...consumerGroupRecords,
+  ...shareGroupRecords,
 ] as const
 
 type Schema = (typeof coordinatorRecordSchemas)[number]

@@ -79,6 +79,8 @@ export const remoteStoreFields = {
         struct({
           groupId: string(),
           offsets: array(struct({ partition: int32(), offset: offset(), metadata: string() })),
+          /** Whether the offsets are the start offsets of a share group. */
+          isShare: bool({ tag: 0, default: false }),
         }),
       ),
     }),

@@ -100,6 +100,7 @@ export function restoredGroups(
 ): RestoredGroups {
   return [...new Set([...inBackup.keys(), ...inReplaced.keys()])].sort().map((groupId) => ({
     groupId,
+    isShare: [...(inReplaced.get(groupId) ?? inBackup.get(groupId))!.values()].some(({ isShare }) => isShare),
     offsets: heads.flatMap(({ startOffset, endOffset, origin }, partition) => {
       const earlier = inBackup.get(groupId)?.get(partition)
       const later = inReplaced.get(groupId)?.get(partition)
@@ -136,9 +137,9 @@ export function retagGroups(groups: RestoredGroups, oldIds: readonly Uuid[], new
     if (oldId === undefined) return text
     return formatCommitMetadata({ ...metadata, topic: metadata.topic!.slice(0, -oldId.length) + newId })
   }
-  return groups.map(({ groupId, offsets }) => ({
-    groupId,
-    offsets: offsets.map((one) => ({ ...one, metadata: retag(one.metadata) })),
+  return groups.map((group) => ({
+    ...group,
+    offsets: group.offsets.map((one) => ({ ...one, metadata: retag(one.metadata) })),
   }))
 }
 

@@ -1,7 +1,12 @@
 /** Finds a topic in the cluster's backups. All functions throw `BackupError` or `ObjectStoreError`. */
-import { mapConcurrent, ObjectStoreError, type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
+import { asBuffer, mapConcurrent, ObjectStoreError, type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
 import type { TopicImage } from '@millrace/metadata'
-import { decodeCoordinatorRecord, type RemoteHead, type RequestOf } from '@millrace/protocol'
+import {
+  type CoordinatorRecord,
+  decodeCoordinatorRecord,
+  type RemoteHead,
+  type RequestOf,
+} from '@millrace/protocol'
 import {
   type Catalog,
   type Checkpoint,
@@ -20,8 +25,15 @@ export interface TopicVersion {
   readonly topic: TopicImage
 }
 
-/** The committed offsets in one topic, by group and then by partition. */
-export type GroupOffsets = Map<string, Map<number, { readonly offset: number; readonly metadata: string }>>
+interface GroupPosition {
+  readonly offset: number
+  readonly metadata: string
+  /** Set if the offset is the start offset of a share group. */
+  readonly isShare?: true
+}
+
+/** The groups' positions in one topic, by group and then by partition. */
+export type GroupOffsets = Map<string, Map<number, GroupPosition>>
 
 const READS_AT_ONCE = 8
 const BACKUP_ID = /^([\w-]{22})\/\d+$/
@@ -89,17 +101,18 @@ export async function readGroupOffsets(
   since?: Checkpoint,
 ): Promise<GroupOffsets> {
   const groups: GroupOffsets = new Map()
-  const nameBytes = Buffer.from(name)
+  const [nameBytes, idBytes] = [Buffer.from(name), Buffer.from(id, 'base64url')]
   await mapConcurrent(listGroupLogs(backup, since), READS_AT_ONCE, async (head) => {
     for await (const chunk of remoteChunks(catalog, [head])) {
       for (const { key, value } of recordsOf(chunk)) {
-        if (key === null || !Buffer.from(key.buffer, key.byteOffset, key.length).includes(nameBytes)) continue
+        const keyBytes = key && asBuffer(key)
+        if (keyBytes === null || !(keyBytes.includes(nameBytes) || keyBytes.includes(idBytes))) continue
         const record = decodeCoordinatorRecord(key, value)
-        if ('kind' in record || record.type !== 'OffsetCommit' || record.key.topic !== name) continue
-        const { group, partition } = record.key
+        const found = 'kind' in record ? null : positionIn(record, name, id)
+        if (found === null) continue
+        const { group, partition, position } = found
         const offsets = groups.get(group) ?? new Map()
-        if (record.value !== null && [id, ZERO_UUID].includes(record.value.topicId))
-          offsets.set(partition, { offset: record.value.offset, metadata: record.value.metadata })
+        if (position !== null) offsets.set(partition, position)
         else if (since === undefined) offsets.delete(partition)
         if (offsets.size === 0) groups.delete(group)
         else groups.set(group, offsets)
@@ -107,6 +120,23 @@ export async function readGroupOffsets(
     }
   })
   return groups
+}
+
+/** @returns null if the record is not about the topic. The position is null if the record deletes it. */
+function positionIn(
+  { type, key, value }: CoordinatorRecord,
+  name: string,
+  id: Uuid,
+): { group: string; partition: number; position: GroupPosition | null } | null {
+  if (type === 'ShareGroupPartitionState' && key.topicId === id) {
+    // A share group that has not chosen its start yet has received no record.
+    const position = value && { offset: Math.max(0, value.startOffset), metadata: '', isShare: true as const }
+    return { group: key.groupId, partition: key.partition, position }
+  }
+  if (type !== 'OffsetCommit' || key.topic !== name) return null
+  const isOwn = value !== null && [id, ZERO_UUID].includes(value.topicId)
+  const position = isOwn ? { offset: value.offset, metadata: value.metadata } : null
+  return { group: key.group, partition: key.partition, position }
 }
 
 /** @returns the logs of the groups' commits, from where they end in `since` */

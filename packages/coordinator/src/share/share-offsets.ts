@@ -1,0 +1,161 @@
+/** DescribeShareGroupOffsets v0–1, and AlterShareGroupOffsets and DeleteShareGroupOffsets v0, which need an empty group. */
+import { type Offset, ZERO_UUID } from '@millrace/base'
+import { type CoordinatorRecord, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import type { GroupContext } from '../consumer/group-change.ts'
+import type { Rejection } from '../consumer/validate-heartbeat.ts'
+import { NO_COMMIT_WAIT } from '../coordinator-step.ts'
+import type { LiveGroups } from '../live-groups.ts'
+import type { GroupResponse } from '../message.ts'
+import { Tombstones } from '../offsets/tombstones.ts'
+import { newGroupRecord, newStateRecord, topicRecord } from './new-partitions.ts'
+import { checkGroupId, checkWriteSize, NO_MEMORY, notShareGroup, writeRejection } from './share-rejections.ts'
+import { countDeliveryComplete, type PartitionState } from './state-batches.ts'
+
+type DescribedGroup = ResponseInputOf<'DescribeShareGroupOffsets'>['groups'][number]
+type ChangingApi = 'AlterShareGroupOffsets' | 'DeleteShareGroupOffsets'
+
+const NON_EMPTY: Rejection = {
+  errorCode: ErrorCode.NON_EMPTY_GROUP,
+  errorMessage: 'The group has members. Stop them first.',
+}
+const UNKNOWN_PARTITION: Rejection = {
+  errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  errorMessage: 'There is no such topic or partition.',
+}
+
+/**
+ * A group or partition without state gets the start offset −1 and no error, as with OffsetFetch. If the request repeats a whole
+ * group, or a partition that has state, the response has it only once. The lag is left to the caller.
+ */
+export function handleDescribeShareGroupOffsets(
+  context: GroupContext,
+  requestId: number,
+  request: RequestOf<'DescribeShareGroupOffsets'>,
+): void {
+  const { live, topics, turn } = context
+  const describedStates = new Set<PartitionState>()
+  const describedGroups = new Set<string>()
+  let endOffset = 0
+  const groups = request.groups.flatMap(({ groupId, topics: requested }): DescribedGroup[] => {
+    if (requested === null && describedGroups.has(groupId)) return []
+    if (requested === null) describedGroups.add(groupId)
+    const group = live.store.get(groupId)
+    if (group?.share) endOffset = Math.max(endOffset, group.endOffset)
+    const described = (requested ?? listTopics(context, groupId)).map(({ topicName, partitions }) => {
+      const topicId = topics.byName(topicName)?.id ?? ZERO_UUID
+      const results = partitions.flatMap((partitionIndex) => {
+        const state = group?.share?.state(topicId, partitionIndex)
+        if (state === undefined) return { partitionIndex }
+        if (describedStates.has(state)) return []
+        describedStates.add(state)
+        const { startOffset, leaderEpoch, discardedCount } = state
+        const deliveryCompleteCount = countDeliveryComplete(state)
+        return { partitionIndex, startOffset, leaderEpoch, deliveryCompleteCount, discardedCount }
+      })
+      return { topicName, topicId, partitions: results }
+    })
+    return [{ groupId, topics: described }]
+  })
+  turn.respond(requestId, { groups }, endOffset as Offset)
+}
+
+function listTopics({ live, topics }: GroupContext, groupId: string) {
+  return [...(live.store.get(groupId)?.share?.topics ?? [])].flatMap(([topicId, { states }]) => {
+    const topicName = topics.byId(topicId)?.name
+    if (topicName === undefined || states.size === 0) return []
+    return { topicName, partitions: [...states.keys()].sort((a, b) => a - b) }
+  })
+}
+
+/** Creates the group if it doesn't exist. The start offset −1 leaves the choice to `share.auto.offset.reset`. */
+export function handleAlterShareGroupOffsets(
+  context: GroupContext,
+  requestId: number,
+  request: RequestOf<'AlterShareGroupOffsets'>,
+): void {
+  const { live, topics, turn } = context
+  const { groupId } = request
+  const partitionCount = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
+  const rejection =
+    checkEmptyShareGroup(live, groupId) ?? checkWriteSize(groupId, partitionCount, 'partitions')
+  if (rejection !== null) return turn.respond(requestId, rejection)
+  const stored = live.store.get(groupId)?.share
+  const records = new Map<string, CoordinatorRecord>()
+  let grows = false
+  const responses = request.topics.map(({ topicName, partitions }) => {
+    const topic = topics.byName(topicName)
+    const results = partitions.map(({ partitionIndex: partition, startOffset }) => {
+      if (topic === undefined || partition < 0 || partition >= topic.partitions.length)
+        return { partitionIndex: partition, ...UNKNOWN_PARTITION }
+      if (startOffset < -1) {
+        const errorMessage = `${startOffset} is not a valid start offset.`
+        return { partitionIndex: partition, errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
+      }
+      const { id: topicId } = topic
+      if (stored?.topics.has(topicId) !== true)
+        records.set(topicId, topicRecord(groupId, topicId, topic.partitions.length))
+      grows ||= stored?.state(topicId, partition) === undefined
+      const leaderEpoch = topic.partitions[partition]?.leaderEpoch
+      const record = newStateRecord(live, { groupId, topicId, partition }, startOffset, leaderEpoch)
+      records.set(topicId + partition, record)
+      return { partitionIndex: partition }
+    })
+    return { topicName, topicId: topic?.id ?? ZERO_UUID, partitions: results }
+  })
+  if (grows && !live.hasRoomForState()) return turn.respond(requestId, NO_MEMORY)
+  const created = stored || records.size === 0 ? [] : [newGroupRecord(groupId)]
+  write(context, requestId, 'AlterShareGroupOffsets', [...created, ...records.values()], { responses })
+}
+
+/** If the tombstones don't all fit into one write, the client gets a retriable error, and its retry deletes more. */
+export function handleDeleteShareGroupOffsets(
+  context: GroupContext,
+  requestId: number,
+  request: RequestOf<'DeleteShareGroupOffsets'>,
+): void {
+  const { live, topics, turn } = context
+  const { groupId } = request
+  const stored = live.store.get(groupId)?.share
+  const rejection = checkEmptyShareGroup(live, groupId)
+  if (rejection !== null || !stored) return turn.respond(requestId, rejection ?? notShareGroup(live, groupId))
+  const deleted = new Set<string>()
+  const responses = request.topics.map(({ topicName }) => {
+    const topicId = topics.byName(topicName)?.id
+    if (topicId === undefined) return { topicName, topicId: ZERO_UUID, ...UNKNOWN_PARTITION }
+    if (!stored.topics.has(topicId))
+      return {
+        topicName,
+        topicId: ZERO_UUID,
+        ...UNKNOWN_PARTITION,
+        errorMessage: 'The group has no offsets in this topic.',
+      }
+    deleted.add(topicId)
+    return { topicName, topicId }
+  })
+  const tombstones = new Tombstones()
+  const isFinished = tombstones.addShareTopics(stored, (topicId) => deleted.has(topicId))
+  const response = isFinished ? { responses } : { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }
+  write(context, requestId, 'DeleteShareGroupOffsets', tombstones.records, response)
+}
+
+function checkEmptyShareGroup(live: LiveGroups, groupId: string): Rejection | null {
+  const rejection = live.cluster.shareGroupsRefusal() ?? checkGroupId(groupId)
+  if (rejection !== null) return rejection
+  if (live.hasOtherTypeThanShare(groupId)) return notShareGroup(live, groupId)
+  return live.shareGroups.has(groupId) ? NON_EMPTY : null
+}
+
+function write(
+  { turn }: GroupContext,
+  requestId: number,
+  api: ChangingApi,
+  records: readonly CoordinatorRecord[],
+  response: GroupResponse,
+): void {
+  if (records.length === 0) return turn.respond(requestId, response, NO_COMMIT_WAIT)
+  turn.write({
+    records,
+    onAppended: (nextTurn, endOffset) => nextTurn.respond(requestId, response, endOffset),
+    onRefused: (nextTurn, error) => nextTurn.respond(requestId, writeRejection(api, error)),
+  })
+}
