@@ -173,8 +173,13 @@ describe('a listener', () => {
       'ConsumerGroupDescribe',
       'ListConfigResources',
       'DescribeTopicPartitions',
+      'ShareGroupHeartbeat',
+      'ShareGroupDescribe',
       'AddRaftVoter',
       'RemoveRaftVoter',
+      'DescribeShareGroupOffsets',
+      'AlterShareGroupOffsets',
+      'DeleteShareGroupOffsets',
     ])
   })
 

@@ -30,7 +30,9 @@ const vectors = readFileSync(file, 'utf8')
   .split('\n')
   .map((line) => JSON.parse(line) as Vector)
 
-const names: readonly string[] = coordinatorRecordSchemas.map(({ name }) => name)
+/** The types from 1000 on are our own. */
+const kafkaSchemas = coordinatorRecordSchemas.filter(({ key }) => key < 1000)
+const names: readonly string[] = kafkaSchemas.map(({ name }) => name)
 const known = vectors.filter(({ record }) => names.includes(record))
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 const bytes = (text: string | null) => (text === null ? null : hex(text))
@@ -55,11 +57,11 @@ function asJson(value: unknown): unknown {
 describe('coordinator records made by Kafka', () => {
   it('cover every record in every version, and deletions', () => {
     const seen = new Set(known.map(({ record, version }) => `${record} ${version}`))
-    const declared = coordinatorRecordSchemas.flatMap(({ name, versions }) =>
+    const declared = kafkaSchemas.flatMap(({ name, versions }) =>
       Array.from({ length: versions.max + 1 }, (_, version) => `${name} ${version}`),
     )
     expect(declared.filter((record) => !seen.has(record))).toEqual([])
-    expect(known.filter(({ value }) => value === null)).toHaveLength(coordinatorRecordSchemas.length)
+    expect(known.filter(({ value }) => value === null)).toHaveLength(kafkaSchemas.length)
   })
 
   it.for(known.map((vector) => [title(vector), vector] as const))(
