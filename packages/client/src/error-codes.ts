@@ -66,6 +66,10 @@ export const CLIENT_ERROR_CODES = {
     'A [redrive to the source](../build/dead-letters.md) has left the dead letters in `held`, because the group is not known to read their topics. It has sent the others.',
     'Check those topics; the message says how to send the rest.',
   ],
+  LOCK_LOST: [
+    "A [worker](../build/queues.md) no longer has the lock on a job, so another worker may get it. This is the reason of the attempt's `signal`.",
+    'End the handler. If locks expire, stop blocking the event loop, or raise `share.record.lock.duration.ms`.',
+  ],
   MESSAGE_TOO_LARGE: [
     'A record or batch is over a size limit.',
     "Raise `requestBytesMax` and the topic's `max.message.bytes`.",

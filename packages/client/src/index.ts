@@ -36,7 +36,7 @@ export type {
 export type { ReplicaCompaction, ReplicaDescription, ReplicaDescriptions } from './admin/describe-replicas.ts'
 export type { CorruptRange, NodeScrub, ScrubDescription } from './admin/scrub-operations.ts'
 export type { CommittedOffset, GroupListing } from './admin/group-operations.ts'
-export type { GroupOffsetOptions } from './admin/group-offsets.ts'
+export { listOffsetsOfGroup, type GroupOffsetOptions } from './admin/group-offsets.ts'
 export type { GroupDescription, GroupMemberDescription } from './admin/group-description.ts'
 export { describeGroups } from './admin/describe-groups.ts'
 export { listGroupOffsets } from './admin/group-operations.ts'

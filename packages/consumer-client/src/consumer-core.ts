@@ -24,7 +24,7 @@ import type {
   ResolvedGroupOptions,
 } from '@millrace/reader'
 import type { DeadLetterHost, Route, RunArguments, RunPlan } from '@millrace/handlers'
-import { handlesTopic, requireCompatibleRuns, Run, RunTopics } from '@millrace/handlers'
+import { handlesTopic, requireCompatibleRuns, retryGroup, Run, RunTopics } from '@millrace/handlers'
 import { planRun } from '@millrace/streams'
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
@@ -144,7 +144,10 @@ export class ConsumerCore {
     }
     const join: RunPlan['join'] = (work, read, signal) => {
       const subscription = { ...read, commit: 'processed' as const }
-      return this.createGroupMember({ group, subscription, subscribe: options, work, signal }, route.serdesOf)
+      const member = route.isShared
+        ? { group: { ...group, group: retryGroup(group.group) }, subscribe: {} }
+        : { group, subscribe: options }
+      return this.createGroupMember({ ...member, subscription, work, signal }, route.serdesOf)
     }
     const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
     const run = new Run({
@@ -155,6 +158,7 @@ export class ConsumerCore {
       findRoute: (topic) =>
         [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic)),
       topics: new RunTopics(cluster, this.#clientOptions, group.group, route, () => [...this.#runs.values()]),
+      share: route.isShared ? this.#planShare(group.group, route, options.from === 'end') : null,
       spans: this.spans,
       prefetchBytes: this.#options.prefetchBytes,
       maxWaitMs: this.#options.maxWaitMs,
@@ -167,6 +171,20 @@ export class ConsumerCore {
     })
     this.#runs.set(run, route)
     return run
+  }
+
+  #planShare(group: string, { topics }: Route, startsAtEnd: boolean): RunPlan['share'] {
+    const { giveUpMs } = this.createWaitTimeout(true)
+    const from = startsAtEnd ? 'end' : 'beginning'
+    return {
+      cluster: this.cluster,
+      group,
+      topics,
+      from,
+      fetch: this.#options,
+      giveUpMs,
+      lane: `share-${this.#nextLane++}`,
+    }
   }
 
   /** Disconnects once no run or reader is left, so that open connections don't keep the process from exiting. */

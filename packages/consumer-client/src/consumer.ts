@@ -39,6 +39,7 @@ import type {
   RunBatchesOptions,
   Run,
   RunOptions,
+  WorkOptions,
 } from '@millrace/handlers'
 import { DeadLetters } from '@millrace/handlers'
 import type { AggregateOptions, JoinedMessage, JoinedTopic, JoinOptions } from '@millrace/streams'
@@ -257,6 +258,34 @@ export class Consumer {
   ): Run
   run(topics: AnyTopics, handler: unknown, options: object = {}): Run {
     return this.#core.startRun('run', topics, handler, options)
+  }
+
+  /**
+   * Calls a handler for each message of a job queue. The consumer's `group` is a share group (KIP-932): any number of workers take
+   * messages from any partition, in no order, and acknowledge each one on its own. A job that keeps failing becomes a dead letter.
+   * Needs Millrace, or Apache Kafka 4.2 or newer.
+   *
+   * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
+   * @throws ConfigError for invalid options
+   * @example
+   * ```ts
+   * await using mailer = consumer.work(emails, ({ value }, { signal }) => send(value, { signal }), { concurrency: 20 })
+   * await mailer.done
+   * ```
+   */
+  work(topics: OneOrMore<string>, handler: Handler<Buffer | null, Buffer | null>, options?: WorkOptions): Run
+  work<const Topics extends SeveralTopics>(
+    topics: Topics,
+    handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+    options?: WorkOptions,
+  ): Run
+  work<Key, Value>(
+    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    handler: NoInfer<Handler<Key, Value>>,
+    options?: WorkOptions,
+  ): Run
+  work(topics: AnyTopics, handler: unknown, options: object = {}): Run {
+    return this.#core.startRun('work', topics, handler, options)
   }
 
   /**

@@ -72,6 +72,7 @@ export type {
   WatermarkStatus,
   WindowQueryOptions,
   WindowResult,
+  WorkOptions,
 } from '@millrace/handlers'
 export {
   aclPresets,
@@ -81,6 +82,7 @@ export {
   HeldLettersError,
   readFailure,
   redrivenTopic,
+  retryGroup,
   retryTopic,
   Run,
 } from '@millrace/handlers'

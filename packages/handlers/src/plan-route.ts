@@ -8,11 +8,17 @@ import { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/throttle-se
 import { createDirectSink } from './run/outcomes.ts'
 import type { PlannedRoute } from './run/outcomes.ts'
 import type { Route } from './run/route.ts'
-import { resolveRunSettings, RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
+import {
+  resolveRunSettings,
+  resolveWorkSettings,
+  RETRY_OPTION_NAMES,
+  RUN_ONLY_OPTION_NAMES,
+  RUN_OPTION_NAMES,
+} from './run/run-settings.ts'
 import type { AnyRunOptions } from './run/run-settings.ts'
 
 export interface RunArguments {
-  readonly method: 'run' | 'runBatches' | 'transform' | 'aggregate' | 'join' | 'pipeline'
+  readonly method: 'run' | 'runBatches' | 'work' | 'transform' | 'aggregate' | 'join' | 'pipeline'
   readonly subscription: Subscription<unknown, unknown>
   readonly handler: unknown
   readonly options: AnyRunOptions
@@ -25,13 +31,18 @@ export function planRoute(
   cluster: Cluster,
   moreOptionNames: readonly string[] = method === 'runBatches' ? ['batchSize', 'batchWaitMs'] : [],
 ): PlannedRoute {
-  if (['run', 'runBatches', 'transform'].includes(method) && typeof handler !== 'function')
+  if (['run', 'runBatches', 'work', 'transform'].includes(method) && typeof handler !== 'function')
     throw new ConfigError(
       `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
     )
   const isBatch = method === 'runBatches'
-  const settings = resolveRunSettings(options, group, isBatch)
+  const isShared = method === 'work'
+  const settings = isShared
+    ? resolveWorkSettings(options, group)
+    : resolveRunSettings(options, group, isBatch)
   const { serdes, pattern, patternSerdesOf } = subscription
+  if (isShared && pattern !== null)
+    throw new ConfigError('work takes no pattern, because share groups have none: name the topics')
   const isFailureTopic = (topic: string): boolean =>
     topic === settings.deadLetterTopic || retryDelayMs(group.group, topic) !== null
   const topics = [...serdes.keys()]
@@ -58,6 +69,7 @@ export function planRoute(
     settings,
     hasState: false,
     isTransform: false,
+    ...(isShared && { isShared }),
     outcomes: createDirectSink,
     topics,
     pattern:
@@ -72,7 +84,8 @@ function warnOfUnknownNames(
   moreOptionNames: readonly string[],
   { warnings }: Cluster,
 ): void {
-  warnOfUnknownOptions(warnings, method, options, [...RUN_OPTION_NAMES, ...moreOptionNames])
+  const names = RUN_OPTION_NAMES.filter((name) => method !== 'work' || !RUN_ONLY_OPTION_NAMES.includes(name))
+  warnOfUnknownOptions(warnings, method, options, [...names, ...moreOptionNames])
   const { retry, rateLimit, breaker } = options
   const nested = [
     ['retry', retry, RETRY_OPTION_NAMES],
@@ -91,6 +104,10 @@ export function requireCompatibleRuns(route: Route, others: readonly Route[]): v
   if (others.some(({ hasState }) => hasState || route.hasState))
     throw new ConfigError(
       "a run with state keeps it under its group's name, so it can't share the group: give each run a consumer with a group of its own",
+    )
+  if (others.some(({ isShared }) => isShared !== route.isShared))
+    throw new ConfigError(
+      "work needs a share group, which other kinds of run can't join: give it a consumer with a group of its own",
     )
   const usesFailureTopics = ({ settings }: Route): boolean => settings.copyTopics.length > 0
   const clashes = (other: Route): boolean =>

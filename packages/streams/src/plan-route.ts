@@ -68,7 +68,7 @@ export function planRun(
   const planner = new StagePlanner(given.group, method === 'pipeline')
   const subscription =
     method === 'pipeline' ? planPipeline(planner, call) : parseSubscription(method, call.topics as string)
-  if (method === 'run' || method === 'runBatches')
+  if (method === 'run' || method === 'runBatches' || method === 'work')
     return { route: planRoute({ ...call, subscription }, given, cluster), group: given }
   if (typeof options !== 'object' || (options as unknown) === null)
     throw new ConfigError(

@@ -46,7 +46,8 @@ export class WatchedLink implements Link {
     options: RequestOptions,
   ): Promise<ResponseOf<Name>> {
     // A fetch may wait for `maxWaitMs`, so silence counts only after that.
-    const graceMs = api === 'Fetch' ? (body as RequestInputOf<'Fetch'>).maxWaitMs : 0
+    const graceMs =
+      api === 'Fetch' || api === 'ShareFetch' ? (body as RequestInputOf<'Fetch' | 'ShareFetch'>).maxWaitMs : 0
     const watched = this.#events?.onRequest(api, options.version ?? this.versionOf(api))
     const limits = watched === undefined ? options : { ...options, onResponseBytes: watched.onResponseBytes }
     const wait = this.#silenceDetector.beginWait(graceMs)

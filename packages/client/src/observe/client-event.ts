@@ -104,6 +104,16 @@ export interface ClientEventFields {
   }
   /** A message's copy was stored in a dead-letter topic. */
   readonly 'dead-letter': MessageFields & { readonly deadLetterTopic: string }
+  /**
+   * The broker has stored the acknowledgement of a job of `Consumer.work`. After `accept` or `reject`, it never delivers the record
+   * again. `movedTo` is the retry or dead-letter topic that has the job's copy, or null.
+   */
+  readonly acknowledged: Omit<MessageFields, 'error'> & {
+    readonly type: 'accept' | 'reject' | 'release'
+    readonly movedTo: string | null
+  }
+  /** `Consumer.work` has lost the lock on a job before its acknowledgement was confirmed. The job may be delivered again. */
+  readonly 'lock-lost': MessageFields
   /** Throttling of `Consumer.run` started, changed or ended (`reason` is null). `error` is the cause, or null. */
   readonly brake: GroupFields & {
     readonly reason: 'breaker' | 'retry-after' | 'rate-limit' | null

@@ -1,6 +1,6 @@
 /**
  * Publishes client events, and lets applications subscribe to them. There are no events for individual records,
- * except for records that fail.
+ * except for records that fail, and the acknowledgements of `consumer.work`.
  */
 import { channel } from 'node:diagnostics_channel'
 import { ConfigError } from '../errors.ts'
@@ -28,6 +28,8 @@ const CHANNELS = {
   'commit-error': channel('millrace:client:commit-error'),
   'handler-error': channel('millrace:client:handler-error'),
   'dead-letter': channel('millrace:client:dead-letter'),
+  acknowledged: channel('millrace:client:acknowledged'),
+  'lock-lost': channel('millrace:client:lock-lost'),
   brake: channel('millrace:client:brake'),
   leave: channel('millrace:client:leave'),
   close: channel('millrace:client:close'),

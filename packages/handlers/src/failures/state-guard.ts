@@ -43,6 +43,8 @@ async function isStatefulGroup(call: DeadLetterOperation): Promise<boolean> {
     // A redrive must work without ACLs on the group or its changelog topics. If only the topic lookup is denied, the commit
     // metadata has already shown that the group has state.
     if (error instanceof BrokerError && error.code === 'GROUP_AUTHORIZATION_FAILED') return false
+    // A share group has no commits, and no state.
+    if (error instanceof BrokerError && error.code === 'GROUP_ID_NOT_FOUND') return false
     if (error instanceof BrokerError && error.code === 'TOPIC_AUTHORIZATION_FAILED') return true
     throw error
   }

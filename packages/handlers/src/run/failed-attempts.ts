@@ -48,7 +48,7 @@ export class FailedAttempts {
       job.message = Message.fresh(job.message)
       if (!wasInterrupted) job.failedAtMs ??= cluster.env.clock.monoMs()
     }
-    if (wasInterrupted || task.jobs.every(({ queue }) => queue.isClosed))
+    if (wasInterrupted || task.jobs.every((job) => job.queue.isClosed || job.isWithdrawn))
       return scheduler.onSettled(task, { kind: 'again' })
     const { passOn } = task.jobs[0]!.kind
     if (passOn !== undefined) {

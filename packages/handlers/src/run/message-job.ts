@@ -28,6 +28,8 @@ export interface JobHandling {
   readonly problem: { readonly error: unknown; readonly mayBeSkipped: boolean } | null
   /** Set if the handler already succeeded on this message after the partition was lost. The handler is not called again. */
   readonly hasSucceeded?: true
+  /** Set if the message may have crashed the process, and must run alone. */
+  readonly isSuspect?: true
   /** The record that forwards the message to another member. If set, `problem` does not count as a failure. */
   readonly passOn?: CopyPlan
 }
@@ -60,11 +62,19 @@ export class MessageJob extends Job<JobHandling> {
     return null
   }
 
+  /** Whether the job must not run any more, because this member has lost or returned the lock on its record. */
+  get isWithdrawn(): boolean {
+    return false
+  }
+
   /** Runs one attempt of a job that is not part of a batch. */
   callHandler(attempt: RunningAttempt): unknown {
     const { handler } = this.kind.route
     return handler(this.message as never, attempt as never)
   }
+
+  /** Called when the handler has ended, or is abandoned. */
+  onAttemptEnded?(): void
 
   /** Called when the message is skipped or becomes a dead letter. */
   onGivenUp?(): void

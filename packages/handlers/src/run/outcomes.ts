@@ -63,6 +63,8 @@ export interface OutcomeSinkHost {
   /** Applies `change` now, or after the current scheduler call returns. */
   readonly outsideScheduler: (change: () => void) => void
   readonly onRoom: () => void
+  /** False while the member's session may have expired. */
+  readonly mayDeliver: () => boolean
   readonly stop: (error: Error) => void
 }
 
@@ -70,9 +72,9 @@ export interface PlannedRoute extends Route {
   readonly outcomes: (host: OutcomeSinkHost) => OutcomeSink
 }
 
-export function createDirectSink({ topics }: OutcomeSinkHost): OutcomeSink {
+export function createDirectSink({ topics, mayDeliver }: OutcomeSinkHost): OutcomeSink {
   const outcomesOf = ({ lost }: AssignedPartitionInit): PartitionOutcomes => ({
-    hasRoom: () => true,
+    hasRoom: mayDeliver,
     stopOffset: () => Infinity,
     copy: (job, planned) => topics.write(planned, job.message, lost.signal).then(planned.onStored),
   })

@@ -30,18 +30,22 @@ import type { JobHandling, MessageJob } from './message-job.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
 
-/** Handles the finished and failed messages of one partition, from its assignment until it is released. */
-export interface PartitionOutcomes<Item extends MessageJob = MessageJob> {
+/** Handles the finished and failed messages of a feed. */
+export interface JobOutcomes<Item extends MessageJob = MessageJob> {
   /** Whether there is capacity to start `job`, or any further message if `job` is omitted. */
   hasRoom(job?: Item): boolean
-  /** The offset that no commit may pass, because the run has stopped there; otherwise Infinity. */
-  stopOffset(): number
-  /** Further fields for a commit of this offset. If they change, the member commits even an unchanged offset. */
-  metadataAt?(offset: number): CommitMetadata
   /** @param failures the number of attempts that failed before the successful one */
   onFinished?(job: Item, failures: number): void
   /** Writes the message to a retry or dead-letter topic. Resolves when the job can be marked finished. */
   copy(job: Item, planned: PlannedCopy): Promise<void>
+}
+
+/** The outcomes of one partition, from its assignment until it is released. */
+export interface PartitionOutcomes<Item extends MessageJob = MessageJob> extends JobOutcomes<Item> {
+  /** The offset that no commit may pass, because the run has stopped there; otherwise Infinity. */
+  stopOffset(): number
+  /** Further fields for a commit of this offset. If they change, the member commits even an unchanged offset. */
+  metadataAt?(offset: number): CommitMetadata
   onDrop?(): void
 }
 
@@ -304,7 +308,7 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   /** @param offset the offset in this partition, which differs from the message's if this is a retry topic */
   #prepareJob(offset: number, message: AnyMessage, handling: JobHandling): Item {
     this.#wasInPoisonSearch = this.guard.isInSearchRange(offset)
-    const isAlone = this.guard.mustRunAlone(offset)
+    const isAlone = this.guard.mustRunAlone(offset) || handling.isSuspect === true
     let kind = isAlone && this.guard.isFatal(offset) ? withCrashError(handling, message) : handling
     if (this.#host.hasSucceeded(this.queue, offset, message)) kind = { ...handling, hasSucceeded: true }
     let key: OrderKey | null | undefined = null
@@ -322,6 +326,11 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   }
 }
 
+export function outcomesOf({ feed }: MessageJob): JobOutcomes {
+  return (feed as JobSource & { readonly outcomes: JobOutcomes }).outcomes
+}
+
+/** Only for a job that comes from a partition, as every job does that runs alone. */
 export function feedOf({ feed }: MessageJob): PartitionFeed {
   return feed as PartitionFeed
 }

@@ -38,6 +38,8 @@ const REMEDY =
   'All members of a group share its retry topics: start the same runs in each, or give each service a group of its own'
 /** The time at which a record was first forwarded. */
 const FORWARDED_SINCE_HEADER = '__dlq.errors.passed.since'
+/** Marks a record that a worker has moved here because its deliveries kept ending without an acknowledgement. */
+export const SUSPECT_HEADER = '__dlq.errors.suspect'
 
 export class RetryRecords {
   readonly #cluster: Cluster
@@ -82,7 +84,7 @@ export class RetryRecords {
     const { topic, partition, offset } = failure.origin
     const route = this.#findRoute(topic)
     if (route === undefined && this.#shouldWaitForRun(copy, delayMs + waitedMs, wallMs)) return null
-    const headers = all.filter(({ key }) => key !== FORWARDED_SINCE_HEADER)
+    const headers = all.filter(({ key }) => key !== FORWARDED_SINCE_HEADER && key !== SUSPECT_HEADER)
     const { key, value } = route?.serdesOf(topic) ?? rawTopic(topic)
     const source = { topic, partition, key, value, lost: copy.signal }
     const { raw } = copy
@@ -111,12 +113,13 @@ export class RetryRecords {
     }
     // A run without retry or dead-letter topics can't delay the message again. Reset the delay count, so that the message gets
     // all of its attempts in this run.
+    const kind = this.#handlingFor(
+      route,
+      isRedriven || hasNoFailureTopics(route) ? 0 : Math.max(1, failure.delayCount),
+    )
     return {
       message: restoreMessage(this.#cluster, source, record),
-      kind: this.#handlingFor(
-        route,
-        isRedriven || hasNoFailureTopics(route) ? 0 : Math.max(1, failure.delayCount),
-      ),
+      kind: isRedriven && all.some(({ key }) => key === SUSPECT_HEADER) ? { ...kind, isSuspect: true } : kind,
       deliveryCount: isRedriven ? 0 : failure.deliveryCount,
     }
   }

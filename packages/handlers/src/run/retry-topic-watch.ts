@@ -10,7 +10,7 @@ import { messageOf } from '@millrace/base'
 import { BrokerError, delay, isRetriable } from '@millrace/client'
 import type { Admin, Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
-import { retryDelayMs } from '../failures/topic-names.ts'
+import { retryDelayMs, retryGroup } from '../failures/topic-names.ts'
 import { handlesTopic } from './route.ts'
 import type { Route } from './route.ts'
 
@@ -96,9 +96,10 @@ export class RetryTopicWatch {
    * `consumer` and the client is not authorized to describe all its topics.
    */
   async #fetchAssignedTopics(signal: AbortSignal): Promise<ReadonlySet<string> | 'hidden' | null> {
-    const { cluster, admin, group } = this.#options
+    const { cluster, admin, group, route } = this.#options
     try {
-      const { state, members } = (await admin().describeGroups([group], { signal }))[0]!
+      const reader = route.isShared === true ? retryGroup(group) : group
+      const { state, members } = (await admin().describeGroups([reader], { signal }))[0]!
       if (state !== 'Stable') return null
       return new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
     } catch (error) {

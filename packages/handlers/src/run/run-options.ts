@@ -1,4 +1,4 @@
-/** What applications pass to `Consumer.run` and `Consumer.runBatches`. */
+/** What applications pass to `Consumer.run`, `runBatches` and `work`. */
 import type { Message, SubscribeOptions } from '@millrace/reader'
 import type { Origin } from '../failures/failure-headers.ts'
 
@@ -17,7 +17,7 @@ export interface BatchAttempt {
   readonly number: number
   /**
    * Aborts when the attempt has run for `timeoutMs`, when a rebalance or `close` has waited `drainMs` for it, or when the
-   * partition is lost. Pass it to slow calls: an attempt that is still running one second after `timeoutMs` counts as failed, and
+   * partition or the job's lock is lost. Pass it to slow calls: an attempt that is still running one second after `timeoutMs` counts as failed, and
    * is abandoned.
    */
   readonly signal: AbortSignal
@@ -127,6 +127,19 @@ export interface RunOptions<Key, Value, Item = Message<Key, Value>>
   readonly onFailure?: 'stop' | Disposal | undefined
   /** How many messages a partition may run ahead of its first unfinished message. Default 10,000. */
   readonly aheadMax?: number | undefined
+}
+
+/** Options of `consumer.work`. */
+export interface WorkOptions extends HandlerOptions {
+  /** What happens to a job when its retries are used up. Default `dead-letter`. */
+  readonly onFailure?: Disposal | undefined
+  /**
+   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, topics and partitions that appear
+   * later start at their beginning.
+   */
+  readonly from?: 'beginning' | 'end' | undefined
+  /** Aborting closes the run. */
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Options of `consumer.runBatches`. */

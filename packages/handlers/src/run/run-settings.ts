@@ -64,6 +64,15 @@ export const RETRY_OPTION_NAMES: readonly string[] = Object.keys({
   afterMaxMs: true,
 } satisfies Record<keyof RetryOptions, true>)
 
+/** The options of `run` that `work` lacks, because it has no order and owns no partitions. */
+export const RUN_ONLY_OPTION_NAMES: readonly string[] = [
+  'order',
+  'aheadMax',
+  'onAssigned',
+  'onRevoked',
+  'onLost',
+]
+
 const INT32_MAX = 2 ** 31 - 1
 const CONCURRENCY_MAX = 100_000
 /** The most distinct delays. Each needs its own topic. */
@@ -96,6 +105,34 @@ export function resolveRunSettings(
     ...disposal,
     order,
     copyTopics: listFailureTopics(group.group, retry.delaysMs, disposal.deadLetterTopic),
+  }
+}
+
+/** @throws ConfigError that names the option and the remedy */
+export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroupOptions): RunSettings {
+  const {
+    order = 'none',
+    onFailure = 'dead-letter',
+    from = 'beginning',
+    aheadMax: _aheadMax,
+    ...others
+  } = options
+  if (order !== 'none') throw new ConfigError('work handles jobs in no order: leave out order, or use run')
+  if (onFailure === 'stop')
+    throw new ConfigError(
+      "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
+    )
+  if (from !== 'beginning' && from !== 'end')
+    throw new ConfigError(
+      `from must be 'beginning' or 'end' for work, not ${JSON.stringify(from)}. To start elsewhere, set the group's offsets`,
+    )
+  // Jobs that are delivered too often are moved to the redrive topic, so every worker needs it.
+  const name = retryTopic(group.group, 0)
+  requireTopicName("the group's retry topic", name, 'Rename the group')
+  const settings = resolveRunSettings({ ...others, order, onFailure }, group, false)
+  return {
+    ...settings,
+    copyTopics: [...settings.copyTopics.filter((topic) => topic.name !== name), { name, delayMs: 0 }],
   }
 }
 

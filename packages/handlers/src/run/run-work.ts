@@ -1,6 +1,7 @@
 /**
  * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
- * it may commit, and when it may hand a partition over.
+ * it may commit, and when it may hand a partition over. For `consumer.work`, the member reads only the retry topics, and a
+ * `ShareFeed` supplies the same scheduler with the other messages.
  */
 import { getOrInsert, sumField } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
@@ -12,6 +13,8 @@ import { AssignedPartitions } from '@millrace/reader'
 import type { GroupWork, AssignedPartitionInit, MemberDriver, ProcessSpans } from '@millrace/reader'
 import type { ResolvedGroupOptions, WorkProgress } from '@millrace/reader'
 import { retryDelayMs } from '../failures/topic-names.ts'
+import { ShareFeed } from '../work/share-feed.ts'
+import type { SharePlan } from '../work/share-run.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, AttemptFailure } from './attempts.ts'
 import { CrashCommits } from './crash-commits.ts'
@@ -20,7 +23,7 @@ import { FailedAttempts } from './failed-attempts.ts'
 import type { MessageJob } from './message-job.ts'
 import type { OutcomeSink, OutcomeSinkHost, PlannedRoute } from './outcomes.ts'
 import { OverdueAttempts } from './overdue-attempts.ts'
-import { feedOf } from './partition-feed.ts'
+import { feedOf, outcomesOf } from './partition-feed.ts'
 import type { FeedHost, PartitionFeed } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
@@ -37,6 +40,8 @@ export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitM
   readonly topics: RunTopics
   readonly spans: ProcessSpans | null
   readonly prefetchBytes: number
+  /** Null unless the run is `consumer.work`. */
+  readonly share: SharePlan | null
   /** Ends the run with an error, after a drain. */
   readonly stop: (error: Error) => void
 }
@@ -58,6 +63,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   readonly outcomes: OutcomeSink
   readonly throttle: RunThrottle | null
   readonly commitSink: OutcomeSink['commits']
+  readonly share: ShareFeed | null
   handledCount = 0
   readonly #feedsByQueue = new Map<PartitionQueue, Set<PartitionFeed>>()
   readonly #options: RunWorkOptions
@@ -66,6 +72,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   readonly #overdue: OverdueAttempts
   readonly #host: FeedHost
   #member!: MemberDriver
+  #mayDeliver = true
   #waiters: { readonly holds: () => boolean; readonly resolve: () => void }[] = []
 
   constructor(options: RunWorkOptions) {
@@ -94,7 +101,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       env,
       scheduler,
       start: (task, nowMs) => this.#startTask(task, nowMs),
-      onTurn: () => this.#member.beforeDelivery(),
+      onTurn: () => (this.#member as MemberDriver | undefined)?.beforeDelivery(),
       onIdle: () => this.#onIdle(),
     })
     this.held = new AssignedPartitions(prefetchBytes)
@@ -114,7 +121,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       group: group.group,
       scheduler,
       throttle,
-      writeCopy: (job, planned) => feedOf(job).outcomes.copy(job, planned),
+      writeCopy: (job, planned) => outcomesOf(job).copy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
@@ -127,6 +134,18 @@ export class RunWork implements GroupWork<PartitionFeed> {
     this.outcomes = this.#createOutcomeSink()
     this.commitSink = this.outcomes.commits
     this.#host = this.#createFeedHost()
+    this.share = this.#createShareFeed()
+  }
+
+  #createShareFeed(): ShareFeed | null {
+    const { share: consumer, topics, stop } = this.#options
+    const { scheduler } = this
+    const dispatch = (): void => this.#dispatcher.dispatch()
+    const throttle = this.throttle?.core ?? null
+    return (
+      consumer &&
+      new ShareFeed({ consumer, handling: this.#host.treatment, topics, scheduler, throttle, dispatch, stop })
+    )
   }
 
   #createThrottle(): RunThrottle | null {
@@ -156,6 +175,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
         return this.failures.onRejected(tried, error)
       },
       reread: (partitions) => this.#member.reread(partitions),
+      mayDeliver: () => this.#mayDeliver,
       onRoom: () => {
         this.scheduler.wakeAll()
         this.#dispatcher.dispatchSoon()
@@ -192,8 +212,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
   /** Counts the fetched, unfinished messages, and those that are currently in a handler. */
   get messageCounts(): { readonly unfinished: number; readonly running: number } {
     const queues = new Set(this.#feeds.map(({ queue }) => queue))
-    const unfinished = sumField(this.#feeds, 'unfinishedCount')
-    const running = sumField([...queues], 'runningCount')
+    const unfinished = sumField(this.#feeds, 'unfinishedCount') + (this.share?.unfinishedCount ?? 0)
+    const running = sumField([...queues], 'runningCount') + (this.share?.queue.runningCount ?? 0)
     return { unfinished, running: Math.min(running, unfinished) }
   }
 
@@ -204,7 +224,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       ({ queue }) => (queue.firstUnfinishedJob as MessageJob | null)?.failedAtMs ?? nowMs,
     )
     const ofMessagesMs = nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
-    return Math.max(ofMessagesMs, this.outcomes.failingMs)
+    return Math.max(ofMessagesMs, this.outcomes.failingMs, nowMs - (this.share?.failingSinceMs ?? nowMs))
   }
 
   get isSearching(): boolean {
@@ -248,7 +268,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
   setPaused(isPaused: boolean): void {
     this.runOutsideScheduler(() => {
       this.scheduler.setPaused(isPaused)
-      if (this.held.size > 0) this.#dispatcher.dispatchSoon()
+      this.share?.setPaused(isPaused)
+      if (this.held.size > 0 || this.share !== null) this.#dispatcher.dispatchSoon()
     })
   }
 
@@ -282,8 +303,13 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   onStep(mayDeliver: boolean, isSteady: boolean): void {
-    if (this.scheduler.isSuspended && mayDeliver) this.#dispatcher.dispatchSoon()
-    this.scheduler.isSuspended = !mayDeliver
+    if (mayDeliver && !this.#mayDeliver) {
+      this.scheduler.wakeAll()
+      this.#dispatcher.dispatchSoon()
+    }
+    this.#mayDeliver = mayDeliver
+    // Locks don't depend on this member's session, so a share group's jobs go on. The sink holds the retries back instead.
+    this.scheduler.isSuspended = !mayDeliver && this.share === null
     this.#resolveWaiters()
     this.#overdue.check(this.#options.cluster.env.clock.monoMs())
     this.outcomes.onStep?.()
@@ -352,14 +378,14 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   #startTask(task: MessageTask, nowMs: number): void {
-    const { kind, isAlone } = task.jobs[0]!
-    const feed = feedOf(task.jobs[0]!)
-    if (kind.hasSucceeded === true) this.scheduler.onSettled(task, FINISHED)
-    else if (!isAlone && !feed.outcomes.hasRoom(task.jobs[0]))
+    const job = task.jobs[0]!
+    const { kind, isAlone } = job
+    if (kind.hasSucceeded === true || job.isWithdrawn) this.scheduler.onSettled(task, FINISHED)
+    else if ((!isAlone && !outcomesOf(job).hasRoom(job)) || this.share?.blocksStarts(nowMs) === true)
       this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + CAPACITY_POLL_MS })
     else if (kind.problem !== null) {
-      const isCrash = isAlone && feed.guard.isFatal(task.jobs[0]!.offset)
-      if (isCrash) this.#crashCommits.onPoisonMessage(feed, task.jobs[0]!.offset)
+      const isCrash = isAlone && feedOf(job).guard.isFatal(job.offset)
+      if (isCrash) this.#crashCommits.onPoisonMessage(feedOf(job), job.offset)
       this.failures.onAttemptFailed(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startIsolated(task)
     else this.#startAttempt(task, nowMs)
@@ -372,6 +398,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #onIdle(): void {
     this.throttle?.update()
+    this.share?.consumer.pollSoon()
     if (this.throttle?.core.isStalled === true)
       for (const { queue } of this.#feeds) if (queue.isDraining) this.scheduler.drain(queue)
     this.#resolveWaiters()
@@ -381,12 +408,12 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const feed = feedOf(task.jobs[0]!)
     feed.guard.onIsolatedAttemptStart(task.jobs[0]!.offset)
     const isStored = await this.#crashCommits.commit(feed)
-    if (isStored && !this.scheduler.isSuspended)
-      this.#startAttempt(task, this.#options.cluster.env.clock.monoMs())
+    if (isStored && this.#mayDeliver) this.#startAttempt(task, this.#options.cluster.env.clock.monoMs())
     else this.#onSettled(task, { error: null, wasInterrupted: true })
   }
 
   #onSettled(task: MessageTask, thrown: AttemptFailure | null): void {
+    task.jobs[0]!.onAttemptEnded?.()
     this.#overdue.onSettled(task, thrown === null)
     if (task.isAlone) void this.#settleIsolated(task, thrown)
     else this.#reportResult(task, thrown)
@@ -406,7 +433,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #reportResult(task: MessageTask, thrown: AttemptFailure | null): void {
     const job = task.jobs[0]!
-    if (thrown === null && !job.queue.isClosed) feedOf(job).outcomes.onFinished?.(job, task.failures)
+    if (thrown === null && !job.queue.isClosed) outcomesOf(job).onFinished?.(job, task.failures)
+    if (this.share !== null && job.feed !== this.share) this.share.onRetryFinished()
     if (thrown === null) {
       if (job.isMessage) this.handledCount += task.jobs.length
       this.throttle?.core.breaker?.onSucceeded(task)

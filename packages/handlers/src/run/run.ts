@@ -1,8 +1,9 @@
-/** What `Consumer.run` and `Consumer.transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
+/** What `Consumer.run`, `work` and `transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
 import { ClosedError, ConfigError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
 import { connectWithRetries } from '@millrace/reader'
+import { ShareRun } from '../work/share-run.ts'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
@@ -28,7 +29,8 @@ export interface RunStatus {
   readonly brake: BrakeStatus | null
   /**
    * The number of unfinished messages in this member's partitions, including those of retry topics. A message whose output is not
-   * committed yet counts as unfinished. Null if the number is currently unknown.
+   * committed yet counts as unfinished. Null if the number is currently unknown. For `work`, it covers the whole share group, as
+   * of an earlier call: each call fetches it in the background, at most every 5 s.
    */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
@@ -75,6 +77,7 @@ export class Run implements AsyncDisposable {
   readonly #cluster: Cluster
   readonly #topics: RunTopics
   readonly #work: RunWork
+  readonly #share: ShareRun | null
   readonly #closing = new AbortController()
   readonly #joined = Promise.withResolvers<void>()
   /** Resolves when the member has left and the connections are closed. Never rejects. */
@@ -89,6 +92,7 @@ export class Run implements AsyncDisposable {
     this.#cluster = plan.cluster
     this.#topics = plan.topics
     this.#work = new RunWork({ ...plan, stop: (error) => this.#stop(error) })
+    this.#share = plan.share && new ShareRun(plan.share, plan.topics, this.#work.share!)
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
@@ -111,16 +115,20 @@ export class Run implements AsyncDisposable {
 
   /** The partitions that this member has at the moment, including those of retry topics. */
   get partitions(): readonly TopicPartition[] {
-    return this.#member?.reader.partitions ?? []
+    const assigned = this.#member?.reader.partitions ?? []
+    return this.#share === null ? assigned : [...this.#share.feed.consumer.partitions, ...assigned]
   }
 
-  /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
+  /** The run's state, for a health check. Waits for no request, and can be sent as JSON. */
   status(): RunStatus {
     const work = this.#work
     const { unfinished, running } = work.messageCounts
-    const member = this.#member?.status() ?? null
+    const ofGroup = this.#member?.status() ?? null
+    const member = this.#share?.status(ofGroup, this.#closing.signal) ?? ofGroup
     const unfetched = member?.lag ?? null
-    const lag = unfetched === null ? null : unfetched + unfinished + work.outcomes.uncommittedCount
+    // A share group's lag includes the acquired records.
+    const fetched = unfinished - (work.share?.unfinishedCount ?? 0)
+    const lag = unfetched === null ? null : unfetched + fetched + work.outcomes.uncommittedCount
     const registryWaits = [...work.held.values()].flatMap((feed) => feed.registryWait ?? [])
     return {
       running,
@@ -174,7 +182,8 @@ export class Run implements AsyncDisposable {
     return (await state.queryWindows(key, options)) as QueryResult<WindowResult<Sum>[]>
   }
 
-  /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions. */
+  /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions.
+   * A worker leaves the jobs that are not running to other workers. */
   pause(): void {
     this.#work.setPaused(true)
   }
@@ -215,7 +224,10 @@ export class Run implements AsyncDisposable {
   }
 
   readonly #onAbort = (): void => {
-    this.#work.runOutsideScheduler(() => this.#closing.abort(new ClosedError('reader')))
+    this.#work.runOutsideScheduler(() => {
+      void this.#share?.feed.close()
+      this.#closing.abort(new ClosedError('reader'))
+    })
   }
 
   #stop(error: Error): void {
@@ -230,8 +242,10 @@ export class Run implements AsyncDisposable {
     try {
       await connectWithRetries(this.#cluster, this.#plan.waitTimeout, signal)
       await this.#work.outcomes.prepare?.(signal)
-      const subscription = await this.#topics.prepare(signal)
+      const subscription = await (this.#share?.start(signal) ?? this.#topics.prepare(signal))
       signal.throwIfAborted()
+      // A worker's jobs don't wait for the rebalance of its retry group.
+      if (this.#share !== null) this.#joined.resolve()
       this.#member = this.#plan.join(this.#work, subscription, signal)
       await this.#fetchLoop(this.#member)
     } catch (error) {
@@ -239,6 +253,7 @@ export class Run implements AsyncDisposable {
     }
     // `closed` rejects if one of the application's callbacks threw.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
+    await this.#share?.feed.close()
     this.#work.attempts.close()
     await this.#work.outcomes.close?.()
     this.#work.throttle?.close()

@@ -37,6 +37,12 @@ export class RateLimiter {
     return atMs
   }
 
+  /** How many messages may start now, and when the next one leaves the window. */
+  allowance(nowMs: number): { readonly count: number; readonly changesAtMs: number } {
+    this.earliestStartMs(0, nowMs)
+    return { count: this.#limit.max - this.#count, changesAtMs: this.#slots[0]?.endMs ?? Infinity }
+  }
+
   recordStarts(count: number, nowMs: number): void {
     const { perMs } = this.#limit
     const last = this.#slots.at(-1)

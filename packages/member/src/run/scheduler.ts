@@ -92,6 +92,12 @@ export class Scheduler<Work extends Job> {
     return this.runningCount < this.#config.concurrency && !this.#isExclusiveTaskRunning && !this.isSuspended
   }
 
+  /** How many new jobs could start now. None can while a task runs alone, or waits to do so. */
+  get freeSlotCount(): number {
+    const waitsToRunAlone = this.#waitingTasks.first?.dueMs === -Infinity && this.#waitingTasks.first.isAlone
+    return this.hasFreeSlot && !waitsToRunAlone ? this.#config.concurrency - this.runningCount : 0
+  }
+
   /** Whether a concurrency slot is free, and no queue has a job for it. */
   get isStarving(): boolean {
     return this.hasFreeSlot && !this.#isPaused && this.#awakeQueues.length === 0
@@ -104,8 +110,8 @@ export class Scheduler<Work extends Job> {
   }
 
   /** Creates the queue for a partition. `feed` must supply jobs of type `Work`. */
-  addQueue(name: string, feed: JobSource): PartitionQueue {
-    const queue = new PartitionQueue(name, feed, this.#budget, this.#config)
+  addQueue(name: string, feed: JobSource, limits: QueueLimits = this.#config): PartitionQueue {
+    const queue = new PartitionQueue(name, feed, this.#budget, limits)
     this.#queues.add(queue)
     return queue
   }

@@ -79,6 +79,17 @@ export class Throttle {
     return atMs <= nowMs
   }
 
+  /** How many new messages could start now, and when to ask again. A worker acquires no more, so that it hoards none. */
+  allowedStarts(nowMs: number): { readonly count: number; readonly changesAtMs: number } {
+    if (nowMs < this.#retryAfterUntilMs) return { count: 0, changesAtMs: this.#retryAfterUntilMs }
+    const allowed = this.#rateLimiter?.allowance(nowMs) ?? { count: Infinity, changesAtMs: Infinity }
+    if (allowed.count <= 0) this.#rateLimitedUntilMs = allowed.changesAtMs
+    const probeAtMs = this.breaker?.blockedUntilMs ?? -Infinity
+    if (probeAtMs === -Infinity) return allowed
+    // Without a health check, the circuit breaker needs an untried message for its next probe.
+    return { ...allowed, count: Math.min(allowed.count, probeAtMs === Infinity ? 0 : 1) }
+  }
+
   /** Called when the handler starts on a task that has passed `checkRateLimit`. */
   onStarted(task: Task, nowMs: number): void {
     this.#rateLimiter?.recordStarts(task.jobs.length, nowMs)

@@ -1,0 +1,186 @@
+/** Prepares a share group before a worker joins it: checks the brokers, sets the group's configs, and finds its delivery limit. */
+import { messageOf } from '@millrace/base'
+import { BrokerError, delay, findCoordinator, isRetriable, MillraceError, versionOf } from '@millrace/client'
+import type { Admin, Cluster, ConfigEntry, IsolationLevel } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
+
+export interface ShareGroupSetup {
+  readonly cluster: Cluster
+  readonly admin: Admin
+  readonly group: string
+  readonly topics: readonly string[]
+  readonly from: 'beginning' | 'end'
+  readonly isolationLevel: IsolationLevel
+  readonly signal: AbortSignal
+}
+
+const OFFSET_RESET = 'share.auto.offset.reset'
+const ISOLATION_LEVEL = 'share.isolation.level'
+const DELIVERY_LIMIT = 'share.delivery.count.limit'
+const KAFKA_DELIVERY_LIMIT = 5
+const GROUP_RESOURCE_TYPE = 32
+/** The first version of ShareFetch that can renew locks (KIP-1222) and limit the number of records (KIP-1206). */
+const SHARE_FETCH_VERSION = 2
+const CONFIG_POLL_MS = 50
+const CONFIG_TIMEOUT_MS = 3000
+
+/** @throws MillraceError `UNSUPPORTED_VERSION` with the remedy; or a retriable error */
+export async function requireShareGroups({ cluster, group, signal }: ShareGroupSetup): Promise<void> {
+  try {
+    await cluster.retrying(`look for share group ${group}`, cluster.scope({ signal }), async (each) => {
+      const link = await cluster.link(await findCoordinator(cluster, group, each), { signal: each })
+      const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal: each }
+      const { groups } = await link.request('ShareGroupDescribe', { groupIds: [group] }, limits)
+      if (
+        groups[0]?.errorCode === ErrorCode.UNSUPPORTED_VERSION ||
+        versionOf(link, 'ShareFetch') < SHARE_FETCH_VERSION
+      )
+        throw new BrokerError(ErrorCode.UNSUPPORTED_VERSION, `describe share group ${group}`)
+    })
+  } catch (error) {
+    if (!(error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION')) throw error
+    const text =
+      'work needs share groups, which this cluster lacks. On Millrace, upgrade the brokers and run `millrace feature upgrade`. Apache Kafka needs version 4.2, and `kafka-features upgrade --feature share.version=1`. Or use run, which works on every broker'
+    throw new MillraceError('UNSUPPORTED_VERSION', text, false, error)
+  }
+}
+
+/**
+ * A share group starts at the end of each partition by default, and delivers aborted records. So this sets both configs, unless
+ * the group has its own values. It always sets `earliest`, and implements `from: 'end'` with start offsets, because `latest` would
+ * also skip the first records of every partition that is added later.
+ *
+ * @returns the delivery limit, as far as the configs show it
+ * @throws MillraceError `GROUP_AUTHORIZATION_FAILED` with the remedy; or a retriable error
+ */
+export async function configureShareGroup(setup: ShareGroupSetup): Promise<number> {
+  const { cluster, admin, group, from, isolationLevel, signal } = setup
+  const resource = { type: 'group', name: group } as const
+  const wanted = { [OFFSET_RESET]: 'earliest', [ISOLATION_LEVEL]: isolationLevel }
+  let configs: readonly ConfigEntry[]
+  const set: Record<string, string> = {}
+  try {
+    configs = (await admin.describeConfigs([resource], { signal }))[0]!.configs
+    for (const [name, value] of Object.entries(wanted)) {
+      const entry = configs.find((each) => each.name === name)
+      if (
+        entry?.value === value ||
+        (entry?.source === 'dynamic-group' && entry.value === 'latest' && from === 'end')
+      )
+        continue
+      if (entry?.source !== 'dynamic-group') set[name] = value
+      else {
+        const option = name === OFFSET_RESET ? 'from' : 'isolationLevel'
+        const text = `share group ${group} has the config ${name}=${entry.value}, which overrides the option ${option} of work. Remove the config to use the option`
+        cluster.warnings.warn(`work:config:${group}:${name}`, text)
+      }
+    }
+    if (Object.keys(set).length > 0) await admin.alterConfigs([{ ...resource, set }], { signal })
+  } catch (error) {
+    if (!(error instanceof BrokerError && error.code === 'GROUP_AUTHORIZATION_FAILED')) throw error
+    const values = Object.entries(wanted).map((entry) => entry.join('='))
+    const text = `work can't make sure that group ${group} skips no records: ${messageOf(error)}. Grant the ACLs of \`millrace acl add --consumer --worker\`. Or set ${values.join(' and ')} on the group, and allow only describe-configs`
+    throw new MillraceError('GROUP_AUTHORIZATION_FAILED', text, false, error)
+  }
+  const valueOf = (name: string): string | undefined =>
+    set[name] ?? configs.find((each) => each.name === name)?.value ?? undefined
+  await Promise.all(
+    cluster.metadata.brokers.map((broker) => waitForConfigs(setup, broker, Object.keys(wanted), valueOf)),
+  )
+  if (from === 'end' && valueOf(OFFSET_RESET) === 'earliest') await startAtEnd(setup)
+  return Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
+}
+
+/** Kafka's brokers learn of a new config a moment later. A fetch before then would fix the start offset at the end of the log. */
+async function waitForConfigs(
+  { cluster, group, signal }: ShareGroupSetup,
+  broker: Cluster['metadata']['brokers'][number],
+  names: string[],
+  valueOf: (name: string) => string | undefined,
+): Promise<void> {
+  const request = {
+    resources: [{ resourceType: GROUP_RESOURCE_TYPE, resourceName: group, configurationKeys: names }],
+  }
+  const deadlineMs = cluster.env.clock.monoMs() + CONFIG_TIMEOUT_MS
+  for (;;) {
+    try {
+      const { results } = await cluster.request(broker, 'DescribeConfigs', request, {
+        signal,
+        timeoutMs: CONFIG_TIMEOUT_MS,
+      })
+      const configs = results[0]?.configs ?? []
+      if (names.every((name) => configs.find((each) => each.name === name)?.value === valueOf(name))) return
+    } catch (error) {
+      // A broker that is down catches up with the metadata before it leads a partition again.
+      if (isRetriable(error)) return
+      throw error
+    }
+    if (cluster.env.clock.monoMs() >= deadlineMs)
+      throw new MillraceError(
+        'TIMEOUT',
+        `broker ${broker.nodeId} does not have the group's configs yet`,
+        true,
+      )
+    await delay(cluster.env.timers, CONFIG_POLL_MS, signal)
+  }
+}
+
+/** Sets the start offsets of the existing topics that the group has never read. */
+async function startAtEnd({
+  cluster,
+  admin,
+  group,
+  topics,
+  isolationLevel,
+  signal,
+}: ShareGroupSetup): Promise<void> {
+  const options = { type: 'share', signal } as const
+  const findUnread = async (): Promise<string[]> => {
+    const read = new Set((await admin.listGroupOffsets(group, options)).map(({ topic }) => topic))
+    return topics.filter((topic) => !read.has(topic))
+  }
+  await cluster.refresh(topics)
+  const queries = (await findUnread()).flatMap((topic) =>
+    (cluster.metadata.topic(topic)?.partitions ?? []).map(({ partition }) => ({
+      topic,
+      partition,
+      at: 'end' as const,
+    })),
+  )
+  if (queries.length === 0) return
+  try {
+    await admin.alterGroupOffsets(
+      group,
+      await admin.listOffsets(queries, { isolationLevel, signal }),
+      options,
+    )
+  } catch (error) {
+    if (!(error instanceof BrokerError && error.code === 'NON_EMPTY_GROUP')) throw error
+    // Another worker that started at the same time may have set them.
+    for (const topic of await findUnread()) {
+      const text = `group ${group} reads ${topic} from its beginning despite from: 'end', because start offsets can't be set while the group has members`
+      cluster.warnings.warn(`work:from:${group}:${topic}`, text)
+    }
+  }
+}
+
+/** Kafka 4.2 has the limit only as a broker config. */
+async function findBrokerDeliveryLimit({
+  cluster,
+  admin,
+  signal,
+}: ShareGroupSetup): Promise<string | number> {
+  const resource = { type: 'broker', name: String(cluster.metadata.brokers[0]!.nodeId) } as const
+  try {
+    const [described] = await admin.describeConfigs([resource], {
+      names: [`group.${DELIVERY_LIMIT}`],
+      signal,
+    })
+    return described!.configs[0]?.value ?? KAFKA_DELIVERY_LIMIT
+  } catch (error) {
+    // Applications are rarely allowed to read broker configs.
+    if (error instanceof BrokerError && error.code === 'CLUSTER_AUTHORIZATION_FAILED')
+      return KAFKA_DELIVERY_LIMIT
+    throw error
+  }
+}

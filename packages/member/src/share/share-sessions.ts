@@ -1,0 +1,132 @@
+/**
+ * Decides which requests a member of a share group sends to which broker. The driver calls `poll` after every change. As in the
+ * scheduler, these are plain calls instead of events and effects, because they happen for every record.
+ *
+ * Invariant: the fetches in flight together ask for no more records than the member has free places, so it holds none that another
+ * member could process. Only a fetch whose response is overdue stops counting.
+ *
+ * A session has one request at a time, so a fetch that waits for records delays acknowledgements. It also keeps its places from
+ * other brokers. Its wait is therefore a fraction of the time for which nothing has happened.
+ */
+import { assert, getOrInsert } from '@millrace/base'
+import type { AcquisitionLock, FinalAcknowledgement, SharePartition } from './acquisition-lock.ts'
+import { ShareSession } from './share-session.ts'
+import type { OnLockEnded, ShareRequest } from './share-session.ts'
+
+const WAIT_MS_MIN = 20
+/** Closing waits for the fetch in flight, so even a high `maxWaitMs` is capped. */
+const WAIT_MS_MAX = 1000
+const WAIT_FRACTION = 0.25
+/** While some brokers have a backlog, the others are asked for one record at this interval, without a wait. */
+const PROBE_INTERVAL_MS = 25
+
+export class ShareSessions {
+  /** When to call `poll` again; Infinity if no timer is needed. */
+  wakeAtMs = Infinity
+  readonly #maxWaitMs: number
+  readonly #onLockEnded: OnLockEnded
+  readonly #sessions = new Map<number, ShareSession>()
+  #fetchTurn = 0
+  /** The last time at which any broker had a backlog. */
+  #backlogAtMs = -Infinity
+
+  constructor(maxWaitMs: number, onLockEnded: OnLockEnded) {
+    this.#maxWaitMs = Math.min(maxWaitMs, WAIT_MS_MAX)
+    this.#onLockEnded = onLockEnded
+  }
+
+  get all(): ShareSession[] {
+    return [...this.#sessions.values()]
+  }
+
+  of(nodeId: number): ShareSession {
+    return getOrInsert(this.#sessions, nodeId, () => new ShareSession(nodeId, this.#onLockEnded))
+  }
+
+  /** @param byLeader the partitions to fetch from, by the node id of their leader */
+  setPartitions(byLeader: ReadonlyMap<number, readonly SharePartition[]>): void {
+    const leaders = new Map<string, number>()
+    for (const [nodeId, partitions] of byLeader) {
+      this.of(nodeId)
+      for (const { key } of partitions) leaders.set(key, nodeId)
+    }
+    for (const [nodeId, session] of this.#sessions) {
+      session.setPartitions(byLeader.get(nodeId) ?? [])
+      // Locks are not replicated, so the new leader delivers these records again.
+      session.loseLocks((key) => (leaders.get(key) ?? nodeId) !== nodeId, 'leader-changed')
+    }
+  }
+
+  /** Does nothing if the lock is lost. */
+  acknowledge(lock: AcquisitionLock, type: FinalAcknowledgement, nowMs: number): void {
+    assert(lock.acknowledgement === null, 'a record was acknowledged twice')
+    lock.acknowledgement = type
+    if (!lock.hasEnded) this.of(lock.nodeId).acknowledge(lock, nowMs)
+  }
+
+  /**
+   * @param places how many more records the member could start now
+   * @returns the requests to send
+   */
+  poll(nowMs: number, places: number): ShareRequest[] {
+    const sessions = this.all
+    const requests: ShareRequest[] = []
+    const maySend = (session: ShareSession): boolean => !session.isBusy && nowMs >= session.retryAtMs
+    this.wakeAtMs = Infinity
+    for (const session of sessions) {
+      session.expireLocks(nowMs)
+      if (maySend(session) && session.needsAcknowledgeRequest(nowMs))
+        requests.push(session.startAcknowledge(nowMs))
+    }
+    const usable = sessions.filter(
+      (each) => each.hasPartitions && nowMs >= each.retryAtMs && !each.isOverdue(nowMs),
+    )
+    if (places > 0) requests.push(...this.#startFetches(nowMs, places, usable))
+    for (const session of sessions) {
+      if (maySend(session) && session.isFlushDue(nowMs)) requests.push(session.startAcknowledge(nowMs))
+      this.wakeAtMs = Math.min(this.wakeAtMs, session.wakeAtMs(nowMs))
+    }
+    return requests
+  }
+
+  #startFetches(nowMs: number, places: number, sessions: readonly ShareSession[]): ShareRequest[] {
+    const requests: ShareRequest[] = []
+    const backlogCount = sessions.filter(({ hasBacklog }) => hasBacklog).length
+    if (backlogCount > 0 || this.#backlogAtMs === -Infinity) this.#backlogAtMs = nowMs
+    let free = places
+    for (const session of this.#sessions.values()) free -= session.reservedCount(nowMs)
+    const idle = sessions
+      .filter(({ isBusy }) => !isBusy)
+      .sort((one, other) => one.fetchTurn - other.fetchTurn)
+    for (const session of idle) {
+      if (free <= 0) break
+      const isProbe = backlogCount > 0 && !session.hasBacklog
+      if (isProbe && nowMs < session.fetchedAtMs + PROBE_INTERVAL_MS) {
+        this.wakeAtMs = Math.min(this.wakeAtMs, session.fetchedAtMs + PROBE_INTERVAL_MS)
+        continue
+      }
+      const fairCount =
+        backlogCount > 0 ? Math.ceil(places / backlogCount) : Math.floor(places / sessions.length)
+      const maxRecords = Math.min(free, isProbe ? 1 : Math.max(1, fairCount))
+      const lingers = session.hasBacklog && session.hasUnsentAcknowledgements && !session.isFlushDue(nowMs)
+      const isInHurry = lingers || (backlogCount > 0 && sessions.length > 1)
+      const maxWaitMs = isInHurry ? 0 : this.#waitMs(nowMs, session, places, sessions.length)
+      free -= maxRecords
+      session.fetchTurn = ++this.#fetchTurn
+      requests.push(session.startFetch(nowMs, maxRecords, maxWaitMs, !lingers))
+    }
+    return requests
+  }
+
+  #waitMs(nowMs: number, session: ShareSession, places: number, brokerCount: number): number {
+    // The response also confirms the acknowledgements.
+    if (session.hasUnsentAcknowledgements) return WAIT_MS_MIN
+    const quietMs = Math.min(session.heldForMs(nowMs), brokerCount > 1 ? nowMs - this.#backlogAtMs : Infinity)
+    // With fewer places than brokers, the brokers take turns. A whole round must fit into `maxWaitMs`.
+    const limitMs = this.#maxWaitMs / Math.ceil(brokerCount / places)
+    return Math.max(
+      WAIT_MS_MIN,
+      Math.floor(Math.min(quietMs * WAIT_FRACTION, limitMs, session.lockTimeoutMs / 6)),
+    )
+  }
+}

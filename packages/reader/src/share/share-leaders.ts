@@ -1,0 +1,89 @@
+/** Finds the leaders of the partitions that a share consumer fetches from, and leaves out partitions that have just failed. */
+import { backoffMs, getOrInsert } from '@millrace/base'
+import type { Cluster } from '@millrace/client'
+import { sharePartitionKey } from '@millrace/member'
+import type { SharePartition } from '@millrace/member'
+
+const PARTITION_BACKOFF = { initialMs: 50, maxMs: 1000 }
+/** How often metadata is fetched while a topic or a leader is missing. */
+const REFRESH_INTERVAL_MS = 500
+
+export class ShareLeaders {
+  /** The partitions of all topics that exist, by key. */
+  partitions: ReadonlyMap<string, SharePartition> = new Map()
+  /** Names a topic that does not exist, or else a partition without a leader; null if nothing is missing. */
+  missing: { readonly topic: string; readonly partition?: number } | null = null
+  readonly #cluster: Cluster
+  readonly #topics: readonly string[]
+  readonly #onRefreshed: () => void
+  readonly #backoffs = new Map<string, { readonly failures: number; readonly untilMs: number }>()
+  #metadataVersion = -1
+  #backoffEndMs = Infinity
+  #refreshAtMs = -Infinity
+  #isRefreshing = false
+
+  constructor(cluster: Cluster, topics: readonly string[], onRefreshed: () => void) {
+    this.#cluster = cluster
+    this.#topics = topics
+    this.#onRefreshed = onRefreshed
+  }
+
+  /** When to call `takeChanges` again. */
+  get wakeAtMs(): number {
+    return Math.min(this.#backoffEndMs, this.#isRefreshing ? Infinity : this.#refreshAtMs)
+  }
+
+  refreshSoon(): void {
+    this.#refreshAtMs = -Infinity
+  }
+
+  /** Leaves the partition out for a while. Otherwise its error would end every fetch from its broker at once. */
+  onFetchFailed(key: string, nowMs: number): void {
+    const failures = (this.#backoffs.get(key)?.failures ?? 0) + 1
+    this.#backoffs.set(key, { failures, untilMs: nowMs + backoffMs(PARTITION_BACKOFF, failures) })
+    this.#metadataVersion = -1
+    this.refreshSoon()
+  }
+
+  onFetched(key: string): void {
+    this.#backoffs.delete(key)
+  }
+
+  /** @returns the partitions to fetch from by their leader's node id; null if they have not changed */
+  takeChanges(nowMs: number): Map<number, SharePartition[]> | null {
+    const { metadata } = this.#cluster
+    if (nowMs >= this.#refreshAtMs && !this.#isRefreshing) void this.#refresh()
+    if (metadata.version === this.#metadataVersion && nowMs < this.#backoffEndMs) return null
+    this.#metadataVersion = metadata.version
+    this.#backoffEndMs = Infinity
+    this.missing = null
+    const byLeader = new Map<number, SharePartition[]>()
+    const partitions = new Map<string, SharePartition>()
+    for (const topic of this.#topics) {
+      const known = metadata.topic(topic)
+      if (known === undefined) this.missing = { topic }
+      for (const { partition, leader } of known?.partitions ?? []) {
+        const key = sharePartitionKey(known!.topicId, partition)
+        const each = { key, topicId: known!.topicId, topic, partition }
+        const untilMs = this.#backoffs.get(key)?.untilMs ?? -Infinity
+        partitions.set(key, each)
+        if (metadata.broker(leader) === undefined) this.missing ??= { topic, partition }
+        else if (nowMs < untilMs) this.#backoffEndMs = Math.min(this.#backoffEndMs, untilMs)
+        else getOrInsert(byLeader, leader, () => []).push(each)
+      }
+    }
+    for (const key of this.#backoffs.keys()) if (!partitions.has(key)) this.#backoffs.delete(key)
+    this.partitions = partitions
+    if (this.missing !== null) this.#refreshAtMs = Math.min(this.#refreshAtMs, nowMs + REFRESH_INTERVAL_MS)
+    return byLeader
+  }
+
+  async #refresh(): Promise<void> {
+    this.#refreshAtMs = Infinity
+    this.#isRefreshing = true
+    await this.#cluster.refreshSoon(this.#topics)
+    this.#isRefreshing = false
+    this.#metadataVersion = -1
+    this.#onRefreshed()
+  }
+}

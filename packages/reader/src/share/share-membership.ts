@@ -1,0 +1,130 @@
+/**
+ * Keeps a member in its share group by ShareGroupHeartbeat, from joining to leaving. Nothing is revoked in a share group, and locks
+ * don't depend on membership, so a member that is fenced just joins again.
+ */
+import { backoffMs, randomUuid } from '@millrace/base'
+import type { Endpoint } from '@millrace/base'
+import { BrokerError, delay, findCoordinator, isRetriable } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
+
+export interface ShareMembershipOptions {
+  readonly cluster: Cluster
+  readonly group: string
+  readonly topics: readonly string[]
+  readonly rack: string
+  readonly lane: string
+  readonly onHeartbeat: () => void
+  readonly onRetry: (error: Error) => void
+}
+
+const [JOIN_EPOCH, LEAVE_EPOCH] = [0, -1]
+/** Heartbeats come at this pace after a failure, and while Kafka initializes the first assignment in the background. */
+const HEARTBEAT_BACKOFF = { initialMs: 100, maxMs: 5000 }
+const HEARTBEAT_TIMEOUT_MS = 10_000
+const LEAVE_TIMEOUT_MS = 2000
+const ADVICE: ReadonlyMap<number, string> = new Map([
+  [
+    ErrorCode.GROUP_ID_NOT_FOUND,
+    'a group of another type has this name, such as that of run or subscribe. Give work a group of its own',
+  ],
+  [ErrorCode.GROUP_MAX_SIZE_REACHED, "the group is full: raise the brokers' group.share.max.size"],
+])
+
+export class ShareMembership {
+  readonly memberId: string
+  /** Whether the last heartbeat has succeeded. */
+  isJoined = false
+  /** Whether the member has ever been assigned a partition. Until then, Kafka may not have initialized the share-partitions. */
+  wasAssigned = false
+  readonly #options: ShareMembershipOptions
+  #memberEpoch = JOIN_EPOCH
+  #coordinator: Endpoint | null = null
+
+  constructor(options: ShareMembershipOptions) {
+    this.#options = options
+    this.memberId = randomUuid(options.cluster.env.entropy)
+  }
+
+  /** Sends heartbeats until the signal aborts, and then leaves. @throws an error that retrying can't fix */
+  async run(signal: AbortSignal): Promise<void> {
+    const { cluster, onRetry } = this.#options
+    const { timers, rng } = cluster.env
+    try {
+      for (let tries = 1; ; tries++) {
+        let waitMs = backoffMs(HEARTBEAT_BACKOFF, tries, rng.u32())
+        try {
+          const intervalMs = await this.#heartbeat(signal)
+          if (intervalMs !== null && this.wasAssigned) [waitMs, tries] = [intervalMs, 0]
+        } catch (error) {
+          this.isJoined = false
+          if (signal.aborted || !isRetriable(error)) throw error
+          this.#coordinator = null
+          onRetry(error as Error)
+        }
+        await delay(timers, waitMs, signal)
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error
+    } finally {
+      await this.#leave()
+    }
+  }
+
+  /** @returns the heartbeat interval; null if the member must join again */
+  async #heartbeat(signal: AbortSignal): Promise<number | null> {
+    const { cluster, group, topics, rack, lane, onHeartbeat } = this.#options
+    const { memberId } = this
+    const memberEpoch = this.#memberEpoch
+    const isJoining = memberEpoch === JOIN_EPOCH
+    const subscription = isJoining && { subscribedTopicNames: [...topics], rackId: rack === '' ? null : rack }
+    const response = await cluster.request(
+      (this.#coordinator ??= await findCoordinator(cluster, group, signal)),
+      'ShareGroupHeartbeat',
+      { groupId: group, memberId, memberEpoch, ...subscription },
+      { lane, signal, timeoutMs: HEARTBEAT_TIMEOUT_MS },
+    )
+    const { errorCode } = response
+    this.isJoined = errorCode === ErrorCode.NONE
+    const wasRemoved =
+      errorCode === ErrorCode.UNKNOWN_MEMBER_ID ||
+      errorCode === ErrorCode.FENCED_MEMBER_EPOCH ||
+      (errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !isJoining)
+    if (wasRemoved) {
+      this.#memberEpoch = JOIN_EPOCH
+      return null
+    }
+    if (errorCode !== ErrorCode.NONE) {
+      const needs = cluster.needs('read', { group, topic: topics.join(', ') })
+      throw new BrokerError(
+        errorCode,
+        `join share group ${group}`,
+        ADVICE.get(errorCode) ?? response.errorMessage,
+        needs,
+      )
+    }
+    this.#memberEpoch = response.memberEpoch
+    this.wasAssigned ||= (response.assignment?.topicPartitions.length ?? 0) > 0
+    if (isJoining) cluster.events.publish('join', { group, memberId, generationId: response.memberEpoch })
+    onHeartbeat()
+    return Math.max(HEARTBEAT_BACKOFF.initialMs, response.heartbeatIntervalMs)
+  }
+
+  async #leave(): Promise<void> {
+    const { cluster, group, lane } = this.#options
+    const coordinator = this.#coordinator
+    this.isJoined = false
+    if (coordinator !== null) {
+      const request = { groupId: group, memberId: this.memberId, memberEpoch: LEAVE_EPOCH }
+      await cluster
+        .retrying('leave the share group', cluster.scope({ timeoutMs: LEAVE_TIMEOUT_MS }), (signal) =>
+          cluster.request(coordinator, 'ShareGroupHeartbeat', request, { lane, signal }),
+        )
+        // The coordinator removes the member anyway when its session times out.
+        .catch((error: unknown) => cluster.env.log.debug({ error }, 'leaving the share group failed'))
+    }
+    cluster.closeLane(lane)
+    if (this.#memberEpoch !== JOIN_EPOCH)
+      cluster.events.publish('leave', { group, reason: 'the run was closed' })
+  }
+}

@@ -1,0 +1,130 @@
+/** `consumer.work` against Apache Kafka 4.2, which archives a record at the delivery limit. */
+import { once } from 'node:events'
+import { spawn } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Admin } from '@millrace/client'
+import { Consumer, string, topic } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { javaWorks } from '../oracle/comparison.ts'
+import { FROM_SOURCES } from '../rig/from-sources.ts'
+import { KafkaCluster } from '../rig/kafka-cluster.ts'
+
+const LOCK_MS = 3000
+const numbers = (count) => Array.from({ length: count }, (_, index) => index)
+const sorted = (values) => [...values].map(Number).sort((one, other) => one - other)
+
+describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
+  let kafka, bootstrap, admin, producer
+
+  beforeAll(async () => {
+    const settings = {
+      'share.coordinator.state.topic.replication.factor': 1,
+      'share.coordinator.state.topic.min.isr': 1,
+      'share.coordinator.state.topic.num.partitions': 1,
+      'offsets.topic.num.partitions': 1,
+      'group.initial.rebalance.delay.ms': 0,
+      'group.share.min.record.lock.duration.ms': 1000,
+    }
+    kafka = await KafkaCluster.start({ name: 'work', nodes: 1, settings })
+    bootstrap = `127.0.0.1:${kafka.port(1)}`
+    admin = new Admin({ bootstrap })
+    producer = new Producer({ bootstrap })
+  })
+
+  afterAll(async () => {
+    await Promise.all([admin?.close(), producer?.close()])
+    await kafka?.[Symbol.asyncDispose]()
+  })
+
+  /** Creates a topic with `count` jobs, whose values are their numbers. Its group has the same name. */
+  async function queue(name, count, partitions = 1) {
+    const jobs = topic(name, { value: string() })
+    const send = (values) =>
+      producer.sendMany(
+        jobs,
+        values.map((value) => ({ value: String(value), partition: value % partitions })),
+      )
+    await admin.createTopics([{ name, partitions, replicationFactor: 1 }])
+    await send(numbers(count))
+    const events = []
+    const consumer = new Consumer({ bootstrap, group: name, onEvent: (event) => events.push(event) })
+    const named = (eventName) => events.filter((event) => event.name === eventName)
+    return { jobs, send, consumer, named, [Symbol.asyncDispose]: () => consumer.close() }
+  }
+
+  it('handles each job once, retries through a topic, and redrives dead letters to their source', async () => {
+    await using rig = await queue('mail', 300, 3)
+    const done = []
+    let isFixed = false
+    const handler = ({ value }, { number }) => {
+      if ((value === '7' && number < 3) || (value === '8' && !isFixed)) throw new Error('no')
+      done.push(value)
+    }
+    const run = rig.consumer.work(rig.jobs, handler, {
+      concurrency: 16,
+      retry: { attempts: 2, backoffMs: 1, delaysMs: [100] },
+    })
+    await run.ready
+    await expect.poll(() => run.status()).toMatchObject({ handled: 299, delayed: 2, deadLettered: 1 })
+    isFixed = true
+    expect(await rig.consumer.redrive({ to: 'source' })).toEqual({ sent: 1 })
+    await expect.poll(() => rig.named('acknowledged').length).toBe(301)
+    expect(sorted(done)).toEqual(numbers(300))
+    expect(rig.named('lock-lost')).toEqual([])
+    await run.close()
+    expect((await admin.describeGroups(['mail']))[0].members).toEqual([])
+  })
+
+  it('renews the lock of a slow job, while other jobs pass it', async () => {
+    await admin.alterConfigs([
+      { type: 'group', name: 'slow', set: { 'share.record.lock.duration.ms': String(LOCK_MS) } },
+    ])
+    await using rig = await queue('slow', 50)
+    const done = []
+    const handler = async ({ value }, { signal }) => {
+      if (value === '0') await sleep(2.5 * LOCK_MS, null, { signal })
+      done.push(value)
+    }
+    await rig.consumer.work(rig.jobs, handler, { concurrency: 2 }).ready
+    await expect.poll(() => rig.named('acknowledged').length).toBe(50)
+    expect(done.at(-1)).toBe('0')
+    expect(rig.named('lock-lost')).toEqual([])
+  })
+
+  it("starts at the end with from: 'end', and skips markers and aborted records", async () => {
+    await using rig = await queue('late', 5)
+    await using writer = new Producer({ bootstrap, transactionalId: 'late' })
+    const done = []
+    await rig.consumer.work(rig.jobs, ({ value }) => done.push(value), { from: 'end' }).ready
+    const aborted = writer.transaction(async (tx) => {
+      await tx.send(rig.jobs, { value: 'aborted' })
+      throw new Error('abort')
+    })
+    await expect(aborted).rejects.toThrow('abort')
+    await writer.transaction((tx) => tx.send(rig.jobs, { value: 'committed' }))
+    await rig.send([9])
+    await expect.poll(() => done).toEqual(['committed', '9'])
+    await expect.poll(async () => (await admin.listGroupOffsets('late'))[0].share.lag).toBe(0)
+  })
+
+  it('dead-letters only the job that kills its process, and loses none at the delivery limit', async () => {
+    await using rig = await queue('fatal', 8)
+    const worker = new URL('handlers/crashing-worker.ts', import.meta.url).pathname
+    const done = new Set()
+    let crashes = 0
+    for (; ; crashes++) {
+      const child = spawn(process.execPath, [...FROM_SOURCES, worker, bootstrap, 'fatal'], {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      })
+      child.stdout.on('data', (text) => {
+        for (const line of String(text).trim().split('\n')) done.add(line)
+        if (done.size === 8) child.kill('SIGTERM')
+      })
+      const [, signal] = await once(child, 'close')
+      if (signal !== 'SIGKILL') break
+    }
+    expect([...done].sort()).toEqual(['0', '1', '2', '4', '5', '6', '7', 'dead letter 3'])
+    expect(crashes).toBe(4)
+  })
+})
