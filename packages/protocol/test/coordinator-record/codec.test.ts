@@ -41,7 +41,7 @@ const title = ({ record, version, fill }: Vector) => `${record} v${version} (${f
 
 /** The versions that are written; others are only read. */
 const WRITTEN: Readonly<Record<string, readonly number[]>> = {
-  ...Object.fromEntries(names.map((name) => [name, [0]])),
+  ...Object.fromEntries(coordinatorRecordSchemas.map(({ name }) => [name, [0]])),
   OffsetCommit: [1, 4],
   GroupMetadata: [3],
 }
