@@ -47,6 +47,7 @@ const RULE_KEYS = {
   '--retries': 'retries',
   '--retry-delays': 'retryDelays',
   '--state': 'state',
+  '--worker': 'worker',
   '--allow-unmatchable': 'allowUnmatchable',
 } as const
 const KEY_OF_OPTION: ReadonlyMap<string, string> = new Map([
@@ -149,6 +150,7 @@ function parseAclRule(user: string, rule: YamlNode): ReturnType<typeof buildAcls
     ...(fields.producer?.asBoolean() && { producer: true }),
     ...(fields.consumer?.asBoolean() && { consumer: true }),
     ...(fields.state?.asBoolean() && { state: true }),
+    ...(fields.worker?.asBoolean() && { worker: true }),
     ...(fields.deny?.asBoolean() && { deny: true }),
     ...(fields.allowUnmatchable?.asBoolean() && { allowUnmatchable: true }),
     ...(fields.operations && { operation: parseOperationList(fields.operations.asStrings().join(',')) }),

@@ -32,7 +32,14 @@ export function leftoverAclWarnings(deleting: readonly Acl[], all: readonly Acl[
         ),
       ]
     })
-  return [...new Set(notes)]
+  const ofWorkers = kept
+    .filter(({ resourceType, operation }) => resourceType === 'group' && operation === 'alter-configs')
+    .filter((acl) => acl.permission === 'allow' && deleting.some((each) => isSameResource(acl, each)))
+    .map(
+      ({ principal, resourceName }) =>
+        `${principal} may still alter the configs of group ${resourceName}; with --consumer --worker, the ACLs of a worker are deleted too`,
+    )
+  return [...new Set([...notes, ...ofWorkers])]
 }
 
 /** With `allow.everyone.if.no.acl.found`, a resource is open to everyone once its last ACL is gone. */

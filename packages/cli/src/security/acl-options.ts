@@ -24,6 +24,7 @@ export interface PermissionOptions extends ResourceOptions {
   readonly retries?: boolean
   readonly retryDelays?: readonly number[]
   readonly state?: true
+  readonly worker?: true
 }
 
 /** The operations that mean something for each type of resource, besides `all`. */
@@ -84,6 +85,10 @@ export function addPermissionOptions(command: Command): void {
     .option(
       '--state',
       "with --consumer: also the internal topics of the groups' state stores, for a run with state",
+    )
+    .option(
+      '--worker',
+      "with --consumer: also the groups' configs and the groups GROUP.retry, for consumer.work",
     )
     .option('--operation <list>', ALL_OPERATIONS.join(', '), parseOperationList)
 }

@@ -46,7 +46,11 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
     options.consumer === true && options.retries !== false
       ? groups.map((group) => aclPresets.retries(group, options.retryDelays, options.retries))
       : []
-  const own = [...retryPresets, ...(options.state === true ? groups.map(aclPresets.state) : [])]
+  const own = [
+    ...retryPresets,
+    ...(options.state === true ? groups.map(aclPresets.state) : []),
+    ...(options.worker === true ? groups.map(aclPresets.worker) : []),
+  ]
   const all = [...rights, ...own.flatMap((each) => each.rights)]
   return {
     rights: [...new Map(all.map((right) => [JSON.stringify(right), right])).values()],
@@ -55,11 +59,12 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
 }
 
 function validateOptions(
-  { producer, consumer, operation, retries, retryDelays, state }: PermissionOptions,
+  { producer, consumer, operation, retries, retryDelays, state, worker }: PermissionOptions,
   resources: readonly AclResource[],
 ): void {
   const has = (type: string): boolean => resources.some(({ resourceType }) => resourceType === type)
   if (state === true && consumer === undefined) throw usageError('--state goes only with --consumer')
+  if (worker === true && consumer === undefined) throw usageError('--worker goes only with --consumer')
   if (producer === undefined && consumer === undefined && operation === undefined)
     throw usageError('the rights are missing', 'Give --producer, --consumer or --operation.')
   if (consumer === true && !(has('topic') && has('group')))

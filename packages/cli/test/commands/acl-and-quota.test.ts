@@ -32,6 +32,24 @@ describe('acl', () => {
     expect(await mayTrim('sums')).toBe(false)
   })
 
+  test('--worker opens the configs and the retry group of the group, and of no other', async () => {
+    const check = () =>
+      Promise.all(
+        ['alter-configs --group mail', 'read --group mail.retry', 'read --group mail.other'].map((right) =>
+          isAllowed(`mail --operation ${right}`),
+        ),
+      )
+    await json('acl add mail --consumer --topic orders --group mail')
+    expect(await check()).toEqual([false, false, false])
+    await json('acl add mail --consumer --worker --topic orders --group mail')
+    expect(await check()).toEqual([true, true, false])
+    expect((await cli('acl delete mail --consumer --topic orders --group mail')).stderr).toContain(
+      '--consumer --worker',
+    )
+    await json('acl delete mail --consumer --worker --topic orders --group mail --execute')
+    expect(await check()).toEqual([false, false, false])
+  })
+
   test('--producer gives what kafka-acls gives, once', async () => {
     const add = 'acl add shop --producer --topic orders --transactional-id-prefix shop-'
     expect((await json(`${add} --dry-run`)).added).toHaveLength(5)

@@ -2,7 +2,7 @@
 import { changelogTopicOf } from '@millrace/base'
 import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
 import { findRetryOverlaps } from './retry-overlaps.ts'
-import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
+import { deadLetterTopic, redrivenTopic, retryGroup, retryTopic } from './topic-names.ts'
 
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 type AclGrant = AclResource & Pick<Acl, 'operation'>
@@ -35,6 +35,11 @@ export const aclPresets: {
    * covers the stores of groups such as `GROUP.eu`, and a warning says so.
    */
   readonly state: (group: AclResource) => PresetGrants
+  /**
+   * What `consumer.work` needs besides the other presets. It sets its share group's configs, and reads its retry topics in the
+   * consumer group `GROUP.retry`.
+   */
+  readonly worker: (group: AclResource) => PresetGrants
   /** Finds new ACLs whose prefix for one group's retry topics would also match the topics of another group. */
   readonly overlaps: typeof findRetryOverlaps
 } = {
@@ -46,6 +51,7 @@ export const aclPresets: {
   },
   retries: retryTopicGrants,
   state: stateTopicGrants,
+  worker: workerGrants,
   overlaps: findRetryOverlaps,
 }
 
@@ -149,6 +155,18 @@ function stateTopicGrants({ resourceName: group, patternType }: AclResource): Pr
   return {
     rights: createGrants(prefixedTopicResource(prefix), STATE_TOPIC_OPERATIONS),
     warnings: [`this lets the user read, change and delete all topics that start with "${prefix}"`],
+  }
+}
+
+function workerGrants(group: AclResource): PresetGrants {
+  // A prefix or `*` covers the retry group already.
+  const isNamed = group.patternType === 'literal' && group.resourceName !== '*'
+  const ofRetries = isNamed
+    ? createGrants({ ...group, resourceName: retryGroup(group.resourceName) }, ['read'])
+    : []
+  return {
+    rights: [...createGrants(group, ['describe-configs', 'alter-configs']), ...ofRetries],
+    warnings: [],
   }
 }
 

@@ -19,6 +19,8 @@ export interface UserRights {
   readonly retryDelaysMs?: readonly number[] | undefined
   /** If true, also grants access to the topics of the groups' state stores, as `--state` does. */
   readonly state?: boolean | undefined
+  /** If true, also grants what `consumer.work` needs for the groups, as `--worker` does. */
+  readonly worker?: boolean | undefined
   readonly transactionalIds?: readonly string[] | undefined
   /** Any other rules, as for `admin.createAcls`. */
   readonly acls?: readonly Omit<NewAcl, 'principal'>[] | undefined
@@ -41,6 +43,7 @@ const USER_RIGHTS_KEYS = [
   'retries',
   'retryDelaysMs',
   'state',
+  'worker',
   'transactionalIds',
   'acls',
 ]
@@ -51,7 +54,7 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
     if (!USER_RIGHTS_KEYS.includes(key))
       throw new TypeError(`a user has no right ${key}; there are: ${USER_RIGHTS_KEYS.join(', ')}`)
     if (value === undefined) continue
-    const isFlag = key === 'retries' || key === 'state'
+    const isFlag = key === 'retries' || key === 'state' || key === 'worker'
     if (isFlag && typeof value !== 'boolean') throw new TypeError(`${key} must be true or false`)
     if (!isFlag && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
   }
@@ -72,6 +75,7 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
       (group) => aclPresets.retries(group, rights.retryDelaysMs, rights.retries).rights,
     ),
     ...(rights.state === true ? groups : []).flatMap((group) => aclPresets.state(group).rights),
+    ...(rights.worker === true ? groups : []).flatMap((group) => aclPresets.worker(group).rights),
     ...(rights.acls ?? []),
   ].map((acl) => ({ ...acl, principal: `User:${name}` }))
 }
