@@ -139,9 +139,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #createShareFeed(): ShareFeed | null {
     const { share: consumer, topics, stop } = this.#options
-    const { scheduler } = this
+    const { scheduler, throttle } = this
     const dispatch = (): void => this.#dispatcher.dispatch()
-    const throttle = this.throttle?.core ?? null
     return (
       consumer &&
       new ShareFeed({ consumer, handling: this.#host.treatment, topics, scheduler, throttle, dispatch, stop })
@@ -263,6 +262,12 @@ export class RunWork implements GroupWork<PartitionFeed> {
       )
     }
     stop(this.outcomes.explainReadError?.(error) ?? error)
+  }
+
+  /** Cancels the timers that would keep the process alive after the run has ended. */
+  close(): void {
+    this.attempts.close()
+    this.#dispatcher.cancelTimer()
   }
 
   setPaused(isPaused: boolean): void {

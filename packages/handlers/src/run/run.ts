@@ -254,7 +254,7 @@ export class Run implements AsyncDisposable {
     // `closed` rejects if one of the application's callbacks threw.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
     await this.#share?.feed.close()
-    this.#work.attempts.close()
+    this.#work.close()
     await this.#work.outcomes.close?.()
     this.#work.throttle?.close()
     await this.#topics.close()

@@ -18,7 +18,6 @@ import type {
   LockLoss,
   PartitionQueue,
   Scheduler,
-  Throttle,
 } from '@millrace/member'
 import { AcknowledgeType, errorInfo } from '@millrace/protocol'
 import { Message, ShareConsumer } from '@millrace/reader'
@@ -31,6 +30,7 @@ import type { CopyPlan, JobHandling, MessageJob } from '../run/message-job.ts'
 import type { JobOutcomes } from '../run/partition-feed.ts'
 import { restoreMessage } from '../run/restore-message.ts'
 import { SUSPECT_HEADER } from '../run/retry-record.ts'
+import type { RunThrottle } from '../run/run-throttle.ts'
 import type { RunTopics } from '../run/run-topics.ts'
 import { ShareJob } from './share-job.ts'
 
@@ -39,7 +39,7 @@ export interface ShareFeedOptions {
   readonly handling: JobHandling
   readonly topics: RunTopics
   readonly scheduler: Scheduler<MessageJob>
-  readonly throttle: Throttle | null
+  readonly throttle: RunThrottle | null
   readonly dispatch: () => void
   readonly stop: (error: Error) => void
 }
@@ -169,7 +169,8 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
     }
     if (this.blocksStarts(nowMs)) return { places: 0, wakeAtMs: this.#suspectsSinceMs + MOVE_WAIT_MS }
     const releaseAtMs = this.#releaseStuckJobs(nowMs)
-    const allowed = throttle?.allowedStarts(nowMs) ?? { count: Infinity, changesAtMs: Infinity }
+    const allowed = throttle?.core.allowedStarts(nowMs) ?? { count: Infinity, changesAtMs: Infinity }
+    if (allowed.count <= 0) throttle?.update()
     // A backlog in a retry topic takes each slot as soon as it is free. Acquire one record anyway, so that the two take turns.
     const slots = Math.max(scheduler.freeSlotCount, this.#hasRetryFinished ? 1 : 0)
     const places = Math.min(

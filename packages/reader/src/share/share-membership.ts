@@ -56,6 +56,7 @@ export class ShareMembership {
         try {
           const intervalMs = await this.#heartbeat(signal)
           if (intervalMs !== null && this.wasAssigned) [waitMs, tries] = [intervalMs, 0]
+          else waitMs = Math.min(waitMs, intervalMs ?? Infinity)
         } catch (error) {
           this.isJoined = false
           if (signal.aborted || !isRetriable(error)) throw error
