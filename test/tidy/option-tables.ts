@@ -29,6 +29,7 @@ const TABLES = [
   ['`rateLimit` of a run', 'RateLimitOptions', RUN_OPTIONS],
   ['`breaker` of a run', 'BreakerOptions', RUN_OPTIONS],
   ['`consumer.runBatches`, besides those of `run`', 'RunBatchesOptions', RUN_OPTIONS],
+  ['`consumer.work`', 'HandlerOptions WorkOptions', RUN_OPTIONS],
   ['`consumer.transform`, besides those of `run`', 'OutputOptions', 'handlers/src/transform/output.ts'],
   ['A run with state', 'StateOptions', STATE_OPTIONS],
   ['`consumer.transform`, for state', 'KeyedStateOptions', STATE_OPTIONS],
