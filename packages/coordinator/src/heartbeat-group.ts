@@ -16,7 +16,7 @@ import { ENTRY_BYTES } from './entry-bytes.ts'
 import type { GroupDeadlineQueue } from './group-deadline-queue.ts'
 import type { GroupCluster, Requester } from './message.ts'
 
-export const SESSION_BYTES = 6 * ENTRY_BYTES
+const SESSION_BYTES = 6 * ENTRY_BYTES
 /**
  * Some clients use the heartbeat interval as their request timeout, and reconnect slowly after a timeout. We assume such a
  * timeout if a client disconnects after waiting `unansweredMs` for a response, or its heartbeat is `lateMs` late.
@@ -73,6 +73,11 @@ export abstract class HeartbeatGroup {
   protected abstract get configuredIntervalMs(): number
   /** Whether the target assignment is older than the group epoch. */
   protected abstract get isAssigning(): boolean
+
+  /** Rough size in memory, without the stored group. `LiveGroups` keeps the sum of all groups. */
+  get bytes(): number {
+    return this.members.size * SESSION_BYTES
+  }
 
   protected sessionTimeoutOf(_memberId: string): number {
     return this.sessionTimeoutMs

@@ -31,7 +31,7 @@ describe('ListGroups', () => {
   })
 
   it('sends each partition only a few words of a long filter, and never an empty filter in its place', () => {
-    const request = { statesFilter: ['Stable', 'STABLE', 'a', 'b'], typesFilter: ['share'] }
+    const request = { statesFilter: ['Stable', 'STABLE', 'a', 'b'], typesFilter: ['streams'] }
     expect(normalizeListFilters(request)).toEqual({
       statesFilter: ['stable', 'unknown'],
       typesFilter: ['unknown'],

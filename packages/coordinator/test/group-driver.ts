@@ -16,9 +16,16 @@ import {
   type ResponseOf,
 } from '@millrace/protocol'
 import { groupCoordinatorArea, type GroupCoordinatorConfig } from '../src/coordinator-config.ts'
+import type { EndOffsetsTask } from '../src/effect.ts'
 import type { CoordinatorEvent, LoadedMarker, LoadedRecord } from '../src/event.ts'
 import { GroupCoordinator } from '../src/group-coordinator.ts'
-import type { GroupApiName, GroupRequest, TopicAccess, TopicsView } from '../src/message.ts'
+import type {
+  GroupApiName,
+  GroupRequest,
+  RestoredTopicOffsets,
+  TopicAccess,
+  TopicsView,
+} from '../src/message.ts'
 
 const CONFIG: GroupCoordinatorConfig = {
   ...groupCoordinatorArea.defaults,
@@ -90,6 +97,13 @@ const NEWEST: Readonly<Record<GroupApiName, number>> = {
   ListGroups: 5,
   DescribeGroups: 6,
   DeleteGroups: 2,
+  ShareGroupHeartbeat: 1,
+  ShareGroupDescribe: 1,
+  DescribeShareGroupOffsets: 1,
+  AlterShareGroupOffsets: 0,
+  DeleteShareGroupOffsets: 0,
+  ReadShareState: 0,
+  WriteShareState: 0,
 }
 
 interface HeldAnswer {
@@ -129,14 +143,35 @@ export class GroupDriver {
   wasAtomic = false
   /** False spares records the codec, which is slow for long names. */
   checksRecords = true
+  /** `share.auto.offset.reset` of all groups. */
+  offsetReset: 'earliest' | 'latest' = 'earliest'
+  /** The start offsets that a topic's restore has for any share group. */
+  restoredShareOffsets: RestoredTopicOffsets[] = []
+  /** The requests for end offsets that the core has not had a result for. */
+  tasks: EndOffsetsTask[] = []
+  #stateEpoch = 0
   readonly #sent = new Map<number, Sent<GroupApiName>>()
   #nextRequestId = 1
 
   constructor(config: Partial<GroupCoordinatorConfig> = {}, topics = topicsNamed(['t', 'u'])) {
     this.config = { ...CONFIG, ...config }
     this.topics = topics
-    this.core = new GroupCoordinator({ config: this.config, topics, shardFill: () => this.budgetFill })
+    this.core = this.#newCore(() => this.budgetFill)
     this.load()
+  }
+
+  #newCore(shardFill?: () => number): GroupCoordinator {
+    const cluster = {
+      consumerGroupsRefusal: () => null,
+      groupConfig: () => ({}),
+      shareGroupsRefusal: () => null,
+      shareSettings: () => ({ ...this.config.share.defaults, offsetReset: { kind: this.offsetReset } }),
+      newStateEpoch: () => ++this.#stateEpoch,
+      restoredOffsets: (_groupId: string, type?: 'share') =>
+        type === 'share' ? this.restoredShareOffsets : [],
+    }
+    this.tasks = []
+    return new GroupCoordinator({ config: this.config, topics: this.topics, shardFill, cluster })
   }
 
   get now() {
@@ -156,6 +191,9 @@ export class GroupDriver {
           break
         case 'timer':
           this.timerAtMonoMs = effect.atMonoMs
+          break
+        case 'task':
+          this.tasks.push(effect)
           break
         case 'reload':
           this.hasAskedForReload = true
@@ -345,7 +383,7 @@ export class GroupDriver {
     for (const { requestId } of this.#held) this.#sent.delete(requestId)
     this.#held = []
     assert(this.#sent.size === 0, 'requests are left without an answer at the end')
-    this.core = new GroupCoordinator({ config: this.config, topics: this.topics })
+    this.core = this.#newCore()
     this.timerAtMonoMs = null
     this.hasAskedForReload = false
     this.load([...records], meanwhile)

@@ -16,6 +16,7 @@ describe('groups under random faults', () => {
     { timeout: 0 },
     () => {
       let commits = 0
+      let shareWrites = 0
       let failovers = 0
       for (let seed = first; seed <= last; seed++) {
         const groups = new RandomGroups(seed)
@@ -26,11 +27,13 @@ describe('groups under random faults', () => {
           throw new Error(message, { cause: error })
         }
         commits += groups.acknowledgedCommits
+        shareWrites += groups.confirmedShareWrites
         failovers += groups.failovers
       }
       // A generator that reaches nothing proves nothing.
       const seeds = last - first + 1
       expect(commits / seeds).toBeGreaterThan(200)
+      expect(shareWrites / seeds).toBeGreaterThan(100)
       expect(failovers / seeds).toBeGreaterThan(3)
     },
   )

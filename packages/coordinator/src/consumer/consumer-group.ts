@@ -3,7 +3,7 @@
  * persistent state, in `stored`. A new coordinator starts all sessions afresh.
  */
 import { CONSUMER_PROTOCOL_TYPE, type Group } from '../group.ts'
-import { HeartbeatGroup, type MemberSession, SESSION_BYTES, type SharedState } from '../heartbeat-group.ts'
+import { HeartbeatGroup, type MemberSession, type SharedState } from '../heartbeat-group.ts'
 import type { TopicsView } from '../message.ts'
 import type { TopicPattern } from '../pattern/topic-pattern.ts'
 import { MemberState } from './consumer-member.ts'
@@ -58,12 +58,8 @@ export class ConsumerGroup extends HeartbeatGroup implements Group {
     return this.stored.members.get(memberId)!.instanceId !== null
   }
 
-  /** Rough size in memory, without the stored group. `LiveGroups` keeps the sum of all groups. */
-  get bytes(): number {
-    return [...this.#patterns.values()].reduce(
-      (sum, { bytes }) => sum + bytes,
-      this.members.size * SESSION_BYTES,
-    )
+  override get bytes(): number {
+    return [...this.#patterns.values()].reduce((sum, { bytes }) => sum + bytes, super.bytes)
   }
 
   subscribedTopics(): ReadonlySet<string> {

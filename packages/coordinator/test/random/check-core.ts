@@ -41,9 +41,11 @@ export function checkCore({ store, live }: GroupCoordinator, log: readonly LogEn
     pendingMembers += group.pendingMembers.size
     if (group.state === 'Stable') requireSameMembers(group, store)
   }
-  for (const { groupId, consumer } of store.groups()) {
-    const group = live!.consumerGroups.get(groupId)
-    const [sessions, members] = [group, consumer].map((each) => [...(each?.members.keys() ?? [])].sort())
+  for (const { groupId, consumer, share } of store.groups()) {
+    const group = live!.consumerGroups.get(groupId) ?? live!.shareGroups.get(groupId)
+    const [sessions, members] = [group, consumer ?? share].map((each) =>
+      [...(each?.members.keys() ?? [])].sort(),
+    )
     requireSame(sessions, members, `sessions and members of group ${groupId}`)
     bytes += group?.bytes ?? 0
   }

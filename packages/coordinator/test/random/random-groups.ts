@@ -10,6 +10,7 @@ import { committed, describeGroup } from '../members.ts'
 import { checkCore } from './check-core.ts'
 import { Ledger } from './ledger.ts'
 import { legalRemainder } from './legal-remainder.ts'
+import { RandomShareGroup } from './random-share-group.ts'
 import { requireAtLeast, requireSame } from './require-same.ts'
 import { CALM, type Moods, RandomClient, REBALANCE_MS, SESSION_MS } from './random-client.ts'
 
@@ -22,6 +23,7 @@ export class RandomGroups {
   readonly #driver: GroupDriver
   readonly #ledger = new Ledger()
   readonly #clients: RandomClient[]
+  readonly #shareGroup: RandomShareGroup
   readonly #moods: Moods
   #ticks = 0
   failovers = 0
@@ -42,10 +44,15 @@ export class RandomGroups {
       }),
     )
     this.#moods = { crash: rng.below(5), leave: rng.below(5), loseConnection: rng.below(5) }
+    this.#shareGroup = new RandomShareGroup(this.#driver, rng.fork('share group'))
   }
 
   get acknowledgedCommits(): number {
     return this.#ledger.commits
+  }
+
+  get confirmedShareWrites(): number {
+    return this.#shareGroup.confirmedWrites
   }
 
   /** How far it has got. */
@@ -60,6 +67,8 @@ export class RandomGroups {
     }
     this.#heal()
     this.#expectWholeGroups()
+    this.#shareGroup.requireWhole()
+    this.#shareGroup.delete()
     this.#expectRest()
     this.#expectNothingToLoad()
   }
@@ -68,6 +77,7 @@ export class RandomGroups {
     this.#ticks++
     this.#driver.advance(TICK_MS)
     for (const client of this.#clients) client.tick(moods)
+    this.#shareGroup.tick(moods)
     if (this.#rng.below(3) > 0) this.#commitLog()
     if (this.#driver.hasAskedForReload) this.#failOver()
     this.#ledger.settle()
