@@ -68,7 +68,7 @@ it("a group inherits the broker's values until it sets its own, and its members 
   expect(await alter(['g'], { [SESSION]: '70000' })).toMatchObject([DONE])
   expect(await list()).toEqual(['g'])
   const synonyms = [{ name: SESSION }, { name: `group.${SESSION}`, value: '50000' }, { value: '45000' }]
-  expect((await describe(['g']))[0]!.configs).toMatchObject([
+  expect((await describe(['g']))[0]!.configs.slice(0, 2)).toMatchObject([
     { name: HEARTBEAT, value: '2000', configSource: 5 },
     { name: SESSION, value: '70000', configSource: 8, synonyms },
   ])
@@ -76,7 +76,7 @@ it("a group inherits the broker's values until it sets its own, and its members 
 
   const resources = [{ resourceType: GROUP, resourceName: 'g', configs: [{ name: HEARTBEAT, value: '100' }] }]
   await connection.request('AlterConfigs', 2, { resources, validateOnly: false })
-  expect((await describe(['g']))[0]!.configs).toMatchObject([
+  expect((await describe(['g']))[0]!.configs.slice(0, 2)).toMatchObject([
     { value: '100', configSource: 8 },
     { value: '50000', configSource: 4 },
   ])
@@ -149,4 +149,22 @@ it('a cluster that is held at level 2 writes nothing new until its level is rais
   expect(await join()).toMatchObject(DONE)
   expect(await groupVersion()).toBe(1)
   expect(await groupRecords()).toBeGreaterThan(0)
+})
+
+it('share groups and their configs wait for level 4', async () => {
+  const { connection, alter } = await open({ 'feature.level.hold': 3 })
+  const join = async () => {
+    await connection.request('FindCoordinator', 3, { key: JOIN.groupId })
+    return await connection.request('ShareGroupHeartbeat', 1, JOIN)
+  }
+  const remedy = 'need millrace.version 4. Upgrade every node'
+  const configs = { 'share.auto.offset.reset': 'earliest' }
+  await expect.poll(join, PATIENT).toMatchObject(refusal(ErrorCode.UNSUPPORTED_VERSION, remedy))
+  expect(await alter(['g'], configs)).toMatchObject([refusal(ErrorCode.INVALID_CONFIG, remedy)])
+  expect(await connection.request('AlterShareGroupOffsets', 0, { groupId: 'g', topics: [] })).toMatchObject(
+    refusal(ErrorCode.UNSUPPORTED_VERSION, remedy),
+  )
+  const featureUpdates = [{ feature: 'millrace.version', maxVersionLevel: 4, upgradeType: 1 }]
+  await connection.request('UpdateFeatures', 1, { timeoutMs: 30_000, featureUpdates })
+  expect([...(await alter(['g'], configs)), await join()]).toMatchObject([DONE, DONE])
 })

@@ -1,6 +1,6 @@
 /** Restores of the topic `data` into the running cluster, with races and crashes. */
 import { assert, type Env, ZERO_UUID } from '@millrace/base'
-import { MillraceError } from '@millrace/client'
+import { Admin, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import {
@@ -210,6 +210,44 @@ const abandonedOffsets: ScriptedScenario = {
   title: 'groups get their offsets although a broker has crashed right after it created the restored topic',
   shape: SHAPE,
   script: (cluster) => recreatedTopic(cluster, 'created'),
+}
+
+const shareGroups: ScriptedScenario = {
+  id: 'topic-restore-share-groups',
+  title: 'share groups continue where they were in the backup, or in the topic that is replaced',
+  shape: SHAPE,
+  script: (cluster) => {
+    const { world, bootstrap } = cluster
+    const rig = new Rig(cluster)
+    const withAdmin = <T>(use: (admin: Admin) => Promise<T>): T =>
+      world.perform(
+        world.node('client'),
+        async (env: Env) => {
+          await using admin = new Admin({ env, bootstrap })
+          return await use(admin)
+        },
+        CHANGE_MS,
+      )
+    const startAt = (group: string, offset: number): unknown =>
+      withAdmin((admin) =>
+        admin.alterGroupOffsets(group, [{ topic: 'data', partition: 0, offset }], { type: 'share' }),
+      )
+    rig.client.produce('data', ['a', 'b', 'c'])
+    startAt('behind', 1)
+    startAt('deleted', 2)
+    const backupId = rig.backUp()
+    withAdmin((admin) => admin.deleteGroups(['deleted']))
+    rig.client.deleteTopic('data')
+    rig.create()
+    rig.client.produce('data', ['read', 'unread'])
+    startAt('later', 1)
+    rig.restore({ backupId })
+    const records = rig.client.read('data')
+    const next = ['behind', 'deleted', 'later'].map((group) =>
+      records.get(withAdmin((admin) => admin.listGroupOffsets(group, { type: 'share' }))[0]!.offset),
+    )
+    requireSame(next, ['b', 'c', 'unread'], "the groups' next records")
+  },
 }
 
 const wrongRetention: ScriptedScenario = {
@@ -483,6 +521,7 @@ export const topicRestoreScenarios = [
   recreated,
   abandonedFence,
   abandonedOffsets,
+  shareGroups,
   wrongRetention,
   table,
 ]

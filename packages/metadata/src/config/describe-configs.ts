@@ -1,5 +1,5 @@
 /** Builds the DescribeConfigs response from the metadata image and the local config, without asking the controller. */
-import type { ConfigType, NodeId } from '@millrace/base'
+import { type ConfigType, getOrInsert, type NodeId } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { ALL_BROKERS, type ConfigEntries, ConfigResourceType } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
@@ -26,6 +26,8 @@ export interface LocalBroker {
 type Request = RequestOf<'DescribeConfigs'>
 type Resource = Request['resources'][number]
 type ResourceResult = ResponseInputOf<'DescribeConfigs'>['results'][number]
+/** The entries that groups inherit, by key. All groups of a response share them, to save memory. */
+type InheritedGroupEntries = Map<string, ResourceResult['configs'][number]>
 
 /** Type numbers of DescribeConfigs. Kafka has no enum type, so enums are reported as strings. */
 const TYPE_NUMBER: Readonly<Record<ConfigType, number>> = {
@@ -54,11 +56,12 @@ export function describeConfigs(
   // Limit the number of groups. Unlike topics, groups that don't exist are described too, so the response has no other bound.
   const isGroup = ({ resourceType }: Resource): boolean => resourceType === ConfigResourceType.GROUP
   const hasTooManyGroups = resources.filter(isGroup).length > CONFIGURED_GROUPS_MAX
+  const inherited: InheritedGroupEntries = new Map()
   return {
     results: resources.map((resource) =>
       hasTooManyGroups && isGroup(resource)
         ? errorResult(resource, ErrorCode.INVALID_REQUEST, TOO_MANY_GROUPS)
-        : describeResource(resource, request, image, broker),
+        : describeResource(resource, request, image, broker, inherited),
     ),
   }
 }
@@ -68,6 +71,7 @@ function describeResource(
   request: Request,
   image: MetadataImage,
   broker: LocalBroker,
+  inherited: InheritedGroupEntries,
 ): ResourceResult {
   switch (resource.resourceType) {
     case ConfigResourceType.TOPIC:
@@ -75,7 +79,7 @@ function describeResource(
     case ConfigResourceType.BROKER:
       return describeBroker(resource, request, image, broker)
     case ConfigResourceType.GROUP:
-      return describeGroup(resource, request, image, broker)
+      return describeGroup(resource, request, image, broker, inherited)
     default:
       return errorResult(
         resource,
@@ -112,14 +116,16 @@ function describeGroup(
   request: Request,
   image: MetadataImage,
   broker: LocalBroker,
+  inherited: InheritedGroupEntries,
 ): ResourceResult {
   const { resourceName: groupId } = resource
   if (groupId === '') return errorResult(resource, ErrorCode.INVALID_REQUEST, "A group's id can't be empty.")
   const own = image.configs.forResource(ConfigResourceType.GROUP, groupId)
   const node = { keys: broker.keys, sources: brokerConfigSources(image, broker.id, broker.staticEntries) }
-  const configs = requestedKeys(resource, groupConfigTable).map(([name]) =>
-    toConfigEntry(effectiveGroupConfig(name, own, node), false, request),
-  )
+  const configs = requestedKeys(resource, groupConfigTable).map(([name]) => {
+    const describe = () => toConfigEntry(effectiveGroupConfig(name, own, node), false, request)
+    return own.has(name) ? describe() : getOrInsert(inherited, name, describe)
+  })
   return { ...successResult(resource), configs }
 }
 

@@ -14,6 +14,7 @@ export const writeShareState = defineApi({
   versions: '0',
   flexible: '0+',
   served: '0',
+  entries: { max: 200_000 },
   request: {
     groupId: string(),
     partitions: array(
