@@ -54,6 +54,9 @@ catalogs:
     commander:
       specifier: 15.1.0
       version: 15.1.0
+    croner:
+      specifier: 11.2.2
+      version: 11.2.2
     csv-parse:
       specifier: 7.0.3
       version: 7.0.3
@@ -194,6 +197,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      croner:
+        specifier: 11.2.2
+        version: 11.2.2
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
@@ -906,6 +912,9 @@ importers:
       '@opentelemetry/api':
         specifier: ^1.0.0
         version: 1.9.1
+      croner:
+        specifier: 'catalog:'
+        version: 11.2.2
 
   packages/protocol:
     dependencies:
@@ -3907,6 +3916,10 @@ packages:
   cron-parser@5.10.7:
     resolution: {integrity: sha512-ST6Y7vq40qyah/5sGTKpj2DpABiRL9khy8xC+amICUXbwAWXzzzWs11wxyV/hG+SVQHMLyUKRxBZpqElsJo8+Q==}
     engines: {node: '>=18'}
+
+  croner@11.2.2:
+    resolution: {integrity: sha512-Yb8+4TPcXvRV8Ssz4SKSmLrn7C+C9l+W4L97fTLoTp1wH9Z9rPv/9dFqTYgJjkmSbu3WNKa/67ZLiQhl/BcVEQ==}
+    engines: {node: '>=18.0'}
 
   cross-spawn@7.1.2:
     resolution: {integrity: sha512-8BPK2r+sKWC8sDinRwLwrFMq2lXTBBwzYYEB9LiCznfMurOi4FOvQflq3XOLGG+HPdMSVpe+k/s96+AtDEOgPg==}
@@ -7316,6 +7329,8 @@ snapshots:
   cron-parser@5.10.7:
     dependencies:
       luxon: 3.7.2
+
+  croner@11.2.2: {}
 
   cross-spawn@7.1.2:
     dependencies:

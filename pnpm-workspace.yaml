@@ -35,6 +35,7 @@ catalog:
   aws4fetch: 1.0.20
   bullmq: 6.9.0
   commander: 15.1.0
+  croner: 11.2.2
   csv-parse: 7.0.3
   csv-stringify: 6.9.0
   diff: 10.0.1

@@ -59,6 +59,7 @@ export async function bundle({
     transform: { target: 'es2022', inject: FOR_NODE_20 },
     plugins: [
       msgpackrWhenNeeded,
+      cronerWhenNeeded,
       errorsOnce(ours),
       isClient === true && withoutInterNodeApis,
       isOneFile ? schemaLibrariesWhenNeeded : avscInside,
@@ -160,6 +161,24 @@ const msgpackrWhenNeeded: Plugin = {
       // `id` may be in a copy outside the repository, where no library is installed.
       const file = createRequire(new URL('../../packages/protocol/', import.meta.url)).resolve(MSGPACKR)
       return `${start}${before}= require(${JSON.stringify(file)});${after}`
+    },
+  },
+}
+
+/** croner likewise runs with the first cron expression, so that other programs don't pay for it. */
+const cronerWhenNeeded: Plugin = {
+  name: 'croner-when-needed',
+  transform: {
+    filter: { id: /\/producer-client\/dist\/schedule\/cron-schedule\.js$/ },
+    handler(code, id) {
+      const file = createRequire(new URL('../../packages/producer-client/', import.meta.url)).resolve(
+        'croner',
+      )
+      const lazy = code
+        .replace("import * as croner from 'croner';", '')
+        .replaceAll('new croner.', () => `new (require(${JSON.stringify(file)})).`)
+      if (/'croner'|(?<![/\\])\bcroner\.\w/.test(lazy)) throw new Error(`${id} does not use croner as it did`)
+      return lazy
     },
   },
 }

@@ -23,7 +23,7 @@ export interface Manifest {
 }
 
 /** Dependencies that the published packages contain instead. msgpackr would bring an install script, which pnpm rejects. */
-export const BUNDLED_LIBRARIES: readonly string[] = ['msgpackr']
+export const BUNDLED_LIBRARIES: readonly string[] = ['msgpackr', 'croner']
 
 /** On Windows, paths and the bundler's module ids have backslashes. */
 export function withSlashes(path: string): string {

@@ -146,6 +146,10 @@ export const CLIENT_ERROR_CODES = {
     '`sendMany` was stopped by an error that is not a `MillraceError`.',
     'Read `cause`; `stored` says which records were acknowledged.',
   ],
+  SCHEDULE_EXPOSED: [
+    "A [scheduler](../build/scheduling.md#acls) does not start, because someone who may not write to its topic may write to the scheduler's own topics.",
+    'Add the deny ACL that the message names.',
+  ],
   STATE_DISK: [
     "A run can't write its state files.",
     'Free disk space, or set another `stateDirectory`. No state is lost.',

@@ -22,10 +22,12 @@ import type {
   ReadOptions,
   ResolvedConsumerOptions,
   ResolvedGroupOptions,
+  SchedulerOptions,
 } from '@millrace/reader'
 import type { DeadLetterHost, Route, RunArguments, RunPlan } from '@millrace/handlers'
 import { handlesTopic, requireCompatibleRuns, retryGroup, Run, RunTopics } from '@millrace/handlers'
-import { planRun } from '@millrace/streams'
+import { planRun, planScheduler } from '@millrace/streams'
+import { Schedulers } from './schedulers.ts'
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
 
@@ -56,6 +58,7 @@ export class ConsumerCore {
     readonly offsetReset: OffsetReset | undefined
   }
   readonly deadLetterHost: DeadLetterHost
+  readonly schedulers: Schedulers
   #nextLane = 1
 
   /** @throws ConfigError for invalid options */
@@ -66,6 +69,7 @@ export class ConsumerCore {
     this.#clientOptions = { ...options }
     this.#explicitOptions = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
     this.checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
+    this.schedulers = new Schedulers(this.cluster, options, (own) => new ConsumerCore(own))
     const tracer = MessagingTracer.of(options, this.cluster.options.clientId)
     this.spans = tracer && new ProcessSpans(tracer, options.group)
     this.deadLetterHost = {
@@ -95,6 +99,7 @@ export class ConsumerCore {
       await member.closed
     })
     await Promise.allSettled([...leaving, ...[...this.#runs.keys()].map((run) => Run.end(run))])
+    await this.schedulers.close()
     await Promise.all([...this.#readers].map(async (reader) => await reader.deref()?.close()))
     this.cluster.close()
     // Now that everything is closed, rethrow any error from the application's rebalance callbacks.
@@ -128,13 +133,17 @@ export class ConsumerCore {
   }
 
   startRun(
-    method: RunArguments['method'],
+    method: RunArguments['method'] | 'scheduler',
     topics: unknown,
     handler: unknown,
     options: RunArguments['options'],
   ): Run {
     const cluster = this.cluster
-    const { route, group } = planRun({ method, topics, handler, options }, this.requireGroup(method), cluster)
+    const given = this.requireGroup(method)
+    const { route, group } =
+      method === 'scheduler'
+        ? planScheduler(topics as string, options as SchedulerOptions, given, cluster)
+        : planRun({ method, topics, handler, options }, given, cluster)
     requireCompatibleRuns(route, [...this.#runs.values()])
     if (this.closing.signal.aborted) throw new ClosedError('consumer')
     if (route.isTransform && this.#options.isolationLevel !== 'read_committed') {
@@ -170,6 +179,7 @@ export class ConsumerCore {
       onClosed: () => this.#onRunClosed(run),
     })
     this.#runs.set(run, route)
+    this.schedulers.onRunsChanged([...this.#runs.values()])
     return run
   }
 
@@ -190,6 +200,7 @@ export class ConsumerCore {
   /** Disconnects once no run or reader is left, so that open connections don't keep the process from exiting. */
   #onRunClosed(run: Run): void {
     this.#runs.delete(run)
+    this.schedulers.onRunsChanged([...this.#runs.values()])
     if (this.#runs.size === 0 && this.#readers.size === 0) this.cluster.disconnect()
   }
 

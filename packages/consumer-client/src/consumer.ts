@@ -1,5 +1,5 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
-import { ConfigError, rawTopic } from '@millrace/client'
+import { ClosedError, ConfigError, rawTopic } from '@millrace/client'
 import type { CallOptions, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
@@ -44,7 +44,9 @@ import type {
 import { DeadLetters } from '@millrace/handlers'
 import type { AggregateOptions, JoinedMessage, JoinedTopic, JoinOptions } from '@millrace/streams'
 import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@millrace/streams'
+import { requireTarget, ScheduledMessages } from '@millrace/streams'
 import { ConsumerCore } from './consumer-core.ts'
+import type { RunSchedulerOptions } from './schedulers.ts'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
@@ -384,6 +386,23 @@ export class Consumer {
    */
   pipeline<Key, Value>(steps: Stream<Key, Value>, options: PipelineOptions = {}): Run {
     return this.#core.startRun('pipeline', steps, null, options)
+  }
+
+  /**
+   * Sends a topic's scheduled messages when they are due. Runs on that topic do so by themselves, so you need this only for a topic
+   * that is read by loops or by other clients. It needs no `group`, and any number of processes may call it.
+   *
+   * @throws ConfigError for invalid options
+   * @example `await consumer.runScheduler('reminders').done`
+   */
+  runScheduler(topic: string | { readonly name: string }, options: RunSchedulerOptions = {}): Run {
+    if (this.#core.closing.signal.aborted) throw new ClosedError('consumer')
+    return this.#core.schedulers.run(requireTarget(topic), options)
+  }
+
+  /** A topic's scheduled messages, to count and list. */
+  scheduled(topic: string | { readonly name: string }): ScheduledMessages {
+    return new ScheduledMessages(this.#core.deadLetterHost, topic)
   }
 
   /**

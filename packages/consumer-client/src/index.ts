@@ -19,6 +19,7 @@ export type {
   ReaderStatus,
   ReaderWait,
   ReadOptions,
+  SchedulerOptions,
   Sink,
   SinkFactory,
   SubscribeOptions,
@@ -86,15 +87,19 @@ export {
   retryTopic,
   Run,
 } from '@millrace/handlers'
-export { store, stream } from '@millrace/streams'
+export type { RunSchedulerOptions } from './schedulers.ts'
+export { ScheduledMessages, store, stream } from '@millrace/streams'
 export type {
   AggregateOptions,
   JoinOptions,
   KeyState,
   KeyTimers,
   LateRecord,
+  ListScheduledOptions,
   PipelineOptions,
   ProcessContext,
+  ScheduledMessage,
+  ScheduleStatus,
   StateAttempt,
   StateHandler,
   Stream,

@@ -21,6 +21,8 @@ export interface PendingRecord {
   readonly sink: DeliverySink
   /** The result of asynchronous validation; null if there is none. */
   readonly check: RecordValidation | null
+  /** Fields that replace those above. They are final once `check` has passed. */
+  readonly late?: Pick<PendingRecord, 'value' | 'headers'> | undefined
   /** Set if the record still lacks a schema's id. */
   readonly ids?: SchemaIds | undefined
   /** Called when the record leaves the queue, whether it entered the accumulator or failed. */

@@ -19,6 +19,7 @@ export type {
   SendManyResult,
   StoredRange,
 } from './producer-record.ts'
+export type { ScheduleOptions, ScheduleResult } from './schedule/schedule-options.ts'
 export type { Transaction } from './transaction/transaction.ts'
 export {
   AuthenticationError,

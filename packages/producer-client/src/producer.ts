@@ -20,6 +20,8 @@ import type { SendPipelineOptions } from './send-pipeline.ts'
 import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
+import { ScheduleHandler } from './schedule/schedule-handler.ts'
+import type { ScheduleOptions, ScheduleResult } from './schedule/schedule-options.ts'
 import type { Transaction } from './transaction/transaction.ts'
 import { TransactionRunner } from './transaction/transaction-runner.ts'
 import type { TransactionOptions } from './transaction/transaction-runner.ts'
@@ -45,6 +47,7 @@ export class Producer {
   readonly #options: ResolvedProducerOptions
   readonly #pipeline: SendPipeline
   readonly #sendHandler: SendHandler
+  readonly #tracer: MessagingTracer | null
   readonly #pipelineOptions: SendPipelineOptions
   /**
    * These options are validated at the first transaction, not in the constructor, so that invalid values don't break a program
@@ -52,6 +55,7 @@ export class Producer {
    */
   readonly #transactionOptions: TransactionOptions
   #transactions: TransactionRunner | null = null
+  #scheduleHandler: ScheduleHandler | null = null
   #closing: Promise<void> | null = null
 
   /** @throws ConfigError for invalid options */
@@ -63,8 +67,8 @@ export class Producer {
     const { allowAutoTopicCreation } = this.#options
     this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation })
     warnOfUnknownOptions(this.#cluster.warnings, 'Producer', options, PRODUCER_OPTION_NAMES)
-    const tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
-    this.#sendHandler = new SendHandler(this.#cluster, this.#options, tracer)
+    this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
+    this.#sendHandler = new SendHandler(this.#cluster, this.#options, this.#tracer)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_BUFFER_FRACTION })
     this.#pipelineOptions = { cluster: this.#cluster, options: this.#options, compression, pool }
     const { transactionalId, transactionTimeoutMs, lingerMs } = options
@@ -161,6 +165,57 @@ export class Producer {
   }
 
   /**
+   * Sends a record later: after `delayMs`, `at` a time, or on a `cron` schedule. The record is serialized now. Any consumer that
+   * has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
+   *
+   * @returns the message's id and due time, once the call is stored
+   * @throws ConfigError for an invalid time, cron expression or time zone; BrokerError `MESSAGE_TOO_LARGE`; the errors of `send`
+   * @example
+   * ```ts
+   * await producer.schedule(reminders, { key: 'ada', value }, { delayMs: 3 * 86_400_000, id: 'trial-ada' })
+   * await producer.schedule(reports, { value }, { cron: '0 9 * * MON', timeZone: 'Europe/Berlin', id: 'weekly' })
+   * ```
+   */
+  schedule(
+    topic: string,
+    record: ProducerRecord<RawInput, RawInput>,
+    options: ScheduleOptions,
+  ): Promise<ScheduleResult>
+  schedule<Key, Value>(
+    topic: ProducedTopic<Key, Value>,
+    record: NoInfer<ProducerRecord<Key, Value>>,
+    options: ScheduleOptions,
+  ): Promise<ScheduleResult>
+  schedule(topic: unknown, record: unknown, options: ScheduleOptions): Promise<ScheduleResult> {
+    // The casts are safe, because the overloads have checked the record against the topic.
+    return this.#schedules().schedule(this.#pipeline, topic as string, record as never, options)
+  }
+
+  /**
+   * Cancels the scheduled message or cron schedule with this id, if there is one. If this call resolves before the due time, the
+   * message is never sent, even if no worker is running.
+   *
+   * @throws ConfigError; the errors of `send`
+   */
+  cancelScheduled(
+    topic: string | { readonly name: string },
+    id: string,
+    options?: CallOptions,
+  ): Promise<void> {
+    return this.#schedules().cancel(this.#pipeline, topic, id, options)
+  }
+
+  #schedules(): ScheduleHandler {
+    this.#scheduleHandler ??= new ScheduleHandler(
+      this.#cluster,
+      this.#options,
+      this.#sendHandler,
+      this.#tracer,
+    )
+    return this.#scheduleHandler
+  }
+
+  /**
    * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
    * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so a call inside
    * `body` fails with `TRANSACTION_NESTED`. `send` and `sendMany` of the producer itself are not part of a transaction.
@@ -189,6 +244,7 @@ export class Producer {
         this.#sendHandler.send(pipeline, topic as string, record as never, limits),
       sendMany: (pipeline, topic, records, signal) =>
         this.#sendHandler.sendMany(pipeline, topic as string, records as never, signal),
+      schedules: () => this.#schedules(),
     })
     return (await this.#transactions.run(body, options)) as Awaited<Result>
   }

@@ -8,7 +8,7 @@ export class RecordValidation {
   /** Resolves when `verdict` is final. Never rejects. */
   readonly settled: Promise<void>
 
-  constructor(fields: readonly Promise<SerdeError | null>[]) {
+  constructor(fields: readonly Promise<Error | null>[]) {
     this.settled = Promise.all(fields).then((errors) => {
       this.verdict = errors.find((error) => error !== null) ?? true
     })

@@ -112,7 +112,7 @@ export class SendHandler {
     for (const bulk of this.#activeBulkSends) bulk.stop(error)
   }
 
-  #requireOpen(pipeline: SendPipeline): void {
+  requireOpen(pipeline: SendPipeline): void {
     if (pipeline === this.#closedPipeline) throw new ClosedError('producer')
   }
 
@@ -141,7 +141,7 @@ export class SendHandler {
     try {
       const timestamp = parseTimestamp(record) ?? this.#clock.nowMs()
       const taken = this.#encodeAndTryAppend(pipeline, typed, record, timestamp)
-      if (!(taken instanceof ProducerBatch)) return this.#enqueueSend(pipeline, typed.name, taken, options)
+      if (!(taken instanceof ProducerBatch)) return this.enqueue(pipeline, typed.name, taken, options)
       const result = createSendPromise(taken, timestamp)
       return options === undefined
         ? result
@@ -151,7 +151,8 @@ export class SendHandler {
     }
   }
 
-  #enqueueSend(
+  /** Sends a serialized record. */
+  enqueue(
     pipeline: SendPipeline,
     topic: string,
     record: WaitingRecord,
@@ -174,7 +175,7 @@ export class SendHandler {
     this.#activeBulkSends.add(bulk)
     try {
       signal?.throwIfAborted()
-      this.#requireOpen(pipeline)
+      this.requireOpen(pipeline)
       const accepting = this.#acceptAll(pipeline, typed, records, bulk, signal)
       // The input may never yield another record, so a stop or an abort must interrupt the wait.
       await abortable(abortable(accepting, bulk.stopSignal), signal)
@@ -195,7 +196,7 @@ export class SendHandler {
     record: ProducerRecord<Key, Value>,
     timestamp: number,
   ): ProducerBatch | WaitingRecord {
-    this.#requireOpen(pipeline)
+    this.requireOpen(pipeline)
     const ids = SchemaIds.forTopic(this.#cluster, given)
     const topic = ids?.topic ?? given
     const { name } = topic

@@ -210,6 +210,7 @@ export class SendPipeline {
    */
   #tryAdmit(topic: string, record: PendingRecord, hasFreshMetadata = false): boolean | Error {
     if (record.check !== null && record.check.verdict !== true) return record.check.verdict
+    if (record.late !== undefined) Object.assign(record, record.late)
     const stamped = record.ids?.writeIds(record) ?? true
     if (stamped === false) this.#schemaLookups.start(record.ids!, record)
     if (stamped !== true) return stamped

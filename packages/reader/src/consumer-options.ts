@@ -44,6 +44,16 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   readonly checkCrc?: boolean | undefined
   /** A compressed batch that decompresses to more bytes than this is rejected. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined
+  /** Whether the consumer's runs also send the scheduled messages of their topics, and where they keep them. Default true. */
+  readonly scheduler?: boolean | SchedulerOptions | undefined
+}
+
+/** Where a worker keeps its share of a topic's scheduled messages. */
+export interface SchedulerOptions {
+  /** Memory for scheduled messages; beyond it, they move to disk. Default 10,485,760. */
+  readonly stateBytesMax?: number | undefined
+  /** The directory for them, which is only a cache. Default: a subdirectory of the system's temporary directory. */
+  readonly stateDirectory?: string | undefined
 }
 
 /** What a reader does when its offset is not in the log. */
@@ -52,7 +62,10 @@ export type OffsetReset = 'earliest' | 'latest' | 'error'
 /** The consumer's own options, with the defaults filled in. */
 export type ResolvedConsumerOptions = {
   readonly [
-    Key in Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions | keyof TracingOptions>
+    Key in Exclude<
+      keyof ConsumerOptions,
+      keyof ClientOptions | keyof GroupOptions | keyof TracingOptions | 'scheduler'
+    >
   ]-?: NonNullable<ConsumerOptions[Key]>
 }
 
@@ -118,6 +131,7 @@ const DEFAULTS: ResolvedConsumerOptions = {
 export const CONSUMER_OPTION_NAMES: readonly string[] = [
   ...CLIENT_OPTION_NAMES,
   'tracing',
+  'scheduler',
   ...Object.keys(DEFAULTS),
 ]
 

@@ -10,6 +10,7 @@ export {
   type OffsetReset,
   type ReadOptions,
   type ResolvedConsumerOptions,
+  type SchedulerOptions,
 } from './consumer-options.ts'
 export { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts'
 export { needsValidation, createValidatedMessage } from './delivery/validated-messages.ts'

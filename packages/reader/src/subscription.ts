@@ -1,5 +1,6 @@
 /** Parses the `topics` argument of a consumer's methods: names, typed topics and patterns. */
 import { isRegExp } from 'node:util/types'
+import { belongsToScheduler } from '@millrace/base'
 import { ConfigError, rawTopic, type TypedPattern } from '@millrace/client'
 import type { TopicMatcher } from '@millrace/member'
 import type { ConsumedTopic } from './topic-types.ts'
@@ -47,12 +48,12 @@ export function parseSubscription<Key, Value>(
     | ConsumedTopic<Key, Value>
   )[]
   if (patterns.length === 0) return { serdes: serdesByTopic(method, named), pattern: null }
+  // Unlike `test`, `search` keeps no state in a pattern with the flag g. A scheduler's topics hold messages that are not due yet.
+  const matches = (topic: string): boolean =>
+    patterns.some((pattern) => topic.search(pattern) >= 0) && !belongsToScheduler(topic)
   return {
     serdes: named.length === 0 ? new Map() : serdesByTopic(method, named),
-    // Unlike `test`, `search` keeps no state in a pattern with the flag g.
-    pattern: Object.assign((topic: string) => patterns.some((pattern) => topic.search(pattern) >= 0), {
-      source: patterns.join(),
-    }),
+    pattern: Object.assign(matches, { source: patterns.join() }),
     patternSerdesOf: (topic) => typed.find(({ pattern }) => topic.search(pattern) >= 0),
   }
 }

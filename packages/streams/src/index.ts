@@ -13,5 +13,10 @@ export type {
   TransformHandler,
   TransformOptions,
 } from './state-options.ts'
+export { requireTarget } from '@millrace/producer-client/scheduling'
+export { planScheduler } from './schedule/plan-scheduler.ts'
+export { ScheduledMessages } from './schedule/scheduled-messages.ts'
+export type { ListScheduledOptions, ScheduledMessage, ScheduleStatus } from './schedule/scheduled-messages.ts'
+export { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
 export { store } from './steps/store.ts'
 export { stream, type Stream } from './stream.ts'

@@ -182,6 +182,7 @@ function createStatePlan(
     hasLateRecords,
     failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,
     onLate,
+    scheduler: null,
   }
 }
 

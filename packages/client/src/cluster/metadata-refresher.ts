@@ -4,6 +4,7 @@
  *
  * Invariants: at most one request in flight; a caller is answered by a request that was sent after it asked.
  */
+import { belongsToScheduler } from '@millrace/base'
 import type { ClientEnv } from '@millrace/base'
 import { delay } from '../retry/call-scope.ts'
 import type { MetadataCache, MetadataResponse } from './metadata-cache.ts'
@@ -83,8 +84,9 @@ export class MetadataRefresher {
     this.#forgetDeletedTopics()
     if (create === null) return
     // Create missing topics in a separate request. The first request also names topics that were used earlier, so allowing
-    // auto-creation there would recreate any of them that have been deleted.
-    const missing = wanted.filter((topic) => cache.topic(topic) === undefined)
+    // auto-creation there would recreate any of them that have been deleted. A scheduler's topics are left out, because the default
+    // retention would lose their records.
+    const missing = wanted.filter((topic) => cache.topic(topic) === undefined && !belongsToScheduler(topic))
     if (missing.length > 0) cache.update(await create(missing))
   }
 

@@ -3,6 +3,7 @@ import { changelogTopicOf } from '@millrace/base'
 import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
 import { findRetryOverlaps } from './retry-overlaps.ts'
 import { deadLetterTopic, redrivenTopic, retryGroup, retryTopic } from './topic-names.ts'
+import { findNewScheduleEscalations, scheduleGrants, schedulerGrants } from './schedule-acls.ts'
 
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 type AclGrant = AclResource & Pick<Acl, 'operation'>
@@ -42,6 +43,12 @@ export const aclPresets: {
   readonly worker: (group: AclResource) => PresetGrants
   /** Finds new ACLs whose prefix for one group's retry topics would also match the topics of another group. */
   readonly overlaps: typeof findRetryOverlaps
+  /** What `producer.schedule` needs for a topic or a prefix, besides the ACLs of a producer. */
+  readonly schedule: (topic: AclResource) => readonly AclGrant[]
+  /** What a consumer needs to send the scheduled messages of a topic or a prefix. That includes writing to it. */
+  readonly scheduler: (topic: AclResource) => readonly AclGrant[]
+  /** Finds the principals that new ACLs would let write to a topic through its scheduler, although they may not write to it. */
+  readonly escalations: typeof findNewScheduleEscalations
 } = {
   producer: { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] },
   consumer: {
@@ -53,6 +60,9 @@ export const aclPresets: {
   state: stateTopicGrants,
   worker: workerGrants,
   overlaps: findRetryOverlaps,
+  schedule: scheduleGrants,
+  scheduler: schedulerGrants,
+  escalations: findNewScheduleEscalations,
 }
 
 /** `describe` is omitted, because `read` and `write` imply it. */

@@ -28,7 +28,7 @@ const LIST_INTERVAL_MS = 15_000
 /** How often to list topics if neither the run nor its group has retry topics. Most such groups never get any. */
 const IDLE_LIST_INTERVAL_MS = 60_000
 /** The bits of Metadata's `topicAuthorizedOperations` (KIP-430). */
-const [READ, WRITE, DESCRIBE] = [1 << 3, 1 << 4, 1 << 8]
+const [READ, WRITE, ALTER, DESCRIBE] = [1 << 3, 1 << 4, 1 << 7, 1 << 8]
 
 export class RetryTopicWatch {
   /** The retry topics to read now. */
@@ -185,6 +185,11 @@ export function hasNoFailureTopics({ settings }: Route): boolean {
 /** Whether the ACLs let this client see and write an existing topic. True if the brokers don't tell. */
 export async function mayWriteTopic(cluster: Cluster, name: string, signal: AbortSignal): Promise<boolean> {
   return ((await fetchAuthorizedOperations(cluster, [name], signal)).get(name)! & WRITE) !== 0
+}
+
+/** Whether the ACLs let this client alter an existing topic, which no preset allows. False if the brokers don't tell. */
+export async function mayAlterTopic(cluster: Cluster, name: string, signal: AbortSignal): Promise<boolean> {
+  return ((await fetchAuthorizedOperations(cluster, [name], signal)).get(name)! & ALTER) !== 0
 }
 
 async function fetchAuthorizedOperations(

@@ -7,12 +7,13 @@
 import { TopicMap } from '@millrace/base'
 import { abortable, BrokerError, ConfigError, MillraceError, partitionName } from '@millrace/client'
 import type { CallOptions, GroupOffsets, TopicPartition } from '@millrace/client'
+import type { ScheduleHandler } from '../schedule/schedule-handler.ts'
 import type { SendPipeline } from '../send-pipeline.ts'
 import { createEndedError } from './transaction-errors.ts'
 import type { Transaction } from './transaction.ts'
 import type { TransactionalSession } from './transactional-session.ts'
 
-/** The producer's `send` and `sendMany`, with the `SendPipeline` to use as an extra parameter. */
+/** The producer's methods that send, with the `SendPipeline` to use as an extra parameter. */
 export interface SendMethods {
   send(
     intake: SendPipeline,
@@ -21,6 +22,8 @@ export interface SendMethods {
     options: CallOptions | undefined,
   ): Promise<unknown>
   sendMany(intake: SendPipeline, topic: unknown, records: unknown, signal: AbortSignal): Promise<unknown>
+  /** Absent in a `RecordWriter`, which does not pass these methods on. */
+  readonly schedules?: () => Pick<ScheduleHandler, 'schedule' | 'cancel'>
 }
 
 export interface OpenTransactionOptions {
@@ -64,6 +67,10 @@ export class OpenTransaction {
           this.#rejectIfEnded() ?? sending.sendMany(intake, topic, records, combinedSignal),
         )
       },
+      schedule: (topic: string, record: never, when: never) =>
+        this.#trackSend(this.#rejectIfEnded() ?? sending.schedules!().schedule(intake, topic, record, when)),
+      cancelScheduled: (topic: string, id: string, limits?: CallOptions) =>
+        this.#trackSend(this.#rejectIfEnded() ?? sending.schedules!().cancel(intake, topic, id, limits)),
       addOffsets: (offsets) => this.#addOffsets(offsets),
     } as Transaction
   }

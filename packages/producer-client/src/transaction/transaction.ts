@@ -1,6 +1,7 @@
 /** The `tx` object that `Producer.transaction` passes to its callback. */
 import type { CallOptions, GroupOffsets, RawInput, Topic } from '@millrace/client'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from '../producer-record.ts'
+import type { ScheduleOptions, ScheduleResult } from '../schedule/schedule-options.ts'
 
 /**
  * An open transaction. Once its callback has ended or timed out, every method fails with `TRANSACTION_ENDED`. A late send to an
@@ -31,6 +32,19 @@ export interface Transaction {
     records: NoInfer<BulkRecords<Key, Value>>,
     options?: Pick<CallOptions, 'signal'>,
   ): Promise<SendManyResult>
+  /** Like `Producer.schedule`. It need not be awaited, and a failure aborts the transaction. */
+  schedule(
+    topic: string,
+    record: ProducerRecord<RawInput, RawInput>,
+    options: ScheduleOptions,
+  ): Promise<ScheduleResult>
+  schedule<Key, Value>(
+    topic: Topic<unknown, unknown, Key, Value>,
+    record: NoInfer<ProducerRecord<Key, Value>>,
+    options: ScheduleOptions,
+  ): Promise<ScheduleResult>
+  /** Like `Producer.cancelScheduled`. It takes effect when the transaction commits. */
+  cancelScheduled(topic: string | { readonly name: string }, id: string, options?: CallOptions): Promise<void>
   /**
    * Commits a group's offsets if and only if the transaction commits.
    * @example `tx.addOffsets(reader.offsets())`

@@ -54,6 +54,7 @@ const FIELDS: { readonly [Key in FieldKey]: FieldCodec<NonNullable<CommitMetadat
   watermark: { name: 'watermark', parse: parseWatermark, format: formatWatermark },
   checkpoint: { name: 'state', parse: parseNumber, format: String },
   statistics: { name: 'figures', parse: parseStatistics, format: formatStatistics },
+  due: { name: 'due', parse: parseNumber, format: String },
   known: { name: 'known', parse: String, format: String },
 }
 const ENTRIES = /* @__PURE__ */ Object.entries(FIELDS) as [FieldKey, FieldCodec<unknown>][]

@@ -31,6 +31,8 @@ export interface Checkpoint {
   readonly stores: readonly (readonly [name: string, totals: StateTotals])[]
   /** The `ttlMs` of each store that has one. */
   readonly ttls: readonly StoreTtl[]
+  /** Only in a scheduler's: the earliest due time of its messages, or null if it has none. */
+  readonly nextDueMs?: number | null
 }
 
 type StoreTtl = readonly [name: string, ttlMs: number]
@@ -170,6 +172,15 @@ export function checkpointedClock(checkpoint: Checkpoint | null, topic: string):
     newestMs: Math.min(producerMs, timeMs),
     delayMs: Math.max(0, writtenMs - timeMs),
   }
+}
+
+/** Moves each input's start up to its offset in the checkpoint, for a task that skips the messages below it. */
+export function advanceToCheckpoint(layout: StateLayout, checkpoint: Checkpoint | null): StateLayout {
+  const inputs = layout.inputs.map((input) => ({
+    ...input,
+    offset: Math.max(input.offset, checkpointedOffset(checkpoint, input)),
+  }))
+  return { ...layout, inputs }
 }
 
 /** Compares the last checkpoint with the committed offsets, and with the run's current operator and input topics. */

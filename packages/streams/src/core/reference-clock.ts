@@ -32,10 +32,16 @@ export class ReferenceClock {
     return Math.max(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? -Infinity))
   }
 
+  /** A time that both clocks have reached, so that one fast clock makes nothing early. Null until the broker's is known. */
+  get earliestMs(): number | null {
+    if (this.#brokerOffsetMs === undefined) return null
+    return Math.min(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? Infinity))
+  }
+
   /** For the watermark of idle partitions: the earlier clock, unless a record proves it slow. Null until the broker's is known. */
   get nowMs(): number | null {
-    if (this.#brokerOffsetMs === undefined) return null
-    const earliestMs = Math.min(this.workerMs, this.monoMs + (this.#brokerOffsetMs ?? Infinity))
+    const { earliestMs } = this
+    if (earliestMs === null) return null
     return this.monoMs + this.#recordOffsetMs > earliestMs + PRODUCER_SKEW_MS_MAX ? this.latestMs : earliestMs
   }
 

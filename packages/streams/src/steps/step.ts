@@ -27,8 +27,10 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly tables: readonly StateTable[]
   readonly floors: readonly number[]
   readonly partition: number
-  /** The wall time, updated every tenth of a second. */
+  /** The time up to which wall-clock entries are due, updated every tenth of a second. In a scheduler, see `DueGate`. */
   readonly wallMs: number
+  /** `DueGate.outageEndMs` in a scheduler; otherwise −Infinity. */
+  readonly outageEndMs: number
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
   partitionCountOf(topic: string): number

@@ -8,16 +8,23 @@ import { changelogTopicOf } from '@millrace/base'
 import { listOffsets } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import { Message } from '@millrace/reader'
-import { findLayoutMismatch, findStoreMismatch, parseCheckpoint } from '../core/checkpoint.ts'
+import {
+  advanceToCheckpoint,
+  findLayoutMismatch,
+  findStoreMismatch,
+  parseCheckpoint,
+} from '../core/checkpoint.ts'
 import type { Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
 import type { PartitionState } from '../core/partition-state.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { PIPELINE_SHAPE } from '../core/stored-shape.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { StateCache, StateHolder } from './state-cache.ts'
+import type { StatePlan } from './state-plan.ts'
 import type { StateTopics } from './state-topics.ts'
 
 export interface RestoreHost extends Pick<OutcomeSinkHost, 'cluster' | 'group' | 'topics' | 'read'> {
+  readonly plan: StatePlan
   readonly stateTopics: StateTopics
   readonly cache: StateCache
   /** Acquires one of the limited restore slots. Resolves to the function that releases the slot. */
@@ -25,6 +32,8 @@ export interface RestoreHost extends Pick<OutcomeSinkHost, 'cluster' | 'group' |
 }
 
 export interface RestoreResult {
+  /** The layout with the offsets at which the task resumes. */
+  readonly layout: StateLayout
   readonly checkpoint: Checkpoint | null
   readonly tables: readonly StateTable[]
   readonly mismatch: StateMismatch | null
@@ -62,17 +71,19 @@ export class StateRestorer {
   }
 
   /** @throws the signal's reason; StateFileError; a reader's non-retriable error */
-  async run(layout: StateLayout): Promise<RestoreResult> {
-    const { cache } = this.#host
+  async run(committed: StateLayout): Promise<RestoreResult> {
+    const { cache, plan } = this.#host
     const stage = this.#stage
     const [checkpointEnd, ...ends] = await this.#fetchEndOffsets([
       stage.checkpointStore,
       ...stage.stores.map(({ changelog }) => changelog),
     ])
     const checkpoint = await this.#readLastCheckpoint(checkpointEnd!)
+    // A scheduler must survive an outage in which its group's offsets expire.
+    const layout = plan.scheduler === null ? committed : advanceToCheckpoint(committed, checkpoint)
     const startMismatch = findLayoutMismatch(checkpoint, layout)
     if (startMismatch !== null || ends.length === 0)
-      return { checkpoint, tables: [], mismatch: startMismatch }
+      return { layout, checkpoint, tables: [], mismatch: startMismatch }
     const releaseSlot = await this.#host.turn()
     try {
       for (;;) {
@@ -81,11 +92,11 @@ export class StateRestorer {
         const isAhead = state.tables.some(({ endOffset }, at) => endOffset > ends[at]!)
         if (!isAhead) await this.#readStores(state, ends)
         const mismatch = findStoreMismatch(checkpoint, state.tables)
-        if (mismatch === null && !isAhead) return { checkpoint, tables: state.tables, mismatch }
+        if (mismatch === null && !isAhead) return { layout, checkpoint, tables: state.tables, mismatch }
         cache.discard(this.#holder)
         // A cached state may have missed tombstones that compaction has since removed. So a mismatch is final only after
         // a full restore.
-        if (!isCached) return { checkpoint, tables: [], mismatch }
+        if (!isCached) return { layout, checkpoint, tables: [], mismatch }
       }
     } finally {
       releaseSlot()

@@ -75,7 +75,7 @@ export class RunState implements OutcomeSink {
     const sources = plan.stages.flatMap(({ inputs }) =>
       inputs.flatMap(({ topic, upstream }) => (upstream ? [] : topic)),
     )
-    const time = new EventTime(host, settings, sources)
+    const time = new EventTime(host, settings, sources, plan.scheduler !== null)
     const outputOf = ({ inputs, outputs }: Stage): StageOutput =>
       new StageOutput(
         group,
@@ -114,7 +114,7 @@ export class RunState implements OutcomeSink {
       turn: () => this.#acquireRestoreSlot(),
       rejectionOf: (job) => (this.#rejected.size === 0 ? undefined : this.#takeRejection(job.identity)),
       addChangeSet: (task, changeSet, output, job) => this.#addChangeSet(task, changeSet, output, job),
-      onRunning: (task) => this.#mismatches.delete(taskName(task.stage, task.partition)),
+      onRunning: (task) => this.#onRunning(task),
       onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
       onFileError: (task, error) => this.#onFileError(task, error),
       onCommitted: (task) => this.#onCommitted(task),
@@ -135,6 +135,7 @@ export class RunState implements OutcomeSink {
 
   async prepare(signal: AbortSignal): Promise<void> {
     const { topics } = this.#host
+    await this.#plan.scheduler?.prepare(this.#host, signal)
     await this.#taskHost.stateTopics.prepare(signal)
     this.#prepared.resolve()
     // Fence any transaction that this static member left open. Otherwise the offsets and stores would be blocked until it
@@ -165,12 +166,15 @@ export class RunState implements OutcomeSink {
     this.#tasks.set(name, known)
     const partitionsAddedError = this.#taskHost.stateTopics.checkPartitionCount(topic, partition)
     if (partitionsAddedError !== null) this.#host.stop(partitionsAddedError)
-    return known.task.addInput(start)
+    if (this.#plan.scheduler === null) return known.task.addInput(start)
+    // A scheduler runs none of the application's code, so the crashes of its process must not turn a call into a dead letter.
+    const metadata = { ...start.metadata, tries: undefined, alone: undefined, suspects: undefined }
+    return known.task.addInput({ ...start, metadata })
   }
 
   /** The whole assignment is needed, because the member drops and restarts partitions whose state doesn't match their offsets. */
   isReady(isSettled: boolean): boolean {
-    return isSettled && this.#runningTasks().length === this.#tasks.size
+    return isSettled && [...this.#tasks.values()].every(({ task }) => !task.isRestoring || task.isUnused)
   }
 
   readsFromBeginning(name: string): boolean {
@@ -288,6 +292,15 @@ export class RunState implements OutcomeSink {
           )
         : createJobError(job, what, cause)
     const onRejected: OutputSource['onRejected'] = (error) => {
+      const { scheduler } = this.#plan
+      // A scheduler's state does not depend on whether its output is accepted, so the task need not restart.
+      if (scheduler !== null && job !== null)
+        return scheduler
+          .replaceRejected(this.#host, job.records[0]!, task.partition, error, this.#closing.signal)
+          .then(
+            (copy) => copy ?? createStopError(`has failed: ${messageOf(error)}`, error),
+            (cause: unknown) => createStopError(`can't become a dead letter: ${messageOf(cause)}`, cause),
+          )
       if (
         job === null ||
         (job.input < 0 && (!job.canReportFailure || job.kind.route.settings.onFailure === 'stop'))
@@ -333,12 +346,23 @@ export class RunState implements OutcomeSink {
     cluster.warnings.warn(`state:damaged:${partition}`, text, { error })
   }
 
-  #onCommitted({ stage, partition, account }: StreamTask): void {
+  #onRunning(task: StreamTask): void {
+    this.#mismatches.delete(taskName(task.stage, task.partition))
+    // The last owner may have ended before it deleted the calls that it had read.
+    if (this.#plan.scheduler !== null) this.#planTrim(task)
+  }
+
+  #onCommitted(task: StreamTask): void {
+    this.#planTrim(task)
+    this.#taskHost.cache.trim()
+  }
+
+  #planTrim({ stage, partition, account }: StreamTask): void {
     for (const [at, { topic, upstream }] of stage.inputs.entries()) {
       const target = { topic, partition, before: account.committed!.offsets[at]! }
-      if (upstream !== null && target.before >= 0) this.#trimOffsets.set(partitionName(target), target)
+      const isInternal = upstream !== null || this.#plan.scheduler !== null
+      if (isInternal && target.before > 0) this.#trimOffsets.set(partitionName(target), target)
     }
-    this.#taskHost.cache.trim()
   }
 
   #onClosed(task: StreamTask): void {

@@ -1,5 +1,5 @@
 /** The errors that stop a run whose results would be wrong, and the warnings for a run that can continue. */
-import { shellWord, changelogTopicOf } from '@millrace/base'
+import { shellWord, changelogTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import type { OffsetOutOfRangeError } from '@millrace/reader'
@@ -17,6 +17,8 @@ type WarningContext = Pick<OutcomeSinkHost, 'cluster' | 'group'>
 const SHOWN_KEY_LENGTH = 100
 
 function formatResetHint(group: string): string {
+  if (targetOfScheduleTopic(group) !== null)
+    return `restore the topics ${changelogTopicOf(group, '*')} from a backup, or delete them and the group, which drops the scheduled messages`
   return `millrace group reset ${shellWord(group)} drops the state, which is then computed again from the records that the input still has`
 }
 

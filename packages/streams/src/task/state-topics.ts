@@ -88,7 +88,8 @@ export class StateTopics {
           sources.length > 0
             ? requireCoPartitioned(sources)
             : this.partitionCountOf(inputs[0]!.upstream!.inputs[0]!.topic)
-        for (const { topic } of inputs) this.#partitionCounts.set(topic, count)
+        for (const { topic } of inputs)
+          this.#partitionCounts.set(topic, this.#plan.scheduler?.partitionCount ?? count)
       }
     })
     await topics.withRetries('find the topics of its state', signal, async () => {
@@ -150,6 +151,7 @@ export class StateTopics {
    * @param partition a partition that is known to exist, even if the cached metadata lacks it
    */
   checkPartitionCount(topic: string, partition = 0): MillraceError | null {
+    if (this.#plan.scheduler !== null) return null
     const count = Math.max(partition + 1, this.#cluster.metadata.topic(topic)?.partitions.length ?? 0)
     return count > this.partitionCountOf(topic)
       ? createPartitionsAddedError(this.#group, topic, count, this.partitionCountOf(topic))

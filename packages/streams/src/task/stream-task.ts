@@ -34,6 +34,7 @@ import {
 import { StateJob } from './state-job.ts'
 import type { StatePlan } from './state-plan.ts'
 import { TaskCommitUnit } from './task-commit-unit.ts'
+import { TaskGate } from './task-gate.ts'
 import type { TaskHost } from './task-host.ts'
 import { TaskInputs } from './task-inputs.ts'
 import { TaskPartition } from './task-partition.ts'
@@ -67,6 +68,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly #feedHost: FeedHost
   readonly #closing = new AbortController()
   #input: TaskInputs | null = null
+  /** Set while a scheduler's task is running. */
+  #gate: TaskGate | null = null
   /** The last watermark that was known, because a watermark can be withdrawn for a moment. */
   #eventTimeMs = -Infinity
   /** The head and tail of the list of queued jobs that are not in the `ChangeLog` yet. */
@@ -104,7 +107,16 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   }
 
   get wallMs(): number {
-    return this.#host.time.reference.workerMs
+    return this.#gate?.core.clearedMs ?? this.#host.time.reference.workerMs
+  }
+
+  get outageEndMs(): number {
+    return this.#gate?.core.outageEndMs ?? -Infinity
+  }
+
+  /** Whether the partition was added to a schedule topic. Such a task never starts. */
+  get isUnused(): boolean {
+    return this.partition >= (this.plan.scheduler?.partitionCount ?? Infinity)
   }
 
   get lateTopic(): string | null {
@@ -165,6 +177,20 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     })
   }
 
+  /** The earliest due time in a scheduler's first store, as of the jobs in the output buffer. Undefined in other runs. */
+  describeNextDue(): number | undefined {
+    if (this.#gate === null || this.isClosed) return undefined
+    let dueMs = Infinity
+    try {
+      dueMs = this.tables[0]!.firstDue(Number.MAX_VALUE)?.dueMs ?? Infinity
+    } catch (error) {
+      this.#onStoreError(error)
+    }
+    for (let job = this.#firstUnloggedJob; job !== null; job = job.following)
+      if (job.due?.tableIndex === 0) dueMs = Math.min(dueMs, job.due.slot.dueMs)
+    return dueMs
+  }
+
   #earliestDueMs(limitMs: number): number {
     try {
       return this.isClosed ? -Infinity : this.#input!.earliestDueMs(limitMs)
@@ -185,7 +211,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       this.stageOutput.addOutputs(start.metadata.watermark?.outputs ?? [])
     this.partitions.push(partition)
     this.partitions.sort((one, other) => one.index - other.index)
-    if (this.partitions.length === inputs.length) void this.#restoreState()
+    if (this.partitions.length === inputs.length && !this.isUnused) void this.#restoreState()
     return partition.feed
   }
 
@@ -219,7 +245,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         ? findAbandonedStore(restored.checkpoint, layout, plan.removedSteps)
         : null
       if (mismatch !== null) this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
-      else if (abandoned === null) this.#becomeRunning(layout, restored)
+      else if (abandoned === null) this.#becomeRunning(restored)
       else await this.#waitForNewerMember(abandoned)
     } catch (error) {
       if (error instanceof StateFileError) this.onError(error)
@@ -246,7 +272,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     )
   }
 
-  #becomeRunning(layout: StateLayout, { checkpoint, tables }: RestoreResult): void {
+  #becomeRunning({ layout, checkpoint, tables }: RestoreResult): void {
     const { group, time, rejectionOf, stop } = this.#host
     const { stage, partitions, plan } = this
     const clocks = partitions.map(({ feed, stored }, at) => {
@@ -282,6 +308,12 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         stop(createStateMismatchError(group, problem))
       },
     })
+    if (plan.scheduler !== null) {
+      const onCleared = (): void => this.#feedHost.wake(partitions[0]!.feed)
+      const own = { input: clocks[0]!, tables, reference: time.reference, signal: this.#closing.signal }
+      this.#gate = new TaskGate({ ...this.#host, ...own, onCleared })
+      partitions[0]!.resumeOffset = layout.inputs[0]!.offset
+    }
     warnOfSkippedWork(this.#host, stage, this.partition, layout, checkpoint)
     warnOfChangedTtls(this.#host, tables, layout, checkpoint)
     this.started.resolve()
@@ -292,6 +324,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   onTick(): void {
     if (this.#input === null || this.isClosed) return
     try {
+      this.#gate?.onTick()
       if (this.#input.hasWork()) this.#feedHost.wake(this.partitions[0]!.feed)
     } catch (error) {
       this.#onStoreError(error)
@@ -373,7 +406,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         account.stopOffset === Infinity ? Infinity : Math.max(0, account.committed!.offsets[input]!),
       metadataAt: () => {
         this.#appendFinishedJobs()
-        const shown = this.#input?.clocks[input]!.report ?? this.statistics.restorePercent
+        const shown =
+          this.#gate?.report ?? this.#input?.clocks[input]!.report ?? this.statistics.restorePercent
         return {
           step: `${this.#loggedCount},${shown},${this.queue.isClosed},${this.#host.time.knowsWriters}`,
         }

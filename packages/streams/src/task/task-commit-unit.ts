@@ -26,15 +26,18 @@ import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
 import type { Stage } from '../steps/stage.ts'
 import { toRecordBytes } from '../steps/stored-form.ts'
 import { checkpointKeyOf, DUE_HEADER } from './restore.ts'
+import type { StatePlan } from './state-plan.ts'
 import type { TaskPartition } from './task-partition.ts'
 
 export interface CommittableTask {
   readonly partition: number
+  readonly plan: StatePlan
   readonly stage: Stage
   readonly partitions: readonly TaskPartition[]
   readonly tables: readonly StateTable[]
   readonly statistics: StateStatistics
   describeWatermarks(): (CommittedWatermark | undefined)[]
+  describeNextDue(): number | undefined
   /** Moves the results of all committable jobs to the output buffer. */
   flush(): void
   onCommitted(): void
@@ -81,6 +84,7 @@ export class TaskCommitUnit extends CommitUnit {
   begin(): PendingCommit {
     this.#task.flush()
     const watermarks = this.#task.describeWatermarks()
+    const nextDueMs = this.#task.describeNextDue()
     const uncappedOffsets = this.#task.partitions.map((input, at): InputOffset => {
       const { feed } = input
       const finishedOffset = Math.min(feed.unfinishedOffset, feed.cursor.position)
@@ -92,7 +96,7 @@ export class TaskCommitUnit extends CommitUnit {
     return {
       account: this,
       endOffset: Infinity,
-      part: (entries, endOffset) => this.#prepareTransaction(uncappedOffsets, entries, endOffset),
+      part: (entries, endOffset) => this.#prepareTransaction(uncappedOffsets, entries, endOffset, nextDueMs),
     }
   }
 
@@ -100,6 +104,7 @@ export class TaskCommitUnit extends CommitUnit {
     uncappedOffsets: readonly InputOffset[],
     entries: readonly OutputEntry[],
     endOffset: number,
+    nextDueMs: number | undefined,
   ): TransactionContents {
     const changeSets = this.changeSets.slice(0, entries.length)
     assert(
@@ -130,13 +135,12 @@ export class TaskCommitUnit extends CommitUnit {
     const totals = new Map(
       this.#task.tables.map((table) => [table.name, table.totalsAfter(writes.get(table) ?? [])]),
     )
-    const checkpoint = createCheckpoint(
-      position!,
-      this.#layout!,
-      this.#checkpoint,
-      totals,
-      inputOffsets[0]!.watermark!,
-    )
+    // A partial commit may leave a due entry to the next transaction.
+    const earlierDueMs = endOffset === Infinity ? Infinity : (this.#checkpoint?.nextDueMs ?? Infinity)
+    const checkpoint: Checkpoint = {
+      ...createCheckpoint(position!, this.#layout!, this.#checkpoint, totals, inputOffsets[0]!.watermark!),
+      ...(nextDueMs !== undefined && { nextDueMs: Math.min(nextDueMs, earlierDueMs) }),
+    }
     const endOffsets = new Map<string, number>()
     return {
       offsets: this.#toGroupOffsets(
@@ -197,15 +201,20 @@ export class TaskCommitUnit extends CommitUnit {
         const metadata = formatCommitMetadata({
           ...fields,
           step: undefined,
-          watermark,
+          watermark: this.#task.plan.scheduler === null ? watermark : undefined,
           checkpoint: sequence,
           statistics: at === 0 && hasStatistics ? statistics : undefined,
+          due: this.log === null ? stored.due : finiteOrUndefined(checkpoint?.nextDueMs),
         })
         const { topic, partition, lost: signal } = feed
         return { topic, partition, offset, leaderEpoch, signal, metadata }
       },
     )
   }
+}
+
+function finiteOrUndefined(timeMs: number | null | undefined): number | undefined {
+  return Number.isFinite(timeMs) ? timeMs! : undefined
 }
 
 function statisticsAfter(

@@ -7,12 +7,10 @@ import type { Stage } from '../steps/stage.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import type { RestoreHost } from './restore.ts'
 import type { StateJob } from './state-job.ts'
-import type { StatePlan } from './state-plan.ts'
 import type { TaskInputsOptions } from './task-inputs.ts'
 
 export interface TaskHost<Task>
   extends OutcomeSinkHost, RestoreHost, Pick<TaskInputsOptions, 'time' | 'rejectionOf'> {
-  readonly plan: StatePlan
   readonly outputBytesMax: number
   readonly commits: TransformCommits
   readonly stageOutputs: ReadonlyMap<Stage, StageOutput>

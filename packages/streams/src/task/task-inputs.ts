@@ -115,15 +115,15 @@ export class TaskInputs {
   #readAhead(input: number): StateJob | null {
     const { task, partitions, clocks, rejectionOf, onRewound } = this.#options
     const partition = partitions[input]!
-    const job = partition.feed.next()
-    if (job === null || job === 'finished') return null
+    const job = this.#takeUnapplied(partition)
+    if (job === null) return null
     if (job.offset < partition.readOffset) {
       this.#isRewound = true
       onRewound(partition, job.offset)
     }
     partition.readOffset = job.offset + 1
     job.source = clocks[input]!
-    job.source.read(job)
+    if (task.plan.scheduler === null) job.source.read(job)
     try {
       if (task.stage.inputs[input]!.upstream === null) this.#readSource(job, partition)
       else this.#readForwarded(job)
@@ -136,13 +136,22 @@ export class TaskInputs {
     return (partition.head = job)
   }
 
+  #takeUnapplied(partition: TaskPartition): StateJob | null {
+    for (;;) {
+      const job = partition.feed.next()
+      if (job === null || job === 'finished') return null
+      if (job.offset >= partition.resumeOffset || job.offset < partition.readOffset) return job
+      partition.readOffset = job.offset + 1
+    }
+  }
+
   #readSource(job: StateJob, partition: TaskPartition): void {
     const { plan, stage, stageOutput } = this.#options.task
     // With `by`, the downstream stage counts and traces the message.
     job.isMessage = plan.isPipeline || plan.stages.length === 1
     if (partition.isPlacedByDefault && stage.stores.length > 0) this.#checkKeyPartition(partition, job)
     // Don't call the application's `time` for a message that crashes the process, because that function may be the cause.
-    if (job.kind.problem === null) job.source!.extractTime(job, plan.needsTime)
+    if (job.kind.problem === null && plan.scheduler === null) job.source!.extractTime(job, plan.needsTime)
     if (job.trust === 'future' && plan.needsTime && plan.failsFutureRecords)
       throw createFutureError(job, stageOutput.settings.futureMaxMs)
   }

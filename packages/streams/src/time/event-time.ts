@@ -34,6 +34,7 @@ export class EventTime implements TimeHost {
   readonly freshMs: number
   readonly #host: OutcomeSinkHost
   readonly #sourceTopics: readonly string[]
+  readonly #isClockOnly: boolean
   readonly #reportIntervalMs: number
   readonly #inputs = new Set<TimedInput>()
   readonly #newestByTopic = new Map<string, NewestRecord>()
@@ -47,8 +48,14 @@ export class EventTime implements TimeHost {
   #reported = { atMs: 0, requestCount: 0 }
   #active = { atMs: 0, admittedCount: -1 }
 
-  /** @param sourceTopics the application's input topics */
-  constructor(host: OutcomeSinkHost, { idleMs }: TimeSettings, sourceTopics: readonly string[]) {
+  /** @param sourceTopics the application's input topics @param isClockOnly whether only `reference` is needed, and no watermark */
+  constructor(
+    host: OutcomeSinkHost,
+    { idleMs }: TimeSettings,
+    sourceTopics: readonly string[],
+    isClockOnly = false,
+  ) {
+    this.#isClockOnly = isClockOnly
     this.freshMs = host.maxWaitMs + FETCH_SLACK_MS
     this.#host = host
     this.#sourceTopics = sourceTopics
@@ -165,6 +172,7 @@ export class EventTime implements TimeHost {
 
   #tick(): void {
     this.refreshClocks()
+    if (this.#isClockOnly) return
     const { monoMs, requestCount } = this.reference
     let admittedCount = 0
     for (const input of this.#inputs) admittedCount += input.admittedCount
@@ -216,7 +224,7 @@ export class EventTime implements TimeHost {
     this.refreshClocks()
     const skewMs = reference.onSample(brokerMs, startMs)
     if (Math.abs(skewMs) < SKEW_WARN_MS) return
-    const text = `the clock of this member of group ${group} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} a broker's, which can delay the results of idle partitions. Synchronize the clocks`
+    const text = `the clock of this member of group ${group} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} a broker's, which can delay ${this.#isClockOnly ? 'scheduled messages' : 'the results of idle partitions'}. Synchronize the clocks`
     cluster.warnings.warn(`time:skew:${group}`, text)
   }
 }

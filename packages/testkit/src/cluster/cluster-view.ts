@@ -5,6 +5,7 @@
  * Invariant: every wait has a timeout, and its error describes what was found instead.
  */
 import { inspect } from 'node:util'
+import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import type { ClientEnv } from '@millrace/base'
 import {
   Admin,
@@ -177,6 +178,23 @@ export class ClusterView {
       if (this.#env.clock.monoMs() >= endMs)
         throw new TimeoutError(`group ${group} is not ready after ${formatSeconds(timeoutMs)}: ${reason}`)
       await new Promise<void>((resolve) => void this.#env.timers.after(this.#timing.lookMs, resolve))
+    }
+  }
+
+  /** Whether each schedule topic has a running scheduler that has read all calls. True if the brokers don't respond. */
+  async areSchedulersReady(): Promise<boolean> {
+    try {
+      for (const target of (await this.#listTopicNames(SHORT_TIMEOUT)).map(targetOfScheduleTopic)) {
+        if (target === null) continue
+        const [group] = await this.#admin.describeGroups([scheduleTopicOf(target)], SHORT_TIMEOUT)
+        if (group?.state !== 'Stable') return false
+        if ((await this.#consumer.scheduled(target).status(SHORT_TIMEOUT)).unread > 0) return false
+      }
+      return true
+    } catch (error) {
+      // A test may have stopped the brokers on purpose.
+      if (error instanceof MillraceError) return error.code !== 'GROUP_ID_NOT_FOUND'
+      throw error
     }
   }
 

@@ -32,6 +32,8 @@ const WAIT_TIMING: WaitTiming = { timeoutMs: 120_000, lookMs: 100 }
 const FAST_FORWARD_PAUSE_MS = 250
 const FAST_FORWARD_STEP_MS_MIN = 10_000
 const FAST_FORWARD_STEPS_MAX = 480
+/** A scheduler needs a few seconds to start, in which the jumps would make it miss days of occurrences. */
+const SCHEDULER_WAIT = { afterMs: 60_000, waitMsMax: 15_000, lookMs: 500 }
 
 export class RunningSimulation implements Simulation {
   readonly seed: number
@@ -94,7 +96,8 @@ export class RunningSimulation implements Simulation {
       requireDuration('the time to skip', ms)
       const machines = this.#machines
       const stepMs = Math.max(FAST_FORWARD_STEP_MS_MIN, Math.ceil(ms / FAST_FORWARD_STEPS_MAX))
-      for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
+      const waitedMs = ms > SCHEDULER_WAIT.afterMs ? await this.#waitForSchedulers() : 0
+      for (let leftMs = ms - waitedMs; leftMs > 0; leftMs -= stepMs) {
         await machines.test.sleep(Math.min(leftMs, FAST_FORWARD_PAUSE_MS))
         machines.advanceWallClocks(Math.max(0, Math.min(leftMs, stepMs) - FAST_FORWARD_PAUSE_MS))
       }
@@ -157,6 +160,16 @@ export class RunningSimulation implements Simulation {
     if (!Number.isFinite(deltaMs))
       throw new RangeError(`deltaMs must be a number of milliseconds, not ${inspect(deltaMs)}`)
     this.#liveMachines.get(target).jumpClock(deltaMs)
+  }
+
+  /** Gives up after a while, because a test may want to see an outage. @returns how long it has waited */
+  async #waitForSchedulers(): Promise<number> {
+    const { test } = this.#machines
+    const startMs = test.clock.monoMs()
+    const waitedMs = (): number => test.clock.monoMs() - startMs
+    while (waitedMs() < SCHEDULER_WAIT.waitMsMax && !(await this.#view.areSchedulersReady()))
+      await test.sleep(SCHEDULER_WAIT.lookMs)
+    return waitedMs()
   }
 
   get #liveMachines(): SimMachines {

@@ -48,8 +48,8 @@ export interface Simulation extends ClusterHelpers {
   /** Lets this much virtual time pass. */
   sleep(ms: number): Promise<void>
   /**
-   * Advances every machine's wall clock by `ms`, in up to 480 jumps with 250 ms of virtual time before each. Stream processing
-   * timers and windows follow the wall clock, so a day passes in seconds. The jumps don't affect `setTimeout` or timeouts.
+   * Advances every machine's wall clock by `ms`, in up to 480 jumps with 250 ms of virtual time before each. Timers, windows and
+   * scheduled messages follow the wall clock, so a month passes in seconds. The jumps don't affect `setTimeout` or timeouts.
    */
   fastForward(ms: number): Promise<void>
   /** Resolves when `condition` returns something truthy. @throws TimeoutError; what `condition` throws */

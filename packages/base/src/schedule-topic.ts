@@ -1,0 +1,31 @@
+/**
+ * Names the topics of scheduled messages.
+ *
+ * The target's name comes last, so that no prefixed ACL for a team's topics also covers the schedule of a topic outside that team.
+ * The prefix is no plausible name of a group or team, so that no existing `store.GROUP.` ACL covers a scheduler's state.
+ */
+const PREFIX = 'millrace-schedule.'
+
+/**
+ * An id's partition is its hash modulo this number, however many partitions the schedule topic has. So adding partitions never
+ * separates an id from its state.
+ */
+export const SCHEDULE_PARTITIONS = 4
+
+/** The names of a scheduler's state stores. */
+export const SCHEDULE_STORES = { timers: '_timers', messages: '_messages', sent: '_sent' } as const
+
+/** The topic that holds the `schedule` and `cancelScheduled` calls for a topic. The scheduler's group has the same name. */
+export function scheduleTopicOf(target: string): string {
+  return PREFIX + target
+}
+
+/** The topic that a schedule topic's messages are sent to; null for any other topic. */
+export function targetOfScheduleTopic(topic: string): string | null {
+  return topic.startsWith(PREFIX) && topic.length > PREFIX.length ? topic.slice(PREFIX.length) : null
+}
+
+/** Whether this is a schedule topic, or one of a scheduler's changelog or dead-letter topics. */
+export function belongsToScheduler(topic: string): boolean {
+  return ['', 'store.', 'dlq.'].some((kind) => topic.startsWith(kind + PREFIX))
+}

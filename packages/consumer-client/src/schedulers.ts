@@ -1,0 +1,172 @@
+/**
+ * Runs the schedulers of one consumer: those of `runScheduler`, and one for each topic of its runs that has a schedule topic. Each
+ * scheduler is a run of a separate, internal consumer, because it has its own group.
+ *
+ * Schedule topics are found by listing all topics. A lookup by name would make a broker with ACLs log a denial for every
+ * application that never schedules.
+ */
+import {
+  backoffMs,
+  belongsToScheduler,
+  messageOf,
+  scheduleTopicOf,
+  targetOfScheduleTopic,
+} from '@millrace/base'
+import { ConfigError, delay, warnOfUnknownOptions } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import { handlesTopic, pickClientOptions } from '@millrace/handlers'
+import type { Route, Run } from '@millrace/handlers'
+import type { ConsumerOptions, SchedulerOptions } from '@millrace/reader'
+import { resolveStateSettings, STATE_OPTION_NAMES } from '@millrace/streams'
+
+/** Options of `consumer.runScheduler`. Those that you leave out come from the consumer's option `scheduler`. */
+export interface RunSchedulerOptions extends SchedulerOptions {
+  /** Aborting closes the run. */
+  readonly signal?: AbortSignal | undefined
+}
+
+interface InternalConsumer {
+  startRun(method: 'scheduler', target: string, handler: null, options: RunSchedulerOptions): Run
+  close(): Promise<void>
+}
+
+/** After a crash, the messages of a member's partitions wait this long. */
+const SESSION_TIMEOUT_MS = 10_000
+/** The listing interval grows with the size of the response, so that its cost stays negligible in a large cluster. */
+const LIST_INTERVAL = { minMs: 5000, msPerPartition: 20, maxMs: 60_000 }
+const CONNECT_POLL_MS = 250
+const RESTART_BACKOFF = { initialMs: 2000, maxMs: 300_000 }
+
+export class Schedulers {
+  readonly #cluster: Cluster
+  readonly #options: ConsumerOptions
+  readonly #settings: SchedulerOptions
+  readonly #createConsumer: (options: ConsumerOptions) => InternalConsumer
+  /** The consumers of `runScheduler`, by target. */
+  readonly #explicit = new Map<string, InternalConsumer>()
+  /** Each controller stops the automatic scheduler of a target. */
+  readonly #automatic = new Map<string, AbortController>()
+  readonly #supervisions = new Set<Promise<void>>()
+  #routes: readonly Route[] = []
+  #watch: AbortController | null = null
+
+  /** @throws ConfigError */
+  constructor(
+    cluster: Cluster,
+    options: ConsumerOptions,
+    createConsumer: (options: ConsumerOptions) => InternalConsumer,
+  ) {
+    const { scheduler = true } = options
+    if (typeof scheduler !== 'boolean' && (typeof scheduler !== 'object' || (scheduler as unknown) === null))
+      throw new ConfigError('scheduler must be true, false or an object such as { stateDirectory }')
+    this.#settings = typeof scheduler === 'object' ? { ...scheduler } : {}
+    resolveStateSettings(this.#settings)
+    warnOfUnknownOptions(cluster.warnings, 'scheduler', this.#settings, STATE_OPTION_NAMES)
+    this.#cluster = cluster
+    this.#options = { ...options }
+    this.#createConsumer = createConsumer
+  }
+
+  /** @throws ConfigError */
+  run(target: string, options: RunSchedulerOptions): Run {
+    warnOfUnknownOptions(this.#cluster.warnings, 'runScheduler', options, [...STATE_OPTION_NAMES, 'signal'])
+    const consumer = this.#explicit.get(target) ?? this.#newConsumer(target)
+    this.#explicit.set(target, consumer)
+    return consumer.startRun('scheduler', target, null, { ...this.#settings, ...options })
+  }
+
+  /** @param routes those of all the consumer's runs */
+  onRunsChanged(routes: readonly Route[]): void {
+    if (this.#options.scheduler === false) return
+    this.#routes = routes
+    this.#stopAutomatic((target) => !this.#isRead(target))
+    this.#watch?.abort()
+    this.#watch = routes.length === 0 ? null : new AbortController()
+    if (this.#watch !== null) void this.#watchTopics(this.#watch.signal)
+  }
+
+  async close(): Promise<void> {
+    this.onRunsChanged([])
+    await Promise.all([...this.#supervisions, ...[...this.#explicit.values()].map((each) => each.close())])
+  }
+
+  #isRead(target: string): boolean {
+    return !belongsToScheduler(target) && this.#routes.some((route) => handlesTopic(route, target))
+  }
+
+  async #watchTopics(signal: AbortSignal): Promise<void> {
+    const cluster = this.#cluster
+    const { minMs, msPerPartition, maxMs } = LIST_INTERVAL
+    for (let waitMs = CONNECT_POLL_MS; !signal.aborted;) {
+      try {
+        await delay(cluster.env.timers, waitMs, signal)
+        // Leave connecting, and reporting its errors, to the runs.
+        if (cluster.metadata.brokers.length === 0) continue
+        waitMs = Math.max(waitMs, minMs)
+        const request = { topics: null, allowAutoTopicCreation: false }
+        const { topics } = await cluster.requestAny('Metadata', request, { signal })
+        signal.throwIfAborted()
+        const partitionCount = topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
+        waitMs = Math.max(minMs, Math.min(maxMs, partitionCount * msPerPartition))
+        this.#onListed(topics.flatMap(({ name }) => targetOfScheduleTopic(name ?? '') ?? []))
+      } catch (error) {
+        // The next listing tries again, and the runs report an outage.
+        if (!signal.aborted)
+          cluster.env.log.debug({ error }, `can't look for schedule topics: ${messageOf(error)}`)
+      }
+    }
+  }
+
+  #onListed(targets: readonly string[]): void {
+    this.#stopAutomatic((target) => !targets.includes(target))
+    for (const target of targets) {
+      if (this.#automatic.has(target) || !this.#isRead(target)) continue
+      const stopping = new AbortController()
+      const supervision = this.#supervise(target, stopping.signal).finally(() =>
+        this.#supervisions.delete(supervision),
+      )
+      this.#automatic.set(target, stopping)
+      this.#supervisions.add(supervision)
+    }
+  }
+
+  #stopAutomatic(shouldStop: (target: string) => boolean): void {
+    for (const [target, stopping] of this.#automatic) {
+      if (!shouldStop(target)) continue
+      this.#automatic.delete(target)
+      stopping.abort()
+    }
+  }
+
+  /** Restarts a scheduler that fails. Its error must not end the application's runs, which may not even know of it. */
+  async #supervise(target: string, signal: AbortSignal): Promise<void> {
+    const { env, warnings } = this.#cluster
+    for (let failures = 1; !signal.aborted; failures++) {
+      const consumer = this.#newConsumer(target)
+      const startedMs = env.clock.monoMs()
+      try {
+        await consumer.startRun('scheduler', target, null, { ...this.#settings, signal }).done
+      } catch (error) {
+        if (env.clock.monoMs() - startedMs > RESTART_BACKOFF.maxMs) failures = 1
+        const text = `this consumer can't send the scheduled messages of topic ${target}, and keeps trying (unless it has scheduler: false): ${messageOf(error)}`
+        warnings.warn(`scheduler:${target}:${messageOf(error)}`, text, { error })
+      }
+      await consumer.close()
+      // The wait rejects only when the signal aborts, which ends the loop.
+      await delay(env.timers, backoffMs(RESTART_BACKOFF, failures, env.rng.u32()), signal).catch(
+        () => undefined,
+      )
+    }
+  }
+
+  /** Takes only the connection options, because all members of the scheduler's group must agree on the others. */
+  #newConsumer(target: string): InternalConsumer {
+    return this.#createConsumer({
+      ...pickClientOptions(this.#options),
+      apiTimeoutMs: undefined,
+      group: scheduleTopicOf(target),
+      sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      scheduler: false,
+    })
+  }
+}

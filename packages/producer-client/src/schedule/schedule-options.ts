@@ -1,0 +1,160 @@
+/** What applications pass to `Producer.schedule`, and the checks that reject a wrong time at the call. */
+import { isDate } from 'node:util/types'
+import { belongsToScheduler, changelogTopicOf, nearestName, scheduleTopicOf } from '@millrace/base'
+import { ConfigError, requireBetween } from '@millrace/client'
+import type { CallOptions } from '@millrace/client'
+import { CronSchedule } from './cron-schedule.ts'
+import { DEDUPLICATE_MS_MAX, MISSED_POLICIES, TIME_MS_MAX } from './schedule-record.ts'
+import type { ScheduleTiming } from './schedule-record.ts'
+
+/** Options of `producer.schedule`. Give one of `delayMs`, `at` and `cron`. */
+export interface ScheduleOptions extends CallOptions {
+  /** Sends the message after this long. */
+  readonly delayMs?: number | undefined
+  /** Sends the message at this time: a `Date`, milliseconds since 1970, or an ISO 8601 string with an offset. A past time means now. */
+  readonly at?: Date | number | string | undefined
+  /** Sends the message at each occurrence of this cron expression. It has five fields, or six with seconds first. Needs `id`. */
+  readonly cron?: string | undefined
+  /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default `UTC`. */
+  readonly timeZone?: string | undefined
+  /**
+   * Which occurrences of `cron` are sent after an outage of more than a minute: only the `latest` (default), `all` up to a limit of
+   * 1,000, or none with `skip`.
+   */
+  readonly missed?: 'latest' | 'all' | 'skip' | undefined
+  /** Names the message within its topic, in up to 200 bytes. It replaces an unsent message with this id. Default: a new unique id. */
+  readonly id?: string | undefined
+  /**
+   * For this long after a message with an `id` was sent, a call with the same id, key, value and `delayMs` or `at` is a duplicate,
+   * and is ignored. With 0, this call is never a duplicate. Default: one day.
+   */
+  readonly deduplicateMs?: number | undefined
+}
+
+/** The result of `producer.schedule`. */
+export interface ScheduleResult {
+  /** Pass it to `cancelScheduled`. */
+  readonly id: string
+  /** When the message or the next occurrence is due, in milliseconds since 1970. */
+  readonly dueAt: number
+}
+
+const OPTION_NAMES: readonly string[] = Object.keys({
+  delayMs: true,
+  at: true,
+  cron: true,
+  timeZone: true,
+  missed: true,
+  id: true,
+  deduplicateMs: true,
+  signal: true,
+  timeoutMs: true,
+} satisfies Record<keyof ScheduleOptions, true>)
+
+const ID_BYTES_MAX = 200
+const TOPIC_LENGTH_MAX = 249
+const DEDUPLICATE_MS_DEFAULT = 24 * 3_600_000
+/** A lower time is before 1974, and so most likely counts seconds. */
+const TIME_MS_MIN = 1e11
+/** A longer delay is over 31 years, and so most likely is a time. */
+const DELAY_MS_MAX = 1e12
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d\d:\d\d)?$/
+
+/** @throws ConfigError with the reason */
+export function resolveTiming(options: ScheduleOptions, nowMs: number): ScheduleTiming {
+  requireKnownOptions(options)
+  const { delayMs, at, cron, id, deduplicateMs = id === undefined ? 0 : DEDUPLICATE_MS_DEFAULT } = options
+  if ([delayMs, at, cron].filter((given) => given !== undefined).length !== 1)
+    throw new ConfigError(
+      'schedule takes exactly one of delayMs, at and cron: schedule(topic, record, { delayMs })',
+    )
+  if (id !== undefined) requireId(id)
+  if (cron !== undefined) return resolveCron(cron, options, nowMs)
+  const misplaced = (['timeZone', 'missed'] as const).find((name) => options[name] !== undefined)
+  if (misplaced !== undefined) throw new ConfigError(`${misplaced} goes only with cron`)
+  requireBetween('deduplicateMs', deduplicateMs, 0, DEDUPLICATE_MS_MAX)
+  if (id === undefined && deduplicateMs > 0) throw new ConfigError('deduplicateMs needs an id')
+  const deduplication = deduplicateMs > 0 && { deduplicateMs }
+  if (delayMs === undefined) return { at: toTimeMs(at), ...deduplication }
+  if (typeof delayMs !== 'number' || !(delayMs >= 0 && delayMs <= DELAY_MS_MAX))
+    throw new ConfigError(
+      `delayMs must be a number of milliseconds from 0 to 31 years, not ${describe(delayMs)}. For a point in time, use at`,
+    )
+  return { at: Math.ceil(nowMs + delayMs), delayMs: Math.ceil(delayMs), ...deduplication }
+}
+
+/** @throws ConfigError */
+export function requireId(id: unknown): void {
+  if (typeof id === 'string' && id !== '' && id.isWellFormed() && Buffer.byteLength(id) <= ID_BYTES_MAX)
+    return
+  throw new ConfigError(
+    `the id of a scheduled message must be a string of 1 to ${ID_BYTES_MAX} bytes, not ${describe(id)}`,
+  )
+}
+
+/** @returns the name of the topic @throws ConfigError if it can't have scheduled messages */
+export function requireTarget(topic: string | { readonly name: string }): string {
+  const name: unknown = typeof topic === 'string' ? topic : (topic as { name?: unknown } | undefined)?.name
+  if (typeof name !== 'string' || name === '')
+    throw new ConfigError("scheduled messages need a topic: a name such as 'orders', or one from topic()")
+  if (belongsToScheduler(name))
+    throw new ConfigError(`${name} belongs to a scheduler: name the topic that the messages are for`)
+  const lengthMax = TOPIC_LENGTH_MAX - changelogTopicOf(scheduleTopicOf(''), '_checkpoint').length
+  if (name.length > lengthMax)
+    throw new ConfigError(`the name of a topic with scheduled messages may have ${lengthMax} characters`)
+  return name
+}
+
+/** Other methods only warn of an unknown option. Here, a misspelled `timeZone` or `id` would send at the wrong time or twice. */
+function requireKnownOptions(options: ScheduleOptions): void {
+  if (typeof options !== 'object' || (options as unknown) === null || isDate(options))
+    throw new ConfigError('schedule takes a topic, a record and a time: schedule(topic, record, { delayMs })')
+  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name))
+  if (unknown === undefined) return
+  const nearest = nearestName(unknown, OPTION_NAMES)
+  const hint = nearest === null ? `it has ${OPTION_NAMES.join(', ')}` : `did you mean ${nearest}?`
+  throw new ConfigError(`schedule has no option ${unknown}: ${hint}`)
+}
+
+function resolveCron(cron: string, options: ScheduleOptions, nowMs: number): ScheduleTiming {
+  const { timeZone = 'UTC', missed = 'latest' } = options
+  if (CronSchedule.parse(cron, timeZone).next(nowMs) === Infinity)
+    throw new ConfigError(`cron ${JSON.stringify(cron)} never matches a future date`)
+  if (options.id === undefined)
+    throw new ConfigError('cron needs an id, or each start of the application would add another schedule')
+  if (options.deduplicateMs !== undefined) throw new ConfigError('deduplicateMs goes only with delayMs or at')
+  if (!MISSED_POLICIES.includes(missed))
+    throw new ConfigError(`missed must be 'latest', 'all' or 'skip', not ${describe(missed)}`)
+  return { cron, timeZone, missed }
+}
+
+function toTimeMs(at: unknown): number {
+  const timeMs = typeof at === 'string' ? parseIsoTime(at) : isDate(at) ? at.getTime() : at
+  if (typeof timeMs !== 'number' || !Number.isFinite(timeMs))
+    throw new ConfigError(
+      `at must be a valid Date, milliseconds since 1970 or an ISO 8601 string, not ${describe(at)}`,
+    )
+  if (timeMs < TIME_MS_MIN)
+    throw new ConfigError(
+      `at is ${describe(at)}, which is before 1974. Give milliseconds since 1970, not seconds. For a delay, use delayMs`,
+    )
+  if (timeMs > TIME_MS_MAX)
+    throw new ConfigError(`at is ${describe(at)}, which is after the year 9999. Give milliseconds since 1970`)
+  return Math.ceil(timeMs)
+}
+
+function parseIsoTime(text: string): number {
+  const [, date, offset] = ISO_TIME.exec(text) ?? []
+  if (offset === undefined)
+    throw new ConfigError(
+      `at must have a date, a time and an offset, as in '2030-05-01T09:00:00+02:00' or with Z for UTC, not ${describe(text)}`,
+    )
+  // `Date.parse` would turn February 30 into a day of March.
+  return new Date(date!).toJSON()?.startsWith(date!) ? Date.parse(text) : NaN
+}
+
+function describe(value: unknown): string {
+  if (isDate(value)) return value.toJSON() ?? 'an Invalid Date'
+  if (typeof value === 'string') return JSON.stringify(value.slice(0, 60))
+  return typeof value === 'object' && value !== null ? 'an object' : String(value)
+}

@@ -1,0 +1,118 @@
+/** What a call or a due time does to the state of one id. Pure. */
+import { createHash } from 'node:crypto'
+import { CronSchedule, firstDueMs } from '@millrace/producer-client/scheduling'
+import type { CronTiming, ScheduleCall, ScheduleTiming } from '@millrace/producer-client/scheduling'
+import { MISSED_AFTER_MS } from '../core/due-gate.ts'
+
+/** A call without its message. */
+export interface Call {
+  readonly offset: number
+  readonly storedMs: number
+  /** Null for a cancellation. */
+  readonly timing: ScheduleTiming | null
+  /** Set if the call can be a duplicate. */
+  readonly fingerprint?: string | undefined
+}
+
+/** The timer of a message that is not sent yet, or of a cron schedule. */
+export interface Pending {
+  readonly dueMs: number
+  /** The offset of the call that the message comes from. */
+  readonly offset: number
+  readonly fingerprint?: string | undefined
+  readonly deduplicateMs?: number | undefined
+  readonly repeats?: CronTiming | undefined
+  /** The last occurrence that was sent or skipped. */
+  readonly lastMs?: number | undefined
+  /** How many occurrences in a row were sent when the next one was already due. */
+  readonly catchUpCount?: number | undefined
+}
+
+/** What is remembered of an id until `dueMs`: a sent message, or the last occurrence of a cancelled cron schedule. */
+export type Sent = { readonly dueMs: number } & Pick<Pending, 'fingerprint' | 'lastMs'>
+
+export interface IdState {
+  readonly pending: Pending | null
+  readonly sent: Sent | null
+}
+
+export interface Firing {
+  /** The due time of the message to send; null to send none. */
+  readonly sendMs: number | null
+  readonly hasSkipped: boolean
+  readonly pending: Pending | null
+  /** Null leaves the earlier entry as it is. */
+  readonly sent: Sent | null
+}
+
+/** The most overdue occurrences of one schedule that are sent in a row, which bounds the work after a long outage. */
+export const CATCH_UP_MAX = 1000
+const CANCELLED_CRON_KEPT_MS = 24 * 3_600_000
+const FINGERPRINT_LENGTH = 22
+
+/** The fingerprint leaves the headers out, because a repeated call has another trace context. */
+export function summarizeCall(call: ScheduleCall, offset: number, storedMs: number): Call {
+  if (call === 'cancel') return { offset, storedMs, timing: null }
+  const { timing, record } = call
+  if ('cron' in timing || !timing.deduplicateMs) return { offset, storedMs, timing }
+  const { key, value, partition } = record
+  const time = timing.delayMs === undefined ? ['at', timing.at] : ['delay', timing.delayMs]
+  const hash = createHash('sha256').update(JSON.stringify([time, partition, key?.length, value?.length]))
+  for (const bytes of [key, value]) if (bytes !== null) hash.update(bytes)
+  return { offset, storedMs, timing, fingerprint: hash.digest('base64url').slice(0, FINGERPRINT_LENGTH) }
+}
+
+export function applyCall({ pending, sent }: IdState, call: Call): IdState | 'duplicate' {
+  const { offset, storedMs, timing, fingerprint } = call
+  const lastMs = pending?.lastMs ?? sent?.lastMs
+  if (timing === null)
+    return {
+      pending: null,
+      sent: lastMs === undefined ? null : { lastMs, dueMs: storedMs + CANCELLED_CRON_KEPT_MS },
+    }
+  if ('cron' in timing) {
+    const dueMs = firstOccurrenceMs(timing, pending, Math.max(storedMs, lastMs ?? -Infinity))
+    return { pending: dueMs === Infinity ? null : { dueMs, offset, repeats: timing, lastMs }, sent }
+  }
+  if (fingerprint !== undefined && fingerprint === sent?.fingerprint && storedMs < sent.dueMs)
+    return 'duplicate'
+  const { deduplicateMs } = timing
+  return { pending: { dueMs: firstDueMs(timing, storedMs), offset, fingerprint, deduplicateMs }, sent }
+}
+
+/** A schedule that is registered again keeps an unsent occurrence, provided that the new expression matches it too. */
+function firstOccurrenceMs(timing: CronTiming, earlier: Pending | null, afterMs: number): number {
+  const schedule = CronSchedule.parse(timing.cron, timing.timeZone)
+  if (earlier?.repeats === undefined) return schedule.next(afterMs)
+  const { dueMs, repeats } = earlier
+  if (repeats.cron === timing.cron && repeats.timeZone === timing.timeZone) return dueMs
+  return Math.min(schedule.next(afterMs), schedule.next(dueMs - 1) === dueMs ? dueMs : Infinity)
+}
+
+/** @throws ConfigError if this runtime lacks the schedule's time zone */
+export function fire(pending: Pending, nowMs: number, outageEndMs: number): Firing {
+  const { dueMs, repeats, fingerprint, deduplicateMs = 0, catchUpCount = 0 } = pending
+  if (repeats === undefined) {
+    const sent = fingerprint === undefined ? null : { fingerprint, dueMs: nowMs + deduplicateMs }
+    return { sendMs: dueMs, hasSkipped: false, pending: null, sent }
+  }
+  const schedule = CronSchedule.parse(repeats.cron, repeats.timeZone)
+  const missedUntilMs = outageEndMs - MISSED_AFTER_MS
+  const policy = dueMs <= missedUntilMs ? repeats.missed : 'all'
+  const skipUntilMs = { skip: missedUntilMs, latest: outageEndMs, all: dueMs }[policy]
+  const untilMs = policy !== 'skip' && catchUpCount >= CATCH_UP_MAX ? nowMs : skipUntilMs
+  const lastMs = untilMs > dueMs ? schedule.latest(dueMs, untilMs) : dueMs
+  const nextMs = schedule.next(lastMs)
+  const next = {
+    ...pending,
+    dueMs: nextMs,
+    lastMs,
+    catchUpCount: nextMs <= nowMs ? catchUpCount + 1 : undefined,
+  }
+  return {
+    sendMs: policy === 'skip' ? null : lastMs,
+    hasSkipped: policy === 'skip' || lastMs > dueMs,
+    pending: nextMs === Infinity ? null : next,
+    sent: null,
+  }
+}

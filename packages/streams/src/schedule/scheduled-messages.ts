@@ -1,0 +1,250 @@
+/** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. */
+import { getOrInsert, SCHEDULE_PARTITIONS, SCHEDULE_STORES, sumField } from '@millrace/base'
+import { requireBetween, TimeoutError, withinScope } from '@millrace/client'
+import type { CallOptions, TopicMetadata } from '@millrace/client'
+import { hashPartition } from '@millrace/producer-client'
+import { firstDueMs, requireId, requireTarget } from '@millrace/producer-client/scheduling'
+import { Message } from '@millrace/reader'
+import type { MessageHeader } from '@millrace/reader'
+import type { Checkpoint } from '../core/checkpoint.ts'
+import { toStored, toText } from '../steps/stored-form.ts'
+import { ScheduleReader } from './schedule-reader.ts'
+import type { ScheduleHost } from './schedule-reader.ts'
+import { applyCall, summarizeCall } from './schedule-rules.ts'
+import type { Call, IdState, Pending, Sent } from './schedule-rules.ts'
+import { parseEntry, parseMessage } from './stored-entries.ts'
+import type { StoredMessage } from './stored-entries.ts'
+
+/** How many messages are scheduled for a topic, and whether they are sent in time. */
+export interface ScheduleStatus {
+  /** The scheduled messages. A cron schedule counts once. It is an estimate while `unread` is above 0. */
+  readonly count: number
+  /** The `schedule` and `cancelScheduled` calls that no worker has read yet. */
+  readonly unread: number
+  /** The earliest due time, in milliseconds since 1970; null if nothing is scheduled. */
+  readonly nextDueAt: number | null
+  /** How long the earliest message is overdue, or 0. If thousands of calls are unread, the oldest counts as overdue too. */
+  readonly overdueMs: number
+}
+
+/** A message that is not sent yet, or a cron schedule. */
+export interface ScheduledMessage {
+  readonly id: string
+  /** When the message or the next occurrence is due, in milliseconds since 1970. */
+  readonly dueAt: number
+  readonly cron: string | null
+  readonly timeZone: string | null
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: readonly MessageHeader[]
+}
+
+/** Options of `ScheduledMessages.list`. */
+export interface ListScheduledOptions extends CallOptions {
+  /** The most messages to return, up to 10,000. Default: 100. */
+  readonly limit?: number | undefined
+  /** Lists only the message with this id. */
+  readonly id?: string | undefined
+}
+
+interface Listed extends Pending {
+  readonly id: string
+  readonly partition: number
+  /** Whether the message is still in the schedule topic. */
+  readonly isUnread: boolean
+}
+
+interface PartitionStatus extends Pick<ScheduleStatus, 'count' | 'unread'> {
+  readonly nextDueMs: number
+  readonly overdueSinceMs: number
+}
+
+/** `status` reads at most this much of each partition's unread calls. */
+const SCANNED_CALLS_MAX = 2500
+const SCANNED_BYTES_MAX = 2 * 1024 * 1024
+const LIMIT_DEFAULT = 100
+const LIMIT_MAX = 10_000
+
+/** A topic's scheduled messages, to count and list. Get it from `consumer.scheduled`. */
+export class ScheduledMessages {
+  /** The topic that the messages are for. */
+  readonly topic: string
+  readonly #host: ScheduleHost
+
+  /** @internal Use `Consumer.scheduled`. @unpublished */
+  constructor(host: ScheduleHost, topic: string | { readonly name: string }) {
+    this.topic = requireTarget(topic)
+    this.#host = host
+  }
+
+  /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
+  status(options: CallOptions = {}): Promise<ScheduleStatus> {
+    return this.#withReader(options, async (reader, topic) => {
+      if (topic === undefined) return { count: 0, unread: 0, nextDueAt: null, overdueMs: 0 }
+      // Take the time first, so that a slow read can't make a message seem overdue.
+      const nowMs = this.#host.cluster.env.clock.wallMs()
+      const [checkpoints, ends] = await Promise.all([reader.checkpoints(), reader.endOffsets(topic)])
+      const partitions = await Promise.all(
+        ends.map((end, partition) => statusOf(reader, topic, partition, checkpoints.get(partition), end)),
+      )
+      const nextDueMs = Math.min(...partitions.map((each) => each.nextDueMs))
+      return {
+        count: sumField(partitions, 'count'),
+        unread: sumField(partitions, 'unread'),
+        nextDueAt: nextDueMs === Infinity ? null : nextDueMs,
+        overdueMs: Math.max(0, ...partitions.map(({ overdueSinceMs }) => Math.floor(nowMs - overdueSinceMs))),
+      }
+    })
+  }
+
+  /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
+  async list({ limit = LIMIT_DEFAULT, id, ...options }: ListScheduledOptions = {}): Promise<
+    ScheduledMessage[]
+  > {
+    requireBetween('limit', limit, 1, LIMIT_MAX)
+    if (id !== undefined) requireId(id)
+    return await this.#withReader(options, async (reader, topic) => {
+      if (topic === undefined) return []
+      let earliest: Listed[] = []
+      for (
+        let partition = 0;
+        partition < Math.min(SCHEDULE_PARTITIONS, topic.partitions.length);
+        partition++
+      ) {
+        if (id !== undefined && partition !== hashPartition(id, SCHEDULE_PARTITIONS)) continue
+        const found = await listPartition(reader, topic, partition, id === undefined ? null : toStored(id))
+        earliest = [...earliest, ...found].sort((one, other) => one.dueMs - other.dueMs).slice(0, limit)
+      }
+      const messages = new Map<string, StoredMessage>()
+      for (const [partition, listed] of Map.groupBy(earliest, (each) => each.partition))
+        await loadMessages(reader, partition, listed, messages)
+      return earliest.flatMap((listed) => toScheduledMessage(listed, messages.get(listed.id)))
+    })
+  }
+
+  #withReader<Result>(
+    options: CallOptions,
+    read: (reader: ScheduleReader, topic: TopicMetadata | undefined) => Promise<Result>,
+  ): Promise<Result> {
+    const { cluster } = this.#host
+    const createError = (): Error =>
+      new TimeoutError(`the scheduled messages of topic ${this.topic} were not read in time`)
+    return withinScope(cluster.env, cluster.scope(options), createError, async (signal) => {
+      const reader = new ScheduleReader(this.#host, this.topic, signal)
+      return await read(reader, await reader.describe(reader.name))
+    })
+  }
+}
+
+/** The offset of the first call that the state lacks. */
+function unreadOffsetOf(checkpoint: Checkpoint | undefined, { topicId }: TopicMetadata): number {
+  return checkpoint?.inputs.find((input) => [topicId, ''].includes(input.topicId))?.offset ?? 0
+}
+
+async function statusOf(
+  reader: ScheduleReader,
+  topic: TopicMetadata,
+  partition: number,
+  checkpoint: Checkpoint | undefined,
+  endOffset: number,
+): Promise<PartitionStatus> {
+  const storedCount = new Map(checkpoint?.stores).get(SCHEDULE_STORES.timers)?.keys ?? 0
+  const offset = unreadOffsetOf(checkpoint, topic)
+  const lastCalls = new Map<string | null, { dueMs: number; storedMs: number } | null>()
+  const scan = { count: 0, bytes: 0, firstMs: Infinity, restCount: 0, cancelledCount: 0 }
+  if (offset < endOffset)
+    await reader.calls(partition, offset, (message, call) => {
+      const [id, storedMs] = [Message.keyBytes(message), message.timestamp]
+      if (scan.count >= SCANNED_CALLS_MAX || scan.bytes >= SCANNED_BYTES_MAX) {
+        scan.restCount = Math.max(1, endOffset - message.offset)
+        return 'stop'
+      }
+      scan.count++
+      scan.bytes += message.value?.length ?? 0
+      scan.firstMs = Math.min(scan.firstMs, storedMs)
+      if (call === 'cancel' && !lastCalls.has(id)) scan.cancelledCount++
+      if (call !== null)
+        lastCalls.set(id, call === 'cancel' ? null : { dueMs: firstDueMs(call.timing, storedMs), storedMs })
+      return undefined
+    })
+  const added = [...lastCalls.values()].filter((call) => call !== null)
+  const keptCount = Math.max(0, storedCount - scan.cancelledCount)
+  const storedDueMs = checkpoint?.nextDueMs ?? Infinity
+  return {
+    count: keptCount + added.length + scan.restCount,
+    unread: scan.count + scan.restCount,
+    nextDueMs: Math.min(storedDueMs, ...added.map(({ dueMs }) => dueMs)),
+    overdueSinceMs: Math.min(
+      storedDueMs,
+      // Any call beyond the scanned ones may have been due at once.
+      scan.restCount > 0 ? scan.firstMs : Infinity,
+      ...added.map(({ dueMs, storedMs }) => Math.max(dueMs, storedMs)),
+    ),
+  }
+}
+
+/** Reads the calls before the state, because the scheduler deletes calls as soon as the state has them. */
+async function listPartition(
+  reader: ScheduleReader,
+  topic: TopicMetadata,
+  partition: number,
+  onlyId: string | null,
+): Promise<Listed[]> {
+  const isWanted = (id: string): boolean => onlyId === null || id === onlyId
+  const calls = new Map<string, Call[]>()
+  await reader.calls(partition, 0, (message, call) => {
+    const id = Message.keyBytes(message)!
+    if (call !== null && isWanted(id))
+      getOrInsert(calls, id, () => []).push(summarizeCall(call, message.offset, message.timestamp))
+  })
+  const unreadOffset = unreadOffsetOf((await reader.checkpoints()).get(partition), topic)
+  const timers = await reader.entries(SCHEDULE_STORES.timers, partition, isWanted)
+  const sent =
+    calls.size === 0 ? null : await reader.entries(SCHEDULE_STORES.sent, partition, (id) => calls.has(id))
+  const absent = { value: null, dueMs: Infinity }
+  return [...new Set([...timers.keys(), ...calls.keys()])].flatMap((id) => {
+    const stored = parseEntry<Pending>(timers.get(id) ?? absent)
+    let state: IdState = { pending: stored, sent: parseEntry<Sent>(sent?.get(id) ?? absent) }
+    for (const call of calls.get(id) ?? []) {
+      const after = call.offset < unreadOffset ? state : applyCall(state, call)
+      if (after !== 'duplicate') state = after
+    }
+    const { pending } = state
+    return pending === null ? [] : { ...pending, id, partition, isUnread: pending !== stored }
+  })
+}
+
+async function loadMessages(
+  reader: ScheduleReader,
+  partition: number,
+  listed: readonly Listed[],
+  messages: Map<string, StoredMessage>,
+): Promise<void> {
+  const unread = new Map(
+    listed.flatMap(({ id, offset, isUnread }) => (isUnread ? [[offset, id] as const] : [])),
+  )
+  if (unread.size > 0)
+    await reader.calls(partition, Math.min(...unread.keys()), ({ offset }, call) => {
+      if (unread.has(offset) && call !== null && call !== 'cancel')
+        messages.set(unread.get(offset)!, call.record)
+      unread.delete(offset)
+      return unread.size === 0 ? 'stop' : undefined
+    })
+  const missing = new Set(listed.flatMap(({ id }) => (messages.has(id) ? [] : id)))
+  if (missing.size === 0) return
+  for (const [id, { value }] of await reader.entries(SCHEDULE_STORES.messages, partition, (each) =>
+    missing.has(each),
+  ))
+    messages.set(id, parseMessage(value!))
+}
+
+/** @param message undefined if it was sent or cancelled during the listing */
+function toScheduledMessage(
+  { id, dueMs, repeats }: Listed,
+  message: StoredMessage | undefined,
+): ScheduledMessage[] {
+  if (message === undefined) return []
+  const { key, value, headers } = message
+  const [cron, timeZone] = [repeats?.cron ?? null, repeats?.timeZone ?? null]
+  return [{ id: toText(id), dueAt: dueMs, cron, timeZone, key, value, headers }]
+}

@@ -1,0 +1,153 @@
+/**
+ * The scheduler's only step: applies the calls of a schedule topic to its stores, and sends the messages that are due. Timers and
+ * messages have separate stores, so that paging through due times loads no payloads, and a cron occurrence rewrites none.
+ *
+ * Invariants: an id has a message if and only if it has a timer. Output goes only to the target or the dead-letter topic.
+ */
+import { SCHEDULE_STORES, scheduleTopicOf } from '@millrace/base'
+import type { Warnings } from '@millrace/client'
+import { deadLetterTopic, describeError, failureHeaders } from '@millrace/handlers'
+import type { Failure } from '@millrace/handlers'
+import { decodeCall, DUE_HEADER, encodeCall, ID_HEADER } from '@millrace/producer-client/scheduling'
+import type { CallFields, ScheduledRecord } from '@millrace/producer-client/scheduling'
+import type { StateTable } from '../core/state-table.ts'
+import { SCHEDULER_SHAPE } from '../core/stored-shape.ts'
+import type { Envelope } from '../steps/envelope.ts'
+import { Step } from '../steps/step.ts'
+import type { StepContext, StoreSpec } from '../steps/step.ts'
+import { toRecordBytes, toText } from '../steps/stored-form.ts'
+import { applyCall, fire, summarizeCall } from './schedule-rules.ts'
+import type { Pending, Sent } from './schedule-rules.ts'
+import { formatEntry, formatMessage, parseEntry, parseMessage } from './stored-entries.ts'
+
+/** A record for the target, with what its dead letter would need. */
+export interface Delivery extends ScheduledRecord {
+  readonly source: { readonly id: string; readonly dueMs: number; readonly offset: number }
+}
+
+export interface FailedCall extends CallFields {
+  readonly key: string | Buffer
+  readonly failure: Failure
+}
+
+type Tables = readonly [timers: StateTable, messages: StateTable, sent: StateTable]
+
+export class SchedulerStep extends Step {
+  override readonly stores: readonly StoreSpec[] = [
+    { name: SCHEDULE_STORES.timers, shape: SCHEDULER_SHAPE, isDueByClock: true },
+    { name: SCHEDULE_STORES.messages, shape: SCHEDULER_SHAPE, isDueByClock: true },
+    { name: SCHEDULE_STORES.sent, shape: SCHEDULER_SHAPE, isDueByClock: true },
+  ]
+  readonly #target: string
+  readonly #warnings: Warnings
+
+  constructor(target: string, warnings: Warnings) {
+    super()
+    this.#target = target
+    this.#warnings = warnings
+  }
+
+  override keyOf(entryKey: string): string {
+    return entryKey
+  }
+
+  onRecord(context: StepContext, { message, stateKey }: Envelope): void {
+    const { draft } = context
+    const [timers, messages, sent] = context.task.tables as Tables
+    const call = decodeCall({ ...message.raw, headers: message.headers })
+    const id = stateKey!
+    const before = {
+      pending: parseEntry<Pending>(draft.get(timers, id)),
+      sent: parseEntry<Sent>(draft.get(sent, id)),
+    }
+    const after = applyCall(before, summarizeCall(call, message.offset, message.timestamp))
+    if (after === 'duplicate')
+      return this.#warn(
+        'duplicate',
+        id,
+        'was sent already, so a repeated call is ignored. To send the same message again, pass deduplicateMs: 0',
+      )
+    this.#setTimer(context, id, after.pending)
+    if (after.pending !== null && call !== 'cancel')
+      draft.set(messages, id, formatMessage(call.record), Infinity)
+    if (after.sent === null) draft.delete(sent, id)
+    else if (after.sent !== before.sent) draft.set(sent, id, formatEntry(after.sent), after.sent.dueMs)
+  }
+
+  override onDue(context: StepContext, id: string, tableIndex: number): void {
+    const { draft, task } = context
+    const [timers, messages, sent] = task.tables as Tables
+    const entry = draft.get(task.tables[tableIndex]!, id)
+    // A call that was queued before this job may have changed the entry.
+    if (entry.dueMs > task.wallMs) return
+    if (task.tables[tableIndex] !== timers) return draft.delete(sent, id)
+    const pending = parseEntry<Pending>(entry)!
+    const firing = fire(pending, task.wallMs, task.outageEndMs)
+    if (firing.sendMs !== null) {
+      const stored = draft.get(messages, id).value!
+      const message = parseMessage(stored)
+      const own = [
+        { key: ID_HEADER, value: toRecordBytes(id) },
+        { key: DUE_HEADER, value: String(firing.sendMs) },
+      ]
+      const source = { id, dueMs: firing.sendMs, offset: pending.offset }
+      const delivery: Delivery = { ...message, headers: [...message.headers, ...own], source }
+      context.write(this.#target, delivery, stored.length)
+    }
+    if (firing.hasSkipped)
+      this.#warn(
+        'missed',
+        id,
+        `has missed occurrences since ${new Date(pending.dueMs).toJSON()}, which are not all sent`,
+      )
+    this.#setTimer(context, id, firing.pending)
+    if (firing.sent !== null) draft.set(sent, id, formatEntry(firing.sent), firing.sent.dueMs)
+  }
+
+  /** Moves a schedule that this runtime can't evaluate to the dead letters, from where a redrive registers it again. */
+  override onFailed(context: StepContext, id: string, error: unknown): void {
+    const { draft, task } = context
+    const [timers, messages] = task.tables as Tables
+    const { dueMs, offset, repeats } = parseEntry<Pending>(draft.get(timers, id))!
+    const stored = draft.get(messages, id).value!
+    const { value, headers } = encodeCall(repeats ?? { at: dueMs }, parseMessage(stored))
+    const failure = this.#describeFailure(task.partition, offset, error)
+    const topic = deadLetterTopic(failure.group)
+    const record = { key: toRecordBytes(id), value, headers: [...headers, ...failureHeaders(failure)] }
+    context.write(topic, record, stored.length)
+    this.#setTimer(context, id, null)
+    this.#warn('failed', id, `is a dead letter in ${topic}: ${failure.message}`)
+  }
+
+  /**
+   * The call that would send a rejected message again. Its id includes the due time, so that a redrive can't replace a cron
+   * schedule or a later message.
+   */
+  toFailedCall(delivery: Delivery, partition: number, error: unknown): FailedCall {
+    const { id, dueMs, offset } = delivery.source
+    const suffix = `@${dueMs}`
+    return {
+      ...encodeCall({ at: dueMs }, delivery),
+      key: toRecordBytes(id.endsWith(suffix) ? id : id + suffix),
+      failure: this.#describeFailure(partition, offset, error),
+    }
+  }
+
+  #setTimer({ draft, task }: StepContext, id: string, pending: Pending | null): void {
+    const [timers, messages] = task.tables as Tables
+    if (pending !== null) return draft.set(timers, id, formatEntry(pending), pending.dueMs)
+    draft.delete(timers, id)
+    draft.delete(messages, id)
+  }
+
+  #describeFailure(partition: number, offset: number, error: unknown): Failure {
+    const group = scheduleTopicOf(this.#target)
+    const origin = { topic: group, partition, offset }
+    return { ...describeError(error), origin, group, timestamp: null, deliveryCount: 1, delayCount: 0 }
+  }
+
+  #warn(cause: string, id: string, what: string): void {
+    const text = `the scheduled message ${JSON.stringify(toText(id))} for topic ${this.#target} ${what}. Only the first such message is logged`
+    this.#warnings.warn(`schedule:${cause}:${this.#target}`, text)
+  }
+}

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest'
+import { applyCall, CATCH_UP_MAX, fire } from '../../src/schedule/schedule-rules.ts'
+
+const MINUTE = 60_000
+const NINE = Date.parse('2027-01-04T09:00Z')
+const NONE = { pending: null, sent: null }
+
+const register = (state, cron, storedMs, missed = 'latest') =>
+  applyCall(state, { offset: 0, storedMs, timing: { cron, timeZone: 'UTC', missed } })
+
+it('sends a bounded number of occurrences after years, and ends with the latest', () => {
+  const nowMs = NINE + 5e6 * MINUTE
+  const sent = []
+  for (let { pending } = register(NONE, '* * * * *', NINE - 1, 'all'); pending.dueMs <= nowMs;) {
+    const firing = fire(pending, nowMs, nowMs)
+    sent.push(firing.sendMs)
+    pending = firing.pending
+  }
+  expect([sent.length, sent[0], sent.at(-1)]).toEqual([CATCH_UP_MAX + 1, NINE, nowMs])
+})
+
+it('a changed expression keeps an unsent occurrence only if it matches that too', () => {
+  const overdue = register(NONE, '0 9 * * *', NINE - 1)
+  expect(register(overdue, '0 9 * * MON', NINE + MINUTE).pending.dueMs).toBe(NINE)
+  expect(register(overdue, '0 10 * * *', NINE + MINUTE).pending.dueMs).toBe(NINE + 60 * MINUTE)
+})
+
+it('a slow clock repeats no occurrence when a schedule is changed, or cancelled and registered again', () => {
+  const { pending } = fire(register(NONE, '0 9 * * *', NINE - 1).pending, NINE, -Infinity)
+  const cancelled = applyCall({ pending, sent: null }, { offset: 1, storedMs: NINE - 900, timing: null })
+  for (const state of [{ pending, sent: null }, cancelled])
+    expect(register(state, '0 9 * * MON-FRI', NINE - 800).pending.dueMs).toBe(NINE + 1440 * MINUTE)
+})
+
+it('a schedule ends with the last year that it names', () => {
+  const { pending } = register(NONE, '0 0 9 4 1 * 2027', NINE - 1)
+  expect(fire(pending, NINE, -Infinity)).toMatchObject({ sendMs: NINE, pending: null })
+})
