@@ -12,6 +12,7 @@ const INTER_NODE_APIS = [
   'BrokerHeartbeat',
   'BrokerRegistration',
   'CutBackup',
+  'DescribeSharePartitions',
   'EndQuorumEpoch',
   'Envelope',
   'FetchSnapshot',

@@ -69,6 +69,17 @@ export function fetchPartitionsMax(heapBytes: number): { readonly waiting: numbe
   }
 }
 
+/** The memory for share sessions, and for the share-partitions of the partitions that the shard leads. */
+export function shareBytesMax(heapBytes: number): {
+  readonly sessions: number
+  readonly sharePartitions: number
+} {
+  return {
+    sessions: clamp(heapBytes * 0.04, 0, 256 * 2 ** 20),
+    sharePartitions: clamp(heapBytes * 0.06, 0, 512 * 2 ** 20),
+  }
+}
+
 /** The memory for indexes of aborted transactions. Their entries lie outside the heap. */
 export function txnIndexBytesMax(heapBytes: number): number {
   return Math.min(heapBytes * 0.1, 256 * 2 ** 20)

@@ -36,6 +36,7 @@ import { describeLogDirs } from './api/describe-log-dirs.ts'
 import { describeProducers } from './api/describe-producers.ts'
 import { describeQuorum } from './api/describe-quorum.ts'
 import { describeShareGroupOffsets } from './api/describe-share-group-offsets.ts'
+import { describeSharePartitions } from './api/describe-share-partitions.ts'
 import { describeTopicPartitions } from './api/describe-topic-partitions.ts'
 import { describeTransactions } from './api/describe-transactions.ts'
 import { describeUserScramCredentials } from './api/describe-user-scram-credentials.ts'
@@ -169,4 +170,5 @@ export const apis = {
   RestorePartitions: restorePartitions,
   ReadShareState: readShareState,
   WriteShareState: writeShareState,
+  DescribeSharePartitions: describeSharePartitions,
 } as const

@@ -175,6 +175,8 @@ describe('a listener', () => {
       'DescribeTopicPartitions',
       'ShareGroupHeartbeat',
       'ShareGroupDescribe',
+      'ShareFetch',
+      'ShareAcknowledge',
       'AddRaftVoter',
       'RemoveRaftVoter',
       'DescribeShareGroupOffsets',

@@ -11,6 +11,7 @@ export {
   extendBatchToOffset,
 } from './cleaned-batch.ts'
 export { codecImplementations, checkCompressionSupport } from './optional-codec.ts'
+export { IndexedBatch } from './indexed-batch.ts'
 export { isLegacyMessage, LEGACY_MESSAGE_BYTES_MIN, upconvertMessages } from './legacy-messages.ts'
 export * from './record-batch-builder.ts'
 export { batchSizeAt, LOG_OVERHEAD, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from './record-batch-view.ts'

@@ -22,6 +22,7 @@ import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import type { FetchSource } from '../fetch/fetch-source.ts'
 import type { PartitionWatches } from '../fetch/partition-watches.ts'
 import type { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
+import type { ShareCalls, ShareChannel, ShareLink } from '../share/share-link.ts'
 import { RpcChannel, nullIfPortClosed } from '../thread/rpc-channel.ts'
 import type { Port } from '../thread/port.ts'
 import type { BatchRing } from './batch-ring.ts'
@@ -41,7 +42,7 @@ interface Slice<N extends SlicedApi = SlicedApi> {
   readonly origin: SliceOrigin
 }
 
-interface PeerCalls extends ProduceCalls, OwnerCalls, ReaderCalls, FollowerCalls {
+interface PeerCalls extends ProduceCalls, OwnerCalls, ReaderCalls, FollowerCalls, ShareCalls {
   answer(slice: Slice): ResponseInputOf<SlicedApi>
   /** Asks the called shard to free memory by disconnecting clients that don't read their fetch responses. */
   signalPressure(nothing: null): void
@@ -65,6 +66,7 @@ export interface ShardPeersOptions {
   readonly reads: Omit<FetchLenderOptions, 'timed'>
   readonly watches: PartitionWatches
   readonly coordinators: ShardCoordinators
+  readonly shareGroups: { link(shard: number, channel: () => ShareChannel): ShareLink }
   readonly replicaServing: ReplicaServing
   /** Runs a request forwarded by another shard, and charges the time to the client's quota. */
   readonly timed: <Result>(requester: RequestContext['requester'], work: () => Result) => Result
@@ -95,6 +97,7 @@ export class ShardPeers implements CoordinatorPeers {
     const source = new RemoteSource(disk, watches.onChange, notify)
     const produceLink = this.#newProduceLink(() => channel)
     const followerLink = new FollowerLink(replicaServing, () => channel)
+    const shareLink = this.#options.shareGroups.link(shard, () => channel)
     const channel: RpcChannel<PeerCalls, PeerCalls> = new RpcChannel<PeerCalls, PeerCalls>(
       port,
       timers,
@@ -103,6 +106,7 @@ export class ShardPeers implements CoordinatorPeers {
         ...followerLink.calls,
         ...lender.calls,
         ...source.calls,
+        ...shareLink.calls,
         answer: (slice) => this.#handleSlice(slice),
         signalPressure: () => this.#options.onPressure(),
         ping: () => {},
@@ -119,6 +123,7 @@ export class ShardPeers implements CoordinatorPeers {
         watches.onShardLost(shard)
         source.close()
         coordinators.onShardLost(shard)
+        shareLink.close()
       },
     )
     this.#peers.set(shard, channel)
@@ -126,6 +131,7 @@ export class ShardPeers implements CoordinatorPeers {
     this.#followerLinks.set(shard, followerLink)
     this.#fetchSources.set(shard, source)
     lender.open()
+    shareLink.open()
   }
 
   /** @returns undefined while that shard is down */

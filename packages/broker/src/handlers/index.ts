@@ -23,6 +23,11 @@ import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { hasByteFields, copyByteFields } from '../forwarding/byte-fields.ts'
 import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
+import {
+  describeSharePartitionsHandler,
+  type ShareLagDependencies,
+  withShareLag,
+} from '../share/share-lag.ts'
 import { alterReplicaLogDirsHandler } from './alter-replica-log-dirs.ts'
 import { apiVersionsHandler } from './api-versions.ts'
 import { withGroupOperations } from './authorized-operations.ts'
@@ -58,10 +63,12 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof describeLogDirsHandler>[0] &
   Parameters<typeof schemaRegistryHandler>[0] &
   Parameters<typeof scrubHandler>[0] &
+  Parameters<typeof describeSharePartitionsHandler>[0] &
   Parameters<typeof listOffsetsHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
     /** The whole configuration, so that a handler can read any key. */
     readonly config: ShardConfig
+    readonly shareHandlers: HandlersOf<'ShareFetch' | 'ShareAcknowledge', RequestContext>
     readonly backupHandlers: HandlersOf<
       'Backup' | 'CutBackup' | 'RestoreTopic' | 'RestorePartitions',
       RequestContext
@@ -100,6 +107,8 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     SchemaRegistry: schemaRegistryHandler(dependencies),
     Scrub: scrubHandler(dependencies),
     ...dependencies.backupHandlers,
+    ...dependencies.shareHandlers,
+    DescribeSharePartitions: describeSharePartitionsHandler(dependencies),
     DescribeLogDirs: describeLogDirsHandler(dependencies),
     DescribeTopicPartitions: closeIfMetadataStale(dependencies, describeTopicPartitionsHandler(dependencies)),
   }
@@ -113,12 +122,21 @@ interface RoutingDependencies {
   readonly controller: ControllerChannel<ForwardedApi>
   readonly permissions: Permissions
   readonly allowsTopicDeletion: boolean
+  readonly shareLag: ShareLagDependencies
 }
 
 /** Creates the handlers for all client requests, whether this shard, another shard or the controller serves them. */
 export function brokerHandlers(
   local: LocalHandlers,
-  { shards, coordinators, deadlines, controller, permissions, allowsTopicDeletion }: RoutingDependencies,
+  {
+    shards,
+    coordinators,
+    deadlines,
+    controller,
+    permissions,
+    allowsTopicDeletion,
+    shareLag,
+  }: RoutingDependencies,
 ): Handlers<RequestContext> {
   const forwardToController =
     <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
@@ -143,6 +161,7 @@ export function brokerHandlers(
           createErrorResponse('DeleteTopics', request, deletionDisabledError(requester.apiVersion)),
     DescribeGroups: withGroupOperations(routed.DescribeGroups, permissions),
     ConsumerGroupDescribe: withGroupOperations(routed.ConsumerGroupDescribe, permissions),
+    DescribeShareGroupOffsets: withShareLag(routed.DescribeShareGroupOffsets, shareLag),
     ShareGroupDescribe: withGroupOperations(routed.ShareGroupDescribe, permissions),
     ListGroups: (request, context) => routed.ListGroups(normalizeListFilters(request), context),
   }

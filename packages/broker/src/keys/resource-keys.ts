@@ -36,6 +36,12 @@ export const resourceArea = configArea(
       max: INT_MAX,
       text: 'The maximum number of fetch sessions that a shard keeps for consumers. Its heap limits them too. With 0, every fetch lists and reads all its partitions.',
     }),
+    'group.share.max.share.sessions': intKey({
+      default: 2000,
+      min: 1,
+      max: INT_MAX,
+      text: "The maximum number of share sessions on a broker. Each member of a share group has one on every broker that it fetches from. The shards' heaps limit them too.",
+    }),
     'log.flush.journal.bytes': intKey({
       default: 33_554_432,
       min: 0,
@@ -104,6 +110,7 @@ export const resourceArea = configArea(
     inlineValidationBytesMax: values['codec.inline.max.bytes'],
     bufferPoolBytesMax: values['buffer.pool.max.bytes'],
     fetchSessionsMax: values['max.incremental.fetch.session.cache.slots'],
+    shareSessionsMax: values['group.share.max.share.sessions'],
     /** A size of 0 disables the flush journal. */
     journal: {
       bytes: values['log.flush.journal.bytes'],

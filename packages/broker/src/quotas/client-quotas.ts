@@ -201,7 +201,7 @@ export class ClientQuotas {
     const { produce, fetch } = client.limits
     if (produce !== null && request.api === 'Produce')
       return this.#applyProduceQuota(rest, request, context, client, produce)
-    if (fetch !== null && request.api === 'Fetch')
+    if (fetch !== null && (request.api === 'Fetch' || request.api === 'ShareFetch'))
       return this.#applyFetchQuota(next, request, context, client, fetch)
     return dispatchThrottled(next, request, context, client.throttle)
   }
@@ -286,7 +286,7 @@ export class ClientQuotas {
 
   #applyFetchQuota(
     next: Dispatch,
-    request: Extract<DecodedRequest, { api: 'Fetch' }>,
+    request: Extract<DecodedRequest, { api: 'Fetch' | 'ShareFetch' }>,
     context: ConnectedContext,
     client: ClientQuotaState,
     limit: AppliedQuota,
@@ -302,7 +302,15 @@ export class ClientQuotas {
     const { waitMs } = client.fetchReservation
     if (waitMs > 0) {
       this.#mute(client, limit, Math.min(waitMs, SHORT_MUTE_MS_MAX))
-      return dispatchThrottled(() => ({ responses: [] }), request, context, throttle)
+      if (request.api === 'Fetch')
+        return dispatchThrottled(() => ({ responses: [] }), request, context, throttle)
+      // A ShareFetch acquires nothing, but its acknowledgements and its changes of the session must apply.
+      return dispatchThrottled(
+        next,
+        { ...request, body: { ...request.body, maxRecords: 0 } },
+        context,
+        throttle,
+      )
     }
     const chargeResponse = (response: HandlerResponse): HandlerResponse => {
       const bytes = response === NO_RESPONSE ? 0 : recordBytes(response as ResponseInputOf<'Fetch'>)
@@ -320,8 +328,9 @@ export class ClientQuotas {
       this.#mute(client, fetch, Math.min(debtMs, SHORT_MUTE_MS_MAX))
       return withThrottleTime(response, throttle.leftMs)
     }
-    const fetchAndCharge: Dispatch = (smaller, within) => mapResponse(next(smaller, within), chargeResponse)
-    return dispatchThrottled(fetchAndCharge, { ...request, body: { ...asked, maxBytes } }, context, throttle)
+    const fetchAndCharge: Dispatch = (fetch, within) => mapResponse(next(fetch, within), chargeResponse)
+    const smaller = { ...request, body: { ...asked, maxBytes } } as DecodedRequest
+    return dispatchThrottled(fetchAndCharge, smaller, context, throttle)
   }
 
   #mute(client: ClientQuotaState, limit: AppliedQuota, durationMs: number): void {
@@ -437,7 +446,7 @@ function supportsClientThrottling({ api, version }: DecodedRequest): boolean {
   return version >= apiOf(api).clientThrottlesFrom
 }
 
-function recordBytes({ responses }: ResponseInputOf<'Fetch'>): number {
+function recordBytes({ responses = [] }: ResponseInputOf<'Fetch' | 'ShareFetch'>): number {
   let bytes = 0
   for (const { partitions } of responses) for (const { records } of partitions) bytes += records?.length ?? 0
   return bytes

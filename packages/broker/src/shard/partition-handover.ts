@@ -47,11 +47,23 @@ export class PartitionHandover {
       await pause(this.#context, SETTLE_POLL_MS)
   }
 
-  release(ids: readonly PartitionId[], target: number): Promise<ReleasedPartition[]> {
+  async release(ids: readonly PartitionId[], target: number): Promise<ReleasedPartition[]> {
     const partitions = this.#find(ids, 'ready')
+    const shared = partitions.map((partition) => this.#requests.shareGroups.partitions.release(partition))
     const released = this.#storage.host.release(partitions, target)
     for (const partition of partitions) this.#requests.coordinators.onReleased(partition)
-    return released
+    return (await released).map((point) => {
+      const at = partitions.findIndex(
+        ({ topicId, index }) => topicId === point.topicId && index === point.partition,
+      )
+      return { ...point, sharePartitions: shared[at]! }
+    })
+  }
+
+  async adopt(released: readonly ReleasedPartition[]): Promise<void> {
+    await this.#storage.host.adopt(released)
+    for (const point of released)
+      this.#requests.shareGroups.partitions.adopt(point, point.sharePartitions ?? [])
   }
 
   #find(ids: readonly PartitionId[], readiness: MoveReadiness): Partition[] {
@@ -67,9 +79,14 @@ export class PartitionHandover {
   }
 
   #readinessOf(partition: Partition): MoveReadiness {
-    const both = [partition.moveReadiness, this.#requests.coordinators.moveReadiness(partition)]
-    if (both.includes('blocked')) return 'blocked'
-    return both.includes('busy') ? 'busy' : 'ready'
+    const { coordinators, shareGroups } = this.#requests
+    const all = [
+      partition.moveReadiness,
+      coordinators.moveReadiness(partition),
+      shareGroups.partitions.moveReadiness(partition),
+    ]
+    if (all.includes('blocked')) return 'blocked'
+    return all.includes('busy') ? 'busy' : 'ready'
   }
 }
 

@@ -33,6 +33,10 @@ export class RequestGate {
     this.#topics = topics
   }
 
+  get isHolding(): boolean {
+    return this.#hold !== null
+  }
+
   wrap(handlers: Handlers<RequestContext>): Handlers<RequestContext> {
     const gated = <N extends keyof typeof handlers>(
       api: N,

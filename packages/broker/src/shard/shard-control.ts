@@ -22,6 +22,7 @@ import type {
   SchemasReadResult,
   SubjectIds,
 } from '../registry/registry-calls.ts'
+import type { MovedSharePartition } from '../share/core/share-partition.ts'
 
 export interface PartitionId {
   readonly topicId: Uuid
@@ -55,7 +56,9 @@ export interface RecoveryCheckpoint extends TopicPartition {
 export interface PartitionCheckpoint extends TopicPartition, PartitionOffsets {}
 
 /** A partition whose log no shard has open, so that any shard can open it. */
-export interface ReleasedPartition extends RecoveryCheckpoint, PartitionId {}
+export interface ReleasedPartition extends RecoveryCheckpoint, PartitionId {
+  readonly sharePartitions?: readonly MovedSharePartition[]
+}
 
 /** A log that is due for compaction. */
 export interface DirtyLog extends TopicPartition {

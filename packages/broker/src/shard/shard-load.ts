@@ -9,7 +9,7 @@ import type { ShardStorage } from './shard-storage.ts'
 export function measureLoad(
   { env, config }: ShardContext,
   { host, producerBudget }: ShardStorage,
-  { coordinators, server }: ShardRequests,
+  { coordinators, server, shareGroups }: ShardRequests,
   wantsWork: boolean,
 ): ShardLoad {
   const work: PartitionWork[] | null = wantsWork ? [] : null
@@ -27,7 +27,7 @@ export function measureLoad(
   return {
     atMs: clock.monoMs(),
     cpuMs: clock.threadCpuMs?.() ?? 0,
-    memoryShare: Math.max(stateShare, connectionShare),
+    memoryShare: Math.max(stateShare, connectionShare, shareGroups.memoryShare),
     work,
   }
 }

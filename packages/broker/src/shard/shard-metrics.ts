@@ -10,6 +10,7 @@ import type { Partition, TopicTraffic } from '@millrace/partition'
 import { findLowestWatermark, parseCommitMetadata } from '@millrace/protocol'
 import type { LowestWatermark, PartitionWatermark, ThrottleReason } from '@millrace/protocol'
 import type { QuotaMetrics } from '../quotas/client-quotas.ts'
+import type { ShareMetrics } from '../share/share-notices.ts'
 import type { OpenTransaction } from '@millrace/storage'
 import { addPartitionStats, type GroupStateStats, emptyGroupStats } from './group-state-stats.ts'
 import type { TransactionMetrics } from './transaction-metrics.ts'
@@ -42,6 +43,7 @@ export interface ShardMetrics {
   readonly transactionCounts?: Readonly<Record<'timeouts' | 'droppedIds' | 'droppedProducers', number>>
   /** Estimated memory of idempotent producers, and the size at which new ones are rejected. */
   readonly producerState?: MemoryUse
+  readonly shareGroups?: ShareMetrics
   readonly unopenedReplicas?: number
   /** The thread's heap; missing if the shard has no thread of its own. */
   readonly heap?: MemoryUse

@@ -27,6 +27,7 @@ import { BrokerRequests } from '../transactions/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
 import { ShardBackups } from '../remote/shard-backups.ts'
+import { ShardShareGroups } from '../share/shard-share-groups.ts'
 import { RequestGate } from './request-gate.ts'
 import type { ShardListenOptions, ShardPorts } from './shard-control.ts'
 import type { ShardContext } from './shard-context.ts'
@@ -41,6 +42,7 @@ export class ShardRequests {
   readonly logins: SaslAuthenticator
   readonly clientQuotas: ClientQuotas
   readonly coordinators: ShardCoordinators
+  readonly shareGroups: ShardShareGroups
   readonly peers: ShardPeers
   readonly gate: RequestGate
   readonly brokerRequests: BrokerRequests
@@ -79,6 +81,7 @@ export class ShardRequests {
     const reads = this.#readDependencies()
     const watches = new PartitionWatches()
     this.#consumerFetches = this.#newConsumerFetches(reads, watches)
+    this.shareGroups = this.#newShareGroups()
     const local = this.#localHandlers()
     this.peers = new ShardPeers({
       timers: env.timers,
@@ -87,6 +90,7 @@ export class ShardRequests {
       reads,
       watches,
       coordinators: this.coordinators,
+      shareGroups: this.shareGroups,
       replicaServing,
       timed: (requester, work) => this.clientQuotas.runAndChargeTime(requester, work),
       ring: new BatchRing(config.bufferPoolBytesMax),
@@ -100,6 +104,7 @@ export class ShardRequests {
       controller: this.#newControllerChannel(),
       permissions,
       allowsTopicDeletion: config.allowsTopicDeletion,
+      shareLag: { brokers: this.brokerRequests, cluster, logger: env.log },
     })
     const handlers = config.scalesShards === true ? this.gate.wrap(routed) : routed
     this.logins = new SaslAuthenticator(env, { image: () => cluster.image, node: config.security })
@@ -161,6 +166,7 @@ export class ShardRequests {
     this.coordinators.close()
     metadataWaits.drain()
     this.#consumerFetches.drain()
+    this.shareGroups.drain()
     this.#unsentRecords.completeAllWaits()
     await closed
   }
@@ -207,6 +213,15 @@ export class ShardRequests {
     })
   }
 
+  #newShareGroups(): ShardShareGroups {
+    return new ShardShareGroups(this.#context, {
+      gate: this.gate,
+      brokers: this.brokerRequests,
+      unsentRecords: this.#unsentRecords,
+      whenCurrent: (shard) => this.peers.whenDelivered(shard),
+    })
+  }
+
   #localHandlers(): LocalHandlers {
     const { config, env, topics, pool, cluster, permissions, deadlines, metadataWaits, supervisor } =
       this.#context
@@ -224,6 +239,8 @@ export class ShardRequests {
       compactionOf: (partition) => this.#storage.cleaner.compactionState(partition),
       replicaServing: this.#replicaServing,
       peers: () => this.peers,
+      shareHandlers: this.shareGroups.handlers,
+      sharePartitions: this.shareGroups.partitions,
       backupHandlers: this.backups.handlers,
       verifier: this.#verifier,
       writeMarker: (partition, marker) =>

@@ -163,7 +163,10 @@ export class Shard implements ShardControl {
     this.#requests.clientQuotas.onQuotas(image.security.quotas)
     this.#requests.backups.restoreJobs.onTopicsDeleted(delta.topics.deleted.keys())
     const applied = this.#storage.host.apply(delta, image, placements)
-    if (!delta.topics.isEmpty) this.#requests.coordinators.onTopicsChanged()
+    if (!delta.topics.isEmpty) {
+      this.#requests.coordinators.onTopicsChanged()
+      this.#requests.shareGroups.partitions.onTopicsChanged()
+    }
     this.#replication.onThrottlesChanged()
     this.#storage.bucket.onImage()
     this.#requests.backups.onImage()
@@ -203,6 +206,7 @@ export class Shard implements ShardControl {
         ...this.#requests.coordinators.notices.counts,
         droppedProducers: this.#storage.producerBudget.droppedCount,
       },
+      shareGroups: this.#requests.shareGroups.metrics(),
       commits: await buildCommitTable(this.#requests.coordinators.storedGroups(), timers, clock.monoMs()),
       transactions: transactionMetrics(
         this.#requests.coordinators.storedTransactions(),
@@ -285,7 +289,7 @@ export class Shard implements ShardControl {
   }
 
   adoptPartitions(partitions: readonly ReleasedPartition[]): Promise<void> {
-    return this.#storage.host.adopt(partitions)
+    return this.#handover.adopt(partitions)
   }
 
   async resumeRequests(placements: readonly ShardPlacement[]): Promise<void> {
@@ -314,6 +318,7 @@ export class Shard implements ShardControl {
 
   async close(): Promise<ShardCloseResult> {
     this.#requests.logins.close()
+    this.#requests.shareGroups.partitions.close()
     this.#requests.peers.close()
     this.#logReporter.close()
     this.#replication.stopOutgoingRequests()

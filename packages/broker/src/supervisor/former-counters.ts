@@ -51,6 +51,12 @@ export function addCounters(metrics: ShardMetrics, former: ShardMetrics, image: 
   return {
     ...metrics,
     ...sum({ sentBytes, refusals, flushTimes, transactionCounts } as ShardMetrics, former),
+    ...(metrics.shareGroups && {
+      shareGroups: {
+        ...metrics.shareGroups,
+        counts: sum(metrics.shareGroups.counts, former.shareGroups?.counts)!,
+      },
+    }),
     logins: sumByKey([...logins, ...(former.logins ?? [])], ([listener]) => listener),
     requests: sumByKey([...requests, ...former.requests], ({ api }) => api),
     quotas: { mutedConnections: quotas?.mutedConnections ?? 0, rules },

@@ -23,6 +23,7 @@ type InterBrokerApi =
   | 'OffsetCommit'
   | 'ReadShareState'
   | 'WriteShareState'
+  | 'DescribeSharePartitions'
 
 export interface BrokerRequestsOptions {
   readonly nodeId: NodeId

@@ -7,11 +7,12 @@ import { acknowledgementBatches, currentLeader, nodeEndpoints } from './share-fi
 export const shareAcknowledge = defineApi({
   key: 79,
   name: 'ShareAcknowledge',
-  servedBy: {},
+  servedBy: { broker: 'any-shard' },
   versions: '1-2',
   flexible: '0+',
   served: '1-2',
   isFrequent: true,
+  entries: { max: 150_000 },
   request: {
     groupId: string({ nullable: '0+', default: null }),
     memberId: string({ nullable: '0+' }),
@@ -46,6 +47,7 @@ export const shareAcknowledge = defineApi({
     ),
     nodeEndpoints,
   },
+  // The handler authorizes the topics, because the request must advance its session even if they are denied.
   resources: ({ groupId }) => groupActions('Read', [groupId ?? '']),
   refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
 })

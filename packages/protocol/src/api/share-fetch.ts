@@ -1,4 +1,5 @@
 /** ShareFetch: a member of a share group acknowledges records and acquires more, within its share session (KIP-932). */
+import { ErrorCode } from '../error-code.ts'
 import { defineApi } from '../schema/define-api.ts'
 import {
   array,
@@ -12,17 +13,18 @@ import {
   struct,
   uuid,
 } from '../schema/field.ts'
-import { groupActions } from '../schema/resource.ts'
+import { groupActions, topicAction } from '../schema/resource.ts'
 import { acknowledgementBatches, currentLeader, nodeEndpoints } from './share-fields.ts'
 
 export const shareFetch = defineApi({
   key: 78,
   name: 'ShareFetch',
-  servedBy: {},
+  servedBy: { broker: 'any-shard' },
   versions: '1-2',
   flexible: '0+',
   served: '1-2',
   isFrequent: true,
+  entries: { max: 150_000 },
   request: {
     groupId: string({ nullable: '0+', default: null }),
     memberId: string({ nullable: '0+' }),
@@ -83,6 +85,24 @@ export const shareFetch = defineApi({
     /** The group's `share.delivery.count.limit`; −1 if the broker doesn't say. Not part of Kafka's schema. */
     deliveryCountLimit: int16({ tag: 10_000, default: -1, ignorable: true }),
   },
+  // The handler authorizes the topics, because the session has more of them than the request names.
   resources: ({ groupId }) => groupActions('Read', [groupId ?? '']),
+  permissions: {
+    // Authorize again before responding, because a permission may have been revoked while the request waited.
+    visible: (response, permit, { groupId }) => {
+      if (!groupActions('Read', [groupId ?? '']).every((action) => permit.allows(action)))
+        return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }
+      const responses = (response.responses ?? []).map((topic) => {
+        if (permit.allows(topicAction('Read', topic))) return topic
+        const errorCode = permit.errorFor(topicAction('Read', topic))
+        const denied = { errorCode, records: new Uint8Array(0), acquiredRecords: [] }
+        const partitions = topic.partitions.map((one) =>
+          one.acquiredRecords?.length ? { ...one, ...denied } : one,
+        )
+        return { ...topic, partitions }
+      })
+      return { ...response, responses }
+    },
+  },
   refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),
 })

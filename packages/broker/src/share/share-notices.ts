@@ -1,0 +1,111 @@
+/** Counts what happens to the records of a shard's share-partitions, and logs what an operator should know. */
+import { type Clock, type Logger, LogLimiter } from '@millrace/base'
+import { AcknowledgeType, ErrorCode } from '@millrace/protocol'
+import type { AcknowledgementRun } from './core/acknowledgements.ts'
+import { NO_MEMORY_MESSAGE } from './share-memory.ts'
+
+/** Numbers of records since the shard started. */
+export interface ShareCounts {
+  /** By `AcknowledgeType`. */
+  readonly acknowledged: number[]
+  lockTimeouts: number
+  /** Archived at the delivery limit. */
+  archived: number
+}
+
+export interface ShareMetrics {
+  readonly sessions: number
+  readonly sharePartitions: number
+  readonly acquiredRecords: number
+  readonly counts: ShareCounts
+}
+
+interface NamedSharePartition {
+  readonly groupId: string
+  readonly partition: { readonly topic: string; readonly index: number }
+}
+
+const LOG_INTERVAL_MS = 60_000
+const LINES_MAX = 10
+/** A share-partition that gets one of these errors from its coordinator may deliver nothing until somebody acts. */
+const STATE_PROBLEMS: ReadonlyMap<number, string> = new Map([
+  [
+    ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+    'the group coordinator has no memory for the state of a share-partition',
+  ],
+  [ErrorCode.INVALID_REQUEST, 'the group coordinator rejected the state of a share-partition'],
+  [
+    ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+    'this broker is not authorized to store the state of share-partitions',
+  ],
+])
+
+export class ShareNotices {
+  readonly counts: ShareCounts = {
+    acknowledged: Object.values(AcknowledgeType).map(() => 0),
+    lockTimeouts: 0,
+    archived: 0,
+  }
+  readonly #clock: Pick<Clock, 'monoMs'>
+  readonly #logger: Logger
+  readonly #lossLimiter = new LogLimiter(LOG_INTERVAL_MS, LINES_MAX)
+  readonly #problemLimiter = new LogLimiter(LOG_INTERVAL_MS, LINES_MAX)
+
+  constructor(clock: Pick<Clock, 'monoMs'>, logger: Logger) {
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  onAcknowledged(runs: readonly AcknowledgementRun[]): void {
+    for (const { type, firstOffset, endOffset } of runs)
+      this.counts.acknowledged[type]! += endOffset - firstOffset
+  }
+
+  onLocksExpired(records: number): void {
+    this.counts.lockTimeouts += records
+  }
+
+  onArchived(sharePartition: NamedSharePartition, records: number): void {
+    if (records === 0) return
+    this.counts.archived += records
+    const fields = logFieldsOf(sharePartition)
+    if (this.#lossLimiter.shouldLog(this.#clock.monoMs(), `${fields.topic} ${fields.group}`))
+      this.#logger.warn(
+        { ...fields, records },
+        'records have reached share.delivery.count.limit, and will not be delivered to this share group again',
+      )
+  }
+
+  /** The group's members can't notice this, unlike those of a consumer group. */
+  onDeleted(sharePartition: NamedSharePartition, records: number): void {
+    if (records === 0) return
+    const fields = logFieldsOf(sharePartition)
+    if (this.#lossLimiter.shouldLog(this.#clock.monoMs(), `deleted ${fields.topic} ${fields.group}`))
+      this.#logger.warn(
+        { ...fields, records },
+        'records were deleted from the log before this share group had finished them',
+      )
+  }
+
+  onStateResult(sharePartition: NamedSharePartition, errorCode: number): void {
+    const problem = STATE_PROBLEMS.get(errorCode)
+    if (problem !== undefined) this.#warn(sharePartition, problem)
+  }
+
+  onMemoryShort(sharePartition: NamedSharePartition): void {
+    this.#warn(sharePartition, NO_MEMORY_MESSAGE)
+  }
+
+  #warn(sharePartition: NamedSharePartition, problem: string): void {
+    if (this.#problemLimiter.shouldLog(this.#clock.monoMs(), problem))
+      this.#logger.warn(logFieldsOf(sharePartition), problem)
+  }
+}
+
+function logFieldsOf({ groupId, partition }: NamedSharePartition): {
+  group: string
+  topic: string
+  partition: number
+} {
+  return { group: groupId.slice(0, 200), topic: partition.topic, partition: partition.index }
+}
