@@ -80,3 +80,12 @@ it('a handler for another type, and options of another method, are refused', () 
   // @ts-expect-error a run commits by itself
   consumer.run(orders, () => {}, { commit: 'manual' })
 })
+
+it('a worker gets the types of its topic, and has no order', () => {
+  const run = consumer.work(orders, (message) => {
+    expectTypeOf(message).toEqualTypeOf<Message<number, Order>>()
+  })
+  expectTypeOf(run).toEqualTypeOf<Run>()
+  // @ts-expect-error A share group has no order.
+  consumer.work(orders, () => undefined, { order: 'key' })
+})

@@ -42,6 +42,16 @@ it.each([
   }),
 )
 
+it('a worker looks up the schemas of its jobs', () =>
+  withClients(async ({ sim, producer, consumer }) => {
+    await producer.sendMany(cards, [card, card])
+    const seen: unknown[] = []
+    const unseen = topic('cards', { value: new SchemaRegistry().avro(CARD) })
+    consumer.work(unseen, ({ value }) => seen.push(value), { concurrency: 2 })
+    await sim.waitFor(() => seen.length === 2)
+    expect(seen).toEqual([card.value, card.value])
+  }))
+
 it('a record is read after its schema and the references of that were soft-deleted', () =>
   withClients(async ({ sim, producer, api }) => {
     const value = registry.avro({ type: 'array', items: 'Card' }, { references: [CARD] })

@@ -18,26 +18,32 @@ function sendTraced(producer, count) {
   return producer.sendMany(orders, records)
 }
 
-it('handlers that run at once are each inside their own span, before and after they wait', () =>
-  inSimulation(async ({ sim, consumer, producer }) => {
-    await sendTraced(producer, 3)
-    const active = []
-    const handler = async ({ offset }) => {
-      const before = activeSpanId()
-      await sim.sleep(10 + offset)
-      active.push([before, activeSpanId(), api.trace.getActiveSpan().isRecording()])
-    }
-    const run = consumer({ tracing: api }).run(orders, handler, { concurrency: 3, order: 'none' })
-    await sim.waitFor(() => run.status().handled === 3)
-    expect(active).toEqual(spanIds().map((id) => [id, id, true]))
-    expect(exporter.getFinishedSpans()).toMatchObject(
-      range(3).map((offset) => ({
-        name: 'process orders',
-        parentSpanContext: senderOf(offset),
-        attributes: { 'messaging.kafka.offset': offset, 'messaging.consumer.group.name': 'billing' },
-      })),
-    )
-  }))
+it.each(['run', 'work'])(
+  'handlers of %s that run at once are each inside their own span, before and after they wait',
+  (method) =>
+    inSimulation(async ({ sim, consumer, producer }) => {
+      await sendTraced(producer, 3)
+      const active = []
+      const handler = async ({ offset }) => {
+        const before = activeSpanId()
+        await sim.sleep(10 + offset)
+        active.push([before, activeSpanId(), api.trace.getActiveSpan().isRecording()])
+      }
+      const run = consumer({ tracing: api })[method](orders, handler, {
+        concurrency: 3,
+        ...(method === 'run' && { order: 'none' }),
+      })
+      await sim.waitFor(() => run.status().handled === 3)
+      expect(active).toEqual(spanIds().map((id) => [id, id, true]))
+      expect(exporter.getFinishedSpans()).toMatchObject(
+        range(3).map((offset) => ({
+          name: 'process orders',
+          parentSpanContext: senderOf(offset),
+          attributes: { 'messaging.kafka.offset': offset, 'messaging.consumer.group.name': 'billing' },
+        })),
+      )
+    }),
+)
 
 it("each attempt has a span in its sender's trace, also after a retry topic and a redrive", () =>
   inSimulation(async ({ sim, consumer, producer, letters }) => {

@@ -1,0 +1,70 @@
+import { Admin } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { startCluster } from '../../../testkit/src/index.ts'
+import { inSimulation, orders } from '../run/run-rig.ts'
+
+const CONFIGS = { 'share.auto.offset.reset': 'earliest', 'share.isolation.level': 'read_committed' }
+
+it('without share groups, work fails at once with the remedy, and creates no topic', () =>
+  inSimulation(
+    async ({ consumer, admin }) => {
+      const startedMs = Date.now()
+      await expect(consumer().work(orders, () => undefined).ready).rejects.toThrow('millrace feature upgrade')
+      expect(Date.now() - startedMs).toBeLessThan(2000)
+      expect((await admin.listTopics()).map(({ name }) => name)).not.toContain('dlq.billing')
+    },
+    { config: { 'feature.level.hold': 3 } },
+  ))
+
+it("work keeps a group's own configs, and warns if they differ from its options", () =>
+  inSimulation(async ({ consumer, admin, warnings }) => {
+    const group = { type: 'group', name: 'billing' }
+    await admin.alterConfigs([{ ...group, set: { 'share.auto.offset.reset': 'latest' } }])
+    await consumer().work(orders, () => undefined).ready
+    const [{ configs }] = await admin.describeConfigs([group], { names: Object.keys(CONFIGS) })
+    expect(configs.map(({ value }) => value)).toEqual(['latest', 'read_committed'])
+    expect(warnings).toEqual([expect.stringContaining('overrides the option from')])
+  }))
+
+describe('under ACLs', () => {
+  const log = { debug() {}, info() {}, error() {}, warn() {} }
+  let cluster
+
+  beforeAll(async () => {
+    cluster = await startCluster({ secure: true })
+    await cluster.createTopic('orders')
+    await using producer = new Producer(cluster.admin)
+    await producer.send('orders', { value: 'job' })
+  })
+  afterAll(() => cluster.close())
+
+  const workerOf = async (group, rights) =>
+    new Consumer({
+      ...(await cluster.addUser(group, { consume: ['orders'], groups: [group], ...rights })),
+      group,
+      log,
+    })
+
+  it('the presets let a worker retry, dead-letter and redrive', async () => {
+    await using consumer = await workerOf('billing', { worker: true })
+    const run = consumer.work('orders', () => expect.unreachable(), { retry: { attempts: 1, delaysMs: [1] } })
+    await expect.poll(() => run.status().deadLettered).toBe(1)
+    await consumer.redrive()
+    await expect.poll(() => run.status().deadLettered).toBe(2)
+  })
+
+  it('a worker that may not set its configs fails instead of skipping records, unless they are set', async () => {
+    const acls = [
+      { resourceType: 'group', resourceName: 'audit', operation: 'describe-configs' },
+      { resourceType: 'group', resourceName: 'audit.retry', operation: 'read' },
+    ]
+    await using consumer = await workerOf('audit', { acls })
+    await expect(consumer.work('orders', () => undefined).ready).rejects.toThrow('--consumer --worker')
+    await using admin = new Admin(cluster.admin)
+    await admin.alterConfigs([{ type: 'group', name: 'audit', set: CONFIGS }])
+    const run = consumer.work('orders', () => undefined)
+    await expect.poll(() => run.status().handled).toBe(1)
+  })
+})
