@@ -6,6 +6,8 @@
  *
  * Without a committed offset, the lag is unknown. The group's retry topics are the exception, because `consumer.run` then reads
  * them from the beginning.
+ *
+ * A share group's start offset takes the place of the committed offset, and the records that it has finished don't count.
  */
 
 /** The result of a ListOffsets query with `read_committed`. */
@@ -40,6 +42,21 @@ export function partitionLag(
   return { lag, delayed: unread - lag }
 }
 
+/**
+ * The broker's figure counts transaction markers and aborted records until a fetch passes them, and `unread` counts finished
+ * records. So the lower one is the closer.
+ * @param reported the lag from DescribeShareGroupOffsets
+ * @param unread the `partitionLag` of the start offset
+ */
+export function sharePartitionLag(reported: number | null, unread: number | null): number | null {
+  return reported === null ? null : Math.min(reported, unread ?? reported)
+}
+
+/** The consumer group that reads the retry topics of a share group. */
+export function retryGroupOf(shareGroup: string): string {
+  return `${shareGroup}.retry`
+}
+
 /** A record in a retry topic with this timestamp or a later one is still waiting for its retry delay at time `wallMs`. */
 export function notDueTimestamp(wallMs: number, delayMs: number): number {
   return Math.max(0, wallMs - delayMs + 1)
@@ -51,10 +68,12 @@ export function parseRetryTopic(topic: string): { group: string; delayMs: number
   return group === undefined ? null : { group, delayMs: Number(delay) }
 }
 
-/** Null unless the topic is one of this group's retry topics. */
+/** Null unless the topic is one of this group's retry topics, or of the share group whose retries it reads. */
 export function retryDelayMs(group: string, topic: string): number | null {
   const retry = parseRetryTopic(topic)
-  return retry?.group === group ? retry.delayMs : null
+  return retry !== null && (retry.group === group || retryGroupOf(retry.group) === group)
+    ? retry.delayMs
+    : null
 }
 
 /** Updates a partition's stall with a new sample. An unknown lag (null) neither starts nor ends a stall. */

@@ -6,6 +6,7 @@ import { lowestWatermarkOf, stateTotals, type StateTotals } from '@millrace/clie
 import { type LowestWatermark, parseCommitMetadata, type ThrottleReason } from '@millrace/protocol'
 import { fetchOffsetRanges, type PartitionQuery } from '../partition-ranges.ts'
 import { partitionLag, retryDelayMs } from '../lag.ts'
+import { fetchSharePartitions } from './share-partitions.ts'
 
 export type MemberIdentity = Pick<
   GroupMemberDescription,
@@ -28,10 +29,13 @@ interface PartitionProgress extends TopicPartition {
   /** Whether an open transaction has a pending offset commit here. A newly assigned member waits for its outcome. */
   readonly isPending: boolean
   readonly isRetry: boolean
-  /** The member that owns the partition, or null if it is unassigned. */
+  /** The member that owns the partition, or null if it is unassigned. Always null in a share group. */
   readonly member: MemberIdentity | null
   /** The partition's owner in the target assignment, or null. Set only for groups of type `consumer` (KIP-848). */
   readonly target?: MemberIdentity | null
+  /** Only in a share group, as in `SharePartition`. */
+  readonly active?: number | null
+  readonly discarded?: number | null
 }
 
 export interface KeyedStateStats extends StateTotals {
@@ -65,8 +69,40 @@ export async function fetchGroupProgress(
   timeoutMs: number,
 ): Promise<GroupProgress> {
   const [described] = await admin.describeGroups([group])
-  const { type, members } = described!
-  const committed = await admin.listGroupOffsets(group)
+  return await (described!.type === 'share' ? fetchShareProgress : fetchConsumerProgress)(
+    admin,
+    described!,
+    timeoutMs,
+  )
+}
+
+async function fetchShareProgress(
+  admin: Admin,
+  described: GroupDescription,
+  timeoutMs: number,
+): Promise<GroupProgress> {
+  const { members } = described
+  const topics = new Set((await admin.listTopics()).map(({ name }) => name))
+  const found = await fetchSharePartitions(admin, described, topics, timeoutMs)
+  const unused = { delayed: 0, skipped: 0, held: 0, isPending: false, isRetry: false, member: null }
+  const partitions = found.map((each) => ({ ...each, ...unused }))
+  const summary = {
+    members: members.length,
+    memberList: members,
+    brakes: [],
+    keyedState: null,
+    watermark: null,
+  }
+  return { ...described, ...summary, partitions }
+}
+
+async function fetchConsumerProgress(
+  admin: Admin,
+  described: GroupDescription,
+  timeoutMs: number,
+): Promise<GroupProgress> {
+  const { group, type, members } = described
+  const committed = await admin.listGroupOffsets(group, { type })
   const owners = ownersByPartition(members, 'partitions')
   const targets = ownersByPartition(members, 'targetPartitions')
   const groupPartitions = new Map<string, TopicPartition>(
@@ -130,10 +166,10 @@ export async function fetchGroupProgress(
     eventTimeBehindMs: totals.eventTime === null ? null : Date.now() - totals.eventTime,
     lateTopic: topics.find((name) => name === changelogTopicOf(group, '_late')) ?? null,
   }
-  const lowest = lowestWatermarkOf(described!, committed)
+  const lowest = lowestWatermarkOf(described, committed)
   const watermark = lowest && { ...lowest, writerMembers: await countWriterMembers(admin, lowest) }
   const summary = { members: members.length, memberList: members, brakes, keyedState, watermark }
-  return { ...described!, ...summary, partitions }
+  return { ...described, ...summary, partitions }
 }
 
 async function countWriterMembers(admin: Admin, { writer }: LowestWatermark): Promise<number | null> {

@@ -100,7 +100,8 @@ async function collectGroupOffsets(
     },
   )
   const ofGroups = await collectRequestErrors([...offsets.keys()], limitMs, async (group, timeoutMs) =>
-    offsets.set(group, await admin.listGroupOffsets(group, { timeoutMs })),
+    // Share groups are left out, because a new leader moves their start offsets back by itself.
+    offsets.set(group, await admin.listGroupOffsets(group, { timeoutMs, type: 'consumer' })),
   )
   return ofBrokers.concat(ofGroups)
 }

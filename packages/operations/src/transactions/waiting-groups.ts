@@ -27,8 +27,8 @@ export async function findWaitingGroups(
   if (held.size === 0) return []
   const count = places.filter(({ topic }) => topic === GROUPS_TOPIC).length
   const found: WaitingGroup[] = []
-  for (const { group } of await admin.listGroups()) {
-    if (!held.has(coordinatorPartitionFor(group, count))) continue
+  for (const { group, type } of await admin.listGroups()) {
+    if (type === 'share' || !held.has(coordinatorPartitionFor(group, count))) continue
     const pending = await admin.findPendingOffsets(group, places).catch((error: unknown) => {
       // A user may be allowed to list a group, but not to describe it.
       if (error instanceof BrokerError && error.code === 'GROUP_AUTHORIZATION_FAILED') return []

@@ -39,7 +39,8 @@ export class WriterSearch {
     if (this.#intervalMs === INTERVAL_MS_MAX) this.#ordinaryGroups.clear()
     try {
       const listed = await topics.admin.listGroups({ signal, timeoutMs: TIMEOUT_MS })
-      const groups = listed.length > GROUPS_MAX ? [] : listed.map(({ group }) => group)
+      const groups =
+        listed.length > GROUPS_MAX ? [] : listed.flatMap(({ group, type }) => (type === 'share' ? [] : group))
       const mayWrite = await Promise.all(
         groups.map(async (group) => !this.#ordinaryGroups.has(group) && (await this.#examine(group))),
       )

@@ -226,7 +226,7 @@ export class ClusterView {
       const groups = await this.#admin.listGroups(SHORT_TIMEOUT)
       return `it does not exist${formatExistingNames(groups.map((each) => each.group))}`
     }
-    const { state, members, waitingFor } = description
+    const { type, state, members, waitingFor } = description
     const inside =
       members.length === 0
         ? 'it has no members'
@@ -237,7 +237,24 @@ export class ClusterView {
     const names = [...new Set(members.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))]
     if (names.length === 0) return `${inside}, and none has a partition: do the topics exist?`
     const topics = await this.#admin.describeTopics(names, SHORT_TIMEOUT)
-    return describeUnassigned(topics, members) ?? this.#describeIdleMember(group, topics, members)
+    const unassigned = describeUnassigned(topics, members)
+    if (unassigned !== null) return unassigned
+    return type === 'share'
+      ? await this.#describeUnstartedPartition(group, members)
+      : this.#describeIdleMember(group, topics, members)
+  }
+
+  /** A share group that starts at the log end misses the records that are sent before it has a start offset. */
+  async #describeUnstartedPartition(
+    group: string,
+    members: readonly GroupMemberDescription[],
+  ): Promise<string | null> {
+    const offsets = await this.#admin.listGroupOffsets(group, { ...SHORT_TIMEOUT, type: 'share' })
+    const started = new Set(offsets.map((each) => partitionName(each)))
+    const idle = members
+      .flatMap(({ partitions }) => partitions)
+      .find((each) => !started.has(partitionName(each)))
+    return idle === undefined ? null : `no member has begun to read ${partitionName(idle)}`
   }
 
   async #describeGroup(group: string): Promise<GroupDescription | null> {

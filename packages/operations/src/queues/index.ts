@@ -1,0 +1,2 @@
+export { fetchQueues } from './fetch-queues.ts'
+export { countUnattended, overdueMsOf, type QueueReport, type QueueRow, toQueueRows } from './queue-report.ts'
