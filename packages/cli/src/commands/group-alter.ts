@@ -18,6 +18,7 @@ export default defineCommand<Options>({
   examples: [
     'millrace group alter billing --set consumer.session.timeout.ms=60000',
     'millrace group alter billing --unset consumer.heartbeat.interval.ms',
+    'millrace group alter mailer --set share.record.lock.duration.ms=60000',
   ],
 
   configure(command) {

@@ -2,9 +2,12 @@ import { Option } from 'commander'
 import { formatCount, isPastEnd, plural, sumField } from '@millrace/base'
 import type { GroupProgress } from '@millrace/operations/groups'
 import type { DeadLetterBacklog } from '../dead-letters/dead-letter-count.ts'
+import type { Admin } from '@millrace/client'
+import type { Consumer } from '@millrace/consumer-client'
+import type { Output } from '../terminal/output.ts'
 import { defineCommand } from '../program/command.ts'
 import { formatConfigTable, describeGroupConfigs } from '../groups/group-configs.ts'
-import { formatMemberTable, formatPartitionTable } from '../groups/group-tables.ts'
+import { formatMemberTable, formatPartitionTable, formatSharePartitionTable } from '../groups/group-tables.ts'
 import { formatStateSummary, formatStoreTable, formatWatermarkSummary } from '../groups/state-text.ts'
 import { addConnectionOptions, type ConnectionOptions, integerParser } from '../options/options.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
@@ -49,7 +52,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [group = ''], options, output, signal }) {
-    const [{ clientOptions, withAdmin }, { fetchGroupProgress }, { countDeadLetters }, { Consumer }] =
+    const [{ clientOptions, withAdmin }, { fetchGroupProgress }, { countDeadLetters }, consumerClient] =
       await Promise.all([
         import('../connection/client-session.ts'),
         import('@millrace/operations/groups'),
@@ -61,12 +64,16 @@ export default defineCommand<Options>({
         const configs = await describeGroupConfigs(admin, group)
         return output.printResult({ group, configs }, () => formatConfigTable(configs))
       }
-      await using consumer = new Consumer(clientOptions(options))
+      await using consumer = new consumerClient.Consumer(clientOptions(options))
       const show = async (earlier: GroupProgress | null): Promise<GroupProgress> => {
         const [progress, deadLetters] = await Promise.all([
           fetchGroupProgress(admin, group, options.timeout),
           countDeadLetters(consumer, group, options.timeout),
         ])
+        if (progress.type === 'share') {
+          await printShareGroup({ admin, consumer }, { ...progress, deadLetters }, earlier, options, output)
+          return progress
+        }
         output.printResult({ ...progress, deadLetters }, () => {
           const rows = (options.members === true ? formatMemberTable : formatPartitionTable)(progress)
           const stores = progress.keyedState === null ? '' : formatStoreTable(progress.keyedState)
@@ -89,6 +96,38 @@ export default defineCommand<Options>({
     })
   },
 })
+
+async function printShareGroup(
+  clients: { readonly admin: Admin; readonly consumer: Consumer },
+  progress: GroupProgress & { readonly deadLetters: DeadLetterBacklog | null },
+  earlier: GroupProgress | null,
+  options: Options,
+  output: Output,
+): Promise<void> {
+  const [{ fetchQueues }, { formatQueues, warnOfQueues }] = await Promise.all([
+    import('@millrace/operations/queues'),
+    import('../groups/queue-text.ts'),
+  ])
+  const report = await fetchQueues(clients, {
+    groups: [progress],
+    omitOtherSchedules: true,
+    timeoutMs: options.timeout,
+  })
+  const { group, state, members } = progress
+  const lag = totalLagOf(progress)
+  const unfinished =
+    lag === null
+      ? ''
+      : `; ${plural(lag, 'message is', 'messages are')} unfinished${formatLagChange(lag, earlier)}`
+  const summary = `${escapeControls(group)} is a share group, ${formatGroupState(state)}, with ${plural(members, 'member')}${unfinished}`
+  const rows = (options.members === true ? formatMemberTable : formatSharePartitionTable)(progress)
+  output.printResult(
+    { ...progress, queue: report.queues[0] ?? null, schedules: report.schedules },
+    () =>
+      `${earlier === null ? '' : '\n'}${summary}\n${formatQueues(report)}${rows === null ? '' : `\n\n${rows}`}`,
+  )
+  warnOfQueues(report, output)
+}
 
 function formatDeadLetterCount(group: string, deadLetters: DeadLetterBacklog | null): string {
   if (deadLetters === null || deadLetters.waiting === 0) return ''
@@ -186,9 +225,13 @@ function formatLag(progress: GroupProgress, before: GroupProgress | null): strin
   const idle = describeTransactionBlocks(progress).length > 0 ? 'it waits for an open transaction' : caughtUp
   const done = hasMissedRecords(progress) ? 'its unread records were deleted' : idle
   const behind = lag === 0 ? done : `${plural(lag, 'record')} behind`
+  return behind + formatLagChange(lag, before)
+}
+
+function formatLagChange(lag: number, before: GroupProgress | null): string {
   const earlier = before === null ? null : totalLagOf(before)
-  if (earlier === null || earlier === lag) return behind
-  return `${behind} (${earlier < lag ? '+' : '−'}${formatCount(Math.abs(lag - earlier))})`
+  if (earlier === null || earlier === lag) return ''
+  return ` (${earlier < lag ? '+' : '−'}${formatCount(Math.abs(lag - earlier))})`
 }
 
 /** Whether records were deleted before the group had read them. */

@@ -1,3 +1,4 @@
+import { Option } from 'commander'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { parseTopicChoices } from '../groups/topic-choice.ts'
@@ -15,6 +16,7 @@ interface Options extends ConnectionOptions {
   readonly partition?: readonly number[]
   readonly to?: StartPosition
   readonly shiftBy?: number
+  readonly type?: 'consumer' | 'share'
   readonly execute?: true
 }
 
@@ -44,29 +46,42 @@ export default defineCommand<Options>({
         'move forward by this many records, or back if negative',
         integerParser(-(2 ** 53) + 1),
       )
+      .addOption(
+        new Option(
+          '--type <type>',
+          'type of the group, if it does not exist yet (default: consumer)',
+        ).choices(['consumer', 'share']),
+      )
       .option('--execute', 'change the offsets; without this option, only show the plan')
     addConnectionOptions(command)
   },
 
   async run({ args: [group = ''], options, output }) {
-    const { to, shiftBy, execute } = options
+    const { to, shiftBy, type, execute } = options
     const topics = parseTopicChoices(options.topic ?? [], options.partition)
     if ((to === undefined) === (shiftBy === undefined))
       throw usageError('the new position is missing or given twice', 'Give either --to or --shift-by.')
-    const [{ withAdmin }, { planReset }, { maybeWarnOfRewind }, { resetGroupOffsets }] = await Promise.all([
+    const [
+      { withAdmin },
+      { planReset },
+      { maybeWarnOfRedelivery, maybeWarnOfRewind },
+      { resetGroupOffsets },
+    ] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/reset-plan.ts'),
       import('../groups/store-warnings.ts'),
       import('@millrace/client/group-state'),
     ])
     const changes = await withAdmin(options, async (admin) => {
-      const plan = await planReset(admin, group, { topics, to, shiftBy })
+      const plan = await planReset(admin, group, { topics, to, shiftBy, type })
+      await maybeWarnOfRedelivery(admin, group, plan, output)
       await maybeWarnOfRewind(admin, group, plan, output)
       if (execute === true)
         await resetGroupOffsets(
           admin,
           group,
           plan.map(({ topic, partition, to: offset }) => ({ topic, partition, offset })),
+          type,
         )
       return plan
     })

@@ -1,3 +1,4 @@
+import { targetOfScheduleTopic } from '@millrace/base'
 import type { ResetPlan } from '@millrace/operations/groups'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
@@ -41,6 +42,11 @@ export default defineCommand<Options>({
       if (plan.topics.length > 0 && !hasCheckpoints(plan))
         output.warn(
           `group ${group} has no checkpoint topic. Unless an earlier reset was interrupted, these topics may only be named like its stores`,
+        )
+      const target = targetOfScheduleTopic(group)
+      if (target !== null)
+        output.warn(
+          `the reset deletes the scheduled messages of ${target}, for good. To remove only some, use \`millrace schedule cancel\``,
         )
       if (executed)
         await resetApplication(admin, plan, signal).catch((error: unknown) => {

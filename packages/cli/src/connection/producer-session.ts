@@ -13,6 +13,9 @@ export interface ProducerCommandOptions extends ConnectionOptions {
   readonly lingerMs: number
 }
 
+/** For commands that send a few records, and have no producer options. */
+export const DURABLE_SENDS = { acks: 'all', compression: 'none', lingerMs: 0 } as const
+
 const INTERRUPTED_CLOSE_MS = 2000
 /** The default request size. It is raised if a record plus the request's overhead needs more. */
 const REQUEST_BYTES = 2 ** 20

@@ -133,6 +133,6 @@ function formatOrigin({ failure: { origin } }: DeadLetter): string {
   return `${origin.topic}-${origin.partition} @ ${origin.offset}`
 }
 
-function truncateText(text: string, charactersMax: number): string {
+export function truncateText(text: string, charactersMax: number): string {
   return text.length > charactersMax ? `${text.slice(0, charactersMax - 1).toWellFormed()}…` : text
 }

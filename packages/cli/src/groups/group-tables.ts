@@ -38,6 +38,20 @@ export function formatPartitionTable({ partitions, memberList }: GroupProgress):
   return formatTable(columns, rows)
 }
 
+export function formatSharePartitionTable({ partitions }: GroupProgress): string | null {
+  if (partitions.length === 0) return null
+  const numbers = ['PARTITION', 'START', 'END', 'LAG', 'ACTIVE', 'DISCARDED']
+  return formatTable(
+    [{ title: 'TOPIC' }, ...numbers.map((title) => ({ title, align: 'right' }) as const)],
+    partitions.map(({ topic, partition, offset, endOffset, lag, active, discarded }) => [
+      topic,
+      partition,
+      offset ?? '-',
+      ...[endOffset, lag, active, discarded].map((count) => count ?? '?'),
+    ]),
+  )
+}
+
 export function formatMemberTable({ type, memberList }: GroupProgress): string | null {
   if (memberList.length === 0) return null
   const nameOf = createMemberNamer(memberList)

@@ -12,15 +12,17 @@ export interface ResetPlanOptions {
   readonly topics: readonly TopicChoice[]
   readonly to?: StartPosition | undefined
   readonly shiftBy?: number | undefined
+  /** The group's type, if it is known. */
+  readonly type?: string | undefined
 }
 
 /** @throws CliError */
 export async function planReset(
   admin: Admin,
   group: string,
-  { topics, to, shiftBy }: ResetPlanOptions,
+  { topics, to, shiftBy, type }: ResetPlanOptions,
 ): Promise<OffsetChange[]> {
-  const committed = await admin.listGroupOffsets(group)
+  const committed = await admin.listGroupOffsets(group, { type })
   const all = [...new Set(committed.map(({ topic }) => topic))].map((topic) => ({
     topic,
     partition: undefined,

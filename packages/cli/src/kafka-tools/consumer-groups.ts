@@ -1,7 +1,7 @@
 /** `kafka-consumer-groups`. */
 import { findCoordinator, formatEndpoint, MillraceError } from '@millrace/client'
 import { resetGroupOffsets } from '@millrace/client/group-state'
-import type { Admin, Cluster, GroupDescription } from '@millrace/client'
+import type { Admin, Cluster, GroupDescription, GroupListing } from '@millrace/client'
 import { fetchGroupProgress } from '@millrace/operations/groups'
 import { type ResetPlanOptions, planReset } from '../groups/reset-plan.ts'
 import { maybeWarnOfRewind, maybeWarnOfStores } from '../groups/store-warnings.ts'
@@ -33,7 +33,11 @@ export const consumerGroups: KafkaTool = {
       if (action === 'list') return await listGroups(admin, args)
       const groups = args.has('group')
         ? args.allValues('group')
-        : (await admin.listGroups()).map(({ group }) => group).toSorted()
+        : (await admin.listGroups())
+            .filter(isConsumerGroup)
+            .map(({ group }) => group)
+            .toSorted()
+      if (args.has('group')) for (const group of groups) await rejectShareGroup(admin, group)
       if (plan !== null) return await resetOffsets(admin, groups, plan, args.has('execute'), output)
       if (action === 'delete') {
         await maybeWarnOfStores(admin, groups, output)
@@ -76,6 +80,20 @@ async function listGroups(admin: Admin, args: ToolArguments): Promise<void> {
       rows,
     ),
   )
+}
+
+function isConsumerGroup({ type }: GroupListing): boolean {
+  return type !== 'share'
+}
+
+/** A script that was written for consumer groups must not reset or delete a queue. */
+async function rejectShareGroup(admin: Admin, group: string): Promise<void> {
+  if ((await findGroup(admin, group))?.type === 'share')
+    throw new CliError(
+      'GROUP_ID_NOT_FOUND',
+      `Group ${group} is not a consumer group.`,
+      'It is a share group. The `millrace group` commands work on those.',
+    )
 }
 
 async function findGroup(admin: Admin, group: string): Promise<GroupDescription | null> {

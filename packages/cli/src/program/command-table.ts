@@ -313,7 +313,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
   },
   {
     name: 'group',
-    summary: 'inspect consumer groups, reset their offsets, delete them',
+    summary: 'inspect consumer and share groups, reset their offsets, delete them',
     examples: ['millrace group describe billing', 'millrace group reset-offsets billing --to earliest'],
     commands: [
       { name: 'list', summary: 'list groups', load: () => import('../commands/group-list.ts') },
@@ -334,7 +334,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
       },
       {
         name: 'alter',
-        summary: 'change the configuration of a group that uses the consumer protocol',
+        summary: 'change the configuration of a share group, or of one that uses the consumer protocol',
         load: () => import('../commands/group-alter.ts'),
       },
       {
@@ -351,6 +351,40 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         name: 'delete',
         summary: 'delete groups with their committed offsets',
         load: () => import('../commands/group-delete.ts'),
+      },
+    ],
+  },
+  {
+    name: 'queue',
+    summary: 'count the waiting, active, scheduled and failed messages of queues',
+    examples: ['millrace queue list'],
+    commands: [
+      {
+        name: 'list',
+        summary: 'list share groups and scheduled topics, with their message counts',
+        load: () => import('../commands/queue-list.ts'),
+      },
+    ],
+  },
+  {
+    name: 'schedule',
+    summary: 'list, add and cancel scheduled messages',
+    examples: ['millrace schedule list mails', 'millrace schedule add mails --value hello --in 15m'],
+    commands: [
+      {
+        name: 'list',
+        summary: "list a topic's scheduled messages",
+        load: () => import('../commands/schedule-list.ts'),
+      },
+      {
+        name: 'add',
+        summary: 'schedule a message, or replace one',
+        load: () => import('../commands/schedule-add.ts'),
+      },
+      {
+        name: 'cancel',
+        summary: 'cancel scheduled messages',
+        load: () => import('../commands/schedule-cancel.ts'),
       },
     ],
   },

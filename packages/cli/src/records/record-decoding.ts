@@ -6,7 +6,7 @@ import type { RecordSchemaOptions } from '../options/registry-options.ts'
 import type { Output } from '../terminal/output.ts'
 import type { RawMessage } from './raw-message.ts'
 
-type RecordContent = Pick<RawMessage, 'key' | 'value' | 'headers'>
+type RecordContent = Pick<RawMessage, 'key' | 'value'> & { readonly headers: Readonly<RawMessage['headers']> }
 
 /** `key` or `value` is null if that part of the record has no schema. */
 export interface DecodedRecord {

@@ -1,0 +1,200 @@
+import { Admin } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { startEmbeddedServer } from '@millrace/server'
+import { afterAll, expect, test, vi } from 'vitest'
+import { Clients } from '../../../dashboard/src/clients.ts'
+import type { ClusterView, SubscriptionView } from '../../../dashboard/src/shared/cluster-view.ts'
+import { ClusterWatch } from '../../../dashboard/src/watch/cluster-watch.ts'
+import { callCli } from '../run-cli.ts'
+
+const HOUR_MS = 3_600_000
+
+const server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+const { bootstrap } = server
+const admin = new Admin({ bootstrap })
+const producer = new Producer({ bootstrap })
+afterAll(async () => {
+  for (const each of [producer, admin, server]) await each.close()
+})
+
+const cli = (...args: string[]) => callCli([...args, '--bootstrap', bootstrap])
+const json = async (...args: string[]) => JSON.parse((await cli(...args, '--output', 'json')).stdout)
+
+async function createTopic(name: string, values: string[], timestamp = Date.now()): Promise<void> {
+  await admin.createTopics([{ name, partitions: 1 }])
+  for (const value of values) await producer.send(name, { value, timestamp })
+}
+
+/** The samples whose labels include `label`, by metric name. */
+async function scrape(label: string): Promise<Record<string, number>> {
+  const lines = (await (await fetch(`http://${server.httpListener}/metrics`)).text()).split('\n')
+  const samples = lines.filter((line) => line.includes(label) && !line.startsWith('#'))
+  return Object.fromEntries(samples.map((line) => [line.split('{')[0], Number(line.split(' ').at(-1))]))
+}
+
+function watchDashboard() {
+  const clients = new Clients({ bootstrap })
+  const watch = new ClusterWatch(clients, { bootstrap: [], isReadOnly: false })
+  const readings = new Map<string, SubscriptionView>()
+  let cluster: ClusterView | null = null
+  watch.addViewer((update) => {
+    cluster = update.cluster
+    for (const reading of update.readings) readings.set(`${reading.group} ${reading.topic}`, reading)
+  })
+  return {
+    readings,
+    rows: () => cluster?.queues.rows ?? [],
+    problems: () => cluster?.problems.map(({ what }) => what.replace(/\p{Cf}/gu, '')) ?? [],
+    async [Symbol.asyncDispose]() {
+      await watch.close()
+      await clients.close()
+    },
+  }
+}
+
+test('the command line, the metrics and the dashboard agree on the messages of a queue', async () => {
+  const sentAt = Date.now() - 3 * HOUR_MS
+  await createTopic('mails', ['fatal', 'later', 'done', 'slow', 'next', 'last'], sentAt)
+  await producer.schedule('mails', { value: 'reminder' }, { delayMs: HOUR_MS })
+  const release = Promise.withResolvers<void>()
+  await using consumer = new Consumer({ bootstrap, group: 'mailer', clientId: 'worker' })
+  await using _work = consumer.work(
+    'mails',
+    async ({ value }) => {
+      if (['fatal', 'later'].includes(String(value))) throw new Error(String(value))
+      if (String(value) === 'slow') await release.promise
+    },
+    { retry: { attempts: 1, delaysMs: [HOUR_MS], when: (error) => (error as Error).message === 'later' } },
+  )
+  try {
+    await expect
+      .poll(() => json('queue', 'list', 'mailer'))
+      .toMatchObject({
+        queues: [
+          {
+            members: [{ clientId: 'worker' }],
+            topics: [{ topic: 'mails', waiting: 2, active: 1, discarded: 0, oldestAt: sentAt }],
+            retrying: 1,
+            deadLetters: 1,
+          },
+        ],
+        schedules: [{ topic: 'mails', scheduled: 1, unread: 0, overdueMs: 0 }],
+        problems: [],
+      })
+    const { stdout, stderr } = await cli('group', 'describe', 'mailer')
+    expect(stdout).toMatch(/^mailer +mails +1 +2 +1 +1 +1 +1 +3 h$/m)
+    expect(stdout).toMatch(/^mails +0 +3 +6 +3 +1 +0$/m)
+    expect(stderr).toBe('')
+    expect((await cli('group', 'describe', 'mailer.retry')).stdout).toContain('1 retry is not due yet')
+    expect(await scrape('consumergroup="mailer"')).toMatchObject({
+      millrace_queue_waiting_messages: 2,
+      millrace_queue_active_messages: 1,
+      millrace_queue_dead_letters_total: 1,
+      kafka_consumergroup_members: 1,
+    })
+    expect(await scrape('consumergroup="mailer"')).not.toHaveProperty('kafka_consumergroup_lag')
+    expect(await scrape(`"mailer.retry",topic="retry.mailer.${HOUR_MS}"`)).toMatchObject({
+      kafka_consumergroup_lag: 0,
+    })
+    expect(await scrape('{topic="mails"}')).toMatchObject({
+      millrace_scheduled_messages: 1,
+      millrace_scheduled_overdue_seconds: 0,
+    })
+    await using dashboard = watchDashboard()
+    await expect
+      .poll(dashboard.rows)
+      .toMatchObject([{ workers: 1, waiting: 2, active: 1, scheduled: 1, retrying: 1, deadLetters: 1 }])
+    expect(dashboard.readings.get('mailer mails')).toMatchObject({ isShareGroup: true, lag: 3 })
+    expect([...dashboard.readings.keys()].filter((key) => key.startsWith('mailer '))).toEqual([
+      'mailer mails',
+    ])
+    expect(dashboard.problems()).toEqual([])
+    expect((await cli('group', 'reset-offsets', 'mailer', '--to', 'earliest', '--execute')).stderr).toContain(
+      'stop them first',
+    )
+  } finally {
+    release.resolve()
+  }
+})
+
+test('a skipped message counts as failed, and a queue without workers causes a warning', async () => {
+  await createTopic('clicks', ['bad'])
+  {
+    await using consumer = new Consumer({ bootstrap, group: 'counter' })
+    const options = { retry: { attempts: 1 }, onFailure: 'skip' } as const
+    await using _work = consumer.work('clicks', () => Promise.reject(new Error('no')), options)
+    await expect
+      .poll(() => scrape('consumergroup="counter"'))
+      .toMatchObject({ millrace_queue_discarded_messages_total: 1 })
+  }
+  await producer.send('clicks', { value: 'good' })
+  const { stdout, stderr } = await cli('queue', 'list', 'counter')
+  expect(stdout).toMatch(/^counter +clicks +0 +1 +0 +0 +0 +1 +\d+ s$/m)
+  expect(stdout).toContain('has discarded 1 message of clicks')
+  expect(stderr).toContain('group counter has no workers, and 1 message waits')
+})
+
+test('the group commands create, move and delete the offsets of a share group', async () => {
+  await createTopic('imports', ['a', 'b', 'c'])
+  const reset = (...args: string[]) => cli('group', 'reset-offsets', 'importer', ...args, '--execute')
+  await reset('--type', 'share', '--topic', 'imports', '--to', 'latest')
+  expect((await cli('group', 'list')).stdout).toMatch(/^importer +Empty +share +share$/m)
+  expect((await reset('--shift-by', '-2')).stderr).toContain('even those that it has finished')
+  expect((await json('group', 'describe', 'importer')).partitions).toMatchObject([{ offset: 1, lag: 2 }])
+  await cli('group', 'alter', 'importer', '--set', 'share.delivery.count.limit=3')
+  expect((await cli('group', 'describe', 'importer', '--configs')).stdout).toMatch(
+    /^share.delivery.count.limit +3 /m,
+  )
+  const script = ['kafka-tool', 'kafka-consumer-groups', '--bootstrap-server', bootstrap]
+  expect((await callCli([...script, '--delete', '--group', 'importer'])).stderr).toContain(
+    'not a consumer group',
+  )
+  expect((await json('group', 'delete-offsets', 'importer', '--topic', 'imports')).deleted).toHaveLength(1)
+  expect(await admin.listGroupOffsets('importer')).toEqual([])
+  expect(await json('group', 'delete', 'importer')).toEqual({ deleted: ['importer'] })
+  expect((await cli('queue', 'list', 'importer')).stderr).toContain('there is no such group')
+})
+
+test('messages can be scheduled, replaced, listed and cancelled', async () => {
+  await createTopic('reports', [])
+  const add = (...args: string[]) => cli('schedule', 'add', 'reports', '--value', 'daily\u001b', ...args)
+  await add('--id', 'once', '--in', '1h')
+  await add('--id', 'once', '--at', '2099-01-02T03:04Z', '--key', 'k', '--header', 'a=b')
+  await add('--id', 'cron', '--cron', '0 9 * * *', '--time-zone', 'Europe/Berlin')
+  const { stdout } = await cli('schedule', 'list', 'reports')
+  expect(stdout).toMatch(
+    /^cron .* 0 9 \* \* \* \(Europe\/Berlin\) .*\nonce +2099-01-02T03:04:00Z +- +k +daily/m,
+  )
+  expect(stdout).not.toContain('\u001b')
+  await cli('schedule', 'cancel', 'reports', 'cron')
+  expect(await json('schedule', 'list', 'reports')).toMatchObject({
+    id: 'once',
+    key: 'k',
+    headers: [{ key: 'a', value: 'b' }],
+  })
+  for (const [args, reason] of [
+    [[], 'the due time is missing'],
+    [['--at', '2027-02-30'], 'Give a date and time'],
+    [['--cron', '61 * * * *', '--id', 'x'], '61'],
+    [['--cron', '* * * * *', '--id', 'x', '--time-zone', 'Mars/Base'], 'Mars/Base'],
+  ] as const)
+    expect((await add(...args)).stderr).toContain(reason)
+})
+
+test('overdue messages cause a warning everywhere, even if no worker has ever run', async () => {
+  await createTopic('invoices', [])
+  await producer.schedule('invoices', { value: 'x' }, { delayMs: HOUR_MS })
+  const realNow = Date.now
+  using _clock = vi.spyOn(Date, 'now').mockImplementation(() => realNow() + 4.5 * HOUR_MS)
+  for (const command of [
+    ['queue', 'list'],
+    ['schedule', 'list', 'invoices'],
+  ])
+    expect((await cli(...command)).stderr).toContain('scheduled messages for invoices are overdue by 3 h')
+  expect(await scrape('consumergroup="millrace-schedule.invoices"')).toMatchObject({
+    kafka_consumergroup_lag: 1,
+  })
+  await using dashboard = watchDashboard()
+  await expect.poll(dashboard.problems).toContain('Scheduled messages for invoices are overdue by 3 h')
+})
