@@ -9,6 +9,7 @@ import { respondJson } from './http/response.ts'
 import { REQUEST_BYTES_MAX } from './http/page-request.ts'
 import { parseRecordLocation, readRecord } from './records/one-record.ts'
 import { toRecordView } from './records/record-fields.ts'
+import { listScheduledMessages } from './records/scheduled-messages.ts'
 import { readSchema, readTopicSchemas } from './schemas/schema-queries.ts'
 
 /** @param signal aborts when the page no longer waits for the response */
@@ -25,6 +26,7 @@ const QUERY_HANDLERS: Readonly<Record<string, QueryHandler>> = {
   '/dashboard/schema': readSchema,
   '/dashboard/topic': ({ admin }, fields) => fetchTopicDetails(admin, fields.text('topic')),
   '/dashboard/offset-plan': (clients, fields) => planOffsets(clients, parsePlanQuery(fields)),
+  '/dashboard/scheduled': listScheduledMessages,
   '/dashboard/letters': listDeadLetters,
   '/dashboard/letter': readDeadLetter,
   '/dashboard/redrive-plan': ({ consumer }, fields, signal) => planRedrive(consumer, fields, signal),

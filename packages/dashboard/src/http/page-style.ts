@@ -159,12 +159,20 @@ i.lags { border-color: var(--warning); border-style: dashed; }
 .squares i.none { background: var(--sunk); opacity: 0.6; }
 :is(.security, .node-health) .scroll { max-height: 340px; overflow-y: auto; }
 .security :is(.scroll, .note) + * { margin-top: 12px; }
-:is(.security, .node-health) table { width: 100%; font-size: 13px; }
-:is(.security, .node-health) caption { padding: 10px 10px 2px; text-align: left; font-weight: 600; }
-:is(.security, .node-health) :is(th, td) { padding: 6px 10px; text-align: left; vertical-align: top; white-space: nowrap; }
-:is(.security, .node-health) th { color: var(--soft); font-size: 12.5px; font-weight: 400; border-bottom: 1px solid var(--line); }
+:is(.security, .node-health, .queues, .scheduled) table { width: 100%; font-size: 13px; }
+:is(.security, .node-health, .queues, .scheduled) caption { padding: 10px 10px 2px; text-align: left; font-weight: 600; }
+:is(.security, .node-health, .queues, .scheduled) :is(th, td) { padding: 6px 10px; text-align: left; vertical-align: top; white-space: nowrap; }
+:is(.security, .node-health, .queues, .scheduled) th { color: var(--soft); font-size: 12.5px; font-weight: 400; border-bottom: 1px solid var(--line); }
 .security td:first-child { min-width: 160px; white-space: normal; overflow-wrap: anywhere; }
-.security .due { color: var(--warning); font-weight: 600; }
+.queues caption { position: absolute; clip-path: inset(50%); }
+.queues .scroll { position: relative; }
+.queues :is(th, td):nth-child(n + 3) { text-align: right; }
+.queues td:nth-child(n + 3) a { color: var(--accent); }
+.queues .note { margin-top: 8px; font-size: 13px; }
+:is(.queues, .scheduled) tr + tr td { border-top: 1px solid var(--line); }
+:is(.queues, .scheduled) small { display: block; color: var(--soft); font-size: 12px; }
+.scheduled td:is(:nth-child(2), :nth-child(3), :nth-child(4)) { max-width: 200px; overflow: hidden; text-overflow: ellipsis; }
+:is(.security, .queues, .scheduled) .due { color: var(--warning); font-weight: 600; }
 .security .expired, .node-health .faulty { color: var(--bad); font-weight: 600; }
 .controllers { margin-top: 8px; color: var(--soft); font-size: 12.5px; }
 .counts { font-size: 12.5px; color: var(--soft); }

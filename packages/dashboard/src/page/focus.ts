@@ -4,7 +4,10 @@ import type { PageContext } from './page-context.ts'
 /** The stacked panels. `shown` identifies a panel's content (null if closed), and `target` selects the element to focus. */
 const PANELS: readonly { shown(context: PageContext): string | null; readonly target: string }[] = [
   {
-    shown: ({ place }) => place.topic ?? (place.letters && `letters of ${place.letters}`),
+    shown: ({ place }) =>
+      place.topic ??
+      (place.letters && `letters of ${place.letters}`) ??
+      (place.scheduled && `scheduled for ${place.scheduled}`),
     target: '#records',
   },
   { shown: ({ place: { record } }) => record && `${record.partition}-${record.offset}`, target: '#record' },

@@ -14,6 +14,7 @@ import { renderBackups } from './parts/backups.ts'
 import { renderConnectGuide } from './parts/connect.ts'
 import { renderDeadLetters } from './parts/dead-letters.ts'
 import { renderNodeHealth } from './parts/node-health.ts'
+import { renderQueues, renderScheduledMessages } from './parts/queues.ts'
 import { renderRecordsPanel } from './parts/records.ts'
 import { renderSecurity } from './parts/security.ts'
 import { renderTimeline } from './parts/timeline.ts'
@@ -26,6 +27,7 @@ import { RecordSearch } from './record-search.ts'
 import type { RecordView } from '../shared/record-view.ts'
 import { escapeControls } from '../shared/plain-text.ts'
 import type { LoginForm } from '../shared/login-view.ts'
+import type { ScheduledPage } from '../shared/queue-view.ts'
 import type { TopicSchemas } from '../shared/schema-view.ts'
 import { fetchJson, setLoginNeededListener } from './server.ts'
 
@@ -45,6 +47,7 @@ class Page implements PageContext {
   notice: string | null = null
   readonly #root = document.getElementById('page')!
   readonly #focus = new FocusTracker()
+  #scheduled: Query<ScheduledPage> | null = null
   #dialog: ModalDialog | null = null
   #isSending = false
   #isRenderScheduled = false
@@ -181,6 +184,11 @@ class Page implements PageContext {
       this.letters?.close()
       this.letters = route.letters === null ? null : new DeadLetterBrowser(route.letters, this.draw)
     }
+    if (isFirst || before.scheduled !== route.scheduled) {
+      this.#scheduled?.cancel()
+      this.#scheduled = route.scheduled === null ? null : new Query('/dashboard/scheduled', this.draw)
+      this.#scheduled?.load({ topic: route.scheduled })
+    }
     if (isFirst || openRecordKeyOf(before) !== openRecordKeyOf(route)) this.#readRecord()
     this.draw()
   }
@@ -250,6 +258,7 @@ class Page implements PageContext {
           renderClusterStatus(this),
           isEmpty && renderConnectGuide(this, true),
           renderBackups(this),
+          renderQueues(this),
           !isEmpty && renderTopics(this),
           renderBrokers(this),
           renderNodeHealth(this),
@@ -259,6 +268,7 @@ class Page implements PageContext {
         ),
         topic !== null && renderRecordsPanel(this, topic),
         this.letters !== null && renderDeadLetters(this, this.letters),
+        this.#scheduled !== null && renderScheduledMessages(this, this.place.scheduled!, this.#scheduled),
       ),
       h('p', { class: 'notice', role: 'status' }, this.#dialog === null && this.notice),
       this.#dialog?.render() ?? null,
@@ -273,7 +283,7 @@ function searchKeyOf({ topic, partition, from, filter }: Route): string {
 }
 
 function hasPanel(route: Route): boolean {
-  return route.topic !== null || route.letters !== null
+  return route.topic !== null || route.letters !== null || route.scheduled !== null
 }
 
 function openRecordKeyOf(route: Route): string {

@@ -7,6 +7,8 @@ export interface Route {
   readonly topic: string | null
   /** The group whose dead letters are open, or null. Mutually exclusive with `topic`. */
   readonly letters: string | null
+  /** The topic whose scheduled messages are open, or null. Mutually exclusive with `topic` and `letters`. */
+  readonly scheduled: string | null
   readonly from: StartPoint
   /** The partition to browse, or null for all partitions. */
   readonly partition: number | null
@@ -23,6 +25,7 @@ export interface Route {
 export const OVERVIEW_ROUTE: Route = {
   topic: null,
   letters: null,
+  scheduled: null,
   from: { kind: 'newest' },
   partition: null,
   filter: '',
@@ -34,7 +37,15 @@ export const OVERVIEW_ROUTE: Route = {
 
 /** Returns the route change that opens a topic with default search settings. Null closes the topic. */
 export function topicRoute(topic: string | null): Partial<Route> {
-  return { topic, letters: null, record: null, filter: '', partition: null, from: { kind: 'newest' } }
+  return {
+    topic,
+    letters: null,
+    scheduled: null,
+    record: null,
+    filter: '',
+    partition: null,
+    from: { kind: 'newest' },
+  }
 }
 
 /** Returns the route change that opens a record and lists its partition from that offset. */
@@ -46,6 +57,10 @@ export function deadLettersRoute(group: string): Partial<Route> {
   return { ...topicRoute(null), letters: group }
 }
 
+export function scheduledRoute(topic: string): Partial<Route> {
+  return { ...topicRoute(null), scheduled: topic }
+}
+
 export function parseRoute(search: string): Route {
   const query = new URLSearchParams(search)
   const partition = query.get('partition')
@@ -54,6 +69,7 @@ export function parseRoute(search: string): Route {
   return {
     topic: query.get('topic'),
     letters: query.has('topic') ? null : query.get('letters'),
+    scheduled: query.has('topic') || query.has('letters') ? null : query.get('scheduled'),
     from: parseStart(query.get('from') ?? ''),
     partition: partition !== null && /^\d+$/.test(partition) ? Number(partition) : null,
     filter: query.get('filter') ?? '',
@@ -67,6 +83,7 @@ export function parseRoute(search: string): Route {
 export function routeUrl({
   topic,
   letters,
+  scheduled,
   from,
   partition,
   filter,
@@ -83,6 +100,7 @@ export function routeUrl({
     if (filter !== '') query.set('filter', filter)
   } else if (letters !== null) query.set('letters', letters)
   if (record !== null && query.size > 0) query.set('record', `${record.partition}-${record.offset}`)
+  if (scheduled !== null && query.size === 0) query.set('scheduled', scheduled)
   if (group !== null) {
     query.set('group', group.group)
     query.set('of', group.topic)

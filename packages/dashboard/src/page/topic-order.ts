@@ -70,7 +70,7 @@ function shouldNestUnderGroup(
 ): boolean {
   if (!owner || !listedGroups.has(owner.group) || partitions.some(({ leader }) => leader < 0)) return false
   return subscriptions.every(
-    (subscription) => subscription.group === owner.group && !isFallingBehind(subscription),
+    (subscription) => subscription.group === (owner.reader ?? owner.group) && !isFallingBehind(subscription),
   )
 }
 

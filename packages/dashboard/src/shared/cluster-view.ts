@@ -1,4 +1,5 @@
 /** The cluster updates that the server streams to the page, one JSON line each. Times are in ms since 1970. */
+import type { QueuesView } from './queue-view.ts'
 
 export interface ClusterUpdate {
   /** The current time on the server's clock. */
@@ -40,6 +41,7 @@ export interface ClusterView {
   readonly bucket: BucketView | null
   /** One for each group that has a dead-letter topic. */
   readonly deadLetters: readonly DeadLettersView[]
+  readonly queues: QueuesView
   /** Whether topics and groups have been polled yet. */
   readonly isComplete: boolean
 }
@@ -182,6 +184,8 @@ export interface TopicOwner {
   readonly role: 'retry' | 'dead-letters' | 'redriven' | 'store'
   /** In a retry topic, a record is due for its retry this long after its timestamp. */
   readonly delayMs: number
+  /** Only in a retry topic of a share group: the consumer group that reads it. */
+  readonly reader?: string
 }
 
 export interface TopicView {
@@ -225,6 +229,8 @@ export interface SubscriptionView {
   readonly topic: string
   /** Kafka's name for the group's state, such as `Stable`. */
   readonly state: string
+  /** Set for a share group, whose offsets are start offsets, and whose lag is its unfinished records. */
+  readonly isShareGroup?: true
   /** All members of the group, including those that don't read this topic. */
   readonly members: number
   readonly lag: number | null
@@ -309,7 +315,7 @@ interface ConsumedPartitionView {
   readonly offset: number | null
   /** As `@millrace/operations/lag` defines it; null if unknown. */
   readonly lag: number | null
-  /** Client id and host of the member that owns the partition; null if it is unassigned. */
+  /** Client id and host of the member that owns the partition; null if it is unassigned. In a share group, a list. */
   readonly member: string | null
   /** How much of its state the member has restored, from 0 to 99; absent unless it is restoring. */
   readonly restorePercent?: number

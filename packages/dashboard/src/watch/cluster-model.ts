@@ -13,7 +13,7 @@ import {
   type ScrubDescription,
   type TopicDescription,
 } from '@millrace/client'
-import { parseRetryTopic } from '@millrace/operations/lag'
+import type { QueueReport } from '@millrace/operations/queues'
 import {
   type BrokerView,
   type ClusterView,
@@ -43,6 +43,7 @@ import {
   type SkippedOffsetsSnapshot,
 } from './subscriptions.ts'
 import { Permissions } from './permissions.ts'
+import { NO_QUEUES, queueProblems, toQueuesView } from './queue-state.ts'
 import { TimeSeries } from './time-series.ts'
 import { StallTracker } from './stall-tracker.ts'
 import { summarizeHealth } from './health-summary.ts'
@@ -94,6 +95,7 @@ export class ClusterModel {
   #skipped = NOTHING_SKIPPED
   #owners: ReadonlyMap<string, TopicOwner> = new Map()
   #deadLetters: readonly DeadLettersView[] = []
+  #queues = NO_QUEUES
   readonly #lags = new Map<string, TimeSeries>()
   readonly #stalls = new StallTracker()
   /** Consecutive failed polls of the groups. */
@@ -120,6 +122,10 @@ export class ClusterModel {
     return this.#topics
   }
 
+  get groups(): readonly GroupSnapshot[] | null {
+    return this.#groups
+  }
+
   /** The last stable offsets; null before the first poll. */
   get ends(): Offsets | null {
     return this.#ends
@@ -137,6 +143,7 @@ export class ClusterModel {
     this.#groupFailures = null
     this.#transactions = []
     this.#backups = null
+    this.#queues = NO_QUEUES
     const text =
       this.#lastPollAt === 0
         ? 'The dashboard started watching'
@@ -278,6 +285,10 @@ export class ClusterModel {
     this.#deadLetters = deadLetters
   }
 
+  onQueues(report: QueueReport): void {
+    this.#queues = report
+  }
+
   onAction(now: number, text: string): void {
     this.#addEvents(now, [{ kind: 'action', text }])
   }
@@ -326,6 +337,7 @@ export class ClusterModel {
       groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
       bucket: bucketProblems(this.#backups, uploads),
+      queues: queueProblems(this.#queues),
       transactions: this.#transactions,
       nodeSecurity: this.#nodeSecurity,
       health: this.#health,
@@ -357,6 +369,7 @@ export class ClusterModel {
       nodeSecurity: this.#nodeSecurity,
       bucket: this.#backups && toBucketView(this.#backups, uploads, this.#topics?.values() ?? []),
       deadLetters: this.#deadLetters,
+      queues: toQueuesView(this.#queues),
       isComplete,
     }
   }
@@ -396,7 +409,10 @@ export class ClusterModel {
   subscriptions(): SubscriptionView[] {
     const [topics, ends] = [this.#topics, this.#endsAtGroupPoll]
     if (topics === null) return []
-    const retryTopics = Map.groupBy(this.#owners.keys(), (topic) => parseRetryTopic(topic)?.group)
+    const retryTopics = Map.groupBy(this.#owners.keys(), (topic) => {
+      const { role, group, reader = group } = this.#owners.get(topic)!
+      return role === 'retry' ? reader : null
+    })
     return (this.#groups ?? [])
       .flatMap((group) =>
         subscriptionsOf(group, topics, retryTopics.get(group.group) ?? [], {
@@ -410,7 +426,11 @@ export class ClusterModel {
       .map((subscription) => ({
         ...subscription,
         lagPerSecond: this.#lagTrendOf(subscription),
-        standstill: this.#stalls.findStall(subscription, this.#starts, this.#skipped.beforeEnd),
+        // One slow job holds a share group's start offset, but no other job.
+        standstill:
+          subscription.isShareGroup === true
+            ? null
+            : this.#stalls.findStall(subscription, this.#starts, this.#skipped.beforeEnd),
       }))
   }
 

@@ -5,6 +5,7 @@ import {
   BrokerError,
   type Cluster,
   type ClusterDescription,
+  type CommittedOffset,
   type FoundOffset,
   type GroupDescription,
   type GroupListing,
@@ -20,6 +21,7 @@ import {
 } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
 import { parseRetryTopic } from '@millrace/operations/lag'
+import { fetchQueues, type QueueReport } from '@millrace/operations/queues'
 import { type BackupsSnapshot, summarizeUploads, type UploadsSnapshot } from './bucket-state.ts'
 import type { SecurityReports } from './node-security.ts'
 import { Permissions } from './permissions.ts'
@@ -48,6 +50,7 @@ export interface GroupSnapshot extends GroupDescription {
     readonly partition: number
     readonly offset: number
     readonly metadata?: string | null
+    readonly share?: CommittedOffset['share']
   }[]
 }
 
@@ -212,6 +215,15 @@ export class ClusterReader {
     return counted ?? null
   }
 
+  fetchQueues(groups: readonly GroupListing[], signal: AbortSignal): Promise<QueueReport> {
+    return fetchQueues(this.#clients, {
+      groups,
+      timeoutMs: TIMEOUT_MS,
+      signal,
+      guard: (key, count) => this.#permissions.callUnlessDenied(key, count),
+    })
+  }
+
   /** The timestamp of each topic's newest record. Topics without records are left out. */
   async fetchLastRecordTimes(
     topics: Iterable<TopicDescription>,
@@ -372,7 +384,7 @@ export class ClusterReader {
 
   /** @returns null if the group was deleted after it was listed */
   async #fetchGroup(listing: GroupListing, signal: AbortSignal): Promise<GroupSnapshot | null> {
-    const { group, state } = listing
+    const { group, state, type } = listing
     const options = { timeoutMs: TIMEOUT_MS, signal }
     try {
       const [[described], offsets] = await Promise.all([
@@ -380,9 +392,9 @@ export class ClusterReader {
         state === 'Empty'
           ? [{ ...listing, assignor: '', members: [], waitingFor: null }]
           : this.#clients.admin.describeGroups([group], options),
-        this.#clients.admin.listGroupOffsets(group, options),
+        this.#clients.admin.listGroupOffsets(group, { ...options, type, includeNegative: type === 'share' }),
       ])
-      return { ...described!, offsets }
+      return { ...described!, offsets: offsets.filter(({ offset }) => offset >= 0) }
     } catch (error) {
       if (isNotFoundError(error)) return null
       throw error

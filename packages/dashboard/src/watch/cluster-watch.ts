@@ -4,6 +4,7 @@
  * Invariant: without viewers no request is sent and no timer runs.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { targetOfScheduleTopic } from '@millrace/base'
 import type { MillraceErrorCode, TopicDescription } from '@millrace/client'
 import { notDueTimestamp } from '@millrace/operations/lag'
 import {
@@ -20,6 +21,7 @@ import { ClusterReader, commitsOf, type Offsets, partitionKey, type WatchClients
 import { topicOwners } from './group-topics.ts'
 import { Poll } from './poll.ts'
 import { isAuthorizationFailure, Permissions } from './permissions.ts'
+import { NO_QUEUES } from './queue-state.ts'
 import { SharedViews } from './shared-views.ts'
 
 export type Viewer = (update: ClusterUpdate) => void
@@ -32,9 +34,17 @@ const KEEP_ALIVE_MS = 2500
 const PARTITIONS_PER_REQUEST = 30
 /** Counting a group's dead letters takes about this many requests. */
 const DEAD_LETTER_COUNT_COST = 8
+/** Counting the messages of a queue's topic, or a topic's scheduled messages, takes about this many requests. */
+const QUEUE_COUNT_COST = 20
 
 /** An action's response waits at most this long for the polls that show its effect. */
 const SHOW_ACTION_MS = 1000
+
+type PollDefinition = [
+  everyMs: number,
+  run: (signal: AbortSignal) => Promise<number>,
+  onFailure?: (error: unknown) => void,
+]
 
 interface SentVersions {
   version: number
@@ -54,6 +64,9 @@ export class ClusterWatch {
   readonly #polls: readonly Poll[]
   /** The last stable offsets at the previous poll of transactions. */
   #previousEnds: Offsets | null = null
+  /** Depends on the groups and topics, so the poll of the groups wakes it once it has found them. */
+  readonly #queuePoll: Poll
+  #hasPolledGroups = false
   #timer: NodeJS.Timeout | null = null
   #isPublishScheduled = false
 
@@ -61,7 +74,12 @@ export class ClusterWatch {
     this.#permissions = new Permissions(options.security ? () => clients.cluster : null)
     this.#reader = new ClusterReader(clients, this.#permissions)
     this.#model = new ClusterModel(options, this.#permissions)
-    this.#polls = this.#definePolls().map(
+    const queues: PollDefinition = [
+      4000,
+      (signal) => this.#pollQueues(signal),
+      (error) => this.#model.onQueues({ ...NO_QUEUES, problems: [(error as Error).message] }),
+    ]
+    this.#polls = [queues, ...this.#definePolls()].map(
       ([everyMs, run, onFailure = () => undefined]) =>
         new Poll({
           everyMs,
@@ -77,6 +95,7 @@ export class ClusterWatch {
           },
         }),
     )
+    this.#queuePoll = this.#polls[0]!
   }
 
   /** @returns a function that removes the viewer */
@@ -110,11 +129,7 @@ export class ClusterWatch {
   }
 
   /** Polls run independently, so that a slow one, such as one that waits for an election, doesn't delay the others. */
-  #definePolls(): [
-    everyMs: number,
-    run: (signal: AbortSignal) => Promise<number>,
-    onFailure?: (error: unknown) => void,
-  ][] {
+  #definePolls(): PollDefinition[] {
     const [reader, model] = [this.#reader, this.#model]
     return [
       [
@@ -237,12 +252,28 @@ export class ClusterWatch {
       beforeEnd: skipped,
       beforeDueEnd,
     })
+    if (!this.#hasPolledGroups) void this.#queuePoll.pollNow()
+    this.#hasPolledGroups = true
     const deadLetterResponses = await this.#pollDeadLetters(topics, owners, ends, signal)
     return (
       groups.length * 4 +
       dueEnds.length +
       deadLetterResponses +
       (starts.size + ends.size) / PARTITIONS_PER_REQUEST
+    )
+  }
+
+  async #pollQueues(signal: AbortSignal): Promise<number> {
+    const { groups, topics } = this.#model
+    if (groups === null) return 0
+    const hasQueues =
+      groups.some(({ type }) => type === 'share') ||
+      topics === null ||
+      [...topics.keys()].some((name) => targetOfScheduleTopic(name) !== null)
+    const report = hasQueues ? await this.#reader.fetchQueues(groups, signal) : NO_QUEUES
+    this.#model.onQueues(report)
+    return (
+      (report.queues.flatMap((queue) => queue.topics).length + report.schedules.length) * QUEUE_COUNT_COST
     )
   }
 

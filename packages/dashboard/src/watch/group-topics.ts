@@ -1,7 +1,7 @@
 /** Recognises a group's internal topics: its retry, dead-letter, redrive and changelog topics. Pure. */
 import { storeOfTopic, changelogTopicOf } from '@millrace/base'
 import { deadLetterTopic, redrivenTopic } from '@millrace/consumer-client'
-import { parseRetryTopic } from '@millrace/operations/lag'
+import { parseRetryTopic, retryGroupOf } from '@millrace/operations/lag'
 import type { TopicOwner } from '../shared/cluster-view.ts'
 
 /**
@@ -10,15 +10,17 @@ import type { TopicOwner } from '../shared/cluster-view.ts'
  */
 export function topicOwners(
   topics: Iterable<string>,
-  groups: readonly { readonly group: string }[],
+  groups: readonly { readonly group: string; readonly type?: string }[],
 ): Map<string, TopicOwner> {
-  const names = new Set(groups.map(({ group }) => group))
+  const types = new Map(groups.map(({ group, type }) => [group, type]))
   const owners = new Map<string, TopicOwner>()
   const all = new Set(topics)
   for (const topic of all) {
     const owner = ownerOf(topic)
-    if (owner === null || !names.has(owner.group)) continue
-    if (owner.role !== 'store' || all.has(changelogTopicOf(owner.group, '_checkpoint')))
+    if (owner === null || !types.has(owner.group)) continue
+    if (owner.role === 'retry' && types.get(owner.group) === 'share')
+      owners.set(topic, { ...owner, reader: retryGroupOf(owner.group) })
+    else if (owner.role !== 'store' || all.has(changelogTopicOf(owner.group, '_checkpoint')))
       owners.set(topic, owner)
   }
   return owners

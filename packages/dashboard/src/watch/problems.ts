@@ -1,4 +1,5 @@
 /** Finds the cluster's problems, each with its start time (if the cluster knows it) and advice. Pure. */
+import { targetOfScheduleTopic } from '@millrace/base'
 import type {
   BrokerDescription,
   OpenTransaction,
@@ -34,6 +35,8 @@ export interface ObservedCluster {
   readonly faults: ReadonlyMap<string, string>
   /** The result of `bucketProblems`. */
   readonly bucket?: readonly Problem[]
+  /** The result of `queueProblems`. */
+  readonly queues?: readonly Problem[]
   readonly transactions: readonly OpenTransaction[]
   readonly health?: ScrubDescription | null
   readonly nodeSecurity?: NodeSecurityView | null
@@ -75,7 +78,9 @@ export function findProblems(observed: ObservedCluster): Problem[] {
     ...observed.readings.flatMap(offsetPastEndProblems),
     ...stuckRebalanceProblems(observed),
     ...stoppedWriterProblems(observed),
+    ...(observed.queues ?? []),
     ...observed.readings
+      .filter((subscription) => !isIdleQueueGroup(subscription))
       .toSorted(byUrgency)
       .flatMap((subscription) =>
         subscription.standstill === null
@@ -260,6 +265,11 @@ function compactionProblems(faults: ObservedCluster['faults']): Problem[] {
 }
 
 /** Sorts by lag, but groups without members last, so that an abandoned group's huge lag can't hide an active group. */
+/** `queueProblems` reports a share group without members. A scheduler without members matters only once messages are overdue. */
+function isIdleQueueGroup({ group, members, isShareGroup }: SubscriptionView): boolean {
+  return members === 0 && (isShareGroup === true || targetOfScheduleTopic(group) !== null)
+}
+
 function byUrgency(one: SubscriptionView, other: SubscriptionView): number {
   return Number(one.members === 0) - Number(other.members === 0) || (other.lag ?? 0) - (one.lag ?? 0)
 }
@@ -385,7 +395,10 @@ function growingLagProblems(subscription: SubscriptionView, { topics }: Observed
       isSinceExact: false,
       help: isIdle
         ? 'Start its consumers.'
-        : (reportedSlowdownReason(subscription) ?? adviceForSlowGroup(working, partitions)),
+        : (reportedSlowdownReason(subscription) ??
+          (subscription.isShareGroup === true
+            ? 'Add workers, or raise their concurrency.'
+            : adviceForSlowGroup(working, partitions))),
       command: `millrace group describe ${shellWord(group)} --watch`,
       topic,
     },

@@ -1,5 +1,5 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
-import { isPastEnd } from '@millrace/base'
+import { getOrInsert, isPastEnd } from '@millrace/base'
 import type { TopicDescription, TopicPartition } from '@millrace/client'
 import {
   describeWatermark,
@@ -8,7 +8,7 @@ import {
   type StateTotals,
 } from '@millrace/client/group-state'
 import { parseCommitMetadata, THROTTLE_REASONS } from '@millrace/protocol'
-import { partitionLag, type RangeEnd, retryDelayMs } from '@millrace/operations/lag'
+import { partitionLag, type RangeEnd, retryDelayMs, sharePartitionLag } from '@millrace/operations/lag'
 import type { ConsumerGroupView, KeyedStateView, SubscriptionView } from '../shared/cluster-view.ts'
 import { bidiIsolate } from '../shared/plain-text.ts'
 import {
@@ -29,6 +29,7 @@ export interface SkippedOffsetsSnapshot {
 export const NOTHING_SKIPPED: SkippedOffsetsSnapshot = { beforeEnd: new Map(), beforeDueEnd: new Map() }
 
 const PATTERNS_SHOWN_MAX = 3
+const MEMBERS_SHOWN_MAX = 10
 /** Limits the state stores shown, because any client can list any number of them in its commit metadata. */
 const STORES_SHOWN_MAX = 32
 
@@ -53,6 +54,7 @@ export function subscriptionsOf(
   bounds: OffsetBounds,
 ): GroupSubscription[] {
   const { group, state, members, offsets, waitingFor } = seen
+  const isShareGroup = seen.type === 'share'
   const owners = membersByPartition(members, 'partitions')
   const targets = membersByPartition(members, 'targetPartitions')
   const totals = stateTotals(offsets, ({ topic, partition }) => owners.has(partitionKey(topic, partition)))
@@ -62,11 +64,15 @@ export function subscriptionsOf(
   const details = {
     ...(totals !== null && { keyedState: keyedStateOf(totals) }),
     ...watermarkOf(seen),
+    ...(isShareGroup && { isShareGroup }),
     ...(seen.type === 'consumer' && members.length > 0 && { consumerGroup: consumerGroupOf(seen) }),
     ...(waitingFor !== null && { waitingFor }),
   }
   const committed = new Map(
     offsets.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]),
+  )
+  const shareLags = new Map(
+    offsets.map(({ topic, partition, share }) => [partitionKey(topic, partition), share?.lag]),
   )
   const stopped = new Set(
     offsets
@@ -99,6 +105,8 @@ export function subscriptionsOf(
       }
       if (counts === null) return [{ ...partitionView, lag: null }]
       delayed += counts.delayed
+      if (isShareGroup)
+        return [{ ...partitionView, lag: sharePartitionLag(shareLags.get(key) ?? null, counts.lag) }]
       return [{ ...partitionView, lag: counts.lag, ...(stopped.has(key) && { isStopped: true }) }]
     })
     if (delayMs !== null && partitions.length === 0) return []
@@ -164,19 +172,27 @@ function consumerGroupOf({
   }
 }
 
-/** The name of each partition's member, by `partitionKey`. Members with the same client id and host are numbered. */
+/**
+ * The name of each partition's member, by `partitionKey`, or a list if members share the partition. Members with the same client
+ * id and host are numbered.
+ */
 function membersByPartition(
   members: GroupSnapshot['members'],
   share: 'partitions' | 'targetPartitions',
 ): Map<string, string> {
-  const owners = new Map<string, string>()
+  const owners = new Map<string, string[]>()
   const counts = new Map<string, number>()
   for (const { clientId, host, protocol, [share]: partitions = [] } of members) {
     const name = `${clientId} (${host}${protocol === 'classic' ? ', classic' : ''})`
     const nth = (counts.get(name) ?? 0) + 1
     counts.set(name, nth)
     for (const { topic, partition } of partitions)
-      owners.set(partitionKey(topic, partition), nth === 1 ? name : `${name} #${nth}`)
+      getOrInsert(owners, partitionKey(topic, partition), () => []).push(nth === 1 ? name : `${name} #${nth}`)
   }
-  return owners
+  return new Map(
+    [...owners].map(([key, names]) => {
+      const more = names.length > MEMBERS_SHOWN_MAX ? ` and ${names.length - MEMBERS_SHOWN_MAX} more` : ''
+      return [key, names.slice(0, MEMBERS_SHOWN_MAX).join(', ') + more]
+    }),
+  )
 }

@@ -40,7 +40,9 @@ export function renderGroupFailures(context: PageContext, group: string): VNode 
   const deadLetters = store.cluster?.deadLetters.find((each) => each.group === group && each.waiting !== 0)
   const retries = store.topicsOwnedBy(group).reduce((sum, { name: topic, owner }) => {
     const reading =
-      owner?.role === 'retry' ? store.readings.get(subscriptionKey({ group, topic })) : undefined
+      owner?.role === 'retry'
+        ? store.readings.get(subscriptionKey({ group: owner.reader ?? group, topic }))
+        : undefined
     return sum + (reading?.lag ?? 0) + (reading?.delayed ?? 0)
   }, 0)
   if (deadLetters === undefined && retries === 0) return null
@@ -76,12 +78,12 @@ export function renderGroupTopics(context: PageContext, group: string): VNode | 
 function renderTopicPurpose(
   context: PageContext,
   topic: string,
-  { group, role, delayMs }: TopicOwner,
+  { group, role, delayMs, reader = group }: TopicOwner,
 ): Child {
   if (role === 'dead-letters')
     return ['holds its ', renderLink(context, deadLettersRoute(group), {}, 'dead letters')]
   if (role === 'redriven') return 'remembers which dead letters were redriven or discarded'
-  const reading = context.store.readings.get(subscriptionKey({ group, topic }))
+  const reading = context.store.readings.get(subscriptionKey({ group: reader, topic }))
   const [due, delayed] = [reading?.lag ?? 0, reading?.delayed ?? 0]
   if (role === 'store') return describeStoreTopic(topic, due)
   const counts = [

@@ -124,7 +124,8 @@ function renderGroupItem(context: PageContext, subscription: SubscriptionView): 
   const { place } = context
   const isOpen = place.group?.group === group && place.group.topic === topic
   const { kind, text } = lagTrendOf(subscription)
-  const who = members === 0 ? 'no members' : state === 'Stable' ? plural(members, 'member') : 'rebalancing'
+  const noun = subscription.isShareGroup === true ? 'worker' : 'member'
+  const who = members === 0 ? `no ${noun}s` : state === 'Stable' ? plural(members, noun) : 'rebalancing'
   return h(
     'li',
     { key: group, class: `group ${kind}` },
@@ -190,7 +191,9 @@ const PAUSE_REASON_LABELS = {
   'rate-limit': 'At its rate limit',
 } as const
 
-function formatLag({ lag, pastEnd }: SubscriptionView): string {
+function formatLag({ lag, pastEnd, isShareGroup }: SubscriptionView): string {
+  if (isShareGroup === true && lag !== 0)
+    return lag === null ? 'not counted' : `${formatShortCount(lag)} unfinished`
   if (lag === null) return 'nothing committed'
   if (lag > 0) return `${formatShortCount(lag)} behind`
   return pastEnd === undefined ? 'up to date' : 'past the end'
@@ -211,7 +214,8 @@ function lagTrendOf({ lag, lagPerSecond, standstill, pastEnd }: SubscriptionView
   return { kind: 'shrinking', text: `shrinking by ${formatRate(-lagPerSecond)}` }
 }
 
-function renderPartitionTable({ partitions }: SubscriptionView): VNode {
+function renderPartitionTable({ partitions, isShareGroup }: SubscriptionView): VNode {
+  const counts = isShareGroup === true ? ['Unfinished', 'Start offset'] : ['Behind', 'Next offset']
   const most = Math.max(1, ...partitions.map(({ lag }) => lag ?? 0))
   return h(
     'table',
@@ -222,7 +226,7 @@ function renderPartitionTable({ partitions }: SubscriptionView): VNode {
       h(
         'tr',
         null,
-        ['Partition', 'Behind', 'Next offset', 'Read by'].map((name) => h('th', { scope: 'col' }, name)),
+        ['Partition', ...counts, 'Read by'].map((name) => h('th', { scope: 'col' }, name)),
       ),
     ),
     h(

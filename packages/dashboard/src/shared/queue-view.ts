@@ -1,0 +1,42 @@
+/** The JSON messages about queues and scheduled messages. A count is null if it is unknown, and absent if it does not apply. */
+import type { RecordPreview } from './record-view.ts'
+
+export interface QueuesView {
+  readonly rows: readonly QueueRowView[]
+  /** The first few errors that have left counts unknown. */
+  readonly problems: readonly string[]
+}
+
+/** A `QueueRow` of `@millrace/operations/queues`. */
+export interface QueueRowView {
+  /** Null for a topic that has scheduled messages, and no share group. */
+  readonly group: string | null
+  /** Null in the row of retries and dead letters of a group that has several topics. */
+  readonly topic: string | null
+  readonly workers?: number
+  /** Client id and host of the first few workers. */
+  readonly workerNames: readonly string[]
+  readonly waiting?: number | null
+  readonly active?: number | null
+  readonly scheduled?: number | null
+  readonly retrying?: number | null
+  readonly deadLetters?: number | null
+  readonly discarded?: number | null
+  readonly uncountedPartitions?: number
+  readonly oldestAt?: number | null
+  /** How late the topic's earliest scheduled message is; 0 unless it is overdue. */
+  readonly overdueMs: number
+}
+
+/** A topic's earliest scheduled messages. */
+export interface ScheduledPage {
+  readonly messages: readonly ScheduledMessageView[]
+  readonly hasMore: boolean
+}
+
+export interface ScheduledMessageView extends Pick<RecordPreview, 'key' | 'value' | 'decoded'> {
+  readonly id: string
+  readonly dueAt: number
+  readonly cron: string | null
+  readonly timeZone: string | null
+}
