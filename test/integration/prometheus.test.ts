@@ -26,6 +26,9 @@ const PAST_END = 'millrace_consumergroup_past_end_partitions{consumergroup="bill
 const LATE = 'millrace_consumergroup_late_records_total{consumergroup="billing",pod="a"}'
 const WATERMARK = 'millrace_consumergroup_watermark_timestamp_seconds{consumergroup="billing"}'
 const HELD = WATERMARK.replace('}', ',writer="enrich"}')
+const WAITING = 'millrace_queue_waiting_messages{consumergroup="billing",topic="orders"}'
+const DISCARDED = 'millrace_queue_discarded_messages_total{consumergroup="billing",topic="orders"}'
+const OVERDUE = 'millrace_scheduled_overdue_seconds{topic="orders"}'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x1500', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
@@ -45,6 +48,19 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['its hung member was evicted', { [MEMBERS]: '0+0x40', [STALLED]: '0+60x40' }, ['ConsumerStandsStill']],
   ['a group advances with a constant lag', { [LAG]: '5+0x40', [STALLED]: '0+0x40' }, []],
   ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
+  ['a queue has no workers', { [WAITING]: '3+0x40', [MEMBERS]: '0+0x40' }, ['QueueWithoutWorkers']],
+  ['an empty queue has no workers', { [WAITING]: '0+0x40', [MEMBERS]: '0+0x40' }, []],
+  ['a queue has a steady backlog', { [WAITING]: '2000+0x40' }, []],
+  ['a queue falls behind', { [WAITING]: '2000+100x40' }, ['QueueFallsBehind']],
+  ['a queue discards a message', { [DISCARDED]: '0+0x25 1+0x15' }, ['QueueDiscardsMessages']],
+  ['it did so long ago', { [ACTIVE]: '1+0x200', [DISCARDED]: '1+0x200' }, [], '3h'],
+  ['scheduled messages are sent a little late', { [OVERDUE]: '2+0x40' }, []],
+  ['scheduled messages are overdue', { [OVERDUE]: '0+60x40' }, ['ScheduledMessagesOverdue']],
+  [
+    'no worker reads new scheduled messages',
+    { [STALLED.replace('orders', 'millrace-schedule.orders')]: '0+10x40' },
+    ['ScheduledMessagesOverdue'],
+  ],
   ['a rebalance hangs', { millrace_consumergroup_rebalance_seconds: '0+60x40' }, ['RebalanceWaits']],
   ['a writer has stopped', { [HELD]: '0+60x5 300+0x35' }, ['WriterHoldsWatermark']],
   ['a writer has never had a watermark', { [HELD]: '0+0x40' }, ['WriterHoldsWatermark']],

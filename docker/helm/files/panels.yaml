@@ -32,6 +32,24 @@ graphs:
   - title: Stalled consumers
     unit: s
     query: max by (consumergroup, topic) (millrace_consumergroup_stalled_seconds)
+  - title: Waiting messages in queues
+    unit: short
+    query: sum by (consumergroup, topic) (millrace_queue_waiting_messages)
+  - title: Active messages in queues
+    unit: short
+    query: sum by (consumergroup, topic) (millrace_queue_active_messages)
+  - title: Dead letters of queues per hour
+    unit: short
+    query: sum by (consumergroup) (increase(millrace_queue_dead_letters_total[1h]))
+  - title: Discarded messages of queues per hour
+    unit: short
+    query: sum by (consumergroup, topic) (increase(millrace_queue_discarded_messages_total[1h]))
+  - title: Scheduled messages
+    unit: short
+    query: max by (topic) (millrace_scheduled_messages)
+  - title: Overdue scheduled messages
+    unit: s
+    query: max by (topic) (millrace_scheduled_overdue_seconds)
   - title: Waiting rebalances
     unit: s
     query: max by (consumergroup) (millrace_consumergroup_rebalance_seconds)

@@ -26,6 +26,10 @@ export interface Broker {
   transitionClients(): Promise<readonly TransitionClient[]>
   /** Runs in-process, because a secured node may be unable to connect to itself. Null unless the broker is serving. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null>
+  /** Runs in-process, like `listOffsets`. */
+  describeShareOffsets(
+    request: RequestOf<'DescribeShareGroupOffsets'>,
+  ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'> | null>
   /** Checks the next part of a partition's log, about 1 MiB, for corruption. Null if the log is not open. */
   scrubLog(step: ScrubStep): Promise<ScrubResult | null>
   /** One report for each serving shard. */
@@ -64,6 +68,9 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     clockSkewsMs: () => supervisor?.clocks.skewsMs() ?? new Map<NodeId, number>(),
     async transitionClients() {
       return (await supervisor?.transitionClients()) ?? []
+    },
+    async describeShareOffsets(request) {
+      return (await supervisor?.callAnyShard((shard) => shard.describeShareOffsets(request))) ?? null
     },
     async listOffsets(request) {
       return supervisor === null ? null : await supervisor.listOffsets(request)

@@ -159,6 +159,12 @@ export class ShardThread implements LaunchedShard {
     return this.#calls.call('listOffsets', request)
   }
 
+  describeShareOffsets(
+    request: RequestOf<'DescribeShareGroupOffsets'>,
+  ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'>> {
+    return this.#calls.call('describeShareOffsets', request)
+  }
+
   transitionClients(): Promise<readonly TransitionClient[]> {
     return this.#calls.call('transitionClients', undefined)
   }

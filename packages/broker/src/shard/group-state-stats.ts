@@ -10,6 +10,8 @@ export interface GroupStateStats {
   /** The lowest event time of all partitions, in milliseconds since 1970; null if none has one. */
   eventTime: number | null
   late: number
+  /** In a scheduler, the earliest due time of all partitions; null if nothing is scheduled. */
+  nextDueAt: number | null
   /** The number of partitions that are being restored. */
   restoring: number
   /** The lowest restore progress of any partition, in percent; 100 if no partition is being restored. */
@@ -17,7 +19,15 @@ export interface GroupStateStats {
 }
 
 export function emptyGroupStats(group: string): GroupStateStats {
-  return { group, stores: new Map(), eventTime: null, late: 0, restoring: 0, restorePercent: 100 }
+  return {
+    group,
+    stores: new Map(),
+    eventTime: null,
+    late: 0,
+    nextDueAt: null,
+    restoring: 0,
+    restorePercent: 100,
+  }
 }
 
 /** @param hasMembers false for an empty group, whose restore progress is stale and is ignored */

@@ -178,6 +178,10 @@ export interface ShardControl {
   transitionClients(): Promise<readonly TransitionClient[]>
   /** Runs ListOffsets across all shards of this broker, as the node's own principal. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>>
+  /** Likewise runs DescribeShareGroupOffsets. */
+  describeShareOffsets(
+    request: RequestOf<'DescribeShareGroupOffsets'>,
+  ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'>>
   /** Reads the registry's log from its leader, which may be any broker. */
   readSchemas(position: SchemasPosition): Promise<SchemasReadResult>
   /** Appends records to `_schemas`. Returns null if this shard does not lead that partition. */

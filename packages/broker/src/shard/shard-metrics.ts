@@ -100,6 +100,8 @@ export const PARTITION_COLUMNS = 7
 /** Committed offsets of the groups that this shard coordinates. */
 export interface CommitTable {
   readonly groups: readonly string[]
+  /** Those of `groups` that are share groups. They have no rows in `cells`. */
+  readonly shareGroups: readonly string[]
   /** The member count of each group. */
   readonly members: readonly number[]
   /** The states of the groups that have members. */
@@ -188,6 +190,7 @@ export async function buildCommitTable(
 ): Promise<CommitTable> {
   const topics = new StringTable()
   const names: string[] = []
+  const shareGroups: string[] = []
   const members: number[] = []
   const states: GroupState[] = []
   const brakes: GroupThrottle[] = []
@@ -195,8 +198,9 @@ export async function buildCommitTable(
   const watermarks: GroupWatermark[] = []
   let rows = 0
   const cells: number[] = []
-  for (const [{ groupId, offsets }, live] of groups) {
+  for (const [{ groupId, offsets, share }, live] of groups) {
     const group = names.push(groupId) - 1
+    if (share !== null) shareGroups.push(groupId)
     members.push(live?.members.size ?? 0)
     if (live !== undefined) {
       const { type, state, stateSinceMonoMs } = live
@@ -209,13 +213,14 @@ export async function buildCommitTable(
       const topic = topics.intern(name)
       const counts = new Map<ThrottleReason, number>()
       for (const [partition, { offset, metadata: text }] of partitions) {
-        const { throttle = null, statistics: found = null, watermark } = parseCommitMetadata(text)
+        const { throttle = null, statistics: found = null, watermark, due } = parseCommitMetadata(text)
         if (watermark !== undefined) timed.push({ topic: name, partition, watermark })
         // Ignore the throttle reason of an empty group, because the member that committed it has left.
         const reason = members[group] === 0 ? null : throttle
         if (reason !== null) counts.set(reason, (counts.get(reason) ?? 0) + 1)
         cells.push(group, topic, partition, offset)
         if (found !== null) addPartitionStats((sum ??= emptyGroupStats(groupId)), found, members[group]! > 0)
+        if (sum !== null && due !== undefined) sum.nextDueAt = Math.min(due, sum.nextDueAt ?? due)
         if ((rows += text.includes(';') ? ROWS_PER_METADATA : 1) < ROWS_PER_TURN) continue
         rows = 0
         await nextTurn(timers)
@@ -230,6 +235,7 @@ export async function buildCommitTable(
   }
   return {
     groups: names,
+    shareGroups,
     members,
     states,
     brakes,

@@ -224,6 +224,17 @@ export class Shard implements ShardControl {
     return this.#requests.brokerRequests.send(this.#context.config.nodeId, 'ListOffsets', request, 0)
   }
 
+  describeShareOffsets(
+    request: RequestOf<'DescribeShareGroupOffsets'>,
+  ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'>> {
+    return this.#requests.brokerRequests.send(
+      this.#context.config.nodeId,
+      'DescribeShareGroupOffsets',
+      request,
+      0,
+    )
+  }
+
   readSchemas(position: SchemasPosition): Promise<SchemasReadResult> {
     return readSchemas(this.#requests.brokerRequests, position)
   }

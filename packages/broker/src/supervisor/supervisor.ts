@@ -28,6 +28,7 @@ import type { MetadataUpdate } from '../metadata-publisher.ts'
 import { newQuotaMemory } from '@millrace/partition'
 import { newBudgetMemory } from '../quotas/shared-budgets.ts'
 import type {
+  ShardControl,
   ControllerCall,
   LeaderLoss,
   ShardStartOptions,
@@ -219,12 +220,14 @@ export class Supervisor {
     return downShards.length === 0 ? null : `shard ${downShards.join(', ')} died and is being started again`
   }
 
+  listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
+    return this.callAnyShard((shard) => shard.listOffsets(request))
+  }
+
   /** @returns null while no shard is serving */
-  async listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
+  async callAnyShard<Result>(call: (shard: ShardControl) => Promise<Result>): Promise<Result | null> {
     const [slot] = this.healthMonitor.responsiveSlots
-    return slot === undefined
-      ? null
-      : await this.healthMonitor.awaitUnlessBlocked(slot.callUnqueued((shard) => shard.listOffsets(request)))
+    return slot === undefined ? null : await this.healthMonitor.awaitUnlessBlocked(slot.callUnqueued(call))
   }
 
   async transitionClients(): Promise<TransitionClient[]> {

@@ -17,6 +17,7 @@ type InterBrokerApi =
   | 'AddPartitionsToTxn'
   | 'WriteTxnMarkers'
   | 'ListOffsets'
+  | 'DescribeShareGroupOffsets'
   | 'Fetch'
   | 'CutBackup'
   | 'RestorePartitions'

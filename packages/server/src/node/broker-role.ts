@@ -75,6 +75,8 @@ export class BrokerRole {
     return this.#broker.listOffsets(request)
   }
 
+  readonly describeShareOffsets: Broker['describeShareOffsets'] = (request) =>
+    this.#broker.describeShareOffsets(request)
   readonly callRegistry: Broker['callRegistry'] = (call) => this.#broker.callRegistry(call)
   readonly scrubLog: Broker['scrubLog'] = (step) => this.#broker.scrubLog(step)
   readonly storageReports: Broker['storageReports'] = () => this.#broker.storageReports()

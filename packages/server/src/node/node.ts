@@ -94,6 +94,7 @@ export interface NodeView extends NodeHealth {
   scrubStatus(): Promise<ScrubStatus>
   /** Runs ListOffsets in-process on this node's broker. Resolves to null if there is no broker, or it is not serving. */
   readonly listOffsets: (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
+  readonly describeShareOffsets: Broker['describeShareOffsets']
   readonly callRegistry: Broker['callRegistry']
   /** How far each node's clock is ahead of the cluster's time. Empty on a controller-only node. */
   readonly clockSkewsMs: Broker['clockSkewsMs']
@@ -198,6 +199,7 @@ function viewFieldsFromRoles(
   NodeView,
   | 'shardMetrics'
   | 'listOffsets'
+  | 'describeShareOffsets'
   | 'callRegistry'
   | 'uncleanElections'
   | 'stepDowns'
@@ -207,6 +209,7 @@ function viewFieldsFromRoles(
   return {
     shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
     listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
+    describeShareOffsets: async (request) => (await broker?.describeShareOffsets(request)) ?? null,
     callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
     clockSkewsMs: () => broker?.clockSkewsMs() ?? new Map<NodeId, number>(),
     uncleanElections: () => controller?.active.uncleanElections ?? 0,

@@ -4,11 +4,18 @@
  *
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
-import { isPastEnd } from '@millrace/base'
+import { isPastEnd, type NodeId, targetOfScheduleTopic } from '@millrace/base'
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { MetadataImage } from '@millrace/metadata'
-import { updateStall, parseRetryTopic, partitionLag, retryDelayMs } from '@millrace/operations/lag'
+import {
+  updateStall,
+  parseRetryTopic,
+  partitionLag,
+  retryDelayMs,
+  retryGroupOf,
+} from '@millrace/operations/lag'
 import type { RangeEnd, OffsetStall } from '@millrace/operations/lag'
+import { coordinatorPartitionFor } from '@millrace/protocol'
 import { type PrometheusWriter, formatLabels } from './prometheus-writer.ts'
 import { groupMetrics } from './metric-table.ts'
 import { setPartition } from './readable-range-fetcher.ts'
@@ -34,15 +41,17 @@ interface TopicCommits {
 
 export class ConsumerLag {
   readonly #rangeFetcher: ReadableRangeFetcher
+  readonly #nodeId: NodeId
   /** The committed offsets that were stalled at the last scrape, keyed by topic, partition and group. */
   #stalls = new Map<string, OffsetStall & { readonly shard: number }>()
 
-  constructor(leaders: ReadableRangeFetcher) {
+  constructor(leaders: ReadableRangeFetcher, nodeId: NodeId) {
+    this.#nodeId = nodeId
     this.#rangeFetcher = leaders
   }
 
   async write(out: PrometheusWriter, shards: MetricsByShard, image: MetadataImage): Promise<void> {
-    const commits = collectCommits(shards, image)
+    const commits = collectCommits(shards, image).concat(unstartedSchedulers(shards, image, this.#nodeId))
     const ranges = localReplicaRanges([...shards.values()])
     await this.#rangeFetcher.fetchMissing(ranges, offsetsNeedingLeader(commits, ranges))
     const before = this.#stalls
@@ -132,16 +141,24 @@ function offsetsNeedingLeader(
 
 /**
  * Lists committed offsets by group and topic. If a group has not committed an offset for a partition of one of its retry topics,
- * that partition is listed with offset 0.
+ * that partition is listed with offset 0. So is a partition of a scheduler's schedule topic.
  */
 function collectCommits(shards: MetricsByShard, image: MetadataImage): TopicCommits[] {
   const tables = [...shards].map(([shard, { commits }]) => ({ ...commits, shard }))
   const byGroup = new Map<string, PartitionTable<number>>(
     tables.flatMap(({ groups }) => groups.map((group) => [group, new Map()] as const)),
   )
+  const shareGroups = new Set(tables.flatMap((table) => table.shareGroups))
   for (const { name, partitions } of image.topics.values()) {
-    const retry = parseRetryTopic(name)
-    if (retry !== null) byGroup.get(retry.group)?.set(name, new Map(partitions.map((_, index) => [index, 0])))
+    const owner = parseRetryTopic(name)?.group
+    const readers =
+      owner === undefined
+        ? targetOfScheduleTopic(name) === null
+          ? []
+          : [name]
+        : [owner, retryGroupOf(owner)]
+    for (const reader of readers)
+      if (!shareGroups.has(reader)) byGroup.get(reader)?.set(name, zeroOffsets(partitions))
   }
   for (const { groups, topics, cells } of tables) {
     for (let row = 0; row < cells.length; row += COMMIT_COLUMNS) {
@@ -155,4 +172,25 @@ function collectCommits(shards: MetricsByShard, image: MetadataImage): TopicComm
       [...byGroup.get(group)!].map(([topic, offsets]) => ({ shard, group, topic, offsets })),
     ),
   )
+}
+
+/**
+ * Lists the schedule topics whose scheduler has no group, because no worker has run yet. Without their lag, nothing would show that
+ * the messages are not sent. The broker that would coordinate the group reports it.
+ */
+function unstartedSchedulers(shards: MetricsByShard, image: MetadataImage, nodeId: NodeId): TopicCommits[] {
+  const groups = new Set([...shards.values()].flatMap(({ commits }) => commits.groups))
+  const coordinators = image.topics.byName('__consumer_offsets')?.partitions
+  const [shard = 0] = shards.keys()
+  return [...image.topics.values()].flatMap(({ name, partitions }) => {
+    if (targetOfScheduleTopic(name) === null || groups.has(name)) return []
+    const reporter = coordinators?.[coordinatorPartitionFor(name, coordinators.length)] ?? partitions[0]
+    return reporter?.leader === nodeId
+      ? { shard, group: name, topic: name, offsets: zeroOffsets(partitions) }
+      : []
+  })
+}
+
+function zeroOffsets(partitions: readonly unknown[]): Map<number, number> {
+  return new Map(partitions.map((_, index) => [index, 0]))
 }

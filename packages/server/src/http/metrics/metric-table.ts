@@ -2,39 +2,13 @@
  * Every metric, declared once: `/metrics` and docs/reference/metrics.md come from here. If Kafka has the same metric, we use the
  * name that Prometheus' JMX exporter usually gives it, so that Kafka dashboards and alerts keep working.
  */
-
-export interface Metric {
-  readonly name: string
-  readonly type: 'counter' | 'gauge' | 'summary'
-  readonly labels: readonly string[]
-  readonly text: string
-}
+import { counter, gauge, type Metric, summary } from './metric.ts'
+import { queueMetrics } from './queue-metric-table.ts'
 
 export interface MetricSection {
   readonly title: string
   readonly metrics: Readonly<Record<string, Metric>>
 }
-
-type Labels = readonly string[]
-
-const counter = (name: string, text: string, labels: Labels = []): Metric => ({
-  name,
-  type: 'counter',
-  labels,
-  text,
-})
-const gauge = (name: string, text: string, labels: Labels = []): Metric => ({
-  name,
-  type: 'gauge',
-  labels,
-  text,
-})
-const summary = (name: string, text: string, labels: Labels = []): Metric => ({
-  name,
-  type: 'summary',
-  labels,
-  text,
-})
 
 const TOPIC = ['topic']
 const PARTITION = ['topic', 'partition']
@@ -304,7 +278,7 @@ export const groupMetrics = {
   ]),
   state: gauge(
     'millrace_consumergroup_state',
-    'Always 1, for each group that has members. The type is `classic` or `consumer`, and the state is as in `millrace group list`.',
+    'Always 1, for each group that has members. The type is `classic`, `consumer` or `share`, and the state is as in `millrace group list`.',
     ['consumergroup', 'type', 'state'],
   ),
   rebalance: gauge(
@@ -556,6 +530,7 @@ export const metricSections: readonly MetricSection[] = [
   { title: 'Tiered storage', metrics: remoteMetrics },
   { title: 'Backups', metrics: backupMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },
+  { title: 'Queues and scheduled messages', metrics: queueMetrics },
   { title: 'Transactions', metrics: transactionMetrics },
   { title: 'Controllers', metrics: controllerMetrics },
   { title: 'Metadata', metrics: quorumMetrics },

@@ -26,6 +26,7 @@ import {
   trafficMetrics,
   transactionMetrics,
 } from './metric-table.ts'
+import { QueueMetrics } from './queue-metrics.ts'
 import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
 import { writeScrubMetrics } from './scrub-metrics.ts'
@@ -43,6 +44,7 @@ export class NodeMetrics {
   readonly #recentDurations = new RecentDurations()
   readonly #rangeFetcher: ReadableRangeFetcher
   readonly #lag: ConsumerLag
+  readonly #queues: QueueMetrics
   /** The response being built. Concurrent scrapes share it. */
   #response: Promise<string> | null = null
 
@@ -60,7 +62,8 @@ export class NodeMetrics {
       wallMs,
       image: () => quorum.image,
     })
-    this.#lag = new ConsumerLag(this.#rangeFetcher)
+    this.#lag = new ConsumerLag(this.#rangeFetcher, nodeId)
+    this.#queues = new QueueMetrics(node, this.#rangeFetcher, wallMs)
   }
 
   close(): void {
@@ -261,6 +264,7 @@ export class NodeMetrics {
       out.add(groupMetrics.braked, partitions, formatLabels({ consumergroup: group, topic, reason }))
     await writeStateMetrics(out, all)
     await this.#lag.write(out, shards, this.#node.quorum.image)
+    await this.#queues.write(out, all)
   }
 
   async #writeTransactionMetrics(out: PrometheusWriter, shards: MetricsByShard): Promise<void> {

@@ -3,7 +3,7 @@
  * and need each one set before every scrape.
  */
 import type { DurationHistogram } from '@millrace/base'
-import type { Metric } from './metric-table.ts'
+import type { Metric } from './metric.ts'
 
 export const PROMETHEUS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 

@@ -1,5 +1,6 @@
 /** Generates `docs/reference/metrics.md` from the metric declarations, so that it is never out of date. */
-import { type Metric, metricSections } from './metric-table.ts'
+import { metricSections } from './metric-table.ts'
+import type { Metric } from './metric.ts'
 
 interface Alert {
   readonly name: string
@@ -95,6 +96,36 @@ export const alerts: readonly Alert[] = [
     expression: 'max by (consumergroup, topic) (millrace_consumergroup_stalled_seconds) > 600',
     lasts: '5m',
     text: 'Records are due, but the committed offset of a group does not move. The dashboard links to the first of them. Fix or start its consumers. If it no longer reads the topic, run millrace group delete-offsets.',
+  },
+  {
+    name: 'ScheduledMessagesOverdue',
+    // The due times of calls that no worker has read are unknown to the broker, so their waiting counts too.
+    expression:
+      'max by (topic) (millrace_scheduled_overdue_seconds) > 60 or max by (topic) (millrace_consumergroup_stalled_seconds{topic=~"millrace-schedule[.].+"}) > 60',
+    lasts: '2m',
+    text: 'Scheduled messages are overdue, or no worker reads new ones. They are sent only while a run or work reads their topic. See millrace queue list.',
+  },
+  {
+    name: 'QueueWithoutWorkers',
+    expression:
+      'sum by (consumergroup) (millrace_queue_waiting_messages) > 0 and on (consumergroup) max by (consumergroup) (kafka_consumergroup_members) == 0',
+    lasts: '5m',
+    text: 'Messages wait for a share group that has no members. Start its workers, or delete the group if it is no longer needed.',
+  },
+  {
+    name: 'QueueFallsBehind',
+    expression:
+      'sum by (consumergroup, topic) (millrace_queue_waiting_messages) > 1000 and sum by (consumergroup, topic) (deriv(millrace_queue_waiting_messages[15m])) > 0',
+    lasts: '15m',
+    text: 'A share group works more slowly than others write. Add workers, or raise their concurrency.',
+  },
+  {
+    name: 'QueueDiscardsMessages',
+    // As in LateRecords.
+    expression:
+      'max by (consumergroup, topic) (millrace_queue_discarded_messages_total) > 0 unless max by (consumergroup, topic) (millrace_queue_discarded_messages_total) == max by (consumergroup, topic) (max_over_time(millrace_queue_discarded_messages_total[15m] offset 1h))',
+    lasts: '1m',
+    text: 'In the last hour, a share group has given up messages without a dead letter: workers skipped or rejected them, or they reached the delivery limit. Read the logs of its workers.',
   },
   {
     name: 'WriterHoldsWatermark',

@@ -1,0 +1,42 @@
+/** The metrics of share groups and scheduled messages: a section of metric-table.ts. */
+import { counter, gauge } from './metric.ts'
+
+const QUEUE = ['consumergroup', 'topic']
+
+export const queueMetrics = {
+  waiting: gauge(
+    'millrace_queue_waiting_messages',
+    'Unfinished messages of a share group that no worker has acquired. Its due retries are the `kafka_consumergroup_lag` of the group `GROUP.retry`.',
+    QUEUE,
+  ),
+  active: gauge(
+    'millrace_queue_active_messages',
+    'Messages that the workers of a share group have acquired.',
+    QUEUE,
+  ),
+  stalled: gauge(
+    'millrace_queue_stalled_seconds',
+    'The longest time for which one message has been the first unfinished one of its partition. It counts from the first scrape that saw it, and restarts at 0 on a new coordinator.',
+    QUEUE,
+  ),
+  discarded: counter(
+    'millrace_queue_discarded_messages_total',
+    "Messages that workers have rejected or skipped, or that have reached the delivery limit, since the group's last reset. They have no dead letter.",
+    QUEUE,
+  ),
+  deadLetters: counter(
+    'millrace_queue_dead_letters_total',
+    'Offsets written to the topic `dlq.GROUP` of a share group or a scheduler. Redriven dead letters still count.',
+    ['consumergroup'],
+  ),
+  scheduled: gauge(
+    'millrace_scheduled_messages',
+    "Messages that are scheduled for a topic, by its scheduler's latest commits. Calls that no worker has read yet are the `kafka_consumergroup_lag` of the group `millrace-schedule.TOPIC`.",
+    ['topic'],
+  ),
+  overdue: gauge(
+    'millrace_scheduled_overdue_seconds',
+    'How long ago the earliest of those messages was due; 0 if none is due. It keeps rising while no worker runs.',
+    ['topic'],
+  ),
+} as const
