@@ -41,7 +41,7 @@ export function warnOfQueues({ queues, schedules, problems }: QueueReport, outpu
 export function warnIfOverdue(topic: string, overdueMs: number, output: Output): void {
   if (overdueMs > 0)
     output.warn(
-      `scheduled messages for ${topic} are overdue by ${formatAge(overdueMs)}. They are sent only while a run or work reads ${topic}: start one, or see \`millrace group describe ${scheduleTopicOf(topic)}\``,
+      `scheduled messages for ${topic} are overdue by ${formatAge(overdueMs)}. They are sent only while a run or work reads ${topic}: start one. If one runs, see \`millrace group describe ${scheduleTopicOf(topic)}\``,
     )
 }
 

@@ -168,6 +168,7 @@ i.lags { border-color: var(--warning); border-style: dashed; }
 .queues .scroll { position: relative; }
 .queues :is(th, td):nth-child(n + 3) { text-align: right; }
 .queues td:nth-child(n + 3) a { color: var(--accent); }
+.with-topic .queues :is(th, td) { padding-inline: 6px; white-space: normal; }
 .queues .note { margin-top: 8px; font-size: 13px; }
 :is(.queues, .scheduled) tr + tr td { border-top: 1px solid var(--line); }
 :is(.queues, .scheduled) small { display: block; color: var(--soft); font-size: 12px; }

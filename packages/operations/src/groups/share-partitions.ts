@@ -14,6 +14,7 @@ export interface SharePartition extends TopicPartition {
   readonly lag: number | null
   /** The records of the lag that members have acquired. */
   readonly active: number | null
+  /** The records that were rejected, or reached the delivery limit, since the last reset. */
   readonly discarded: number | null
 }
 

@@ -17,6 +17,7 @@ import {
   securityMetrics,
   transactionMetrics,
 } from '../../../src/http/metrics/metric-table.ts'
+import { queueMetrics } from '../../../src/http/metrics/queue-metric-table.ts'
 import { hasProcessStatistics } from '../../../../../test/rig/machine-features.ts'
 
 /** Samples by name and labels. */
@@ -147,6 +148,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     'millrace_consumergroup_late_records_total',
     'millrace_consumergroup_restoring_partitions',
     'millrace_consumergroup_restore_ratio',
+    ...Object.values(queueMetrics).map(({ name }) => name),
     stableLag.name,
     holderAge.name,
     openAge.name,
