@@ -50,7 +50,9 @@ export function serveShareFetch(
 ): FetchResponse | Promise<FetchResponse> {
   const { sessions } = dependencies
   const { requester } = context
-  const { maxWaitMs, minBytes, maxBytes, maxRecords, batchSize, handlesDeliveryLimit } = request
+  const { maxWaitMs, minBytes, maxBytes, batchSize, handlesDeliveryLimit } = request
+  // Any positive MaxBytes yields at least one batch. As in Kafka, 0 yields none.
+  const maxRecords = maxBytes > 0 ? request.maxRecords : 0
   const isClosing = request.shareSessionEpoch === ShareSessionEpoch.CLOSE
   const named = request.topics.flatMap(({ topicId, partitions }) =>
     partitions.map(({ partitionIndex }) => ({ topicId, partition: partitionIndex })),

@@ -9,6 +9,14 @@ const RENEWAL = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxR
 describe.each([0, 1])('a member whose connection is on shard 0, with partition %i', (partition) => {
   const on = (ranges: string): string => (partition === 0 ? ranges : ranges.replaceAll(/\S+/g, '1:$&'))
 
+  it('acquires nothing with MaxBytes 0, and one batch with MaxBytes 1', async () => {
+    await using rig = await ShareRig.open()
+    await rig.produce([3, 3], partition)
+    const a = rig.member('a', [partition])
+    expect(await a.fetch({ maxBytes: 0 })).toBe('')
+    expect(await a.fetch({ maxBytes: 1 })).toBe(on('0-2x1'))
+  })
+
   it('gets each record once, and its acknowledgements move the stored start offset', async () => {
     await using rig = await ShareRig.open()
     await rig.produce([3, 3, 3], partition)
