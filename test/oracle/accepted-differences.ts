@@ -13,6 +13,15 @@ export function withLines(lines: Readonly<Record<number, string>>): (kafka: read
   return (kafka) => kafka.map((line, index) => lines[index + 1] ?? line)
 }
 
+/** @param lines ours, by their number in the transcript */
+export function differing(
+  key: string,
+  reason: string,
+  lines: Readonly<Record<number, string>>,
+): [string, AcceptedDifference] {
+  return [key, { reason, millrace: withLines(lines) }]
+}
+
 /** Numbers of DescribeConfigs. */
 const DYNAMIC_BROKER = 2
 const DYNAMIC_DEFAULT_BROKER = 3

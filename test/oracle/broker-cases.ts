@@ -20,10 +20,16 @@ import { newestVersions } from './scenarios/newest-versions.ts'
 import { offsets } from './scenarios/offsets.ts'
 import { producing } from './scenarios/produce.ts'
 import { quotas } from './scenarios/quotas.ts'
+import { shareAcknowledgements } from './scenarios/share-acknowledgements.ts'
+import { shareAcquisition } from './scenarios/share-acquisition.ts'
+import { SHARE_GROUP_SETTINGS, shareGroups } from './scenarios/share-groups.ts'
+import { shareOffsets } from './scenarios/share-offsets.ts'
+import { shareSessions } from './scenarios/share-sessions.ts'
 import { subscriptions } from './scenarios/subscriptions.ts'
 import { topics } from './scenarios/topics.ts'
 import { TRANSACTION_SETTINGS, transactions } from './scenarios/transactions.ts'
 import { users } from './scenarios/users.ts'
+import { shareGroupDifferences } from './share-group-differences.ts'
 import { transactionDifferences } from './transaction-differences.ts'
 
 const groups: Readonly<Record<string, readonly Scenario[]>> = {
@@ -46,13 +52,23 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   'member epochs': memberEpochs,
   'mixed groups': mixedGroups,
   'group configs': groupConfigs,
+  'share groups': shareGroups,
+  'share sessions': shareSessions,
+  'share acquisition': shareAcquisition,
+  'share acknowledgements': shareAcknowledgements,
+  'share offsets': shareOffsets,
 }
 export const keys = Object.entries(groups).flatMap(([group, scenarios]) =>
   scenarios.map(({ name }) => `${group}: ${name}`),
 )
 export const comparison = new Comparison(
   'kafka-4.2.0.json',
-  new Map([...acceptedDifferences, ...transactionDifferences, ...consumerGroupDifferences]),
+  new Map([
+    ...acceptedDifferences,
+    ...transactionDifferences,
+    ...consumerGroupDifferences,
+    ...shareGroupDifferences,
+  ]),
 )
 
 export const HOUR_MS = 3_600_000
@@ -63,6 +79,7 @@ export const SETTINGS = {
   'log.retention.check.interval.ms': HOUR_MS,
   ...GROUP_SETTINGS,
   ...CONSUMER_GROUP_SETTINGS,
+  ...SHARE_GROUP_SETTINGS,
   ...TRANSACTION_SETTINGS,
 }
 

@@ -1,14 +1,5 @@
 /** The intended differences in the scenarios of the consumer protocol (KIP-848). */
-import { type AcceptedDifference, withLines } from './accepted-differences.ts'
-
-/** @param lines ours, by their number in the transcript */
-function differing(
-  key: string,
-  reason: string,
-  lines: Readonly<Record<number, string>>,
-): [string, AcceptedDifference] {
-  return [key, { reason, millrace: withLines(lines) }]
-}
+import { type AcceptedDifference, differing } from './accepted-differences.ts'
 
 const HELD_SINCE = 'an older epoch is good for the partitions that the member has held ever since (KIP-1251)'
 const REMOVED_MEMBER =

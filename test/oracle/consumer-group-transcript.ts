@@ -46,7 +46,7 @@ export async function eventually<T>(ask: () => Promise<T>, isAwaited: (answer: T
 export class ConsumerGroupTranscript extends GroupTranscript {
   /** The start of the real name of each topic. */
   readonly prefix = this.topic.slice(0, -1)
-  readonly #topicNames = new Map<Uuid, string>()
+  protected readonly topicNames = new Map<Uuid, string>()
   /** The assignment that each member was last told. */
   readonly #assignments = new Map<string, Partitions>()
   #changes = 0
@@ -58,7 +58,7 @@ export class ConsumerGroupTranscript extends GroupTranscript {
     const { topics } = await this.world.connection.request('Metadata', 12, {
       topics: [{ name: topicName() }],
     })
-    this.#topicNames.set(topics[0]!.topicId, label)
+    this.topicNames.set(topics[0]!.topicId, label)
     await this.untilPublished()
   }
 
@@ -76,7 +76,7 @@ export class ConsumerGroupTranscript extends GroupTranscript {
   }
 
   get topicId(): Uuid {
-    return this.#topicNames.keys().next().value!
+    return this.topicNames.keys().next().value!
   }
 
   reading(...names: readonly string[]): Beat {
@@ -117,7 +117,7 @@ export class ConsumerGroupTranscript extends GroupTranscript {
       changes,
       version,
     )
-    const assigned = assignment && this.#text(assignment.topicPartitions)
+    const assigned = assignment && this.text(assignment.topicPartitions)
     const member = memberId && this.nameOf(memberId)
     this.note(`${name} ${what}`, errorCode, member, memberEpoch, assigned, heartbeatIntervalMs > 0)
   }
@@ -161,7 +161,7 @@ export class ConsumerGroupTranscript extends GroupTranscript {
   }
 
   assignmentOf(name: string): string {
-    return this.#text(this.#assignments.get(name) ?? [])
+    return this.text(this.#assignments.get(name) ?? [])
   }
 
   epochOf(name: string): number {
@@ -183,8 +183,8 @@ export class ConsumerGroupTranscript extends GroupTranscript {
     const lines = members.map((member) =>
       [
         `- ${this.nameOf(member.memberId)} in ${member.memberEpoch}`,
-        `has ${this.#text(member.assignment.topicPartitions)}`,
-        `target ${this.#text(member.targetAssignment.topicPartitions)}`,
+        `has ${this.text(member.assignment.topicPartitions)}`,
+        `target ${this.text(member.targetAssignment.topicPartitions)}`,
         `reads ${member.subscribedTopicNames.toSorted().join()} /${member.subscribedTopicRegex}/`,
         `type ${member.memberType}, instance ${member.instanceId}, rack ${member.rackId}`,
       ]
@@ -242,9 +242,9 @@ export class ConsumerGroupTranscript extends GroupTranscript {
     return { topicPartitions: this.#assignments.get(name) ?? [] }
   }
 
-  #text(assignment: readonly (Partitions[number] & { readonly topicName?: string })[]): string {
+  protected text(assignment: readonly (Partitions[number] & { readonly topicName?: string })[]): string {
     return assignment
-      .map(({ topicId, topicName = this.#topicNames.get(topicId) ?? topicId, partitions }) =>
+      .map(({ topicId, topicName = this.topicNames.get(topicId) ?? topicId, partitions }) =>
         this.#topicText(topicName, partitions),
       )
       .sort()

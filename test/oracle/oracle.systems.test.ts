@@ -5,8 +5,13 @@ import { brokerCases, comparison, HOUR_MS, keys, SETTINGS } from './broker-cases
 import { javaWorks } from './comparison.ts'
 import { KAFKA_TRANSACTION_SETTINGS } from './scenarios/transactions.ts'
 
-/** By default Kafka first checks retention after 30 s, whatever the interval. */
-const settings = { ...SETTINGS, ...KAFKA_TRANSACTION_SETTINGS, 'log.initial.task.delay.ms': HOUR_MS }
+const settings = {
+  ...SETTINGS,
+  ...KAFKA_TRANSACTION_SETTINGS,
+  // By default Kafka first checks retention after 30 s, whatever the interval.
+  'log.initial.task.delay.ms': HOUR_MS,
+  'share.coordinator.state.topic.num.partitions': 1,
+}
 
 describe.runIf(javaWorks())('Apache Kafka', () => {
   let kafka: KafkaCluster

@@ -34,6 +34,7 @@ describe.runIf(javaWorks())('Apache Kafka', () => {
         // Kafka's own connections, and those that prepare the cluster, use PLAINTEXT.
         'super.users': 'User:ANONYMOUS',
         'offsets.topic.num.partitions': 1,
+        'share.coordinator.state.topic.num.partitions': 1,
         'transaction.state.log.num.partitions': 1,
       },
     })

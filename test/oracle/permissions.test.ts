@@ -10,6 +10,7 @@ import type { RawWire } from '../rig/raw-connection.ts'
 import { Comparison } from './comparison.ts'
 import { LONG_SESSIONS, PASSWORD, prepare } from './permission-table/callers.ts'
 import { permissionDifferences } from './permission-table/differences.ts'
+import { privateRows } from './permission-table/cluster-rows.ts'
 import { Callers, RECORDING, tableRows } from './permission-table/table.ts'
 
 const WIRES = ['kafka', 'native'] as const
@@ -58,3 +59,11 @@ describe.for(WIRES)('on the %s wire', (wire) => {
     comparison.millrace(key, await callers.get(wire)!.ask(row))
   })
 })
+
+it.for(privateRows.map((row) => [row.api, row] as const))(
+  '%s, which Kafka does not have, is only for the callers that may act as a broker',
+  async ([key, row]) => {
+    const verdicts = await callers.get('native')!.ask({ ...row, key, listener: 'broker' })
+    expect(verdicts).toEqual(comparison.recorded('controller: AllocateProducerIds v0'))
+  },
+)

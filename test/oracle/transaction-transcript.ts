@@ -61,7 +61,7 @@ export function inBothProtocols(name: string, script: Script): Scenario[] {
 }
 
 /** The first questions for coordinators create their topics, which have one partition each here. */
-async function untilLoaded({ connection }: World): Promise<void> {
+export async function untilLoaded({ connection }: World): Promise<void> {
   for (;;) {
     await connection.request('FindCoordinator', 3, { key: 'any', keyType: 0 })
     await connection.request('FindCoordinator', 3, { key: 'any', keyType: 1 })

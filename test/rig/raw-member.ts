@@ -1,4 +1,4 @@
-/** A member of a group of the consumer protocol, without a client library. It stays until its session ends. */
+/** A member of a consumer group (KIP-848) or a share group, without a client library. It stays until its session ends. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ErrorCode } from '@millrace/protocol'
 import type { RawConnection } from './raw-connection.ts'
@@ -8,11 +8,12 @@ export async function joinAlone(
   connection: RawConnection,
   groupId: string,
   subscribedTopicNames: readonly string[],
+  api: 'ConsumerGroupHeartbeat' | 'ShareGroupHeartbeat' = 'ConsumerGroupHeartbeat',
 ): Promise<{ groupId: string; memberId: string; memberEpoch: number }> {
   const member = { groupId, memberId: 'alone', memberEpoch: 0 }
   const subscription = { subscribedTopicNames, rebalanceTimeoutMs: 300_000, topicPartitions: [] }
   for (;;) {
-    const answer = await connection.request('ConsumerGroupHeartbeat', 1, { ...member, ...subscription })
+    const answer = await connection.request(api, 1, { ...member, ...subscription })
     if (answer.errorCode !== ErrorCode.NONE) throw new Error(`a new member got the error ${answer.errorCode}`)
     member.memberEpoch = answer.memberEpoch
     if (answer.assignment?.topicPartitions.length === subscribedTopicNames.length) return member

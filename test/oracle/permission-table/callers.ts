@@ -17,10 +17,18 @@ export const READING_GROUPS = {
   'open-reads-both': NAMES,
   'secret-reads-open': ['open'],
 }
+/** The same for share groups. */
+export const SHARE_GROUPS = {
+  'open-shares-open': ['open'],
+  'open-shares-both': NAMES,
+  'secret-shares-open': ['open'],
+}
 /** Those members send no heartbeats, so the brokers need these settings. */
 export const LONG_SESSIONS = {
   'group.consumer.session.timeout.ms': 900_000,
   'group.consumer.max.session.timeout.ms': 900_000,
+  'group.share.session.timeout.ms': 900_000,
+  'group.share.max.session.timeout.ms': 900_000,
 }
 
 /** For each user: the operations allowed on resources that start with `open`, and those allowed on the cluster. */
@@ -107,7 +115,7 @@ export async function prepare(superUser: SuperUser): Promise<Prepared> {
   return { topicIds, [Symbol.asyncDispose]: () => running.disposeAsync() }
 }
 
-/** Starts `READING_GROUPS`, and gives the groups of `NAMES` a config. */
+/** Starts `READING_GROUPS` and `SHARE_GROUPS`, and gives the groups of `NAMES` a config. */
 async function prepareConsumerGroups({ bootstrap, sasl }: SuperUser): Promise<void> {
   using connection = await RawConnection.open(Number(bootstrap.split(':').at(-1)), 'kafka')
   if (sasl !== undefined) await logIn(connection, sasl.username, PASSWORD)
@@ -119,6 +127,8 @@ async function prepareConsumerGroups({ bootstrap, sasl }: SuperUser): Promise<vo
   })
   expect(responses).toMatchObject([{ errorCode: 0 }, { errorCode: 0 }])
   for (const [groupId, topics] of Object.entries(READING_GROUPS)) await joinAlone(connection, groupId, topics)
+  for (const [groupId, topics] of Object.entries(SHARE_GROUPS))
+    await joinAlone(connection, groupId, topics, 'ShareGroupHeartbeat')
 }
 
 /** The transaction stays open until `running` is disposed of. */

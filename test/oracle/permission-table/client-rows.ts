@@ -1,7 +1,7 @@
 /** The rows for what producers and consumers send. */
 import { RecordBatchBuilder } from '@millrace/record'
 import { batchOf } from '../scenario.ts'
-import { READING_GROUPS } from './callers.ts'
+import { READING_GROUPS, SHARE_GROUPS } from './callers.ts'
 import { MIXED, type Row, row } from './row.ts'
 
 const records = batchOf([{ value: 'v' }])
@@ -150,6 +150,86 @@ const groups: Row[] = [
   row('DeleteGroups', 2, { groupsNames: ['secret', 'open-missing', 'secret-missing'] }),
 ]
 
+const SHARE_BEAT = { groupId: 'open-shares-open', memberId: 'stranger', memberEpoch: 1 }
+const SHARE_FETCH = { ...FETCH, maxRecords: 1, batchSize: 1 }
+const ACCEPTED = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }]
+const shareTopics = (topicIds: readonly string[], acknowledgementBatches: typeof ACCEPTED) =>
+  topicIds.map((topicId) => ({ topicId, partitions: [{ partitionIndex: 1, acknowledgementBatches }] }))
+const byTopicName = MIXED.map((topicName) => ({ topicName }))
+const resetTopics = byTopicName.map((topic) => ({
+  ...topic,
+  partitions: [{ partitionIndex: 0, startOffset: 0 }],
+}))
+
+/** Each caller has its own share session. The first row opens it, and the next two go on with it. */
+const shareSessions: Row[] = [
+  row('ShareFetch', 1, ({ user, topicIds }) => ({
+    ...SHARE_FETCH,
+    groupId: 'open-shares-both',
+    memberId: user,
+    shareSessionEpoch: 0,
+    topics: shareTopics(topicIds, []),
+  })),
+  row(
+    'ShareFetch',
+    2,
+    ({ user, topicIds }) => ({
+      ...SHARE_FETCH,
+      groupId: 'open-shares-both',
+      memberId: user,
+      shareSessionEpoch: 1,
+      topics: shareTopics(topicIds, ACCEPTED),
+    }),
+    'with acknowledgements',
+  ),
+  row('ShareAcknowledge', 2, ({ user, topicIds }) => ({
+    groupId: 'open-shares-both',
+    memberId: user,
+    shareSessionEpoch: -1,
+    topics: shareTopics(topicIds, ACCEPTED),
+  })),
+]
+const IN_SECRET_GROUP = { groupId: 'secret-shares-open', memberId: 'stranger', topics: [] }
+
+const shareGroups: Row[] = [
+  row('ShareGroupHeartbeat', 1, { ...SHARE_BEAT, subscribedTopicNames: ['open'] }),
+  row('ShareGroupHeartbeat', 1, { ...SHARE_BEAT, subscribedTopicNames: MIXED }, 'with forbidden topics'),
+  row('ShareGroupHeartbeat', 1, { ...SHARE_BEAT, groupId: 'secret-shares-open' }, 'for a forbidden group'),
+  row('ShareGroupDescribe', 1, {
+    groupIds: [...MIXED, ...Object.keys(SHARE_GROUPS)],
+    includeAuthorizedOperations: true,
+  }),
+  ...shareSessions,
+  row('ShareFetch', 2, { ...SHARE_FETCH, ...IN_SECRET_GROUP, shareSessionEpoch: 0 }, 'for a forbidden group'),
+  row('ShareAcknowledge', 2, { ...IN_SECRET_GROUP, shareSessionEpoch: 1 }, 'for a forbidden group'),
+  row('DescribeShareGroupOffsets', 1, {
+    groups: ['open-shares-both', 'secret-shares-open'].map((groupId) => ({
+      groupId,
+      topics: byTopicName.map((topic) => ({ ...topic, partitions: [0] })),
+    })),
+  }),
+  row(
+    'DescribeShareGroupOffsets',
+    1,
+    { groups: [{ groupId: 'open-shares-both', topics: null }] },
+    'of all topics',
+  ),
+  row('AlterShareGroupOffsets', 0, { groupId: 'open-shares-nothing', topics: resetTopics }),
+  row(
+    'AlterShareGroupOffsets',
+    0,
+    { groupId: 'secret-shares-open', topics: resetTopics },
+    'for a forbidden group',
+  ),
+  row('DeleteShareGroupOffsets', 0, { groupId: 'open-shares-nothing', topics: byTopicName }),
+  row(
+    'DeleteShareGroupOffsets',
+    0,
+    { groupId: 'secret-shares-open', topics: byTopicName },
+    'for a forbidden group',
+  ),
+]
+
 const addedBy = ({ transactionalId, producerId, producerEpoch }: typeof UNKNOWN_PRODUCER) => ({
   v3AndBelowTransactionalId: transactionalId,
   v3AndBelowProducerId: producerId,
@@ -179,4 +259,10 @@ const transactions: Row[] = [
   row('ListTransactions', 0, {}),
 ]
 
-export const clientRows: readonly Row[] = [...ofRecords, ...metadata, ...groups, ...transactions]
+export const clientRows: readonly Row[] = [
+  ...ofRecords,
+  ...metadata,
+  ...groups,
+  ...shareGroups,
+  ...transactions,
+]

@@ -137,3 +137,19 @@ const nodes: Row[] = [
 ]
 
 export const clusterRows: readonly Row[] = [...topics, ...cluster, ...security, ...nodes]
+
+const sharePartition = {
+  groupId: 'open-shares-open',
+  partitions: [{ topicId: SOME_ID, partition: 0, leaderEpoch: 0 }],
+}
+
+/** Kafka has no verdicts for these. */
+export const privateRows: readonly Row[] = [
+  row('ReadShareState', 0, sharePartition),
+  row('WriteShareState', 0, sharePartition),
+  row('DescribeSharePartitions', 0, {
+    topics: [
+      { name: 'missing', topicId: SOME_ID, partitions: [{ id: 0, partitionIndex: 0, groupId: 'open' }] },
+    ],
+  }),
+]
