@@ -75,13 +75,17 @@ export class DelayedShareFetch {
 
   async run(): Promise<void> {
     const session = this.#session
-    const all = [...session.partitions.values()]
+    const listed = [...session.partitions.values()]
     // Each fetch starts at another partition, so that a busy one can't starve the others.
-    const first = this.#id % all.length
-    let partitions = [...all.slice(first), ...all.slice(0, first)]
+    const first = this.#id % listed.length
+    const all = [...listed.slice(first), ...listed.slice(0, first)]
+    let partitions = all
     try {
-      if (this.#options.minBytes > 1) await this.#awaitMinBytes(all)
       do {
+        if (this.#options.minBytes > 1) {
+          await this.#awaitMinBytes(all)
+          partitions = all
+        }
         await this.#acquireFrom(this.#authorize(partitions))
         while (this.#woken.size === 0 && this.#waitMs() > 0) await this.#sleep(this.#waitMs())
         partitions = [...this.#woken]
@@ -151,6 +155,7 @@ export class DelayedShareFetch {
       if (sizes.reduce((sum: number, bytes) => sum + (bytes ?? Infinity), 0) >= minBytes) return
       if (this.#woken.size > 0) sessions.pass(this.#session, [...this.#woken])
       this.#woken.clear()
+      this.#pending.clear()
       if (this.#waitMs() > 0) await this.#sleep(Math.min(this.#waitMs(), MIN_BYTES_POLL_MS))
     }
   }

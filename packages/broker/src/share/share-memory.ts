@@ -18,9 +18,19 @@ export class ShareMemory {
     this.bytesMax = bytesMax
   }
 
-  /** While this is true, no session may begin to use a share-partition, and fetches get few records. */
+  /** Whether another session may begin to use a share-partition. The rest of the memory is left for the ranges of the others. */
+  get admitsMembers(): boolean {
+    return this.usedBytes < 0.75 * this.bytesMax
+  }
+
+  /** While this is true, fetches get few records. */
   get isShort(): boolean {
     return this.usedBytes >= this.bytesMax
+  }
+
+  /** Whether a stored state with this many ranges may be loaded. */
+  admitsRanges(count: number): boolean {
+    return count <= RANGES_MIN || !this.isShort
   }
 
   /** @param text a string that each of the objects keeps */

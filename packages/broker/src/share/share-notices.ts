@@ -56,9 +56,9 @@ export class ShareNotices {
     this.#logger = logger
   }
 
-  onAcknowledged(runs: readonly AcknowledgementRun[]): void {
+  onAcknowledged(runs: readonly AcknowledgementRun[], startOffset: number): void {
     for (const { type, firstOffset, endOffset } of runs)
-      this.counts.acknowledged[type]! += endOffset - firstOffset
+      this.counts.acknowledged[type]! += Math.max(0, endOffset - Math.max(firstOffset, startOffset))
   }
 
   onLocksExpired(records: number): void {

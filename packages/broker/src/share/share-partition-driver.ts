@@ -157,8 +157,8 @@ export class SharePartitionDriver {
     const error = records.checkAcknowledgements(memberId, runs) ?? memory.checkGrowth(records, runs)
     if (error !== null) return error
     const nowMs = clock.monoMs()
+    notices.onAcknowledged(runs, records.startOffset)
     const { archived } = records.acknowledge(runs, deliveryCountLimit, nowMs + recordLockDurationMs)
-    notices.onAcknowledged(runs)
     notices.onArchived(this, archived)
     this.#onRecordsChanged()
     if (runs.every(isRenewal)) return null
@@ -392,7 +392,7 @@ export class SharePartitionDriver {
   }
 
   async #send(request: StateRequest): Promise<void> {
-    const { states, clock, notices, settingsOf } = this.#dependencies
+    const { states, clock, memory, notices, settingsOf } = this.#dependencies
     const { groupId, key, partition } = this
     const core = this.#core
     const result = await (request.kind === 'write'
@@ -409,13 +409,17 @@ export class SharePartitionDriver {
     else if (typeof result === 'number') core.onFailed(result, nowMs)
     else if (bounds === null) core.onValidated(result, nowMs)
     else if (typeof bounds === 'number') core.onFailed(bounds, nowMs)
-    else {
+    else if (!memory.admitsRanges(result.stateBatches.length)) {
+      notices.onMemoryShort(this)
+      core.onFailed(ErrorCode.UNKNOWN_SERVER_ERROR, nowMs)
+    } else {
       core.onLoaded(result, bounds, nowMs)
       // Such a start offset only means "from the beginning", so the deleted records are no loss.
       if (result.startOffset === 0 && result.writtenLeaderEpoch < 0)
         core.records!.onLogStart(partition.logStartOffset)
     }
     notices.onStateResult(this, core.lastErrorCode)
+    this.#countRanges()
     this.#reportOutcomes()
     // Without a state, the queued sessions must ask for it to be loaded again.
     const woken =

@@ -136,7 +136,7 @@ export class SharePartitions implements ShareOwner {
     if (!(partition instanceof Partition)) return partition
     if (cluster.mayHaveNewLeader(partition)) return NOT_LEADER
     const driver = this.find(groupId, id)
-    if (!memory.isShort || driver?.hasSession(sessionId) === true)
+    if (memory.admitsMembers || driver?.hasSession(sessionId) === true)
       return driver ?? this.#create(groupId, partition)
     notices.onMemoryShort({ groupId, partition })
     // Java's consumer logs this error and fetches again. It throws at most others.

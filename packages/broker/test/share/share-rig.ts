@@ -51,6 +51,13 @@ export class ShareRig implements AsyncDisposable {
     if (records.length > 0) this.shards.broker.metadata.commit(records)
   }
 
+  /** Sends the coordinator a request, as the leader of partition 0 would. */
+  async storedState() {
+    const { leaderEpoch } = this.shards.broker.metadata.image.topics.byName('t')!.partitions[0]!
+    const request = { groupId: 'g', partitions: [{ topicId: this.topicId, partition: 0, leaderEpoch }] }
+    return (await this.shards.first.send('ReadShareState', request)).partitions[0]!
+  }
+
   async reset(startOffset: number, groupId = 'g'): Promise<number> {
     const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset }))
     const request = { groupId, topics: [{ topicName: 't', partitions }] }

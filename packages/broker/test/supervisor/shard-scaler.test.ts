@@ -3,7 +3,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeId, ProducerEpoch, ProducerId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import type { ClientConnection } from '@millrace/net'
-import { ErrorCode, metadataRecord, type ResponseOf } from '@millrace/protocol'
+import { FEATURE_LEVEL_MAX, FEATURE_NAME } from '@millrace/metadata'
+import { AcknowledgeType, ErrorCode, metadataRecord, type ResponseOf } from '@millrace/protocol'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import type { BrokerConfig } from '../../src/config.ts'
@@ -131,6 +132,72 @@ describe('a broker that scales its shards', () => {
     expect((await broker.metrics()).get(0)!.traffic).toMatchObject([
       ['flights', { recordsIn: written.flat().length }],
     ])
+  })
+
+  it('moves the locks of share groups with their partitions, so each record is delivered once', async () => {
+    const { broker, launcher, client } = await start()
+    const { metadata } = broker
+    metadata.commit([
+      metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: FEATURE_LEVEL_MAX }),
+    ])
+    metadata.createTopic('__consumer_offsets', 1)
+    const member = await broker.connect('kafka')
+    const options = { timeoutMs: WAIT_MS }
+    const indexes = Array.from({ length: PARTITIONS }, (_, partitionIndex) => ({
+      partitionIndex,
+      startOffset: 0,
+    }))
+    const reset = { groupId: 'g', topics: [{ topicName: 'flights', partitions: indexes }] }
+    await expect
+      .poll(() => member.request('AlterShareGroupOffsets', reset, options))
+      .toMatchObject({ errorCode: 0 })
+    const topicId = metadata.image.topics.byName('flights')!.id
+    const accepted = indexes.map((): number[] => [])
+    let shareSessionEpoch = 0
+    let partitions = indexes.map(({ partitionIndex }) => ({
+      partitionIndex,
+      acknowledgementBatches: [] as object[],
+    }))
+    const acceptAndFetch = async (): Promise<void> => {
+      const session = { groupId: 'g', memberId: 'm', shareSessionEpoch: shareSessionEpoch++ }
+      const limits = { maxWaitMs: 20, minBytes: 1, maxRecords: 50, batchSize: 50 }
+      const response = await member.request(
+        'ShareFetch',
+        { ...session, ...limits, topics: [{ topicId, partitions }] },
+        options,
+      )
+      expect(response.errorCode).toBe(ErrorCode.NONE)
+      partitions = response.responses
+        .flatMap((topic) => topic.partitions)
+        .map((result) => {
+          const { partitionIndex, acquiredRecords } = result
+          expect(result).toMatchObject({ errorCode: ErrorCode.NONE, acknowledgeErrorCode: ErrorCode.NONE })
+          for (const { firstOffset, lastOffset } of acquiredRecords)
+            for (let offset = firstOffset; offset <= lastOffset; offset++)
+              accepted[partitionIndex]!.push(offset)
+          const acknowledgeTypes = [AcknowledgeType.ACCEPT]
+          return {
+            partitionIndex,
+            acknowledgementBatches: acquiredRecords.map((range) => ({ ...range, acknowledgeTypes })),
+          }
+        })
+    }
+    const stop = keepWriting(client, -1)
+    for (const [memoryShare, shards] of [
+      [1, 3],
+      [0, 1],
+    ]) {
+      launcher.memoryShare = memoryShare!
+      const isSpread = async (): Promise<boolean> => {
+        const counts = await launcher.partitionCounts()
+        return counts.length === shards && counts.every((count) => count >= 2)
+      }
+      do await acceptAndFetch()
+      while (!(await isSpread()))
+    }
+    const written = (await stop()).map((values) => values.map(Number))
+    while (accepted.flat().length < written.flat().length) await acceptAndFetch()
+    expect(accepted).toEqual(written)
   })
 
   it('starts a thread when its connections would crowd one shard, and ends it again', async () => {

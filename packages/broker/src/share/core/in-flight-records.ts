@@ -55,7 +55,7 @@ export interface ReleaseCounts {
 }
 
 export class InFlightRecords {
-  /** Rises with each change of what `toStored` returns. */
+  /** Rises with each change that must be stored. Acquisitions and renewals are not. */
   version = 0
   readonly #ranges: OffsetRange[]
   #startOffset: number
