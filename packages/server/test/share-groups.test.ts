@@ -31,7 +31,11 @@ test('a share group gets the records that are only in tiered storage, and the br
     const lines = (await (await fetch(`http://${server.httpListener}/metrics`)).text()).split('\n')
     return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length))
   }
-  const configs = { 'remote.storage.enable': 'true', 'local.retention.bytes': '1', 'segment.bytes': '1048576' }
+  const configs = {
+    'remote.storage.enable': 'true',
+    'local.retention.bytes': '1',
+    'segment.bytes': '1048576',
+  }
   await admin.createTopics([{ name: 'jobs', partitions: 1, configs }])
   for (let count = 0; count < 10; count++) await producer.send('jobs', { value: Buffer.alloc(300_000) })
   await expect.poll(() => sample('kafka_log_log_size{topic="jobs",partition="0"}')).toBeLessThan(2 ** 20)

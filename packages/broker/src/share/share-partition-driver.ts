@@ -286,7 +286,7 @@ export class SharePartitionDriver {
       maxBytes: budget.bytes,
       atLeastOneBatch: budget.atLeastOneBatch,
     })
-    // A read without progress wakes nobody, because the next session would fare no better. The exception is a lack of room.
+    // A read without progress wakes nobody, because the next session would fare no better, unless this response was just full.
     if (acquisition.count > 0 || records.version !== version || !budget.atLeastOneBatch)
       this.#onRecordsChanged()
     if (read === null) return EMPTY

@@ -4,6 +4,7 @@
  */
 import { counter, gauge, type Metric, summary } from './metric.ts'
 import { queueMetrics } from './queue-metric-table.ts'
+import { shareMetrics } from './share-metric-table.ts'
 
 export interface MetricSection {
   readonly title: string
@@ -531,6 +532,7 @@ export const metricSections: readonly MetricSection[] = [
   { title: 'Backups', metrics: backupMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },
   { title: 'Queues and scheduled messages', metrics: queueMetrics },
+  { title: 'Share-partitions', metrics: shareMetrics },
   { title: 'Transactions', metrics: transactionMetrics },
   { title: 'Controllers', metrics: controllerMetrics },
   { title: 'Metadata', metrics: quorumMetrics },

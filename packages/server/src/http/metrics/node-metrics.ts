@@ -31,6 +31,7 @@ import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
 import { writeScrubMetrics } from './scrub-metrics.ts'
 import { writeSecurityMetrics } from './security-metrics.ts'
+import { writeShareMetrics } from './share-metrics.ts'
 import { writeStateMetrics } from './state-metrics.ts'
 
 const REQUEST_PHASES = ['total', 'local', 'remote', 'responseQueue'] as const
@@ -94,6 +95,7 @@ export class NodeMetrics {
       this.#writeReplicationMetrics(out, counts)
       await this.#writeLogMetrics(out, shards)
       await this.#writeGroupMetrics(out, shards)
+      writeShareMetrics(out, shards.values())
       await this.#writeTransactionMetrics(out, shards)
     }
     if (intervalMs !== null)

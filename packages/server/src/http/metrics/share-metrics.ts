@@ -17,5 +17,6 @@ export function writeShareMetrics(out: PrometheusWriter, shards: Iterable<ShardM
     const records = counts.reduce((sum, { acknowledged }) => sum + acknowledged[type]!, 0)
     out.add(shareMetrics.acknowledged, records, formatLabels({ acktype }))
   }
-  for (const name of ['lockTimeouts', 'archived'] as const) out.writeSingle(shareMetrics[name], sumField(counts, name))
+  for (const name of ['lockTimeouts', 'archived'] as const)
+    out.writeSingle(shareMetrics[name], sumField(counts, name))
 }
