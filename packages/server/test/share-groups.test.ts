@@ -18,6 +18,7 @@ test('a share group gets the records that are only in tiered storage, and the br
       ...QUICK_COORDINATORS,
       'http.listeners': '127.0.0.1:0',
       'remote.storage.url': pathToFileURL(bucket).href,
+      'remote.log.storage.system.enable': true,
       'remote.log.manager.task.interval.ms': 20,
       'remote.storage.upload.interval.ms': 1,
       'log.retention.check.interval.ms': 20,

@@ -156,7 +156,7 @@ export class ShareReader {
     if (read.kind === 'ok') return isCommittedOnly ? read : { ...read, aborted: [] }
     if (read.kind !== 'gap') return read.kind === 'pending' ? 'stop' : STORAGE_ERROR
     pass.offset = Math.min(read.nextOffset, endOffset)
-    records.skip(offset, pass.offset)
+    records.archiveAvailable(offset, pass.offset)
     return 'continue'
   }
 
@@ -170,7 +170,7 @@ export class ShareReader {
       const { baseOffset, lastOffset, isControl, recordCount } = batch.at(bytes, at)
       const hasRecords = transactions?.isBatchAborted(batch) !== true && !isControl && recordCount > 0
       const skippedEndOffset = hasRecords ? baseOffset : lastOffset + 1
-      if (pass.offset < skippedEndOffset) records.skip(pass.offset, skippedEndOffset)
+      if (pass.offset < skippedEndOffset) records.archiveAvailable(pass.offset, skippedEndOffset)
       if (hasRecords && records.nextAvailable(baseOffset) <= lastOffset) {
         if (!fits(pass, batch.sizeInBytes)) return 'stop'
         const countBefore = acquisition.count

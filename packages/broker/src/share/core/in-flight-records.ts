@@ -149,7 +149,7 @@ export class InFlightRecords {
   }
 
   /** Archives the available offsets of a span without deliverable records: a gap, a marker or an aborted batch. */
-  skip(firstOffset: number, endOffset: number): void {
+  archiveAvailable(firstOffset: number, endOffset: number): void {
     const from = this.nextAvailable(firstOffset)
     if (from >= endOffset) return
     this.version++

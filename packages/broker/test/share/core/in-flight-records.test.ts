@@ -235,7 +235,7 @@ class Comparison {
     const first = isLogStart ? 0 : model.start + this.below(10)
     const end = Math.min(this.end, Math.max(first, model.start) + this.below(5))
     if (isLogStart) records.onLogStart(end)
-    else records.skip(first, end)
+    else records.archiveAvailable(first, end)
     for (let offset = first; offset < end; offset++)
       if (isLogStart || model.at(offset).lock === null) model.complete(model.at(offset))
   }

@@ -13,7 +13,7 @@ function loaded({ leaderEpoch = 0, startOffset = 10, validEndOffset = 100 } = {}
   /** Finishes the first record, and waits for the commit under its offset. */
   const finishOne = (nowMs = 0): void => {
     const { startOffset: offset } = core.records!
-    core.records!.skip(offset, offset + 1)
+    core.records!.archiveAvailable(offset, offset + 1)
     core.awaitCommit(String(offset), nowMs)
   }
   const outcomes = () => core.takeOutcomes().map(([name, error]) => `${name} ${error?.errorCode ?? 'stored'}`)
