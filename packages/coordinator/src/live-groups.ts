@@ -41,7 +41,7 @@ const PENDING_OFFSETS_FILL_MAX = 1.2
 const LARGE_GROUPS_FILL_MAX = 0.9
 
 /**
- * A consumer-protocol group's assignment may grow to cover new topics and partitions until memory use reaches
+ * The assignment of a consumer-protocol or share group may grow to cover new topics and partitions until memory use reaches
  * this multiple of the budget. So may the state of a share-partition that exists.
  */
 const TOPICS_FILL_MAX = 1.4
@@ -123,7 +123,7 @@ export class LiveGroups {
     return this.#totalFill() < (cause === 'members' ? MEMBERS_FILL_MAX : TOPICS_FILL_MAX)
   }
 
-  /** Whether there is memory for more state batches. New members and share-partitions can't use up this margin. */
+  /** Whether there is memory for more state batches. New members and subscriptions can't use up this margin. */
   hasRoomForShareState(): boolean {
     return this.#totalFill() < TOPICS_FILL_MAX
   }

@@ -27,6 +27,8 @@ export interface NewPartitions {
   readonly unlisted: EndOffsetsTask['partitions']
   /** Whether every subscribed partition has a state once the records are written. */
   readonly isComplete: boolean
+  /** Whether some of the partitions existed when the group subscribed. */
+  readonly hasInitial: boolean
 }
 
 /**
@@ -45,6 +47,7 @@ export function planNewPartitions(
   const unlisted: EndOffsetsTask['partitions'][number][] = []
   let room = Math.floor(WRITE_BYTES_MAX / (RECORD_BYTES + groupId.length))
   let isComplete = true
+  let hasInitial = false
   for (const name of names) {
     const topic = topics.byName(name)
     if (topic === undefined) continue
@@ -58,6 +61,7 @@ export function planNewPartitions(
       records.push(topicRecord(groupId, topicId, initialCount))
     for (let partition = 0; partition < partitions.length && room > 0; partition++) {
       if (known?.states.has(partition) === true) continue
+      hasInitial ||= partition < initialCount
       if (partition >= initialCount || !isLatest) {
         const startOffset = partition < initialCount ? NO_OFFSET : (restored?.get(partition) ?? (0 as Offset))
         records.push(newStateRecord(live, { groupId, topicId, partition }, startOffset))
@@ -71,7 +75,7 @@ export function planNewPartitions(
       room--
     }
   }
-  return { records, unlisted, isComplete: isComplete && room > 0 }
+  return { records, unlisted, isComplete: isComplete && room > 0, hasInitial }
 }
 
 /** Stores the end offsets that the driver has found. The next heartbeat asks again for those that are missing. */

@@ -29,7 +29,7 @@ interface NewTargets {
   readonly work: number
 }
 
-const NO_NEW_PARTITIONS: NewPartitions = { records: [], unlisted: [], isComplete: true }
+const NO_NEW_PARTITIONS: NewPartitions = { records: [], unlisted: [], isComplete: true, hasInitial: false }
 
 export class ShareGroupChange {
   /** The member's epoch and partitions after the change. The same object as before if neither has changed. */
@@ -122,12 +122,19 @@ export class ShareGroupChange {
     })
   }
 
-  /** Whether the change needs more memory. One that only moves partitions between members doesn't. */
-  get grows(): boolean {
-    const before = this.#stored.members.get(this.#memberId)
-    const { records, unlisted } = this.#newPartitions
-    if (before === undefined || records.length + unlisted.length > 0) return true
-    return before !== this.#member && memberBytes(this.#member) > memberBytes(before)
+  /**
+   * Whether the coordinator has memory for the change. One that only moves partitions between members needs none. New topics
+   * and partitions have a higher limit, because a rejection would stop all members, although they have asked for nothing.
+   */
+  get hasRoom(): boolean {
+    const { groupId, members } = this.#stored
+    const before = members.get(this.#memberId)
+    const { records, unlisted, hasInitial } = this.#newPartitions
+    const memberGrows =
+      before === undefined || (before !== this.#member && memberBytes(this.#member) > memberBytes(before))
+    if (!memberGrows && records.length + unlisted.length === 0) return true
+    const subscribes = before?.subscribedTopicNames !== this.#member.subscribedTopicNames
+    return this.#context.live.hasRoomForConsumers(groupId, subscribes || hasInitial ? 'members' : 'topics')
   }
 
   /** Writes the change's records, if any. `onAppended` gets the offset that must be committed before responding. */

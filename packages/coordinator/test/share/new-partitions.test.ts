@@ -75,3 +75,13 @@ test.for(['a member', 'the restore'])('%s gives the group its start in a restore
   joined(driver)
   expect(startOffsets(driver)).toEqual({ t: [5, 0] })
 })
+
+test('a partition that is added while there is no memory for new members stops no member', () => {
+  const driver = underLatest()
+  const a = joined(driver)
+  listEndOffsets(driver, [7, 9])
+  driver.budgetFill = 1.3
+  changeTopics(driver, ['t'], 0, 3)
+  expect(a.heartbeat().errorCode).toBe(ErrorCode.NONE)
+  expect(a.partitions).toEqual(['t0', 't1', 't2'])
+})
