@@ -11,6 +11,7 @@ import { isShareGroup } from './describe-groups.ts'
 import { alterGroupOffsets, deleteGroupOffsets, listGroupOffsets } from './group-operations.ts'
 import type { CommittedOffset } from './group-operations.ts'
 import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
+import type { ShareOffsetFilter } from './share-offsets.ts'
 
 /** Options of the calls that read or change a group's offsets. */
 export interface GroupOffsetOptions extends CallOptions {
@@ -21,14 +22,14 @@ export interface GroupOffsetOptions extends CallOptions {
 export async function listOffsetsOfGroup(
   cluster: Cluster,
   group: string,
-  options: GroupOffsetOptions & { readonly includeNegative?: boolean | undefined },
+  options: GroupOffsetOptions & ShareOffsetFilter,
 ): Promise<CommittedOffset[]> {
   const { type, includeNegative = false } = options
   const scope = cluster.scope(options)
   // OffsetFetch reports no error for a share group, only no offsets.
   const committed = type === 'share' ? [] : await listGroupOffsets(cluster, group, includeNegative, scope)
   if (committed.length > 0 || (type !== undefined && type !== 'share')) return committed
-  return await listShareOffsets(cluster, group, includeNegative, scope)
+  return await listShareOffsets(cluster, group, options, scope)
 }
 
 export function alterOffsetsOfGroup(

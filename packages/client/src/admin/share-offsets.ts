@@ -19,15 +19,21 @@ const DELETED_TOPIC_ERRORS: ReadonlySet<number> = new Set([
 ])
 const UNREADABLE = { startOffset: -1, lag: -1, acquiredCount: -1, discardedCount: -1 }
 
-/**
- * @param includeNegative whether to list a partition with the offset −1 if it has no start offset yet, or if the broker can't
- *   describe it now. Otherwise the former is left out, and the latter fails the call.
- * @returns the offsets, sorted by topic and partition; empty if there is no such share group
- */
+export interface ShareOffsetFilter {
+  /**
+   * Lists a partition with the offset −1 if it has no start offset yet, or if the broker can't describe it now. Otherwise the former
+   * is left out, and the latter fails the call.
+   */
+  readonly includeNegative?: boolean | undefined
+  /** Leaves out the partitions whose state no leader has loaded since the last reset. A leader loads it only for a fetch. */
+  readonly isFetchedOnly?: boolean
+}
+
+/** @returns the offsets, sorted by topic and partition; empty if there is no such share group */
 export async function listShareOffsets(
   cluster: Cluster,
   group: string,
-  includeNegative: boolean,
+  { includeNegative = false, isFetchedOnly = false }: ShareOffsetFilter,
   scope: CallScope,
 ): Promise<CommittedOffset[]> {
   const what = `list the offsets of group ${group}`
@@ -44,7 +50,7 @@ export async function listShareOffsets(
         const isReadable = found.errorCode === ErrorCode.NONE
         if (!isReadable && !includeNegative) throw new BrokerError(found.errorCode, what, found.errorMessage)
         const { startOffset: offset, lag, acquiredCount, discardedCount } = isReadable ? found : UNREADABLE
-        if (offset < 0 && !includeNegative) return []
+        if ((offset < 0 && !includeNegative) || (found.leaderEpoch < 0 && isFetchedOnly)) return []
         const share = {
           lag: knownCount(lag),
           acquiredCount: knownCount(acquiredCount),
@@ -113,7 +119,7 @@ export async function deleteShareOffsets(
 ): Promise<void> {
   const topics = new Set(partitions.map(({ topic }) => topic))
   const named = new Set(partitions.map((each) => partitionName(each)))
-  const omitted = (await listShareOffsets(cluster, group, false, scope)).find(
+  const omitted = (await listShareOffsets(cluster, group, {}, scope)).find(
     (each) => topics.has(each.topic) && !named.has(partitionName(each)),
   )
   if (omitted !== undefined)

@@ -3,7 +3,8 @@
  * the dead-letter topic can forge, while the redrive writes with its caller's permissions.
  *
  * Topics with committed offsets of the group are allowed, because brokers accept commits only from clients that may read the
- * topic. The same holds for a share group's start offsets. Member assignments can't be trusted, because brokers don't check them.
+ * topic. So are the topics from which a share group has fetched. Its start offsets alone prove nothing, because subscribing needs
+ * only Describe. Member assignments can't be trusted, because brokers don't check them.
  */
 import { BrokerError, ConfigError, listOffsetsOfGroup } from '@millrace/client'
 import type { DeadLetter, HeldLetters, RedriveOptions } from './dead-letter-types.ts'
@@ -36,7 +37,10 @@ export class SourceGuard {
     if (to !== 'source') return new SourceGuard(call, null)
     const { cluster } = call.host
     try {
-      const offsets = await listOffsetsOfGroup(cluster, call.group, { signal: call.signal })
+      const offsets = await listOffsetsOfGroup(cluster, call.group, {
+        signal: call.signal,
+        isFetchedOnly: true,
+      })
       return new SourceGuard(call, new Set([...allowSources, ...offsets.map(({ topic }) => topic)]))
     } catch (error) {
       // Without access to the group's offsets, allow only the topics in `allowSources`. `held` reports the reason.
