@@ -191,7 +191,7 @@ export class ConsumerCore {
       group,
       topics,
       from,
-      fetch: this.#options,
+      fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },
       giveUpMs,
       lane: `share-${this.#nextLane++}`,
     }

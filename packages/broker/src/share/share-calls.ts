@@ -2,7 +2,7 @@
  * What a share session and the share-partitions tell each other. A session lives on the shard of its connection. A share-partition
  * lives on the shard of its partition, the *owner*. All values are cloneable.
  */
-import type { Uuid } from '@millrace/base'
+import type { Offset, Uuid } from '@millrace/base'
 import type { AcknowledgementRun, ShareError } from './core/acknowledgements.ts'
 import type { AcquiredRange } from './core/acquisition.ts'
 
@@ -44,7 +44,7 @@ export type AcquireResult =
   | { readonly kind: 'empty' }
   /** The share-partition waits for a response from the coordinator, and then wakes the session. */
   | { readonly kind: 'pending' }
-  | { readonly kind: 'failed'; readonly error: ShareError }
+  | { readonly kind: 'failed'; readonly error: ShareError; readonly deletedOffset?: Offset }
 
 export interface AcknowledgeCall {
   readonly session: SessionIdentity

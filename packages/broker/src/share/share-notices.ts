@@ -76,7 +76,7 @@ export class ShareNotices {
       )
   }
 
-  /** The group's members can't notice this, unlike those of a consumer group. */
+  /** Members with Kafka's clients can't notice this, unlike those of a consumer group. */
   onDeleted(sharePartition: NamedSharePartition, records: number): void {
     if (records === 0) return
     const fields = logFieldsOf(sharePartition)

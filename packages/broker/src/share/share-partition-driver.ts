@@ -19,7 +19,13 @@ import { type InFlightRecords, notAcquiredError } from './core/in-flight-records
 import { type DeliveryTicket, NOT_LEADER, SharePartition } from './core/share-partition.ts'
 import type { SharePartitionSnapshot, StateRequest } from './core/share-partition.ts'
 import { findLogBounds, type LogBoundsDependencies } from './log-bounds.ts'
-import type { AcquireCall, AcquireResult, SessionIdentity, Wake } from './share-calls.ts'
+import {
+  type AcquireCall,
+  type AcquireResult,
+  type SessionIdentity,
+  shareError,
+  type Wake,
+} from './share-calls.ts'
 import type { ShareMemory } from './share-memory.ts'
 import type { ShareNotices } from './share-notices.ts'
 import { ShareReader } from './share-reader.ts'
@@ -74,6 +80,8 @@ export class SharePartitionDriver {
   #watcher: DriverWatcher | null = null
   #deadline: Deadline | null = null
   #countedRanges = 0
+  /** The first unfinished record that the log has deleted, until a member is told. */
+  #deletedOffset: Offset | null = null
   #shouldWake = false
   #isStepScheduled = false
   #isClosed = false
@@ -122,7 +130,10 @@ export class SharePartitionDriver {
       this.#shouldWake ||= isWoken
       return EMPTY
     }
-    if (this.#hasAvailable(settings)) {
+    const hasAvailable = this.#hasAvailable(settings)
+    // Java's client would throw at this error.
+    if (this.#deletedOffset !== null && call.handlesDeliveryLimit) return this.#reportDeleted(member)
+    if (hasAvailable) {
       if (!core.mayDeliver(member.ticket, call.fetchId, nowMs)) return this.#block(member)
       const [first = member] = this.#queue
       if (isWoken || !call.mayWait || first === member) {
@@ -243,10 +254,23 @@ export class SharePartitionDriver {
     return this.#core.lastErrorCode === ErrorCode.NONE ? PENDING : EMPTY
   }
 
+  #reportDeleted(member: Member): AcquireResult {
+    const deletedOffset = this.#deletedOffset!
+    this.#deletedOffset = null
+    this.#queue.delete(member)
+    this.#shouldWake = true
+    return { kind: 'failed', error: shareError(ErrorCode.OFFSET_OUT_OF_RANGE), deletedOffset }
+  }
+
   #hasAvailable(settings: ShareGroupSettings): boolean {
     const { records } = this.#core
     if (records === null) return false
-    this.#dependencies.notices.onDeleted(this, records.onLogStart(this.partition.logStartOffset))
+    const { logStartOffset } = this.partition
+    if (logStartOffset > records.startOffset) {
+      const firstOffset = records.nextAvailable() as Offset
+      if (firstOffset < logStartOffset) this.#deletedOffset ??= firstOffset
+      this.#dependencies.notices.onDeleted(this, records.onLogStart(logStartOffset))
+    }
     return (
       records.acquiredCount < this.#locksMax(settings) && records.nextAvailable() < this.#endOffset(settings)
     )

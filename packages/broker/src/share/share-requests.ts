@@ -7,7 +7,7 @@
  * - Unlike in Kafka, a member may acknowledge while its fetch waits. A second fetch ends the first one's wait.
  * - The declarations authorize only the group. Topics are authorized here, because a denied partition must stay in the session.
  */
-import { type BufferPool, getOrInsert, type Offset, type Uuid } from '@millrace/base'
+import { type BufferPool, getOrInsert, type Offset, type Uuid, NO_OFFSET } from '@millrace/base'
 import type { ShareGroupSettings } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode, ShareAcquireMode, ShareSessionEpoch, topicAction } from '@millrace/protocol'
@@ -174,6 +174,7 @@ async function completeFetch(
       acknowledgeErrorCode: acknowledgeError?.errorCode ?? ErrorCode.NONE,
       acknowledgeErrorMessage: acknowledgeError?.errorMessage ?? null,
       currentLeader: currentLeaderOf(hints, topicId, partition, error ?? acknowledgeError),
+      deletedOffset: (outcome?.kind === 'failed' ? outcome.deletedOffset : undefined) ?? NO_OFFSET,
       records: acquired?.records ?? NO_RECORDS,
       acquiredRecords: (acquired?.ranges ?? []) as {
         firstOffset: Offset

@@ -134,8 +134,8 @@ export interface WorkOptions extends HandlerOptions {
   /** What happens to a job when its retries are used up. Default `dead-letter`. */
   readonly onFailure?: Disposal | undefined
   /**
-   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, topics and partitions that appear
-   * later start at their beginning.
+   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
+   * later start at their beginning, and so do topics that are created while a worker runs.
    */
   readonly from?: 'beginning' | 'end' | undefined
   /** Aborting closes the run. */

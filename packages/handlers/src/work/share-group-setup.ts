@@ -24,19 +24,27 @@ const SHARE_FETCH_VERSION = 2
 const CONFIG_POLL_MS = 50
 const CONFIG_TIMEOUT_MS = 3000
 
-/** @throws MillraceError `UNSUPPORTED_VERSION` with the remedy; or a retriable error */
-export async function requireShareGroups({ cluster, group, signal }: ShareGroupSetup): Promise<void> {
+/**
+ * @returns whether the group does not exist yet
+ * @throws MillraceError `UNSUPPORTED_VERSION` with the remedy; or a retriable error
+ */
+export async function requireShareGroups({ cluster, group, signal }: ShareGroupSetup): Promise<boolean> {
   try {
-    await cluster.retrying(`look for share group ${group}`, cluster.scope({ signal }), async (each) => {
-      const link = await cluster.link(await findCoordinator(cluster, group, each), { signal: each })
-      const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal: each }
-      const { groups } = await link.request('ShareGroupDescribe', { groupIds: [group] }, limits)
-      if (
-        groups[0]?.errorCode === ErrorCode.UNSUPPORTED_VERSION ||
-        versionOf(link, 'ShareFetch') < SHARE_FETCH_VERSION
-      )
-        throw new BrokerError(ErrorCode.UNSUPPORTED_VERSION, `describe share group ${group}`)
-    })
+    return await cluster.retrying(
+      `look for share group ${group}`,
+      cluster.scope({ signal }),
+      async (each) => {
+        const link = await cluster.link(await findCoordinator(cluster, group, each), { signal: each })
+        const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal: each }
+        const { groups } = await link.request('ShareGroupDescribe', { groupIds: [group] }, limits)
+        if (
+          groups[0]?.errorCode === ErrorCode.UNSUPPORTED_VERSION ||
+          versionOf(link, 'ShareFetch') < SHARE_FETCH_VERSION
+        )
+          throw new BrokerError(ErrorCode.UNSUPPORTED_VERSION, `describe share group ${group}`)
+        return groups[0]?.errorCode === ErrorCode.GROUP_ID_NOT_FOUND
+      },
+    )
   } catch (error) {
     if (!(error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION')) throw error
     const text =
@@ -53,7 +61,7 @@ export async function requireShareGroups({ cluster, group, signal }: ShareGroupS
  * @returns the delivery limit, as far as the configs show it
  * @throws MillraceError `GROUP_AUTHORIZATION_FAILED` with the remedy; or a retriable error
  */
-export async function configureShareGroup(setup: ShareGroupSetup): Promise<number> {
+export async function configureShareGroup(setup: ShareGroupSetup, isNew: boolean): Promise<number> {
   const { cluster, admin, group, from, isolationLevel, signal } = setup
   const resource = { type: 'group', name: group } as const
   const wanted = { [OFFSET_RESET]: 'earliest', [ISOLATION_LEVEL]: isolationLevel }
@@ -87,17 +95,18 @@ export async function configureShareGroup(setup: ShareGroupSetup): Promise<numbe
   await Promise.all(
     cluster.metadata.brokers.map((broker) => waitForConfigs(setup, broker, Object.keys(wanted), valueOf)),
   )
-  if (from === 'end' && valueOf(OFFSET_RESET) === 'earliest') await startAtEnd(setup)
+  if (from === 'end' && valueOf(OFFSET_RESET) === 'earliest') await startAtEnd(setup, isNew)
   return Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
 }
 
 /** Kafka's brokers learn of a new config a moment later. A fetch before then would fix the start offset at the end of the log. */
 async function waitForConfigs(
-  { cluster, group, signal }: ShareGroupSetup,
+  setup: ShareGroupSetup,
   broker: Cluster['metadata']['brokers'][number],
   names: string[],
   valueOf: (name: string) => string | undefined,
 ): Promise<void> {
+  const { cluster, group, signal } = setup
   const request = {
     resources: [{ resourceType: GROUP_RESOURCE_TYPE, resourceName: group, configurationKeys: names }],
   }
@@ -111,9 +120,12 @@ async function waitForConfigs(
       const configs = results[0]?.configs ?? []
       if (names.every((name) => configs.find((each) => each.name === name)?.value === valueOf(name))) return
     } catch (error) {
-      // A broker that is down catches up with the metadata before it leads a partition again.
-      if (isRetriable(error)) return
-      throw error
+      if (!isRetriable(error)) throw error
+      if ((await findUnreadTopics(setup)).length === 0) return
+      // The broker may only be slow. One that is down is soon no longer listed, and catches up before it leads a partition again.
+      await cluster.refresh(setup.topics)
+      const text = `broker ${broker.nodeId} may lack the group's configs: ${messageOf(error)}`
+      throw new MillraceError('TIMEOUT', text, true, error)
     }
     if (cluster.env.clock.monoMs() >= deadlineMs)
       throw new MillraceError(
@@ -125,22 +137,17 @@ async function waitForConfigs(
   }
 }
 
+async function findUnreadTopics({ admin, group, topics, signal }: ShareGroupSetup): Promise<string[]> {
+  const offsets = await admin.listGroupOffsets(group, { type: 'share', signal })
+  const read = new Set(offsets.map(({ topic }) => topic))
+  return topics.filter((topic) => !read.has(topic))
+}
+
 /** Sets the start offsets of the existing topics that the group has never read. */
-async function startAtEnd({
-  cluster,
-  admin,
-  group,
-  topics,
-  isolationLevel,
-  signal,
-}: ShareGroupSetup): Promise<void> {
-  const options = { type: 'share', signal } as const
-  const findUnread = async (): Promise<string[]> => {
-    const read = new Set((await admin.listGroupOffsets(group, options)).map(({ topic }) => topic))
-    return topics.filter((topic) => !read.has(topic))
-  }
+async function startAtEnd(setup: ShareGroupSetup, isNew: boolean): Promise<void> {
+  const { cluster, admin, group, topics, isolationLevel, signal } = setup
   await cluster.refresh(topics)
-  const queries = (await findUnread()).flatMap((topic) =>
+  const queries = (await findUnreadTopics(setup)).flatMap((topic) =>
     (cluster.metadata.topic(topic)?.partitions ?? []).map(({ partition }) => ({
       topic,
       partition,
@@ -149,15 +156,16 @@ async function startAtEnd({
   )
   if (queries.length === 0) return
   try {
-    await admin.alterGroupOffsets(
-      group,
-      await admin.listOffsets(queries, { isolationLevel, signal }),
-      options,
-    )
+    const ends = await admin.listOffsets(queries, { isolationLevel, signal })
+    await admin.alterGroupOffsets(group, ends, { type: 'share', signal })
+    for (const { topic } of ends.filter(({ offset }) => !isNew && offset > 0)) {
+      const text = `group ${group} has no start offset in ${topic}, so from: 'end' skips the jobs in it. If the topic was created or recreated while no worker ran, reset the group's offsets to handle them`
+      cluster.warnings.warn(`work:from:${group}:${topic}`, text)
+    }
   } catch (error) {
     if (!(error instanceof BrokerError && error.code === 'NON_EMPTY_GROUP')) throw error
     // Another worker that started at the same time may have set them.
-    for (const topic of await findUnread()) {
+    for (const topic of await findUnreadTopics(setup)) {
       const text = `group ${group} reads ${topic} from its beginning despite from: 'end', because start offsets can't be set while the group has members`
       cluster.warnings.warn(`work:from:${group}:${topic}`, text)
     }

@@ -32,11 +32,13 @@ export class ShareRun {
     const { cluster, group, topics, from, fetch } = this.#plan
     const { admin } = this.#topics
     const setup = { cluster, admin, group, topics, from, isolationLevel: fetch.isolationLevel, signal }
-    await this.#topics.withRetries('find its coordinator', signal, () => requireShareGroups(setup))
+    const isNew = await this.#topics.withRetries('find its coordinator', signal, () =>
+      requireShareGroups(setup),
+    )
     this.feed.configuredDeliveryLimit = await this.#topics.withRetries(
       "set its group's configs",
       signal,
-      () => configureShareGroup(setup),
+      () => configureShareGroup(setup, isNew),
     )
     const subscription = await this.#topics.prepare(signal)
     signal.throwIfAborted()
@@ -56,11 +58,12 @@ export class ShareRun {
       void this.#updateLag(this.#topics.admin, signal)
     }
     const { count, atMs } = this.#lag
+    const resets = [status.lastReset ?? [], ofRetries?.lastReset ?? []].flat()
     return {
       ...status,
       lag: count === null || nowMs - atMs > LAG_AGE_MS_MAX ? null : count + (ofRetries?.lag ?? 0),
       waiting: [...status.waiting, ...this.feed.waits, ...(ofRetries?.waiting ?? [])],
-      lastReset: ofRetries?.lastReset ?? null,
+      lastReset: resets.toSorted((one, other) => one.at - other.at).at(-1) ?? null,
     }
   }
 

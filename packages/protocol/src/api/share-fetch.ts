@@ -1,5 +1,6 @@
 /** ShareFetch: a member of a share group acknowledges records and acquires more, within its share session (KIP-932). */
 import { ErrorCode } from '../error-code.ts'
+import { NO_OFFSET } from '@millrace/base'
 import { defineApi } from '../schema/define-api.ts'
 import {
   array,
@@ -48,7 +49,8 @@ export const shareFetch = defineApi({
     forgottenTopicsData: array(struct({ topicId: uuid(), partitions: array(int32()) }), { default: [] }),
     /**
      * Set if the member writes records at the delivery limit to a dead-letter queue. If it loses the lock on one, the broker
-     * makes the record available again, instead of archiving it. Not part of Kafka's schema.
+     * makes the record available again, instead of archiving it. Only such a member is told of `deletedOffset`.
+     * Not part of Kafka's schema.
      */
     handlesDeliveryLimit: bool({ tag: 10_000, default: false, ignorable: true }),
   },
@@ -76,6 +78,11 @@ export const shareFetch = defineApi({
                 default: [],
               },
             ),
+            /**
+             * With OFFSET_OUT_OF_RANGE, the first unfinished record that the log has deleted. One member gets this error, once, and
+             * the group goes on at the log's start. Not part of Kafka's schema.
+             */
+            deletedOffset: offset({ tag: 10_000, default: NO_OFFSET, ignorable: true }),
           }),
         ),
       }),

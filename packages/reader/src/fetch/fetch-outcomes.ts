@@ -26,9 +26,6 @@ import type { FetcherOptions } from './fetcher-options.ts'
 /** Interval between checks whether a deleted topic is back. */
 const MISSING_TOPIC_RETRY_MS = 1000
 
-const RESET_REMEDY =
-  ". If retention has deleted unread records, they are skipped: raise the topic's retention.ms or retention.bytes, or set offsetReset: 'error' to stop instead"
-
 export class FetchOutcomes {
   readonly #env: ClientEnv
   readonly #cluster: Cluster
@@ -290,7 +287,7 @@ export class FetchOutcomes {
 
   /** Queues the reset behind the fetched records, so that they are still delivered: the broker may no longer have them. */
   #enqueueReset(cursor: PartitionCursor, to: Exclude<OffsetReset, 'error'>, logStartOffset: number): void {
-    this.#fetchStatus.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`, RESET_REMEDY)
+    this.#fetchStatus.onOutOfRange(cursor, to)
     cursor.fail()
     const position = positionAfterReset(to, cursor.fetchOffset, logStartOffset)
     this.#queue.push({ kind: 'reset', cursor, generation: cursor.generation, to: position })

@@ -8,6 +8,11 @@ import type { ReaderReset, ReaderWait } from '../reader-status.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { RepairWait } from './repair-wait.ts'
 
+type FetchPosition = Pick<PartitionCursor, 'topic' | 'partition' | 'fetchOffset'>
+
+const RESET_REMEDY =
+  ". If retention has deleted unread records, they are skipped: raise the topic's retention.ms or retention.bytes, or set offsetReset: 'error' to stop instead"
+
 export class FetchStatus {
   /** The time at which a broker last responded to a fetch; null before the first response. */
   answeredAtMs: number | null = null
@@ -66,8 +71,12 @@ export class FetchStatus {
     for (const cause of ['outage', `topic:${cursor.topic}`, `leader:${cursor.topic}`]) warnings.clear(cause)
   }
 
+  onOutOfRange(cursor: FetchPosition, to: 'earliest' | 'latest'): void {
+    this.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`, RESET_REMEDY)
+  }
+
   /** Records an offset reset and warns about it. @param reason why the old position is no longer valid @param remedy ends the warning */
-  onReset(cursor: PartitionCursor, to: ReaderReset['to'], reason: string, remedy = ''): void {
+  onReset(cursor: FetchPosition, to: ReaderReset['to'], reason: string, remedy = ''): void {
     const { env, events, warnings } = this.#cluster
     const { topic, partition, fetchOffset: offset } = cursor
     this.lastReset = { at: env.clock.wallMs(), topic, partition, offset, to }

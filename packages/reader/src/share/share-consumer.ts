@@ -19,6 +19,8 @@ import type {
 import { ErrorCode, ShareAcquireMode, ShareSessionEpoch } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
+import { OffsetOutOfRangeError } from '../errors.ts'
+import { FetchStatus } from '../fetch/fetch-status.ts'
 import type { GroupReaderStatus, ReaderWait } from '../reader-status.ts'
 import { WARN_AFTER_MS } from '../wait-timeout.ts'
 import { splitAcquiredRecords } from './acquired-records.ts'
@@ -48,6 +50,7 @@ export interface ShareWork {
   onError(error: Error): void
 }
 
+type FetchedPartition = ResponseOf<'ShareFetch'>['responses'][number]['partitions'][number]
 type ShareResponse = ResponseOf<'ShareFetch'> | ResponseOf<'ShareAcknowledge'>
 
 const SESSION_BACKOFF = { initialMs: 50, maxMs: 2000 }
@@ -60,6 +63,7 @@ export class ShareConsumer {
   readonly #sessions: ShareSessions
   readonly #leaders: ShareLeaders
   readonly #membership: ShareMembership
+  readonly #fetchStatus: FetchStatus
   /** The connection of each open session, by node id. A session ends with its connection. */
   readonly #links = new Map<number, Link>()
   /** What is failing, by node id, partition key or `coordinator`. */
@@ -82,6 +86,7 @@ export class ShareConsumer {
     const { cluster, topics, fetch } = options
     this.#options = options
     this.#work = work
+    this.#fetchStatus = new FetchStatus(cluster, true)
     this.#sessions = new ShareSessions(fetch.maxWaitMs, (lock, loss) => {
       if (loss === null) this.#confirmedAt = this.#respondedAt
       work.onLockEnded(lock, loss)
@@ -105,7 +110,7 @@ export class ShareConsumer {
       ({ sinceMs: _sinceMs, failures: _failures, ...wait }) => wait,
     )
     const times = { lastAnswerAt: this.#respondedAt, lastCommitAt: this.#confirmedAt }
-    return { joined: isJoined, memberId, ...times, waiting, lastReset: null }
+    return { joined: isJoined, memberId, ...times, waiting, lastReset: this.#fetchStatus.lastReset }
   }
 
   /** Resolves when the member has joined. Errors go to `ShareWork.onError`. */
@@ -318,13 +323,17 @@ export class ShareConsumer {
 
   #onFetchResult(
     { key, topic, partition }: SharePartition,
-    { errorCode, errorMessage }: { readonly errorCode: number; readonly errorMessage: string | null },
+    { errorCode, errorMessage, deletedOffset }: FetchedPartition,
     nowMs: number,
   ): void {
     if (errorCode === ErrorCode.NONE) {
       this.#leaders.onFetched(key)
       return this.#onSuccess(key)
     }
+    if (deletedOffset >= 0)
+      return this.#options.fetch.offsetReset === 'error'
+        ? this.#work.onError(new OffsetOutOfRangeError({ topic, partition }, deletedOffset))
+        : this.#fetchStatus.onOutOfRange({ topic, partition, fetchOffset: deletedOffset }, 'earliest')
     const what = `fetch from ${partitionName({ topic, partition })}`
     const error = new BrokerError(
       errorCode,

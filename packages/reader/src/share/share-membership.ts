@@ -23,13 +23,8 @@ const [JOIN_EPOCH, LEAVE_EPOCH] = [0, -1]
 const HEARTBEAT_BACKOFF = { initialMs: 100, maxMs: 5000 }
 const HEARTBEAT_TIMEOUT_MS = 10_000
 const LEAVE_TIMEOUT_MS = 2000
-const ADVICE: ReadonlyMap<number, string> = new Map([
-  [
-    ErrorCode.GROUP_ID_NOT_FOUND,
-    'a group of another type has this name, such as that of run or subscribe. Give work a group of its own',
-  ],
-  [ErrorCode.GROUP_MAX_SIZE_REACHED, "the group is full: raise the brokers' group.share.max.size"],
-])
+const OTHER_TYPE_ADVICE =
+  'a group of another type has this name, such as that of run or subscribe. Give work a group of its own'
 
 export class ShareMembership {
   readonly memberId: string
@@ -100,7 +95,7 @@ export class ShareMembership {
       throw new BrokerError(
         errorCode,
         `join share group ${group}`,
-        ADVICE.get(errorCode) ?? response.errorMessage,
+        errorCode === ErrorCode.GROUP_ID_NOT_FOUND ? OTHER_TYPE_ADVICE : response.errorMessage,
         needs,
       )
     }
