@@ -38,7 +38,7 @@ export async function findLogBounds(
     topics: [{ name, partitions: [{ partitionIndex, timestamp }] }],
   })
   const { topics } = await brokers.send(nodeId, 'ListOffsets', request, 0)
-  const { errorCode = ErrorCode.NONE, offset = NO_OFFSET } = topics[0]!.partitions[0]!
+  const { errorCode, offset = NO_OFFSET } = topics[0]!.partitions[0]!
   if (errorCode !== ErrorCode.NONE) return ErrorCode.OFFSET_NOT_AVAILABLE
   return { initialOffset: offset < 0 ? highWatermark : offset, validEndOffset: Infinity }
 }
