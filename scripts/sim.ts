@@ -7,7 +7,7 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, pipelines, transactions, security, schemas, tiering, seven shards, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, state, pipelines, transactions, security, schemas, queues, tiering, seven shards, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --kafkajs                     the same for kafkajs programs
@@ -16,6 +16,7 @@
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --schemas                     the same for clients of the schema registry
+ *   with --queues                      the same for share groups, workers and scheduled messages
  *   with --corruption                  the same for corrupt segments on up to all replicas
  *   with --tiering                     the same for clusters with a bucket, which are lost and restored
  *   with --restores                    the same for clusters on one bucket, whose operator restores, takes over and moves them
@@ -27,6 +28,7 @@
  * Exit code: 0 without violations, 1 with some, 2 for invalid arguments.
  */
 import { shardsArgument, withShards } from '../test/sim/cluster/shard-plan.ts'
+import { drawQueueScenario } from '../test/sim/queues/queue-load.ts'
 import { PROTOCOL_SEEDS_FROM } from '../test/sim/run/seed-ranges.ts'
 import { drawScenario, drawSchemaScenario } from '../test/sim/run/draw-scenario.ts'
 import { runScenario } from '../test/sim/run/run-scenario.ts'
@@ -69,6 +71,8 @@ const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
 const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
 const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
+const KNOWN_QUEUE_SEEDS: SeedRange = { from: 1, to: 2 }
+const CHECKED_QUEUE_SEEDS: SeedRange = { from: 3, to: 12 }
 const CHECKED_CORRUPTION_SEEDS: SeedRange = { from: 1, to: 20 }
 const CHECKED_RESTORE_SEEDS: SeedRange = { from: 1, to: 12 }
 /** Both restore twice, and take a store over. */
@@ -82,6 +86,7 @@ const CHECKED_SHARD_SEEDS: SeedRange = { from: 1, to: 6 }
 const FEW_SHARD_SEEDS: SeedRange = { from: 1, to: 2 }
 const DRAWS = {
   seeds: drawScenario,
+  queues: drawQueueScenario,
   schemas: drawSchemaScenario,
   security: drawSecurityScenario,
   tiering: drawTieringScenario,
@@ -113,6 +118,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     transactions: { type: 'boolean', default: false },
     security: { type: 'boolean', default: false },
     schemas: { type: 'boolean', default: false },
+    queues: { type: 'boolean', default: false },
     tiering: { type: 'boolean', default: false },
     'consumer-protocol': { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
@@ -130,9 +136,9 @@ async function main(): Promise<boolean> {
   if (asked.length > 1)
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
-  if (values['consumer-protocol'] && (values.minutes === undefined || values.schemas || values.tiering))
+  if (values['consumer-protocol'] && (values.minutes === undefined || values.schemas || values.queues || values.tiering))
     usageError(
-      `--consumer-protocol goes with --minutes, and not with --schemas or --tiering; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
+      `--consumer-protocol goes with --minutes, and not with --schemas, --queues or --tiering; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
     )
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
   const casts = (
@@ -147,6 +153,7 @@ async function main(): Promise<boolean> {
       'transactions',
       'security',
       'schemas',
+      'queues',
       'tiering',
     ] as const
   ).filter((cast) => values[cast])
@@ -155,7 +162,7 @@ async function main(): Promise<boolean> {
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
   const kind =
-    (['transactions', 'security', 'schemas', 'tiering'] as const).find((cast) => values[cast]) ?? 'seeds'
+    (['transactions', 'security', 'schemas', 'queues', 'tiering'] as const).find((cast) => values[cast]) ?? 'seeds'
   if (values.kafkajs) return await rude('kafkajs', range)
   if (values.corruption) return await rude('corruption', range)
   if (values.restores) return await rude('restores', range)
@@ -202,7 +209,7 @@ async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
 }
 
 function argumentsOf({ seed, config }: Scenario): string {
-  const mode = (['tiering', 'schemas', 'security', 'transactions'] as const).find(
+  const mode = (['tiering', 'queues', 'schemas', 'security', 'transactions'] as const).find(
     (each) => config[each] !== undefined,
   )
   return `${shardsArgument()}${mode === undefined ? '' : `--${mode} `}--seed ${seed}`
@@ -289,6 +296,7 @@ async function checkAllKnown(): Promise<boolean> {
     ]),
     await checkKnown('security', drawn('security', KNOWN_SECURITY_SEEDS)),
     await checkKnown('schemas', drawn('schemas', KNOWN_SCHEMA_SEEDS)),
+    await checkKnown('queues', drawn('queues', KNOWN_QUEUE_SEEDS)),
     await checkKnown('tiering', drawn('tiering', KNOWN_TIERING_SEEDS)),
     await checkKnown('consumer protocol', [
       ...drawn('seeds', KNOWN_PROTOCOL_SEEDS),
@@ -309,6 +317,7 @@ async function check(range: SeedRange): Promise<boolean> {
     transactions,
     await batch('security', CHECKED_SECURITY_SEEDS),
     await batch('schemas', CHECKED_SCHEMA_SEEDS),
+    await batch('queues', CHECKED_QUEUE_SEEDS),
     await batch('tiering', CHECKED_TIERING_SEEDS),
     await batch('security', CHECKED_PROTOCOL_SEEDS),
     await batch('transactions', CHECKED_PROTOCOL_SEEDS),
@@ -329,6 +338,7 @@ async function checkShards(): Promise<boolean> {
   return [
     await batch('seeds', CHECKED_SHARD_SEEDS),
     await batch('transactions', FEW_SHARD_SEEDS),
+    await batch('queues', FEW_SHARD_SEEDS),
     await batch('tiering', FEW_SHARD_SEEDS),
     await huntRude('rude', seedsOf('rude', FEW_SHARD_SEEDS)),
   ].every(Boolean)

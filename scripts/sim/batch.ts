@@ -25,6 +25,8 @@ export interface SeedLine {
   readonly schemas?: Readonly<Record<string, number>>
   /** The states that were reached; only for runs with a bucket. */
   readonly tiering?: Readonly<Record<string, number>>
+  /** What share groups and workers did; only for runs with queues. */
+  readonly queues?: Readonly<Record<string, number>>
   /** What the coordinators did; only for runs with the consumer protocol. */
   readonly groups?: RunResult['groups']
   readonly violation: {
@@ -45,6 +47,7 @@ export interface SeedLine {
  * - `transactions`: whole clusters with transactional clients, by seed.
  * - `security`: whole clusters with logins and ACLs, by seed.
  * - `schemas`: whole clusters with clients of the schema registry, by seed.
+ * - `queues`: whole clusters with share groups, workers and scheduled messages, by seed.
  * - `tiering`: whole clusters with a bucket, and their restores, by seed.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
@@ -60,6 +63,7 @@ export type RunKind =
   | 'transactions'
   | 'security'
   | 'schemas'
+  | 'queues'
   | 'tiering'
   | CoreName
 
@@ -67,6 +71,7 @@ export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine 
   const { hash, events, virtualMs, faults, violation, outcomes, groups } = result
   const line = { seed, hash, events, virtualMs, faults, violation, groups }
   if (config.tiering !== undefined) return { ...line, tiering: outcomes }
+  if (config.queues !== undefined) return { ...line, queues: outcomes }
   if (config.schemas !== undefined) return { ...line, schemas: outcomes }
   if (config.security !== undefined) return { ...line, security: outcomes }
   return config.transactions === undefined ? line : { ...line, transactions: outcomes }
@@ -142,8 +147,8 @@ export function combinedHash(lines: readonly SeedLine[]): string {
 
 function countSummary(lines: readonly SeedLine[]): string {
   const totals = new Map<string, number>()
-  for (const [name, count] of lines.flatMap(({ groups, tiering }) =>
-    Object.entries({ ...groups, ...tiering }),
+  for (const [name, count] of lines.flatMap(({ groups, tiering, queues }) =>
+    Object.entries({ ...groups, ...tiering, ...queues }),
   ))
     totals.set(name, (totals.get(name) ?? 0) + count)
   return [...totals].map(([name, count]) => `${count} ${name}, `).join('')

@@ -6,6 +6,7 @@ import {
   handlerMutants,
   kafkajsMutants,
   pipelineMutants,
+  queueMutants,
   schemaMutants,
   securityMutants,
   stateMutants,
@@ -70,7 +71,7 @@ export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Pro
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
   const nearby =
-    /^(rude |handlers |kafkajs |state |pipelines |restores |transactions |security |schemas |tiering )?seed/.test(
+    /^(rude |handlers |kafkajs |state |pipelines |restores |transactions |security |schemas |queues |tiering )?seed/.test(
       mutant.foundBy,
     )
       ? Math.min(counted, seeds)
@@ -102,6 +103,7 @@ function seedKindOf(mutant: Mutant): RunKind {
   if (transactionMutants.includes(mutant)) return 'transactions'
   if (securityMutants.includes(mutant)) return 'security'
   if (schemaMutants.includes(mutant)) return 'schemas'
+  if (queueMutants.includes(mutant)) return 'queues'
   if (tieringMutants.includes(mutant)) return 'tiering'
   if (kafkajsMutants.includes(mutant)) return 'kafkajs'
   if (stateMutants.includes(mutant)) return 'state'
@@ -116,7 +118,7 @@ function otherRuns(mutant: Mutant, seeds: number): Runs[] {
   if (seedKindOf(mutant) === 'transactions') return [{ kind: 'scripted' }]
   const core = coreOf(mutant)
   const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
-  return ['seeds', 'security', 'schemas', 'tiering'].includes(seedKindOf(mutant))
+  return ['seeds', 'security', 'schemas', 'queues', 'tiering'].includes(seedKindOf(mutant))
     ? [...runs, { kind: 'scripted' }]
     : runs
 }
@@ -216,6 +218,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
     kind === 'transactions' ||
     kind === 'security' ||
     kind === 'schemas' ||
+    kind === 'queues' ||
     kind === 'tiering'
   )
     return `${kind} seed ${seed}`
@@ -226,7 +229,7 @@ function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
   const [, prefix, type, id] =
-    /^(?:(core|rude|handlers|kafkajs|state|pipelines|restores|transactions|security|schemas|tiering) )?(seed|scenario) (.*)$/.exec(
+    /^(?:(core|rude|handlers|kafkajs|state|pipelines|restores|transactions|security|schemas|queues|tiering) )?(seed|scenario) (.*)$/.exec(
       name,
     )!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'

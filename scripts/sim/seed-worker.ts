@@ -75,11 +75,13 @@ async function runSeeds(): Promise<void> {
   const { drawTransactionScenario } = await import('../../test/sim/transactions/transaction-load.ts')
   const { drawSecurityScenario } = await import('../../test/sim/security/security-load.ts')
   const { drawTieringScenario } = await import('../../test/sim/tiering/tiering-load.ts')
+  const { drawQueueScenario } = await import('../../test/sim/queues/queue-load.ts')
   const draw =
     {
       transactions: drawTransactionScenario,
       security: drawSecurityScenario,
       schemas: drawSchemaScenario,
+      queues: drawQueueScenario,
       tiering: drawTieringScenario,
     }[values.kind] ?? drawScenario
   let isStopped = false

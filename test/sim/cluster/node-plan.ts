@@ -2,6 +2,7 @@
 import { type ListeningRole, nodeSettings, ONE_THREAD_SETTINGS, planRoles } from '@millrace/base'
 import { type LoadedConfig, loadConfig } from '@millrace/server'
 import { protocolSettings } from '../groups/protocol-plan.ts'
+import { type ShareLimits, shareSettings } from '../queues/queue-plan.ts'
 import type { FlushPolicy, SwarmConfig } from '../run/swarm-config.ts'
 import { securedSettings } from '../security/accounts.ts'
 import { type BucketConfig, bucketSettings } from '../tiering/bucket-settings.ts'
@@ -24,7 +25,9 @@ export interface NodePlan {
 export const DATA_FOLDER = '/data'
 export const PORTS = { broker: 9092, controller: 9093 } as const
 
-export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs' | 'tiering'> & {
+export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs' | 'tiering' | 'queues'> & {
+  /** Default: share groups have the broker's own limits. */
+  readonly queues?: ShareLimits
   /** Default: the brokers have no bucket. */
   readonly tiering?: BucketConfig
   /** Sets the machines of a second cluster in one world apart. Default `n`. */
@@ -113,6 +116,7 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     ...ONE_THREAD_SETTINGS,
     ...(shape.security !== undefined && securedSettings(shape.security)),
     ...(shape.protocols !== undefined && protocolSettings(shape.protocols)),
+    ...(shape.queues !== undefined && shareSettings(shape.queues)),
     'controller.quorum.fetch.timeout.ms': scaled(1000),
     'controller.quorum.election.timeout.ms': scaled(500),
     'controller.quorum.election.backoff.max.ms': scaled(300),

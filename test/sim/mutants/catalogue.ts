@@ -20,6 +20,7 @@ import { journalMutants } from './journal-mutants.ts'
 import { kafkajsMutants } from './kafkajs-mutants.ts'
 import { pipelineMutants } from './pipeline-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
+import { queueMutants } from './queue-mutants.ts'
 import { rackMutants } from './rack-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
@@ -37,6 +38,7 @@ export {
   handlerMutants,
   kafkajsMutants,
   pipelineMutants,
+  queueMutants,
   schemaMutants,
   securityMutants,
   stateMutants,
@@ -69,6 +71,7 @@ export const catalogue: readonly Mutant[] = [
   ...pipelineMutants,
   ...transactionMutants,
   ...schemaMutants,
+  ...queueMutants,
   ...tieringMutants,
   ...backupMutants,
   ...topicRestoreMutants,

@@ -15,6 +15,7 @@
  * - `transactions seed`: a whole cluster with random faults and transactional clients.
  * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
  * - `schemas seed`: a whole cluster with random faults and clients of the schema registry.
+ * - `queues seed`: a whole cluster with random faults, share groups, workers and scheduled messages.
  * - `tiering seed`: whole clusters with random faults and a bucket, which are lost and restored.
  * - `restores seed`: clusters on one bucket, whose operator restores, takes over and moves them.
  * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
@@ -22,7 +23,7 @@
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'state ' | 'pipelines ' | 'restores ' | 'transactions ' | 'security ' | 'schemas ' | 'tiering ' | 'core '}seed ${number}`
+  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'state ' | 'pipelines ' | 'restores ' | 'transactions ' | 'security ' | 'schemas ' | 'queues ' | 'tiering ' | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {

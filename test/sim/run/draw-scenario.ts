@@ -24,14 +24,14 @@ export function drawScenario(seed: number): Scenario {
   return maybeWithWrongClock(withGrayFaults(withRestores(scenarioOf(seed, swarmConfig(seed)))))
 }
 
-function withGrayFaults(scenario: Scenario): Scenario {
+export function withGrayFaults(scenario: Scenario): Scenario {
   const { seed, config, faults } = scenario
   if (config.grayFault === undefined) return scenario
   const gray = planGrayFaults(seededRng(seed).fork('gray-faults'), nodePlans(config), config.chaosMs)
   return { ...scenario, faults: [...faults, ...gray].toSorted((a, b) => a.atMs - b.atMs) }
 }
 
-function withRestores(scenario: Scenario): Scenario {
+export function withRestores(scenario: Scenario): Scenario {
   const { seed, config, faults } = scenario
   if (seed < FRESH_SEEDS_FROM || config.faults.kinds.length === 0) return scenario
   const brokers = nodePlans(config).filter(({ isBroker }) => isBroker)

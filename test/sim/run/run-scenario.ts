@@ -8,6 +8,7 @@ import { probeFetches } from '../invariant/fetch-probe.ts'
 import { FollowerReads } from '../invariant/follower-reads.ts'
 import { checkMajorityWrites } from '../invariant/majority-writes.ts'
 import { GroupWatch } from '../groups/group-watch.ts'
+import { QueueRun } from '../queues/queue-run.ts'
 import { SchemaRun } from '../schemas/schema-run.ts'
 import { neededAcls } from '../security/needed-acls.ts'
 import { SecurityRun } from '../security/security-run.ts'
@@ -115,6 +116,7 @@ class Run {
   transactions: TransactionRun | null = null
   security: SecurityRun | null = null
   schemas: SchemaRun | null = null
+  queues: QueueRun | null = null
   followerReads: FollowerReads | null = null
   #hasTriedMajority = false
   readonly #world: World
@@ -207,6 +209,7 @@ class Run {
       ...(this.transactions?.outcomes ?? this.history.outcomes),
       ...this.security?.outcomes,
       ...this.schemas?.outcomes,
+      ...this.queues?.outcomes,
       ...(this.#hasTriedMajority && { 'writes beside a faulty replica': 1 }),
       ...(this.followerReads && { 'reads from followers': this.followerReads.count }),
     }
@@ -218,6 +221,7 @@ class Run {
     this.followerReads = followerReads
     using watch = this.watch?.start()
     using transactions = this.#startTransactions()
+    using queues = this.#startQueues()
     this.cluster.start()
     this.#secure()
     this.#startSchemas()
@@ -232,12 +236,14 @@ class Run {
     this.nemesis.stop()
     this.security?.administrator.stop()
     transactions?.stopWriting()
+    queues?.stopWriting()
     this.schemas?.stop()
     settleMachines(this.cluster, config.shortOneIn)
     this.#heal()
     const reader = this.#clients.get(READER)!
     requireLiveness(this.cluster, this.history, reader)
     transactions?.check()
+    queues?.check()
     this.security?.check()
     this.schemas?.check()
     requireProcessed(this.cluster, this.history, this.#members)
@@ -254,9 +260,9 @@ class Run {
     checkRemade(this.cluster, this.history, reader)
     const hasWallJumps = config.faults.kinds.includes('wall-jump')
     // Markers carry the broker's time. After a jump they may lie in the future, and keep their segments.
-    if (transactions === null || !hasWallJumps) checkDropped(this.cluster, this.history)
+    if ((transactions ?? queues) === null || !hasWallJumps) checkDropped(this.cluster, this.history)
     checkReplicas(this.cluster, this.history, (topic, partition) => this.#isKept(topic, partition))
-    if (config.grayFault !== undefined && (this.security ?? this.schemas ?? transactions) === null)
+    if (config.grayFault !== undefined && (this.security ?? this.schemas ?? transactions ?? queues) === null)
       this.#hasTriedMajority = checkMajorityWrites(this.cluster, reader, config.grayFault)
     if (this.#hasTriedMajority) awaitRest(this.cluster, this.history)
     checkProducers(this.cluster, hasWallJumps)
@@ -279,6 +285,19 @@ class Run {
       awaitRest: () => awaitRest(this.cluster, this.history),
     })
     return this.transactions
+  }
+
+  #startQueues(): QueueRun | null {
+    const { config } = this.#scenario
+    if (config.queues === undefined) return null
+    this.queues = new QueueRun({
+      cluster: this.cluster,
+      config,
+      load: config.queues,
+      nemesis: this.nemesis,
+      isKept: (topic, partition) => this.#isKept(topic, partition),
+    })
+    return this.queues
   }
 
   #startSchemas(): void {
@@ -318,10 +337,10 @@ class Run {
     const order = this.cluster.nodes.map(({ id }) => ({ id, rank: rng.fork(`rank/${id}`).u32() }))
     order.sort((a, b) => a.rank - b.rank)
     const ids = order.map(({ id }) => id)
-    // A pending change of voters may make any node necessary, and so may transactions and schemas.
+    // A pending change of voters may make any node necessary, and so may transactions, schemas and queues.
     const all =
       this.#scenario.config.load.voterChanges ||
-      (this.transactions ?? this.schemas) !== null ||
+      (this.transactions ?? this.schemas ?? this.queues) !== null ||
       rng.below(2) === 0
     const core = chooseCore(this.cluster, ids, all)
     for (const node of this.cluster.nodes) {

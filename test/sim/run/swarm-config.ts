@@ -8,6 +8,7 @@ import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
 import { GRAY_FAULTS, type GrayFault } from '../fault/gray-fault.ts'
 import { drawProtocols, type ProtocolPlan } from '../groups/protocol-plan.ts'
+import type { QueueLoad } from '../queues/queue-plan.ts'
 import type { SchemaLoad } from '../schemas/schema-load.ts'
 import type { SecurityLoad } from '../security/accounts.ts'
 import type { TieringLoad } from '../tiering/tiering-load.ts'
@@ -68,6 +69,8 @@ export interface SwarmConfig extends ShardPlan {
   readonly transactions?: TransactionLoad
   /** Only in the runs of `--schemas`. */
   readonly schemas?: SchemaLoad
+  /** Only in the runs of `--queues`. */
+  readonly queues?: QueueLoad
   /** Only in the runs of `--tiering`. */
   readonly tiering?: TieringLoad
   /** Absent if all group members are classic. */

@@ -10,12 +10,11 @@ import type { SimNode } from '@millrace/sim'
 import { pause } from '../../rig/transactions/transactor.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { planFaults } from '../fault/fault-plan.ts'
+import { ambush, planClientFaults } from '../fault/client-faults.ts'
 import { worldTarget } from '../fault/fault-target.ts'
 import { Nemesis } from '../fault/nemesis.ts'
 import { isReadableIn } from '../run/end-checks.ts'
 import type { SwarmConfig } from '../run/swarm-config.ts'
-import { START_MS } from '../workload/names.ts'
 import { ReplicaWatch } from './replica-watch.ts'
 import { ALL, COPIES, LEDGER, partitionsOf, READ } from './topics.ts'
 import { TransactionClients } from './transaction-clients.ts'
@@ -40,7 +39,6 @@ const CALL_MS = 120_000
 /** Time for dead members to expire, for a rebalance, and for the transform to catch up. */
 const CATCH_UP_MS = 90_000
 const LOOK_MS = 500
-const AMBUSH_MS_MAX = 5000
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 export class TransactionRun implements Disposable {
@@ -129,38 +127,19 @@ export class TransactionRun implements Disposable {
     })
   }
 
-  /** Random faults rarely fall between a write and its commit. This one does. */
   #maybeAmbush({ plan: { name: node } }: ClusterNode): void {
     const { cluster, load, nemesis } = this.#options
     const rng = this.#ambushRng
     const atMs = cluster.world.nowMs
     if (load.ambushOneIn === 0 || atMs < this.#nextAmbushMs || rng.below(load.ambushOneIn) !== 0) return
-    const durationMs = rng.below(AMBUSH_MS_MAX)
-    this.#nextAmbushMs = atMs + durationMs
-    const choice = rng.below(4)
-    if (choice === 0) nemesis.schedule([{ atMs, kind: 'kill', node, downMs: durationMs }])
-    else if (choice === 1)
-      nemesis.schedule([{ atMs, kind: 'power-cut', node, downMs: durationMs, mode: 'random' }])
-    else nemesis.strike({ atMs, kind: 'isolate', node, durationMs })
+    this.#nextAmbushMs = ambush(nemesis, rng, node, atMs)
   }
 
   #planClientFaults(): void {
     const { cluster, config, load } = this.#options
     const { writers, transformers, reader } = this.#clients
     const clients = [...writers, ...transformers, reader].map(({ name }) => name)
-    const everyone = [...clients, ...cluster.brokers.map(({ plan }) => plan.name)]
-    const rng = cluster.world.rng('client-faults')
-    const plan = { rng, startMs: START_MS, endMs: config.chaosMs, dataLossNodesMax: 0 }
-    const everyMs = 2 * load.clientFaultsEveryMs
-    this.#nemesis.schedule([
-      ...planFaults({ ...plan, everyMs, nodes: clients, kinds: ['kill', 'pause', 'isolate'] }),
-      ...planFaults({
-        ...plan,
-        everyMs,
-        nodes: everyone,
-        kinds: ['slow-link', 'clog', 'reset', 'cut-one-way'],
-      }),
-    ])
+    this.#nemesis.schedule(planClientFaults(cluster, clients, config.chaosMs, load.clientFaultsEveryMs))
   }
 
   /** Whatever the logs hold now must be stable within a transaction's timeout and the grace. */

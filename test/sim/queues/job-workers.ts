@@ -1,0 +1,97 @@
+/** Processes that run `consumer.work` on jobs that are quick, slow, flaky, poison or fatal to the process, and what they have done. */
+import type { Env, Rng } from '@millrace/base'
+import { Consumer, type Run } from '@millrace/consumer-client'
+import { EventKind, type SimNode } from '@millrace/sim'
+import { pause, unlessFailed } from '../../rig/transactions/transactor.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { pick } from '../rude/plan.ts'
+import { StateFolder } from '../state/state-folder.ts'
+import type { QueueClients } from './queue-clients.ts'
+import { JOBS, type QueueLoad, WORKERS_GROUP } from './queue-plan.ts'
+
+/** One call of the handler for a record of the jobs topic. Calls through a retry topic are not listed. */
+export interface JobStart {
+  readonly partition: number
+  readonly offset: number
+  readonly atMs: number
+  readonly process: object
+}
+
+export const DEAD_LETTERS = `dlq.${WORKERS_GROUP}`
+const RETRY_DELAY_MS = 1000
+const RESTART_MS = 300
+/** A job whose number is a multiple of one of these always has that flaw. */
+const [POISON, SLOW, FATAL] = [23, 31, 149]
+
+export function isPoison(value: string): boolean {
+  return Number(value) % POISON === 0
+}
+
+export class JobWorkers {
+  readonly machines: SimNode[]
+  readonly starts: JobStart[] = []
+  /** The values of the jobs whose handler has returned. */
+  readonly done = new Set<string>()
+  readonly #cluster: SimCluster
+  readonly #load: QueueLoad
+  readonly #clients: QueueClients
+
+  /** Starts them. */
+  constructor(cluster: SimCluster, load: QueueLoad, clients: QueueClients) {
+    this.#cluster = cluster
+    this.#load = load
+    this.#clients = clients
+    this.machines = Array.from({ length: load.workers }, (_, i) =>
+      clients.add(`worker${i + 1}`, (env) => this.#main(env)),
+    )
+  }
+
+  /** Closes its run now and then, as a deployment would, and starts a new one. */
+  async #main(processEnv: Env): Promise<never> {
+    const { bootstrap, checks } = this.#cluster
+    const rng = processEnv.rng.fork('fate')
+    const env = { ...processEnv, stateFiles: new StateFolder(rng.fork('files')).filesOf(this) }
+    for (;;) {
+      const { isCalm } = this.#clients
+      const wire = pick(rng, ['auto', 'kafka'] as const)
+      const consumer = new Consumer({ env, bootstrap, wire, group: WORKERS_GROUP })
+      const run = this.#work(consumer, env, rng)
+      if (!isCalm && rng.below(2) === 0) env.timers.after(rng.below(10_000), () => void unlessFailed(run.close()))
+      await run.done.catch((error: unknown) => {
+        checks.violate('keeps-running', `a worker's run stops: ${String(error)}`)
+      })
+      await unlessFailed(consumer.close())
+      await pause(env, RESTART_MS)
+    }
+  }
+
+  #work(consumer: Consumer, env: Env, rng: Rng): Run {
+    const { world } = this.#cluster
+    const { lockMs, hasRetryTopic } = this.#load
+    const process = world.scheduler.owner!
+    const machine = world.node(process.node)
+    const workMsMax = pick(rng, [0, 20, 200])
+    return consumer.work(
+      JOBS,
+      async ({ topic, partition, offset, value: bytes }) => {
+        const value = String(bytes)
+        if (topic === JOBS) this.starts.push({ partition, offset, atMs: world.nowMs, process })
+        if (Number(value) % FATAL === 0 && !this.#clients.isCalm) this.#crash(machine)
+        await pause(env, Number(value) % SLOW === 0 ? 1.5 * lockMs : rng.below(workMsMax + 1))
+        if (isPoison(value) || rng.below(15) === 0) throw new Error(`job ${value} fails`)
+        this.done.add(value)
+      },
+      {
+        concurrency: pick(rng, this.#clients.isCalm ? [8, 32] : [1, 4, 32]),
+        drainMs: pick(rng, [100, 5000]),
+        retry: { attempts: 3, backoffMs: pick(rng, [20, 400]), delaysMs: hasRetryTopic ? [RETRY_DELAY_MS] : [] },
+      },
+    )
+  }
+
+  #crash(machine: SimNode): void {
+    const { scheduler } = this.#cluster.world
+    scheduler.schedule(0, EventKind.task, null, () => machine.kill())
+    scheduler.schedule(RESTART_MS, EventKind.task, null, () => machine.restart())
+  }
+}

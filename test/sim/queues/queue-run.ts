@@ -1,0 +1,181 @@
+/**
+ * The queues' part of a run. Its clients work while faults strike, and have faults of their own. Once the cluster is healthy, the
+ * groups must drain their topics and come to rest. Their history is judged last, because only then is it known whether lost disks
+ * excuse a loss.
+ */
+import type { Rng } from '@millrace/base'
+import type { TopicPartition } from '@millrace/client'
+import { coordinatorPartitionFor } from '@millrace/protocol'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { ambush, planClientFaults } from '../fault/client-faults.ts'
+import { worldTarget } from '../fault/fault-target.ts'
+import { Nemesis } from '../fault/nemesis.ts'
+import { isReadableIn } from '../run/end-checks.ts'
+import type { SwarmConfig } from '../run/swarm-config.ts'
+import { TRANSACTIONS_TOPIC } from '../transactions/topics.ts'
+import { GROUPS_TOPIC } from '../workload/group-history.ts'
+import { findRepeatedJob } from './job-judge.ts'
+import { DEAD_LETTERS, JobWorkers } from './job-workers.ts'
+import { partitionsOf, QueueClients } from './queue-clients.ts'
+import { JOBS, type QueueLoad, WORKERS_GROUP } from './queue-plan.ts'
+import { type GroupRules, ShareExaminer } from './share-examiner.ts'
+import { ShareTap } from './share-tap.ts'
+
+export interface QueueRunOptions {
+  readonly cluster: SimCluster
+  readonly config: SwarmConfig
+  readonly load: QueueLoad
+  /** The nemesis of the cluster's nodes. */
+  readonly nemesis: Nemesis
+  /** False if faults may have lost acknowledged records of this partition. */
+  isKept(topic: string, partition: number): boolean
+}
+
+const OF_WORKERS: GroupRules = {
+  offsetReset: 'earliest',
+  isolationLevel: 'read_committed',
+  handlesDeliveryLimit: true,
+}
+
+export class QueueRun implements Disposable {
+  readonly #options: QueueRunOptions
+  readonly #tap: ShareTap
+  readonly #clients: QueueClients
+  readonly #workers: JobWorkers
+  readonly #examiner: ShareExaminer
+  readonly #nemesis: Nemesis
+  readonly #ambushRng: Rng
+  readonly #judged = { 'share-partitions judged': 0, 'share-partitions excused': 0, 'jobs judged': 0 }
+  #nextAmbushMs = 0
+
+  /** Starts the clients. Call it before the cluster starts. */
+  constructor(options: QueueRunOptions) {
+    const { cluster, config, load } = options
+    const { world } = cluster
+    this.#options = options
+    this.#ambushRng = world.rng('ambush')
+    this.#tap = new ShareTap(cluster)
+    this.#tap.onCriticalMoment = (broker) => this.#maybeAmbush(broker)
+    this.#clients = new QueueClients(cluster, load)
+    this.#workers = new JobWorkers(cluster, load, this.#clients)
+    this.#examiner = new ShareExaminer(cluster, this.#tap.history, load)
+    this.#nemesis = new Nemesis(world.scheduler, worldTarget(world))
+    if (load.clientFaultsEveryMs === 0) return
+    const names = this.#readers.map(({ name }) => name)
+    this.#nemesis.schedule(planClientFaults(cluster, names, config.chaosMs, load.clientFaultsEveryMs))
+  }
+
+  get outcomes(): Readonly<Record<string, number>> {
+    return { ...this.#tap.history.counts, ...this.#judged }
+  }
+
+  /** Ends the first phase. The writers die, whatever they are doing. */
+  stopWriting(): void {
+    const { writers, operator } = this.#clients
+    this.#nemesis.stop()
+    this.#nextAmbushMs = Infinity
+    this.#clients.isCalm = true
+    for (const machine of [...writers, operator]) machine.kill()
+  }
+
+  /** Call it when the cluster is at rest. @throws Violation */
+  check(): void {
+    const { history } = this.#tap
+    const examiner = this.#examiner
+    const { subscriptions, isSetUp, monitor } = this.#clients
+    for (const machine of this.#readers) machine.kill()
+    const calmFrom = history.sessions.length
+    if (isSetUp) {
+      for (const machine of this.#readers) machine.restart()
+      for (const [group, topics] of subscriptions) {
+        const whole = partitionsOf(topics).filter((place) => this.#canDrain(group, place))
+        if (whole.length > 0) examiner.requireDrained(group, whole)
+      }
+      if (subscriptions.has(WORKERS_GROUP)) this.#checkJobs()
+    }
+    for (const machine of [...this.#readers, monitor]) machine.kill()
+    for (const group of isSetUp ? subscriptions.keys() : []) {
+      const sessions = history.sessions.slice(calmFrom).filter((session) => session.group === group)
+      if (this.#isCoordinatorWhole(group)) examiner.requireRest(group, sessions)
+    }
+    this.#judgeHistory()
+  }
+
+  [Symbol.dispose](): void {
+    this.#tap[Symbol.dispose]()
+  }
+
+  get #readers() {
+    return [...this.#clients.members, ...this.#workers.machines]
+  }
+
+  #judgeHistory(): void {
+    const examiner = this.#examiner
+    for (const history of this.#tap.history.partitions) {
+      const rules = this.#options.load.groups.find(({ name }) => name === history.group) ?? OF_WORKERS
+      examiner.judgeLocks(history, rules)
+      const isWhole = this.#isCoordinatorWhole(history.group) && this.#isWhole(history)
+      this.#judged[isWhole ? 'share-partitions judged' : 'share-partitions excused'] += 1
+      if (!isWhole) continue
+      examiner.judgeProgress(history, rules)
+      const repeated = rules === OF_WORKERS ? findRepeatedJob(history, this.#workers.starts) : null
+      if (repeated !== null) examiner.violate('job-not-repeated', repeated)
+    }
+  }
+
+  /** Jobs that have moved to a retry topic may finish after the share group has drained its topic. */
+  #checkJobs(): void {
+    if (!this.#areWorkersWhole) return
+    const examiner = this.#examiner
+    const jobs = examiner.read(partitionsOf([JOBS]), 'read_committed')
+    examiner.require('job-done-or-dead', async () => {
+      const letters = await examiner.readAll(this.#partitionsOf(DEAD_LETTERS), 'read_committed')
+      const dead = new Set(letters.map(({ value }) => value))
+      const lost = jobs.find(({ value }) => !this.#workers.done.has(value) && !dead.has(value))
+      return lost === undefined ? null : `job ${lost.value} at offset ${lost.offset} is neither done nor dead`
+    })
+    this.#judged['jobs judged'] = jobs.length
+  }
+
+  /** A transaction whose coordinator has lost its records may never end. */
+  #canDrain(group: string, place: TopicPartition): boolean {
+    if (group === WORKERS_GROUP) return this.#areWorkersWhole
+    const { isolationLevel } = this.#options.load.groups.find(({ name }) => name === group)!
+    const needed = isolationLevel === 'read_committed' ? this.#partitionsOf(TRANSACTIONS_TOPIC) : []
+    return this.#isCoordinatorWhole(group) && [place, ...needed].every((each) => this.#isWhole(each))
+  }
+
+  /** A job may pass through any of the workers' topics and groups. */
+  get #areWorkersWhole(): boolean {
+    const { topics } = this.#options.cluster.checks.facts
+    const own = [...topics].map(({ name }) => name).filter((name) => name.includes(WORKERS_GROUP))
+    return [JOBS, GROUPS_TOPIC, ...own].flatMap((name) => this.#partitionsOf(name)).every((place) => this.#isWhole(place))
+  }
+
+  #isCoordinatorWhole(group: string): boolean {
+    const partitions = this.#partitionsOf(GROUPS_TOPIC)
+    return partitions.length === 0 || this.#isWhole(partitions[coordinatorPartitionFor(group, partitions.length)]!)
+  }
+
+  /** Whether the partition has its records and works. Only lost data excuses one that does not work. */
+  #isWhole({ topic, partition }: TopicPartition): boolean {
+    const { cluster } = this.#options
+    const mayHaveLost = cluster.brokers.some((node) => node.mayHaveLost(topic))
+    return (
+      this.#options.isKept(topic, partition) &&
+      (!mayHaveLost || isReadableIn(cluster, cluster.checks.image.latest!, { topic, partition }))
+    )
+  }
+
+  #partitionsOf(topic: string): TopicPartition[] {
+    const length = this.#options.cluster.checks.facts.named(topic)[0]?.partitions ?? 0
+    return Array.from({ length }, (_, partition) => ({ topic, partition }))
+  }
+
+  #maybeAmbush(broker: string): void {
+    const { cluster, load, nemesis } = this.#options
+    const atMs = cluster.world.nowMs
+    if (load.ambushOneIn === 0 || atMs < this.#nextAmbushMs || this.#ambushRng.below(load.ambushOneIn) !== 0) return
+    this.#nextAmbushMs = ambush(nemesis, this.#ambushRng, broker, atMs)
+  }
+}
