@@ -10,6 +10,7 @@
  *   pnpm fuzz --entries 20000        no request has more entries in its lists, which is faster
  *   pnpm fuzz --heap 64              the nodes' heap, in MiB; 512 by default
  *   pnpm fuzz --markers 0            about how many markers the transactions need; 200,000 by default
+ *   pnpm fuzz --shares 0             about how many share-partitions or share sessions other nodes get first; 5,000 by default
  */
 import { randomInt } from 'node:crypto'
 import { fuzzRequests } from '../test/fuzz/requests/fuzz-requests.ts'
@@ -24,6 +25,7 @@ const { values } = scriptArguments(import.meta.filename, {
     entries: { type: 'string', default: '490000' },
     heap: { type: 'string', default: String(HEAP_MIB) },
     markers: { type: 'string', default: '200000' },
+    shares: { type: 'string', default: '5000' },
     verbose: { type: 'boolean' },
   },
 })
@@ -37,6 +39,9 @@ if (!Number.isInteger(heapMib) || heapMib < 64)
 const markersMax = Number(values.markers)
 if (!Number.isInteger(markersMax) || markersMax < 0)
   refuseArguments(import.meta.filename, '--markers takes a whole number from 0 on')
+const sharesMax = Number(values.shares)
+if (!Number.isInteger(sharesMax) || sharesMax < 0)
+  refuseArguments(import.meta.filename, '--shares takes a whole number from 0 on')
 let seed = values.seed === undefined ? randomInt(2 ** 31) : Number(values.seed)
 if (!(minutes >= 0)) refuseArguments(import.meta.filename, '--minutes takes a number from 0 on')
 if (!Number.isInteger(seed) || seed < 0)
@@ -49,6 +54,7 @@ do {
     entriesMax,
     heapMib,
     markersMax,
+    sharesMax,
     trace: values.verbose ? console.log : undefined,
   })
   if (requests === 0) refuseArguments(import.meta.filename, `no API matches ${values.api}`)

@@ -7,6 +7,7 @@ import { extremeRequest } from '../fuzz/requests/extreme-request.ts'
 import { fuzzRequests } from '../fuzz/requests/fuzz-requests.ts'
 import { openSessions } from '../fuzz/requests/open-session.ts'
 import { createRealThings } from '../fuzz/requests/real-things.ts'
+import { openShareSession } from '../fuzz/requests/share-requests.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
 
 it.each([4])(
@@ -26,6 +27,27 @@ it('a broker that is unregistered releases its state before it loads it again', 
     markersMax: 200_000,
   })
   expect(findings).toEqual([])
+})
+
+it('a broker with a heap of 64 MiB survives many share groups and extreme requests of their APIs', async () => {
+  const options = { only: /Share/, entriesMax: 20_000, heapMib: 64, sharesMax: 1000 }
+  expect((await fuzzRequests(1, options)).findings).toEqual([])
+})
+
+it('fuzzed acknowledgements reach the records of their sessions', async () => {
+  await using server = await startEmbeddedServer()
+  const port = Number(server.bootstrap.split(':').at(-1))
+  const things = await createRealThings({ broker: port, controller: port }, 'real')
+  const aim = { api: 'ShareAcknowledge', listener: 'broker', wire: 'kafka', session: 'share' } as const
+  const errorCodes = new Set<number>()
+  for (let seed = 0; seed < 20; seed++) {
+    using connection = await RawConnection.open(port, 'kafka')
+    const shareSession = await openShareSession(connection, `group${seed}`, things)
+    const { version, body } = extremeRequest(aim, { ...things, shareSession }, seededRng(seed), 100)
+    const { responses } = await connection.request(aim.api, version, body as RequestOf<'ShareAcknowledge'>)
+    for (const { errorCode } of responses.flatMap(({ partitions }) => partitions)) errorCodes.add(errorCode)
+  }
+  expect([...errorCodes]).toEqual(expect.arrayContaining([ErrorCode.NONE, ErrorCode.INVALID_REQUEST]))
 })
 
 it('fuzzed incremental fetches reach their sessions', async () => {

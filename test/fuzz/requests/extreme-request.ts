@@ -12,18 +12,20 @@ import {
   encodeKafkaRequest,
   encodeNativeRequest,
   type ListenerType,
+  ShareSessionEpoch,
 } from '@millrace/protocol'
 import type { RawWire } from '../../rig/raw-connection.ts'
 import { FETCH_BY_NAME_VERSION_MAX, type SessionIds } from './open-session.ts'
 import type { RealThings } from './real-things.ts'
+import type { ShareSession } from './share-requests.ts'
 import { usualValues } from './usual-values.ts'
 
 export interface Aim {
   readonly api: ApiName
   readonly listener: ListenerType
   readonly wire: RawWire
-  /** For a Fetch: whether it usually opens a fetch session, or continues one. */
-  readonly session?: 'full' | 'incremental'
+  /** Whether a Fetch usually opens a fetch session or continues one, or a request continues a share session that holds records. */
+  readonly session?: 'full' | 'incremental' | 'share'
 }
 
 export interface ExtremeRequest {
@@ -51,7 +53,12 @@ const INTEGER_BITS: Partial<Record<Type['kind'], number>> = {
   clampedInt64: 53,
 }
 
-type Things = RealThings & { readonly sessionIds?: SessionIds | undefined }
+export interface Sessions {
+  readonly sessionIds?: SessionIds
+  readonly shareSession?: ShareSession
+}
+
+type Things = RealThings & Sessions
 
 export function extremeRequest(aim: Aim, things: Things, rng: Rng, entriesMax: number): ExtremeRequest {
   const { served, request } = apiOf(aim.api)
@@ -88,6 +95,7 @@ class RequestPlan {
       '.sessionEpoch': [aim.session === 'incremental' ? 1 : 0],
       '.replicaId': [-1],
       '.replicaState.replicaId': [-1],
+      ...(things.shareSession && shareSessionValues(things.shareSession)),
     }
     this.#usual = (path) => (aim.session === undefined ? undefined : ofSession[path]) ?? usual(path)
     const places = this.#places({ kind: 'struct', fields: apiOf(aim.api).request }, '')
@@ -207,7 +215,19 @@ class RequestPlan {
   }
 }
 
-/** In a list of different entries, names and ids count up from the first one's. */
+function shareSessionValues({ groupId, memberId, epoch, firstOffset }: ShareSession): Record<string, unknown[]> {
+  const batches = '.topics.partitions.acknowledgementBatches'
+  return {
+    '.groupId': [groupId],
+    '.memberId': [memberId],
+    '.shareSessionEpoch': [epoch, epoch, epoch, ShareSessionEpoch.CLOSE],
+    [`${batches}[]`]: [1],
+    [`${batches}.firstOffset`]: [firstOffset],
+    [`${batches}.lastOffset`]: [firstOffset],
+  }
+}
+
+/** In a list of different entries, names and ids count up from the first one's. Ranges of offsets ascend, with gaps. */
 function varied(value: unknown, kind: Type['kind'], path: string, mayDiffer = true): Maker {
   if (typeof value === 'string' && kind === 'string' && (mayDiffer || /(name|Id|topic|s)$/i.test(path)))
     return (index) => (index === 0 ? value : `${value}${index.toString(36)}`)
@@ -218,6 +238,8 @@ function varied(value: unknown, kind: Type['kind'], path: string, mayDiffer = tr
     !/(Ms|Bytes|numPartitions)$/.test(path)
   )
     return (index) => (value + index) | 0
+  if (typeof value === 'number' && /Batches\.(first|last)Offset$/.test(path))
+    return (index) => Math.min(value + 2 * index, Number.MAX_SAFE_INTEGER)
   return () => value
 }
 

@@ -5,9 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf, seededRng } from '@millrace/base'
 import { type ApiName, apiNames, isServedOn, NATIVE_PREAMBLE } from '@millrace/protocol'
 import { RawConnection } from '../../rig/raw-connection.ts'
-import { type Aim, extremeRequest } from './extreme-request.ts'
+import { type Aim, extremeRequest, type Sessions } from './extreme-request.ts'
 import { openSessions } from './open-session.ts'
 import { createRealThings, type RealThings } from './real-things.ts'
+import { planShareFlood, ShareFlooder } from './share-flood.ts'
+import { openShareSession } from './share-requests.ts'
 import { type Cost, HEAP_MIB, Target, TargetDeath } from './target.ts'
 import { awaitTimeouts, beginTransactions, planFlood } from './transaction-flood.ts'
 
@@ -20,6 +22,8 @@ export interface FuzzOptions {
   readonly heapMib?: number
   /** About how many markers the transactions before the first request need. Default 0: there are none. */
   readonly markersMax?: number
+  /** About how many share-partitions or share sessions are created on separate nodes first. Default 0: none. */
+  readonly sharesMax?: number
   /** Hears what each request cost. */
   readonly trace?: ((line: string) => void) | undefined
 }
@@ -42,6 +46,9 @@ const RUINING: readonly ApiName[] = [
   'JoinGroup',
   'LeaveGroup',
   'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'AlterShareGroupOffsets',
+  'DeleteShareGroupOffsets',
   'DeleteTopics',
   'DeleteRecords',
   'AlterPartitionReassignments',
@@ -49,13 +56,19 @@ const RUINING: readonly ApiName[] = [
 /** Nodes trust each other, so these may rightly take the cluster out of service. They come last. */
 const OF_NODES = /Raft|Vote|QuorumEpoch|Broker|^AlterPartition$/
 
+const SESSIONS: Partial<Record<ApiName, readonly NonNullable<Aim['session']>[]>> = {
+  Fetch: ['full', 'incremental'],
+  ShareFetch: ['share'],
+  ShareAcknowledge: ['share'],
+}
+
 const AIMS: readonly Aim[] = apiNames
   .toSorted((a, b) => Number(OF_NODES.test(a)) - Number(OF_NODES.test(b)))
   .flatMap((api) => {
     const listeners = (['broker', 'controller'] as const).filter((listener) => isServedOn(listener, api))
     return (listeners.length === 0 ? (['broker'] as const) : listeners).flatMap((listener) =>
       (['kafka', 'native'] as const).flatMap((wire): Aim[] => {
-        const sessions = api === 'Fetch' && listener === 'broker' ? (['full', 'incremental'] as const) : []
+        const sessions = listener === 'broker' ? (SESSIONS[api] ?? []) : []
         return [{ api, listener, wire }, ...sessions.map((session) => ({ api, listener, wire, session }))]
       }),
     )
@@ -63,12 +76,14 @@ const AIMS: readonly Aim[] = apiNames
 
 export async function fuzzRequests(
   seed: number,
-  { only = /./, entriesMax, heapMib = HEAP_MIB, markersMax = 0, trace }: FuzzOptions,
+  { only = /./, entriesMax, heapMib = HEAP_MIB, markersMax = 0, sharesMax = 0, trace }: FuzzOptions,
 ): Promise<SeedResult> {
   const result = { requests: 0, answered: 0, longestPauseMs: 0, findings: [] as string[] }
   const aims = AIMS.filter(({ api }) => only.test(api))
   const api = only.source === '.' ? '' : ` --api '${only.source}'`
-  const replay = `pnpm fuzz --seed ${seed} --entries ${entriesMax} --heap ${heapMib} --markers ${markersMax}${api}`
+  const replay = `pnpm fuzz --seed ${seed} --entries ${entriesMax} --heap ${heapMib} --markers ${markersMax} --shares ${sharesMax}${api}`
+  const problem = sharesMax === 0 ? null : await floodShares(seed, sharesMax, heapMib, trace)
+  if (problem !== null) result.findings.push(`with many share groups: ${problem}. Replay: ${replay}`)
   let needsFlood = markersMax > 0
   // A finding may leave the nodes in any state, so the rest goes to new ones.
   while (aims.length > 0) {
@@ -89,9 +104,9 @@ export async function fuzzRequests(
       const kind = aim.session === undefined ? '' : ` (${aim.session})`
       const label = `${aim.api}${kind} to the ${aim.listener} on the ${aim.wire} wire`
       const connection = aim.session && (await target.during(RawConnection.open(ports.broker, aim.wire)))
-      const sessionIds = connection && (await target.during(openSessions(connection, things)))
+      const sessions = connection && (await target.during(sessionsFor(aim, connection, things)))
       const rng = seededRng(seed).fork(label)
-      const { frame, text } = extremeRequest(aim, { ...things, sessionIds }, rng, entriesMax)
+      const { frame, text } = extremeRequest(aim, { ...things, ...sessions }, rng, entriesMax)
       const problems: string[] = []
       result.requests += 1
       try {
@@ -127,6 +142,36 @@ export async function fuzzRequests(
     }
   }
   return result
+}
+
+async function sessionsFor(aim: Aim, connection: RawConnection, things: RealThings): Promise<Sessions> {
+  if (aim.session !== 'share') return { sessionIds: await openSessions(connection, things) }
+  return { shareSession: await openShareSession(connection, `${things.topic}-${aim.api}-${aim.wire}`, things) }
+}
+
+/** The nodes must survive the flood, and load its state after a restart. @returns what went wrong; null if nothing did */
+async function floodShares(seed: number, size: number, heapMib: number, trace: FuzzOptions['trace']): Promise<string | null> {
+  await using target = new Target(heapMib)
+  const rng = seededRng(seed).fork('share-flood')
+  const flood = planShareFlood(rng, size)
+  try {
+    using flooder = new ShareFlooder((await target.ports).broker, flood, rng)
+    const topicId = await target.during(flooder.createTopic())
+    await target.ask('begin')
+    await target.during(flooder.run(topicId))
+    const { pauseMs, failures } = await target.ask('end')
+    trace?.(`share flood ${JSON.stringify(flood)}: ${JSON.stringify(flooder.counts)}, ${Math.round(pauseMs)} ms`)
+    if (failures.length > 0) return failures[0]!
+    if (pauseMs > PAUSE_MS_MAX) return `a pause of ${Math.round(pauseMs)} ms`
+    if (flooder.counts.applied === 0) return 'no acknowledgement was applied'
+    await target.restart()
+    await target.during(flooder.deleteGroups((await target.ports).broker))
+    await target.during(createRealThings(await target.ports, 'real'))
+    return null
+  } catch (error) {
+    // Whatever fails here is a finding: a death, a closed connection, or a newcomer that is locked out.
+    return `${JSON.stringify(flood)}: ${messageOf(error)}`
+  }
 }
 
 /** Many transactions begin, and time out during and after a restart. Then newcomers must still get in. */
@@ -183,7 +228,7 @@ async function measure(
 }
 
 function allowedBytes({ api }: Aim, requestBytes: number, answerBytes: number): number {
-  const fetchedBytes = api === 'Fetch' || api === 'FetchSnapshot' ? answerBytes : 0
+  const fetchedBytes = ['Fetch', 'FetchSnapshot', 'ShareFetch'].includes(api) ? answerBytes : 0
   return COST_FACTOR * requestBytes + COST_BYTES_FREE + fetchedBytes
 }
 

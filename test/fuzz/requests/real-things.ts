@@ -1,6 +1,6 @@
 /**
- * Creates a topic with records, a group of each protocol with a member and offsets, and an open transaction, so that fuzzed
- * requests get past the first look-up.
+ * Creates a topic with records, a group of each protocol with a member and offsets, an empty share group and an open
+ * transaction, so that fuzzed requests get past the first look-up.
  */
 import { offset, type Uuid } from '@millrace/base'
 import { Admin } from '@millrace/client'
@@ -9,6 +9,7 @@ import { RecordBatchBuilder } from '@millrace/record'
 import { RawConnection } from '../../rig/raw-connection.ts'
 import { joinAlone } from '../../rig/raw-member.ts'
 import { WAIT_MS } from '../../rig/time-limits.ts'
+import { createEmptyShareGroup, joinShareGroup } from './share-requests.ts'
 import type { Ports } from './target.ts'
 
 export interface RealMember {
@@ -25,6 +26,8 @@ export interface RealThings {
   readonly topicId: Uuid
   readonly classicMember: RealMember
   readonly consumerMember: RealMember
+  readonly shareMember: RealMember
+  readonly emptyShareGroup: { readonly groupId: string; readonly stateEpoch: number }
   readonly subscription: Uint8Array
   readonly batch: Uint8Array
   /** The transaction's id is the topic's name. */
@@ -79,14 +82,16 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
     topics: [{ name, partitions }],
   })
   const transaction = await openTransaction(admin, connection, name)
+  const topic = { topic: name, topicId: created!.topicId }
   return {
     ...transaction,
+    ...topic,
     ports,
     clusterId: clusterId ?? '',
-    topic: name,
-    topicId: created!.topicId,
     classicMember: { ...member, memberEpoch: generationId },
     consumerMember: await joinAlone(connection, consumerGroupId, [name]),
+    shareMember: await joinShareGroup(connection, `${name}-share`, name),
+    emptyShareGroup: await createEmptyShareGroup(connection, `${name}-empty`, topic, PARTITIONS),
     subscription,
     batch,
   }

@@ -36,6 +36,7 @@ export function usualValues(
   const isToConsumerGroup = rng.below(4) < (api.startsWith('ConsumerGroup') ? 3 : 1)
   const member = isToConsumerGroup ? things.consumerMember : things.classicMember
   const rules: readonly Rule[] = [
+    ...(api.includes('Share') ? shareRules(api, things, rng.fork('share')) : []),
     ...(api === 'ConsumerGroupHeartbeat'
       ? heartbeatRules(member, !isToConsumerGroup || rng.below(3) === 0)
       : []),
@@ -84,6 +85,30 @@ function heartbeatRules({ memberId, memberEpoch }: RealMember, isJoining: boolea
     [/\.topicPartitions\[]$/, [isJoining ? 0 : 1]],
     [/\.subscribedTopicRegex$/, [...PATTERNS, ...PATTERNS.map(() => null)]],
     [/\.serverAssignor$/, [null, 'uniform', 'range']],
+  ]
+}
+
+/** One in eight requests goes to a group of another type. */
+function shareRules(api: ApiName, things: RealThings, rng: Rng): Rule[] {
+  const { shareMember, emptyShareGroup } = things
+  const needsEmptyGroup = /^(Alter|Delete|Read|Write)/.test(api)
+  const ownGroup = needsEmptyGroup ? emptyShareGroup : shareMember
+  const isJoining = rng.below(3) === 0
+  return [
+    [/\.groupIds?$/, [(rng.below(8) === 0 ? things.consumerMember : ownGroup).groupId]],
+    [/\.memberId$/, [isJoining ? 'newcomer' : shareMember.memberId]],
+    [/\.memberEpoch$/, [isJoining ? 0 : shareMember.memberEpoch]],
+    [/\.leaderEpoch$/, [0]],
+    [/\.stateEpoch$/, [emptyShareGroup.stateEpoch]],
+    [/\.sequence$/, [1]],
+    [/\.startOffset$/, [0, 0, 1]],
+    [/\.deliveryState$/, [0, 2, 4]],
+    [/\.deliveryCount$/, [1]],
+    [/\.(maxRecords|batchSize)$/, [1, 500, 1_000_000]],
+    [/\.shareAcquireMode$/, [0, 1]],
+    [/\.acknowledgeTypes$/, [0, 1, 2, 3]],
+    // A request that opens a session must have no acknowledgements.
+    [/\.(acknowledgementBatches|forgottenTopicsData)\[]$/, [0]],
   ]
 }
 
