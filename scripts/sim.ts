@@ -136,7 +136,10 @@ async function main(): Promise<boolean> {
   if (asked.length > 1)
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
-  if (values['consumer-protocol'] && (values.minutes === undefined || values.schemas || values.queues || values.tiering))
+  if (
+    values['consumer-protocol'] &&
+    (values.minutes === undefined || values.schemas || values.queues || values.tiering)
+  )
     usageError(
       `--consumer-protocol goes with --minutes, and not with --schemas, --queues or --tiering; its seeds begin at ${PROTOCOL_SEEDS_FROM}`,
     )
@@ -162,7 +165,8 @@ async function main(): Promise<boolean> {
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
   const kind =
-    (['transactions', 'security', 'schemas', 'queues', 'tiering'] as const).find((cast) => values[cast]) ?? 'seeds'
+    (['transactions', 'security', 'schemas', 'queues', 'tiering'] as const).find((cast) => values[cast]) ??
+    'seeds'
   if (values.kafkajs) return await rude('kafkajs', range)
   if (values.corruption) return await rude('corruption', range)
   if (values.restores) return await rude('restores', range)

@@ -215,7 +215,12 @@ class RequestPlan {
   }
 }
 
-function shareSessionValues({ groupId, memberId, epoch, firstOffset }: ShareSession): Record<string, unknown[]> {
+function shareSessionValues({
+  groupId,
+  memberId,
+  epoch,
+  firstOffset,
+}: ShareSession): Record<string, unknown[]> {
   const batches = '.topics.partitions.acknowledgementBatches'
   return {
     '.groupId': [groupId],

@@ -146,11 +146,18 @@ export async function fuzzRequests(
 
 async function sessionsFor(aim: Aim, connection: RawConnection, things: RealThings): Promise<Sessions> {
   if (aim.session !== 'share') return { sessionIds: await openSessions(connection, things) }
-  return { shareSession: await openShareSession(connection, `${things.topic}-${aim.api}-${aim.wire}`, things) }
+  return {
+    shareSession: await openShareSession(connection, `${things.topic}-${aim.api}-${aim.wire}`, things),
+  }
 }
 
 /** The nodes must survive the flood, and load its state after a restart. @returns what went wrong; null if nothing did */
-async function floodShares(seed: number, size: number, heapMib: number, trace: FuzzOptions['trace']): Promise<string | null> {
+async function floodShares(
+  seed: number,
+  size: number,
+  heapMib: number,
+  trace: FuzzOptions['trace'],
+): Promise<string | null> {
   await using target = new Target(heapMib)
   const rng = seededRng(seed).fork('share-flood')
   const flood = planShareFlood(rng, size)
@@ -160,7 +167,9 @@ async function floodShares(seed: number, size: number, heapMib: number, trace: F
     await target.ask('begin')
     await target.during(flooder.run(topicId))
     const { pauseMs, failures } = await target.ask('end')
-    trace?.(`share flood ${JSON.stringify(flood)}: ${JSON.stringify(flooder.counts)}, ${Math.round(pauseMs)} ms`)
+    trace?.(
+      `share flood ${JSON.stringify(flood)}: ${JSON.stringify(flooder.counts)}, ${Math.round(pauseMs)} ms`,
+    )
     if (failures.length > 0) return failures[0]!
     if (pauseMs > PAUSE_MS_MAX) return `a pause of ${Math.round(pauseMs)} ms`
     if (flooder.counts.applied === 0) return 'no acknowledgement was applied'

@@ -97,7 +97,11 @@ export class ShareFlooder implements Disposable {
         const { groupId } = member
         if (index < groups && (await setStartOffsets(connection, groupId, TOPIC, this.#indexes.length)) === 0)
           this.counts.groups++
-        await connection.request('ShareGroupHeartbeat', 1, { ...member, memberEpoch: 0, subscribedTopicNames: [TOPIC] })
+        await connection.request('ShareGroupHeartbeat', 1, {
+          ...member,
+          memberEpoch: 0,
+          subscribedTopicNames: [TOPIC],
+        })
         await this.#runSession(connection, member, topicId, this.#rng.fork(`session/${index}`))
         if (index % 10 === 0)
           await connection.request('DescribeShareGroupOffsets', 1, { groups: [{ groupId, topics: null }] })
@@ -109,11 +113,12 @@ export class ShareFlooder implements Disposable {
   /** Share groups never expire, so an operator must be able to delete them, even if they fill the broker's memory. */
   async deleteGroups(port: number): Promise<void> {
     await using admin = new Admin({ bootstrap: `127.0.0.1:${port}`, apiTimeoutMs: WAIT_MS })
-    const listed = new Set((await admin.listGroups()).map(({ groupId }) => groupId))
+    const listed = new Set((await admin.listGroups()).map(({ group }) => group))
     using connection = await RawConnection.open(port, 'kafka')
     for (let index = 0; index < this.#flood.groups * this.#flood.members; index++) {
       const member = this.#member(index)
-      if (listed.has(member.groupId)) await connection.request('ShareGroupHeartbeat', 1, { ...member, memberEpoch: -1 })
+      if (listed.has(member.groupId))
+        await connection.request('ShareGroupHeartbeat', 1, { ...member, memberEpoch: -1 })
     }
     for (const groupId of listed) await admin.deleteGroups([groupId])
   }
@@ -124,7 +129,10 @@ export class ShareFlooder implements Disposable {
 
   #member(index: number): { groupId: string; memberId: string } {
     const { groups, idLength } = this.#flood
-    return { groupId: `flood-${index % groups}`.padEnd(idLength, '-'), memberId: `member-${index}`.padEnd(36, '-') }
+    return {
+      groupId: `flood-${index % groups}`.padEnd(idLength, '-'),
+      memberId: `member-${index}`.padEnd(36, '-'),
+    }
   }
 
   async #runSession(
@@ -143,7 +151,9 @@ export class ShareFlooder implements Disposable {
       })
       if (fetched.errorCode !== ErrorCode.NONE) return
       if (round === 0) counts.sessions++
-      const held = fetched.responses.flatMap(({ partitions }) => partitions).filter((each) => each.acquiredRecords.length > 0)
+      const held = fetched.responses
+        .flatMap(({ partitions }) => partitions)
+        .filter((each) => each.acquiredRecords.length > 0)
       for (const { firstOffset, lastOffset } of held.flatMap(({ acquiredRecords }) => acquiredRecords))
         counts.acquired += lastOffset - firstOffset + 1
       const partitions = held.map(({ partitionIndex, acquiredRecords }) => ({
@@ -172,13 +182,17 @@ function acknowledgementsOf(acquired: Acquired, rng: Rng) {
     acknowledgeTypes,
   })
   const [first, last] = [offsets[0]!, offsets.at(-1)!]
-  const everySecond = (type: number) => offsets.filter((_, i) => i % 2 === 1).map((at) => batch(at, at, [type]))
+  const everySecond = (type: number) =>
+    offsets.filter((_, i) => i % 2 === 1).map((at) => batch(at, at, [type]))
   const mixed = (types: number[]) =>
     acquired.map(({ firstOffset, lastOffset }) =>
       batch(
         firstOffset,
         lastOffset,
-        Array.from({ length: lastOffset - firstOffset + 1 }, (_, i) => types[(firstOffset + i) % types.length]!),
+        Array.from(
+          { length: lastOffset - firstOffset + 1 },
+          (_, i) => types[(firstOffset + i) % types.length]!,
+        ),
       ),
     )
   const valid = [

@@ -65,7 +65,10 @@ export async function createEmptyShareGroup(
 export async function joinShareGroup(connection: RawConnection, groupId: string, topic: string) {
   const member = { groupId, memberId: 'sharer', memberEpoch: 0 }
   for (;;) {
-    const response = await connection.request('ShareGroupHeartbeat', 1, { ...member, subscribedTopicNames: [topic] })
+    const response = await connection.request('ShareGroupHeartbeat', 1, {
+      ...member,
+      subscribedTopicNames: [topic],
+    })
     requireNone('a new member of a share group', response.errorCode)
     member.memberEpoch = response.memberEpoch
     if (response.assignment?.topicPartitions.length === 1) return member
@@ -89,7 +92,8 @@ export async function openShareSession(
   for (let epoch: number = ShareSessionEpoch.OPEN; performance.now() < endMs; epoch++) {
     const fetched = await connection.request('ShareFetch', 2, shareFetchOf(member, epoch, topicId, [0]))
     requireNone('a new share session', fetched.errorCode)
-    if (fetched.responses[0]?.partitions[0]?.acquiredRecords.length) return { ...member, epoch: epoch + 1, firstOffset }
+    if (fetched.responses[0]?.partitions[0]?.acquiredRecords.length)
+      return { ...member, epoch: epoch + 1, firstOffset }
   }
   throw new Error('a new share session gets no records')
 }

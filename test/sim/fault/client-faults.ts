@@ -29,7 +29,8 @@ export function ambush(nemesis: Nemesis, rng: Rng, node: string, atMs: number): 
   const durationMs = rng.below(AMBUSH_MS_MAX)
   const choice = rng.below(4)
   if (choice === 0) nemesis.schedule([{ atMs, kind: 'kill', node, downMs: durationMs }])
-  else if (choice === 1) nemesis.schedule([{ atMs, kind: 'power-cut', node, downMs: durationMs, mode: 'random' }])
+  else if (choice === 1)
+    nemesis.schedule([{ atMs, kind: 'power-cut', node, downMs: durationMs, mode: 'random' }])
   else nemesis.strike({ atMs, kind: 'isolate', node, durationMs })
   return atMs + durationMs
 }

@@ -17,7 +17,8 @@ export function findRepeatedJob(history: SharePartitionHistory, starts: readonly
       const isConfirmed = types.get(offset) === AcknowledgeType.ACCEPT && errorCode === ErrorCode.NONE
       if (!isConfirmed || receivedMs >= atMs) continue
       const hadIt = history.deliveries.some(
-        (each) => each.offset === offset && each.fetch.session.process === process && each.fetch.sentMs <= receivedMs,
+        (each) =>
+          each.offset === offset && each.fetch.session.process === process && each.fetch.sentMs <= receivedMs,
       )
       if (session.process === process || !hadIt)
         return `${history.name}: offset ${offset} was confirmed at ${receivedMs.toFixed(1)} ms, and runs at ${atMs.toFixed(1)} ms`

@@ -19,13 +19,11 @@ export interface JobStart {
 
 export const DEAD_LETTERS = `dlq.${WORKERS_GROUP}`
 const RETRY_DELAY_MS = 1000
+/** For the ordinary groups that read the retry topics and the schedules. */
+const QUICK_REBALANCES = { sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
 const RESTART_MS = 300
 /** A job whose number is a multiple of one of these always has that flaw. */
 const [POISON, SLOW, FATAL] = [23, 31, 149]
-
-export function isPoison(value: string): boolean {
-  return Number(value) % POISON === 0
-}
 
 export class JobWorkers {
   readonly machines: SimNode[]
@@ -54,9 +52,10 @@ export class JobWorkers {
     for (;;) {
       const { isCalm } = this.#clients
       const wire = pick(rng, ['auto', 'kafka'] as const)
-      const consumer = new Consumer({ env, bootstrap, wire, group: WORKERS_GROUP })
+      const consumer = new Consumer({ env, bootstrap, wire, group: WORKERS_GROUP, ...QUICK_REBALANCES })
       const run = this.#work(consumer, env, rng)
-      if (!isCalm && rng.below(2) === 0) env.timers.after(rng.below(10_000), () => void unlessFailed(run.close()))
+      if (!isCalm && rng.below(2) === 0)
+        env.timers.after(rng.below(10_000), () => void unlessFailed(run.close()))
       await run.done.catch((error: unknown) => {
         checks.violate('keeps-running', `a worker's run stops: ${String(error)}`)
       })
@@ -78,13 +77,17 @@ export class JobWorkers {
         if (topic === JOBS) this.starts.push({ partition, offset, atMs: world.nowMs, process })
         if (Number(value) % FATAL === 0 && !this.#clients.isCalm) this.#crash(machine)
         await pause(env, Number(value) % SLOW === 0 ? 1.5 * lockMs : rng.below(workMsMax + 1))
-        if (isPoison(value) || rng.below(15) === 0) throw new Error(`job ${value} fails`)
+        if (Number(value) % POISON === 0 || rng.below(15) === 0) throw new Error(`job ${value} fails`)
         this.done.add(value)
       },
       {
         concurrency: pick(rng, this.#clients.isCalm ? [8, 32] : [1, 4, 32]),
         drainMs: pick(rng, [100, 5000]),
-        retry: { attempts: 3, backoffMs: pick(rng, [20, 400]), delaysMs: hasRetryTopic ? [RETRY_DELAY_MS] : [] },
+        retry: {
+          attempts: 3,
+          backoffMs: pick(rng, [20, 400]),
+          delaysMs: hasRetryTopic ? [RETRY_DELAY_MS] : [],
+        },
       },
     )
   }

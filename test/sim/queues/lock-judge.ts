@@ -50,7 +50,11 @@ export function acknowledgementsByOffset(history: SharePartitionHistory): Map<nu
   return byOffset
 }
 
-export function describe({ offset, deliveryCount, fetch: { session, sentMs, receivedMs } }: Delivery): string {
+export function describe({
+  offset,
+  deliveryCount,
+  fetch: { session, sentMs, receivedMs },
+}: Delivery): string {
   const time = `${sentMs.toFixed(1)}–${receivedMs.toFixed(1)} ms`
   return `${session.memberId} gets offset ${offset} with count ${deliveryCount} from ${session.broker} at ${time}`
 }
@@ -59,13 +63,16 @@ function holdOf(history: SharePartitionHistory, delivery: Delivery, all: readonl
   const { fetch, offset } = delivery
   const { session } = fetch
   const lockMs = delivery.lockMs / CLOCK_RATE_MAX
-  const forgetting = history.forgettings.find((each) => each.session === session && each.sentMs > fetch.sentMs)
+  const forgetting = history.forgettings.find(
+    (each) => each.session === session && each.sentMs > fetch.sentMs,
+  )
   const sessionEndMs = Math.min(session.aliveMs, forgetting?.sentMs ?? Infinity)
   let expiryMs = fetch.sentMs + lockMs
   for (const acknowledgement of all) {
     const { sentMs, receivedMs, types, errorCode } = acknowledgement
     // A fetch applies its own acknowledgements before it acquires.
-    const isEarlier = receivedMs <= fetch.sentMs || (sentMs === fetch.sentMs && receivedMs === fetch.receivedMs)
+    const isEarlier =
+      receivedMs <= fetch.sentMs || (sentMs === fetch.sentMs && receivedMs === fetch.receivedMs)
     if (acknowledgement.session.memberId !== session.memberId || isEarlier) continue
     const isTimely = sentMs >= fetch.receivedMs && receivedMs < Math.min(expiryMs, sessionEndMs)
     if (types.get(offset) !== AcknowledgeType.RENEW) {
@@ -80,7 +87,9 @@ function holdOf(history: SharePartitionHistory, delivery: Delivery, all: readonl
 /** Whether one broker has served both fetches, without loading the share-partition in between. */
 function isOneLoad({ loadsMs }: SharePartitionHistory, one: Fetch, other: Fetch): boolean {
   const [fromMs, toMs] = [Math.min(one.sentMs, other.sentMs), Math.max(one.receivedMs, other.receivedMs)]
-  return one.session.broker === other.session.broker && !loadsMs.some((atMs) => atMs >= fromMs && atMs <= toMs)
+  return (
+    one.session.broker === other.session.broker && !loadsMs.some((atMs) => atMs >= fromMs && atMs <= toMs)
+  )
 }
 
 function judgePair(earlier: Hold, later: Hold, rules: LockRules, violate: Violate): void {
@@ -90,7 +99,10 @@ function judgePair(earlier: Hold, later: Hold, rules: LockRules, violate: Violat
   if (earlier.untilMs > later.fetch.receivedMs && (isOrdered || later.untilMs > earlier.fetch.receivedMs))
     violate('one-holder', `${both}, but the first lock lasts until ${earlier.untilMs.toFixed(1)} ms`)
   if (rules.handlesDeliveryLimit && later.deliveryCount >= rules.deliveryLimit) return
-  if (later.deliveryCount === earlier.deliveryCount || (isOrdered && later.deliveryCount < earlier.deliveryCount))
+  if (
+    later.deliveryCount === earlier.deliveryCount ||
+    (isOrdered && later.deliveryCount < earlier.deliveryCount)
+  )
     violate('delivery-limit', `a delivery is not counted: ${both}`)
 }
 

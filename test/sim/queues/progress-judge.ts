@@ -54,16 +54,19 @@ export class ProgressJudge {
 
   #judgeRedelivery(delivery: Delivery): void {
     const { offset, fetch } = delivery
-    for (const { types, errorCode, sentMs, receivedMs, session } of this.#acknowledgements.get(offset) ?? []) {
+    for (const { types, errorCode, sentMs, receivedMs, session } of this.#acknowledgements.get(offset) ??
+      []) {
       if (errorCode !== ErrorCode.NONE || receivedMs >= fetch.sentMs) continue
-      if (!COMPLETING.includes(types.get(offset)!) || this.#mayBeRewound(offset, sentMs, fetch.receivedMs)) continue
+      if (!COMPLETING.includes(types.get(offset)!) || this.#mayBeRewound(offset, sentMs, fetch.receivedMs))
+        continue
       const confirmed = `${session.broker} has confirmed its acknowledgement at ${receivedMs.toFixed(1)} ms`
       this.#violate('acknowledged-stays', `${describe(delivery)}, but ${confirmed}`)
     }
     const passed = this.#history.descriptions.findLast(({ receivedMs }) => receivedMs < fetch.sentMs)
     if (passed === undefined || passed.startOffset <= offset) return
     // A leader learns of a reset only some time later, so it may still deliver what the reset has skipped.
-    if (this.#resets.some(({ sentMs, startOffset }) => sentMs < passed.receivedMs && startOffset > offset)) return
+    if (this.#resets.some(({ sentMs, startOffset }) => sentMs < passed.receivedMs && startOffset > offset))
+      return
     if (!this.#mayBeRewound(offset, passed.sentMs, fetch.receivedMs))
       this.#violate('start-rises', `${describe(delivery)}, but the start offset was ${passed.startOffset}`)
   }
@@ -72,12 +75,17 @@ export class ProgressJudge {
     const higher = earlier.findLast((each) => each.receivedMs < sentMs && each.startOffset > startOffset)
     if (higher === undefined || this.#mayBeRewound(startOffset, higher.sentMs, receivedMs)) return
     const times = `${higher.receivedMs.toFixed(1)} and ${receivedMs.toFixed(1)} ms`
-    this.#violate('start-rises', `the start offset is ${higher.startOffset} and then ${startOffset}, at ${times}`)
+    this.#violate(
+      'start-rises',
+      `the start offset is ${higher.startOffset} and then ${startOffset}, at ${times}`,
+    )
   }
 
   /** Whether a reset to this offset or a lower one may have taken effect in this time. */
   #mayBeRewound(offset: number, fromMs: number, toMs: number): boolean {
-    return this.#resets.some((each) => each.startOffset <= offset && each.sentMs <= toMs && each.receivedMs >= fromMs)
+    return this.#resets.some(
+      (each) => each.startOffset <= offset && each.sentMs <= toMs && each.receivedMs >= fromMs,
+    )
   }
 
   /** Every record below the start offset was completed since the last reset, or was never the group's to deliver. */
@@ -110,7 +118,9 @@ export class ProgressJudge {
     const endMs = this.#resets[0]?.sentMs ?? Infinity
     return [
       ...deliveries.flatMap(({ offset, fetch }) => (fetch.receivedMs < endMs ? offset : [])),
-      ...descriptions.flatMap((each) => (each.receivedMs < endMs && each.startOffset >= 0 ? each.startOffset : [])),
+      ...descriptions.flatMap((each) =>
+        each.receivedMs < endMs && each.startOffset >= 0 ? each.startOffset : [],
+      ),
     ].reduce((a, b) => Math.min(a, b), Infinity)
   }
 
@@ -123,7 +133,9 @@ export class ProgressJudge {
     if (types.some((type) => COMPLETING.includes(type))) return true
     if (handlesDeliveryLimit && !types.includes(AcknowledgeType.RELEASE)) return false
     // Each fetch whose response was lost may have been one more delivery.
-    const lost = this.#history.fetches.filter((each) => each.sentMs <= untilMs && each.receivedMs === Infinity)
+    const lost = this.#history.fetches.filter(
+      (each) => each.sentMs <= untilMs && each.receivedMs === Infinity,
+    )
     const counts = (this.#deliveries.get(offset) ?? [])
       .filter(({ fetch }) => fetch.sentMs <= untilMs && fetch.receivedMs >= sinceMs)
       .map(({ deliveryCount }) => deliveryCount)

@@ -1,6 +1,6 @@
 /**
- * The clients of a run with queues, each on its own machine: writers, raw members, workers, a monitor of start offsets, and an
- * operator. All but the operator wait until the topics and group configs exist.
+ * The clients of a run with queues, each on its own machine: writers, raw members, workers, an operator, and a monitor of start
+ * offsets that also repeats old state writes. All but the operator wait until the topics and group configs exist.
  */
 import type { Env, Rng } from '@millrace/base'
 import { Admin, Cluster, MillraceError, type NewTopic, type TopicPartition } from '@millrace/client'
@@ -24,8 +24,9 @@ import {
   TRIMMED,
   WORKERS_GROUP,
 } from './queue-plan.ts'
+import type { ShareTap } from './share-tap.ts'
 import { ShareMember } from './share-member.ts'
-import { describeOffsets, resetOffset } from './share-offsets.ts'
+import { describeOffsets, repeatWrite, resetOffset } from './share-offsets.ts'
 
 const PARTITIONS = new Map([
   [PLAIN, 2],
@@ -67,12 +68,12 @@ export class QueueClients {
   #lastValue = 0
 
   /** Starts them all. */
-  constructor(cluster: SimCluster, load: QueueLoad) {
+  constructor(cluster: SimCluster, load: QueueLoad, writes: ShareTap['writes']) {
     this.#cluster = cluster
     this.#load = load
     this.operator = cluster.world.addNode('operator')
     this.operator.start((env) => this.#operate(env))
-    this.monitor = this.add('monitor', (env) => this.#monitor(env))
+    this.monitor = this.add('monitor', (env) => this.#monitor(env, writes))
     if (load.workers > 0) this.writers.push(this.add('job-writer', (env) => this.#writeJobs(env)))
     if (load.groups.length === 0) return
     this.writers.push(this.add('writer', (env) => this.#write(env)))
@@ -158,9 +159,11 @@ export class QueueClients {
     }
   }
 
-  async #monitor(env: Env): Promise<never> {
+  async #monitor(env: Env, writes: ShareTap['writes']): Promise<never> {
     const cluster = this.#newCluster(env)
     for (;;) {
+      if (!this.isCalm && writes.length > 0 && env.rng.below(3) === 0)
+        await unlessFailed(repeatWrite(cluster, pick(env.rng, writes)))
       for (const group of this.subscriptions.keys()) await unlessFailed(describeOffsets(cluster, group))
       await pause(env, env.rng.below(MONITOR_MS_MAX))
     }
@@ -172,7 +175,7 @@ export class QueueClients {
     const rng = env.rng.fork('fate')
     await this.#setUp(env, admin)
     const compaction = { type: 'topic', name: GROUPS_TOPIC, set: EAGER_COMPACTION } as const
-    for (let isCompacted = !this.#load.compactsCoordinators; ; ) {
+    for (let isCompacted = !this.#load.compactsCoordinators; ;) {
       await pause(env, rng.below(OPERATOR_MS_MAX))
       isCompacted ||= (await unlessFailed(admin.alterConfigs([compaction]))) !== null
       if (this.#load.movesPartitions) await unlessFailed(this.#move(admin, rng))
@@ -190,7 +193,8 @@ export class QueueClients {
       return { name, partitions: PARTITIONS.get(name)!, replicationFactor, configs }
     })
     while (topics.some(({ name }) => checks.facts.named(name).length === 0))
-      if ((await unlessFailed(admin.createTopics(topics, { ifNotExists: true }))) === null) await pause(env, LOOK_MS)
+      if ((await unlessFailed(admin.createTopics(topics, { ifNotExists: true }))) === null)
+        await pause(env, LOOK_MS)
     for (const { name, offsetReset, isolationLevel } of this.#load.groups) {
       const set = { 'share.auto.offset.reset': offsetReset, 'share.isolation.level': isolationLevel }
       while ((await unlessFailed(admin.alterConfigs([{ type: 'group', name, set }]))) === null)
@@ -230,6 +234,11 @@ export class QueueClients {
   }
 
   #newCluster(env: Env): Cluster {
-    return new Cluster({ ...IMPATIENT, env, bootstrap: this.#cluster.bootstrap, allowAutoTopicCreation: false })
+    return new Cluster({
+      ...IMPATIENT,
+      env,
+      bootstrap: this.#cluster.bootstrap,
+      allowAutoTopicCreation: false,
+    })
   }
 }

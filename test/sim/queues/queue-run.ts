@@ -5,6 +5,7 @@
  */
 import type { Rng } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
 import { coordinatorPartitionFor } from '@millrace/protocol'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { ambush, planClientFaults } from '../fault/client-faults.ts'
@@ -14,10 +15,12 @@ import { isReadableIn } from '../run/end-checks.ts'
 import type { SwarmConfig } from '../run/swarm-config.ts'
 import { TRANSACTIONS_TOPIC } from '../transactions/topics.ts'
 import { GROUPS_TOPIC } from '../workload/group-history.ts'
+import { PROBE_TOPIC } from '../workload/names.ts'
 import { findRepeatedJob } from './job-judge.ts'
 import { DEAD_LETTERS, JobWorkers } from './job-workers.ts'
 import { partitionsOf, QueueClients } from './queue-clients.ts'
-import { JOBS, type QueueLoad, WORKERS_GROUP } from './queue-plan.ts'
+import { JOBS, type QueueLoad, SHARED_TOPICS, WORKERS_GROUP } from './queue-plan.ts'
+import { ScheduleBook } from './schedule-book.ts'
 import { type GroupRules, ShareExaminer } from './share-examiner.ts'
 import { ShareTap } from './share-tap.ts'
 
@@ -42,6 +45,7 @@ export class QueueRun implements Disposable {
   readonly #tap: ShareTap
   readonly #clients: QueueClients
   readonly #workers: JobWorkers
+  readonly #schedules: ScheduleBook
   readonly #examiner: ShareExaminer
   readonly #nemesis: Nemesis
   readonly #ambushRng: Rng
@@ -56,8 +60,13 @@ export class QueueRun implements Disposable {
     this.#ambushRng = world.rng('ambush')
     this.#tap = new ShareTap(cluster)
     this.#tap.onCriticalMoment = (broker) => this.#maybeAmbush(broker)
-    this.#clients = new QueueClients(cluster, load)
+    this.#clients = new QueueClients(cluster, load, this.#tap.writes)
     this.#workers = new JobWorkers(cluster, load, this.#clients)
+    this.#schedules = new ScheduleBook(world)
+    if (load.hasSchedules)
+      this.#clients.writers.push(
+        this.#clients.add('planner', (env) => this.#schedules.run(env, cluster.bootstrap)),
+      )
     this.#examiner = new ShareExaminer(cluster, this.#tap.history, load)
     this.#nemesis = new Nemesis(world.scheduler, worldTarget(world))
     if (load.clientFaultsEveryMs === 0) return
@@ -66,7 +75,7 @@ export class QueueRun implements Disposable {
   }
 
   get outcomes(): Readonly<Record<string, number>> {
-    return { ...this.#tap.history.counts, ...this.#judged }
+    return { ...this.#tap.history.counts, ...this.#schedules.counts, ...this.#judged }
   }
 
   /** Ends the first phase. The writers die, whatever they are doing. */
@@ -87,6 +96,7 @@ export class QueueRun implements Disposable {
     const calmFrom = history.sessions.length
     if (isSetUp) {
       for (const machine of this.#readers) machine.restart()
+      if (this.#options.load.hasSchedules) this.#awaitSchedules()
       for (const [group, topics] of subscriptions) {
         const whole = partitionsOf(topics).filter((place) => this.#canDrain(group, place))
         if (whole.length > 0) examiner.requireDrained(group, whole)
@@ -135,6 +145,26 @@ export class QueueRun implements Disposable {
       return lost === undefined ? null : `job ${lost.value} at offset ${lost.offset} is neither done nor dead`
     })
     this.#judged['jobs judged'] = jobs.length
+    const deliveries = this.#tap.history.partitions.flatMap((history) =>
+      history.topic === JOBS ? history.deliveries : [],
+    )
+    const seenMs = (value: string): number =>
+      Math.min(...deliveries.filter((each) => each.value === value).map(({ fetch }) => fetch.receivedMs))
+    const values = jobs.map(({ value }) => value)
+    this.#schedules.judge(values, seenMs, (invariant, details) => examiner.violate(invariant, details))
+  }
+
+  /** Waits until the schedulers have read every call, and have nothing left to send. */
+  #awaitSchedules(): void {
+    if (!this.#areWorkersWhole) return
+    const examiner = this.#examiner
+    examiner.require('scheduled-is-sent', async ({ env }) => {
+      await using consumer = new Consumer({ env, bootstrap: this.#options.cluster.bootstrap })
+      const { count, unread } = await consumer.scheduled(JOBS).status()
+      if (count + unread > 0) return `${count} messages are scheduled, and ${unread} calls are unread`
+      const jobs = await examiner.readAll(partitionsOf([JOBS]), 'read_committed')
+      return this.#schedules.findMissing(jobs.map(({ value }) => value))
+    })
   }
 
   /** A transaction whose coordinator has lost its records may never end. */
@@ -145,16 +175,20 @@ export class QueueRun implements Disposable {
     return this.#isCoordinatorWhole(group) && [place, ...needed].every((each) => this.#isWhole(each))
   }
 
-  /** A job may pass through any of the workers' topics and groups. */
+  /** A job may pass through any of the topics and groups of the workers and their schedulers. */
   get #areWorkersWhole(): boolean {
-    const { topics } = this.#options.cluster.checks.facts
-    const own = [...topics].map(({ name }) => name).filter((name) => name.includes(WORKERS_GROUP))
-    return [JOBS, GROUPS_TOPIC, ...own].flatMap((name) => this.#partitionsOf(name)).every((place) => this.#isWhole(place))
+    const { cluster, load } = this.#options
+    const unrelated = [...SHARED_TOPICS, PROBE_TOPIC, ...(load.hasSchedules ? [] : [TRANSACTIONS_TOPIC])]
+    return [...cluster.checks.facts.topics]
+      .flatMap(({ name }) => (unrelated.includes(name) ? [] : this.#partitionsOf(name)))
+      .every((place) => this.#isWhole(place))
   }
 
   #isCoordinatorWhole(group: string): boolean {
     const partitions = this.#partitionsOf(GROUPS_TOPIC)
-    return partitions.length === 0 || this.#isWhole(partitions[coordinatorPartitionFor(group, partitions.length)]!)
+    return (
+      partitions.length === 0 || this.#isWhole(partitions[coordinatorPartitionFor(group, partitions.length)]!)
+    )
   }
 
   /** Whether the partition has its records and works. Only lost data excuses one that does not work. */
@@ -175,7 +209,8 @@ export class QueueRun implements Disposable {
   #maybeAmbush(broker: string): void {
     const { cluster, load, nemesis } = this.#options
     const atMs = cluster.world.nowMs
-    if (load.ambushOneIn === 0 || atMs < this.#nextAmbushMs || this.#ambushRng.below(load.ambushOneIn) !== 0) return
+    if (load.ambushOneIn === 0 || atMs < this.#nextAmbushMs || this.#ambushRng.below(load.ambushOneIn) !== 0)
+      return
     this.#nextAmbushMs = ambush(nemesis, this.#ambushRng, broker, atMs)
   }
 }

@@ -1,6 +1,13 @@
 /** What is asked of the share groups of a healthy cluster. The random runs and the scripted scenarios both end with it. */
 import type { Env } from '@millrace/base'
-import { Admin, Cluster, type IsolationLevel, MillraceError, partitionName, type TopicPartition } from '@millrace/client'
+import {
+  Admin,
+  Cluster,
+  type IsolationLevel,
+  MillraceError,
+  partitionName,
+  type TopicPartition,
+} from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { ErrorCode } from '@millrace/protocol'
 import type { SimNode } from '@millrace/sim'
@@ -45,7 +52,9 @@ export class ShareExaminer {
     this.require('queue-drains', async (cluster, admin) => {
       const queries = partitions.map((place) => ({ ...place, at: 'end' as const }))
       const ends = await admin.listOffsets(queries, { isolationLevel: 'read_uncommitted' })
-      const offsets = new Map((await describeOffsets(cluster, group)).map((each) => [partitionName(each), each]))
+      const offsets = new Map(
+        (await describeOffsets(cluster, group)).map((each) => [partitionName(each), each]),
+      )
       for (const end of ends) {
         const found = offsets.get(partitionName(end))
         if (found?.lag !== 0 || found.startOffset < end.offset)
@@ -64,7 +73,11 @@ export class ShareExaminer {
     const probe = async (cluster: Cluster, admin: Admin): Promise<string | null> => {
       for (const { memberId, broker, epoch } of sessions) {
         const request = { groupId: group, memberId, shareSessionEpoch: epoch + 1000, topics: [] }
-        const { errorCode } = await cluster.request({ host: broker, port: PORTS.broker }, 'ShareAcknowledge', request)
+        const { errorCode } = await cluster.request(
+          { host: broker, port: PORTS.broker },
+          'ShareAcknowledge',
+          request,
+        )
         if (errorCode !== ErrorCode.SHARE_SESSION_NOT_FOUND) return `${broker} has a session of ${memberId}`
       }
       const locked = (await describeOffsets(cluster, group)).find(({ acquiredCount }) => acquiredCount > 0)
@@ -96,12 +109,17 @@ export class ShareExaminer {
   }
 
   /** As `read`, for the callback of `require`. */
-  async readAll(partitions: readonly TopicPartition[], isolationLevel: IsolationLevel): Promise<LoggedRecord[]> {
+  async readAll(
+    partitions: readonly TopicPartition[],
+    isolationLevel: IsolationLevel,
+  ): Promise<LoggedRecord[]> {
     const [{ env }, { bootstrap }] = [this.#machine, this.#cluster]
     await using consumer = new Consumer({ env, bootstrap, isolationLevel, offsetReset: 'earliest' })
     const records: LoggedRecord[] = []
     for (const place of partitions)
-      for await (const { offset, key, value } of consumer.assign([{ ...place, from: 'beginning', until: 'end' }]))
+      for await (const { offset, key, value } of consumer.assign([
+        { ...place, from: 'beginning', until: 'end' },
+      ]))
         records.push({ offset, key: key?.toString() ?? null, value: String(value) })
     return records
   }

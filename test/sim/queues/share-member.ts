@@ -211,7 +211,9 @@ export class ShareMember {
         const batches = decodeBatches(Buffer.from(records ?? []))
         // The tap reports a damaged batch.
         if (typeof batches === 'string') continue
-        const values = new Map(batches.flatMap((batch) => batch.records.map((each) => [each.offset, each.value])))
+        const values = new Map(
+          batches.flatMap((batch) => batch.records.map((each) => [each.offset, each.value])),
+        )
         const place = { topicId, partitionIndex }
         for (const { firstOffset, lastOffset } of acquiredRecords) {
           session.held = session.held.filter(

@@ -1,12 +1,16 @@
 /** Bare requests for a share group's offsets, without retries, so that each has one outcome in the history. */
 import type { Offset } from '@millrace/base'
 import { type Cluster, findCoordinator, type TopicPartition } from '@millrace/client'
-import { ErrorCode, type ResponseOf } from '@millrace/protocol'
+import { ErrorCode, type RequestInputOf, type ResponseOf } from '@millrace/protocol'
 
-type Described = ResponseOf<'DescribeShareGroupOffsets'>['groups'][number]['topics'][number]['partitions'][number]
+type Described =
+  ResponseOf<'DescribeShareGroupOffsets'>['groups'][number]['topics'][number]['partitions'][number]
 
 /** @returns the partitions without an error. @throws MillraceError */
-export async function describeOffsets(cluster: Cluster, groupId: string): Promise<(TopicPartition & Described)[]> {
+export async function describeOffsets(
+  cluster: Cluster,
+  groupId: string,
+): Promise<(TopicPartition & Described)[]> {
   const coordinator = await findCoordinator(cluster, groupId, undefined)
   const { groups } = await cluster.request(coordinator, 'DescribeShareGroupOffsets', {
     groups: [{ groupId, topics: null }],
@@ -34,4 +38,9 @@ export async function resetOffset(
           topics: [{ topicName, partitions: [{ partitionIndex, startOffset: startOffset as Offset }] }],
         })
   return errorCode === ErrorCode.NONE
+}
+
+/** Sends a leader's earlier write again, like an attempt that timed out and was held up in the network. @throws MillraceError */
+export async function repeatWrite(cluster: Cluster, write: RequestInputOf<'WriteShareState'>): Promise<void> {
+  await cluster.request(await findCoordinator(cluster, write.groupId, undefined), 'WriteShareState', write)
 }

@@ -49,6 +49,8 @@ export class ShareTap implements Disposable {
   readonly history = new ShareHistory()
   /** Called with a broker's machine when it gets a state write as a coordinator, or has confirmed an acknowledgement. */
   onCriticalMoment: (broker: string) => void = () => {}
+  /** The state writes that coordinators have got. */
+  readonly writes: RequestInputOf<'WriteShareState'>[] = []
   readonly #cluster: SimCluster
   readonly #sessions = new Map<string, OpenSession>()
   readonly #undo: (() => void)[]
@@ -86,7 +88,10 @@ export class ShareTap implements Disposable {
     const onStep = (event: Parameters<typeof step>[1]): void => {
       if (event.kind !== 'request') return
       const { api, body } = event.request
-      if (api === 'WriteShareState') this.onCriticalMoment(this.#cluster.world.scheduler.owner!.node)
+      if (api === 'WriteShareState') {
+        this.writes.push(structuredClone(body))
+        this.onCriticalMoment(this.#cluster.world.scheduler.owner!.node)
+      }
       if (api !== 'ReadShareState') return
       for (const { topicId, partition } of body.partitions)
         this.#byId(body.groupId, topicId, partition).loadsMs.push(this.#nowMs)
@@ -130,7 +135,8 @@ export class ShareTap implements Disposable {
     const { session, partitions } = open
     const sentMs = this.#nowMs
     for (const { topicId, partitions: named } of request.topics)
-      for (const { partitionIndex } of named) partitions.add(this.#byId(session.group, topicId, partitionIndex))
+      for (const { partitionIndex } of named)
+        partitions.add(this.#byId(session.group, topicId, partitionIndex))
     for (const { topicId, partitions: forgotten } of request.forgottenTopicsData ?? []) {
       for (const history of forgotten.map((partition) => this.#byId(session.group, topicId, partition))) {
         partitions.delete(history)
@@ -157,7 +163,12 @@ export class ShareTap implements Disposable {
   }
 
   /** @returns how many records were acquired */
-  #onFetched(history: SharePartitionHistory, fetch: Fetch, fetched: FetchedPartition, lockMs: number): number {
+  #onFetched(
+    history: SharePartitionHistory,
+    fetch: Fetch,
+    fetched: FetchedPartition,
+    lockMs: number,
+  ): number {
     const violate = (problem: string): void => this.#violate(fetch.session, `${history.name}: ${problem}`)
     const { errorCode, acquiredRecords } = fetched
     if (!JAVA_FETCH_ERRORS.includes(errorCode)) violate(`the error ${errorCode}, at which Java throws`)
@@ -212,7 +223,8 @@ export class ShareTap implements Disposable {
           const acknowledgement = sent.get(`${topicId}/${each.partitionIndex}`)
           if (acknowledgement === undefined) continue
           acknowledgement.receivedMs = this.#nowMs
-          acknowledgement.errorCode = 'acknowledgeErrorCode' in each ? each.acknowledgeErrorCode : each.errorCode
+          acknowledgement.errorCode =
+            'acknowledgeErrorCode' in each ? each.acknowledgeErrorCode : each.errorCode
           if (acknowledgement.errorCode === ErrorCode.NONE) this.onCriticalMoment(session.broker)
         }
       }
@@ -228,12 +240,16 @@ export class ShareTap implements Disposable {
         for (const { topicName, partitions } of topics)
           for (const { partitionIndex, startOffset, errorCode } of partitions) {
             const { descriptions } = this.history.of(groupId, topicName, partitionIndex)
-            if (errorCode === ErrorCode.NONE) descriptions.push({ sentMs, receivedMs: this.#nowMs, startOffset })
+            if (errorCode === ErrorCode.NONE)
+              descriptions.push({ sentMs, receivedMs: this.#nowMs, startOffset })
           }
     }
   }
 
-  #onAlter({ groupId, topics }: RequestInputOf<'AlterShareGroupOffsets'>): OnResponse<'AlterShareGroupOffsets'> {
+  #onAlter({
+    groupId,
+    topics,
+  }: RequestInputOf<'AlterShareGroupOffsets'>): OnResponse<'AlterShareGroupOffsets'> {
     const onResults = topics.flatMap(({ topicName, partitions }) =>
       partitions.map(({ partitionIndex, startOffset }) =>
         this.#onReset(this.history.of(groupId, topicName, partitionIndex), startOffset),
@@ -245,7 +261,10 @@ export class ShareTap implements Disposable {
     }
   }
 
-  #onDelete({ groupId, topics }: RequestInputOf<'DeleteShareGroupOffsets'>): OnResponse<'DeleteShareGroupOffsets'> {
+  #onDelete({
+    groupId,
+    topics,
+  }: RequestInputOf<'DeleteShareGroupOffsets'>): OnResponse<'DeleteShareGroupOffsets'> {
     const onResults = topics.map(({ topicName }) =>
       Array.from({ length: this.#cluster.checks.facts.named(topicName)[0]!.partitions }, (_, partition) =>
         this.#onReset(this.history.of(groupId, topicName, partition), -1),
