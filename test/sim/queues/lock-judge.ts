@@ -85,11 +85,12 @@ function holdOf(history: SharePartitionHistory, delivery: Delivery, all: readonl
 }
 
 /** Whether one broker has served both fetches, without loading the share-partition in between. */
-function isOneLoad({ loadsMs }: SharePartitionHistory, one: Fetch, other: Fetch): boolean {
+function isOneLoad({ loads }: SharePartitionHistory, one: Fetch, other: Fetch): boolean {
   const [fromMs, toMs] = [Math.min(one.sentMs, other.sentMs), Math.max(one.receivedMs, other.receivedMs)]
-  return (
-    one.session.broker === other.session.broker && !loadsMs.some((atMs) => atMs >= fromMs && atMs <= toMs)
-  )
+  const { broker } = one.session
+  // Nothing can have been acquired before a broker's first load.
+  const reloads = loads.filter((load) => load.broker === broker).slice(1)
+  return broker === other.session.broker && !reloads.some(({ atMs }) => atMs >= fromMs && atMs <= toMs)
 }
 
 function judgePair(earlier: Hold, later: Hold, rules: LockRules, violate: Violate): void {

@@ -128,7 +128,8 @@ export class ProgressJudge {
     const { deliveryLimit, handlesDeliveryLimit } = this.#rules
     const types = (this.#acknowledgements.get(offset) ?? [])
       .filter(({ sentMs, receivedMs }) => sentMs <= untilMs && receivedMs >= sinceMs)
-      .filter(({ errorCode }) => errorCode !== ErrorCode.INVALID_RECORD_STATE)
+      // A reset also fails the acknowledgements that were stored just before it.
+      .filter(({ errorCode }) => errorCode !== ErrorCode.INVALID_RECORD_STATE || this.#resets.length > 0)
       .map((acknowledgement) => acknowledgement.types.get(offset)!)
     if (types.some((type) => COMPLETING.includes(type))) return true
     if (handlesDeliveryLimit && !types.includes(AcknowledgeType.RELEASE)) return false

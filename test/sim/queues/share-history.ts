@@ -72,8 +72,8 @@ export class SharePartitionHistory {
   readonly resets = new Set<Reset>()
   /** In the order of their arrival. */
   readonly descriptions: Description[] = []
-  /** When a leader asked the coordinator for the state. It then has no locks. Clients can't see this. */
-  readonly loadsMs: number[] = []
+  /** When a leader loaded the state. It then has no locks. Clients can't see this. */
+  readonly loads: { readonly broker: string; readonly atMs: number }[] = []
   /** The most offsets in one delivered batch. */
   batchOffsetsMax = 1
 
@@ -108,7 +108,7 @@ export class ShareHistory {
         ({ acknowledgements }) => acknowledgements.filter(({ errorCode }) => errorCode === 0).length,
       ),
       'offset resets': sum(({ resets }) => resets.size),
-      'share-partition loads': sum(({ loadsMs }) => loadsMs.length),
+      'share-partition loads': sum(({ loads }) => loads.length),
     }
   }
 

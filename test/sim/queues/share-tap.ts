@@ -11,6 +11,8 @@ import {
   ShareAcquireMode,
   ShareSessionEpoch,
 } from '@millrace/protocol'
+import { SharePartition } from '../../../packages/broker/src/share/core/share-partition.ts'
+import { ShareStateClient } from '../../../packages/broker/src/share/share-state-client.ts'
 import { GroupCoordinator } from '../../../packages/coordinator/src/index.ts'
 import { ClientConnection } from '../../../packages/net/src/index.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -53,11 +55,17 @@ export class ShareTap implements Disposable {
   readonly writes: RequestInputOf<'WriteShareState'>[] = []
   readonly #cluster: SimCluster
   readonly #sessions = new Map<string, OpenSession>()
+  readonly #loaded: SharePartition<unknown>[] = []
   readonly #undo: (() => void)[]
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
-    this.#undo = [this.#tapClients('request'), this.#tapClients('requestPooled'), this.#tapCoordinators()]
+    this.#undo = [this.#tapClients('request'), this.#tapClients('requestPooled'), this.#tapCoordinators(), ...this.#tapLoads()]
+  }
+
+  /** How many share-partitions have not been unloaded. Those of dead processes count, too. */
+  get loadedCount(): number {
+    return this.#loaded.filter(({ records }) => records !== null).length
   }
 
   [Symbol.dispose](): void {
@@ -86,21 +94,36 @@ export class ShareTap implements Disposable {
   #tapCoordinators(): () => void {
     const step = Reflect.get(GroupCoordinator.prototype, 'step')
     const onStep = (event: Parameters<typeof step>[1]): void => {
-      if (event.kind !== 'request') return
-      const { api, body } = event.request
-      if (api === 'WriteShareState') {
-        this.writes.push(structuredClone(body))
-        this.onCriticalMoment(this.#cluster.world.scheduler.owner!.node)
-      }
-      if (api !== 'ReadShareState') return
-      for (const { topicId, partition } of body.partitions)
-        this.#byId(body.groupId, topicId, partition).loadsMs.push(this.#nowMs)
+      if (event.kind !== 'request' || event.request.api !== 'WriteShareState') return
+      this.writes.push(structuredClone(event.request.body))
+      this.onCriticalMoment(this.#cluster.world.scheduler.owner!.node)
     }
     const tapped: typeof step = function (this: GroupCoordinator, now, event) {
       onStep(event)
       return step.call(this, now, event)
     }
     return stub(GroupCoordinator.prototype, 'step', tapped)
+  }
+
+  /** A leader also reads the state to validate it, so only the core can tell which read is a load. */
+  #tapLoads(): (() => void)[] {
+    const read = Reflect.get(ShareStateClient.prototype, 'read')
+    const onLoaded = Reflect.get(SharePartition.prototype, 'onLoaded')
+    const { scheduler } = this.#cluster.world
+    const byId = this.#byId.bind(this)
+    const owners = new WeakMap<object, SharePartitionHistory>()
+    const loaded = this.#loaded
+    const tappedRead: typeof read = async function (this: ShareStateClient, groupId, key) {
+      const state = await read.call(this, groupId, key)
+      if (typeof state === 'object') owners.set(state, byId(groupId, key.topicId, key.partition))
+      return state
+    }
+    const tappedLoad: typeof onLoaded = function (this: SharePartition<unknown>, state, ...rest) {
+      owners.get(state)!.loads.push({ broker: scheduler.owner!.node, atMs: scheduler.nowMs })
+      loaded.push(this)
+      onLoaded.call(this, state, ...rest)
+    }
+    return [stub(ShareStateClient.prototype, 'read', tappedRead), stub(SharePartition.prototype, 'onLoaded', tappedLoad)]
   }
 
   #onRequest(broker: string, api: ApiName, body: never): ((response: never) => void) | null {

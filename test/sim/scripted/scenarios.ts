@@ -29,6 +29,7 @@ import { logScenarios } from './log-scenarios.ts'
 import { outageScenarios } from './outage-scenarios.ts'
 import { partialBackupScenarios } from './partial-backup-scenarios.ts'
 import { producerScenarios } from './producer-scenarios.ts'
+import { queueScenarios } from './queue-scenarios.ts'
 import { quorumScenarios } from './quorum-scenarios.ts'
 import { rackScenarios } from './rack-scenarios.ts'
 import { reassignmentScenarios } from './reassignment-scenarios.ts'
@@ -79,6 +80,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...compactionScenarios,
   ...groupScenarios,
   ...consumerGroupScenarios,
+  ...queueScenarios,
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
