@@ -1,8 +1,15 @@
 /** Judges what `consumer.work` has done with the jobs, once the cluster is healthy. */
 import { AcknowledgeType, ErrorCode } from '@millrace/protocol'
-import type { JobStart } from './job-workers.ts'
 import { acknowledgementsByOffset } from './lock-judge.ts'
 import type { SharePartitionHistory } from './share-history.ts'
+
+/** One call of the handler for a record of the jobs topic. Calls through a retry topic are not listed. */
+export interface JobStart {
+  readonly partition: number
+  readonly offset: number
+  readonly atMs: number
+  readonly process: object
+}
 
 /**
  * A worker that had the job before another one's acknowledgement was confirmed may still start it, because it can't know. Any

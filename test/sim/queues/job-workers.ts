@@ -6,16 +6,9 @@ import { pause, unlessFailed } from '../../rig/transactions/transactor.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { pick } from '../rude/plan.ts'
 import { StateFolder } from '../state/state-folder.ts'
+import type { JobStart } from './job-judge.ts'
 import type { QueueClients } from './queue-clients.ts'
 import { JOBS, type QueueLoad, WORKERS_GROUP } from './queue-plan.ts'
-
-/** One call of the handler for a record of the jobs topic. Calls through a retry topic are not listed. */
-export interface JobStart {
-  readonly partition: number
-  readonly offset: number
-  readonly atMs: number
-  readonly process: object
-}
 
 export const DEAD_LETTERS = `dlq.${WORKERS_GROUP}`
 const RETRY_DELAY_MS = 1000

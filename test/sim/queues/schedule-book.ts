@@ -9,6 +9,7 @@ import { JOBS } from './queue-plan.ts'
 
 /** One version of a scheduled message. Times are the simulator's. */
 interface Entry {
+  readonly id: string
   readonly value: string
   readonly dueMs: number
   isAcknowledged: boolean
@@ -34,6 +35,33 @@ export class ScheduleBook {
       'scheduled messages': this.#entries.filter(({ isAcknowledged }) => isAcknowledged).length,
       'timely cancellations': this.#entries.filter(({ withdrawnMs, dueMs }) => withdrawnMs < dueMs).length,
     }
+  }
+
+  add(id: string, delayMs: number): Entry {
+    const message = {
+      id,
+      value: `${id}.${this.#entries.length}`,
+      dueMs: Math.ceil(this.#world.nowMs) + delayMs,
+    }
+    const entry = { ...message, isAcknowledged: false, mayBeWithdrawn: false, withdrawnMs: Infinity }
+    this.#entries.push(entry)
+    return entry
+  }
+
+  /** @returns whether the call was acknowledged */
+  async schedule(producer: Producer, entry: Entry): Promise<boolean> {
+    const { id, value, dueMs } = entry
+    const result = await unlessFailed(
+      producer.schedule(JOBS, { value }, { id, at: new Date(WALL_START_MS + dueMs) }),
+    )
+    entry.isAcknowledged ||= result !== null
+    return result !== null
+  }
+
+  async cancel(producer: Producer, entry: Entry): Promise<void> {
+    entry.mayBeWithdrawn = true
+    if ((await unlessFailed(producer.cancelScheduled(JOBS, entry.id))) !== null)
+      entry.withdrawnMs = this.#world.nowMs
   }
 
   async run(env: Env, bootstrap: string): Promise<never> {
@@ -73,33 +101,17 @@ export class ScheduleBook {
 
   /** The calls for one id follow each other. After a failed one there are no more, because it may still arrive. */
   async #play(env: Env, producer: Producer, id: string, rng: Rng): Promise<void> {
-    const schedule = async (entry: Entry): Promise<boolean> => {
-      const at = new Date(WALL_START_MS + entry.dueMs)
-      const result = await unlessFailed(producer.schedule(JOBS, { value: entry.value }, { id, at }))
-      entry.isAcknowledged ||= result !== null
-      return result !== null
-    }
-    const entry = this.#add(`${id}.first`, rng)
-    if (!(await schedule(entry))) return
+    const entry = this.add(id, rng.below(DELAY_MS_MAX))
+    if (!(await this.schedule(producer, entry))) return
     // Many second calls race with the due time.
     const untilDueMs = entry.dueMs - this.#world.nowMs
     await pause(env, Math.max(0, untilDueMs - pick(rng, [rng.below(DELAY_MS_MAX), rng.below(100), -500])))
     const next = pick(rng, ['nothing', 'repeat', 'cancel', 'cancel', 'replace'])
-    if (next === 'repeat') await schedule(entry)
-    if (next === 'nothing' || next === 'repeat') return
+    if (next === 'repeat') await this.schedule(producer, entry)
+    if (next === 'cancel') await this.cancel(producer, entry)
+    if (next !== 'replace') return
     entry.mayBeWithdrawn = true
-    const replacement = next === 'replace' ? this.#add(`${id}.second`, rng) : null
-    const isWithdrawn =
-      replacement === null
-        ? (await unlessFailed(producer.cancelScheduled(JOBS, id))) !== null
-        : await schedule(replacement)
-    if (isWithdrawn) entry.withdrawnMs = this.#world.nowMs
-  }
-
-  #add(value: string, rng: Rng): Entry {
-    const dueMs = Math.ceil(this.#world.nowMs) + rng.below(DELAY_MS_MAX)
-    const entry = { value, dueMs, isAcknowledged: false, mayBeWithdrawn: false, withdrawnMs: Infinity }
-    this.#entries.push(entry)
-    return entry
+    if (await this.schedule(producer, this.add(id, rng.below(DELAY_MS_MAX))))
+      entry.withdrawnMs = this.#world.nowMs
   }
 }

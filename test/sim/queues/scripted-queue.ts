@@ -30,7 +30,11 @@ export class ScriptedQueue implements Disposable {
   readonly client: ScriptedClient
   readonly operator: RawClient
   readonly examiner: ShareExaminer
-  #rules: GroupRules = { offsetReset: 'earliest', isolationLevel: 'read_uncommitted', handlesDeliveryLimit: false }
+  #rules: GroupRules = {
+    offsetReset: 'earliest',
+    isolationLevel: 'read_uncommitted',
+    handlesDeliveryLimit: false,
+  }
   #lastValue = 0
 
   /** Creates the topic and the group. If there are several brokers, the group's coordinator does not lead the partition. */
@@ -65,7 +69,9 @@ export class ScriptedQueue implements Disposable {
 
   setOffsetReset(offsetReset: GroupRules['offsetReset']): void {
     this.#rules = { ...this.#rules, offsetReset }
-    this.client.alterConfigs([{ type: 'group', name: GROUP, set: { 'share.auto.offset.reset': offsetReset } }])
+    this.client.alterConfigs([
+      { type: 'group', name: GROUP, set: { 'share.auto.offset.reset': offsetReset } },
+    ])
     this.cluster.world.runFor(RETRY_MS)
   }
 
@@ -94,7 +100,7 @@ export class ScriptedQueue implements Disposable {
   /** Lets a new member accept all that is left, and judges the history. @throws Violation */
   finish(): void {
     const member = new ScriptedMember(this, 'last')
-    for (let offsets; (offsets = member.fetch(500, 3000)).length > 0; ) member.acknowledge(offsets)
+    for (let offsets; (offsets = member.fetch(500, 3000)).length > 0;) member.acknowledge(offsets)
     member.close()
     this.describe()
     for (const history of this.tap.history.partitions) {
@@ -149,7 +155,8 @@ export class ScriptedMember {
   /** The history has the outcome. */
   acknowledge(offsets: readonly number[], type: number = AcknowledgeType.ACCEPT): void {
     const request = this.#header(offsets, type)
-    const send = (cluster: Cluster): Promise<unknown> => cluster.request(this.#endpoint, 'ShareAcknowledge', request)
+    const send = (cluster: Cluster): Promise<unknown> =>
+      cluster.request(this.#endpoint, 'ShareAcknowledge', request)
     attempt(() => this.#client.perform(({ cluster }) => send(cluster)))
   }
 

@@ -60,7 +60,12 @@ export class ShareTap implements Disposable {
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
-    this.#undo = [this.#tapClients('request'), this.#tapClients('requestPooled'), this.#tapCoordinators(), ...this.#tapLoads()]
+    this.#undo = [
+      this.#tapClients('request'),
+      this.#tapClients('requestPooled'),
+      this.#tapCoordinators(),
+      ...this.#tapLoads(),
+    ]
   }
 
   /** How many share-partitions have not been unloaded. Those of dead processes count, too. */
@@ -123,7 +128,10 @@ export class ShareTap implements Disposable {
       loaded.push(this)
       onLoaded.call(this, state, ...rest)
     }
-    return [stub(ShareStateClient.prototype, 'read', tappedRead), stub(SharePartition.prototype, 'onLoaded', tappedLoad)]
+    return [
+      stub(ShareStateClient.prototype, 'read', tappedRead),
+      stub(SharePartition.prototype, 'onLoaded', tappedLoad),
+    ]
   }
 
   #onRequest(broker: string, api: ApiName, body: never): ((response: never) => void) | null {

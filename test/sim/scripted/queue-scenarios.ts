@@ -12,7 +12,7 @@ const LIMITS = { lockMs: 2000, deliveryLimit: 3 }
 const REPLICATED = { brokers: 3 }
 const { RELEASE } = AcknowledgeType
 
-function onQueue(
+export function onQueue(
   id: string,
   title: string,
   shape: Partial<ClusterShape>,
@@ -159,7 +159,10 @@ function releaseWakes(shards: number): ScriptedScenario {
       const startMs = world.nowMs
       free()
       const isWoken = awaitOffsets().length === 1 && world.nowMs < startMs + LIMITS.lockMs / 4
-      assert(isWoken, `[fetch-wakes] a fetch waits for ${world.nowMs - startMs} ms beside an available record`)
+      assert(
+        isWoken,
+        `[fetch-wakes] a fetch waits for ${world.nowMs - startMs} ms beside an available record`,
+      )
     }
     queue.produce(1)
     const offsets = first.fetch(1)
@@ -203,14 +206,19 @@ const crashLoop = onQueue(
   },
 )
 
-const lockLimit = onQueue('lock-limit', 'released records count towards the lock limit again', {}, (queue) => {
-  for (let i = 0; i < 3 * LOCKS_MAX; i += 20) queue.produce(20)
-  const [first, second] = [new ScriptedMember(queue, 'first'), new ScriptedMember(queue, 'second')]
-  first.acknowledge(first.fetch(LOCKS_MAX), RELEASE)
-  const held = first.fetch(LOCKS_MAX)
-  second.acknowledge(second.fetch(LOCKS_MAX))
-  first.acknowledge(held)
-})
+const lockLimit = onQueue(
+  'lock-limit',
+  'released records count towards the lock limit again',
+  {},
+  (queue) => {
+    for (let i = 0; i < 3 * LOCKS_MAX; i += 20) queue.produce(20)
+    const [first, second] = [new ScriptedMember(queue, 'first'), new ScriptedMember(queue, 'second')]
+    first.acknowledge(first.fetch(LOCKS_MAX), RELEASE)
+    const held = first.fetch(LOCKS_MAX)
+    second.acknowledge(second.fetch(LOCKS_MAX))
+    first.acknowledge(held)
+  },
+)
 
 const atRest = onQueue(
   'at-rest',

@@ -48,6 +48,7 @@ import { topicRestoreScenarios } from './topic-restore-scenarios.ts'
 import { transactionScenarios } from './transaction-scenarios.ts'
 import { verificationScenarios } from './verification-scenarios.ts'
 import { voterScenarios } from './voter-scenarios.ts'
+import { workerScenarios } from './worker-scenarios.ts'
 
 export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
@@ -81,6 +82,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...groupScenarios,
   ...consumerGroupScenarios,
   ...queueScenarios,
+  ...workerScenarios,
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
