@@ -25,19 +25,28 @@ const TXN_FIRST_OFFSET_AT = 38
 /**
  * @param folder the data folder
  * @param mayForget a jump of the wall clock may have expired a producer
+ * @param compacted the names of the compacted topics
  * @returns a description of the first difference between a snapshot and its log; null if there is none
  */
-export function producerDivergence(disk: DiskContent, folder: string, mayForget: boolean): string | null {
+export function producerDivergence(
+  disk: DiskContent,
+  folder: string,
+  mayForget: boolean,
+  compacted: readonly string[],
+): string | null {
   for (const path of disk.files()) {
     const [, log, digits] = SNAPSHOT.exec(path) ?? []
     if (log === undefined || !log.startsWith(`${folder}/`)) continue
-    const { firstOffset, replayed, transactional } = replay(disk, log, Number(digits))
+    const { firstOffset, replayed, transactional, continued } = replay(disk, log, Number(digits))
+    const isCompacted = compacted.some((topic) => log.replace(/-\d+$/, '') === `${folder}/${topic}`)
     const told = entriesOf(disk.contentOf(path))
     for (const [id, entry] of told) {
       if (transactional.has(id)) continue
       const known = replayed.get(id)
       // Its batches may have been dropped by retention.
       if (known === undefined && entry.lastOffset < firstOffset) continue
+      // Compaction keeps only a producer's very last batch, which may have come after the snapshot.
+      if (isCompacted && continued.has(id) && (known?.lastOffset ?? -1) < entry.lastOffset) continue
       if (JSON.stringify(known) !== JSON.stringify(entry)) return difference(path, id, entry, known)
     }
     for (const [id, known] of replayed)
@@ -60,6 +69,7 @@ function difference(
 /** Each producer's last batch below `endOffset`. Transactional producers are only listed: `ReplicaWatch` checks their state. */
 function replay(disk: DiskContent, log: string, endOffset: number) {
   const transactional = new Set<number>()
+  const continued = new Set<number>()
   const replayed = new Map<number, LastBatch>()
   let firstOffset = endOffset
   for (const path of disk.files().toSorted()) {
@@ -70,11 +80,12 @@ function replay(disk: DiskContent, log: string, endOffset: number) {
       firstOffset = Math.min(firstOffset, baseOffset)
       const { producerId, producerEpoch, baseSequence, lastOffsetDelta } = view.at(bytes, position)
       if (view.isTransactional) transactional.add(producerId)
+      if (lastOffset >= endOffset) continued.add(producerId)
       if (producerId < 0 || view.isTransactional || isControl || lastOffset >= endOffset) continue
       replayed.set(producerId, { producerEpoch, lastSequence: baseSequence + lastOffsetDelta, lastOffset })
     }
   }
-  return { firstOffset, replayed, transactional }
+  return { firstOffset, replayed, transactional, continued }
 }
 
 function entriesOf(bytes: Buffer): ReadonlyMap<number, LastBatch> {

@@ -3,7 +3,7 @@ import { AcknowledgeType, ErrorCode } from '@millrace/protocol'
 import { acknowledgementsByOffset } from './lock-judge.ts'
 import type { SharePartitionHistory } from './share-history.ts'
 
-/** One call of the handler for a record of the jobs topic. Calls through a retry topic are not listed. */
+/** One call of the handler. A call through a retry topic has the original's partition and offset. */
 export interface JobStart {
   readonly partition: number
   readonly offset: number

@@ -65,9 +65,9 @@ export class JobWorkers {
     const workMsMax = pick(rng, [0, 20, 200])
     return consumer.work(
       JOBS,
-      async ({ topic, partition, offset, value: bytes }) => {
+      async ({ partition, offset, value: bytes }) => {
         const value = String(bytes)
-        if (topic === JOBS) this.starts.push({ partition, offset, atMs: world.nowMs, process })
+        this.starts.push({ partition, offset, atMs: world.nowMs, process })
         if (Number(value) % FATAL === 0 && !this.#clients.isCalm) this.#crash(machine)
         await pause(env, Number(value) % SLOW === 0 ? 1.5 * lockMs : rng.below(workMsMax + 1))
         if (Number(value) % POISON === 0 || rng.below(15) === 0) throw new Error(`job ${value} fails`)

@@ -22,6 +22,7 @@ import { partitionsOf, QueueClients } from './queue-clients.ts'
 import { JOBS, type QueueLoad, SHARED_TOPICS, WORKERS_GROUP } from './queue-plan.ts'
 import { ScheduleBook } from './schedule-book.ts'
 import { type GroupRules, ShareExaminer } from './share-examiner.ts'
+import type { SharePartitionHistory } from './share-history.ts'
 import { ShareTap } from './share-tap.ts'
 
 export interface QueueRunOptions {
@@ -126,11 +127,28 @@ export class QueueRun implements Disposable {
       examiner.judgeLocks(history, rules)
       const isWhole = this.#isCoordinatorWhole(history.group) && this.#isWhole(history)
       this.#judged[isWhole ? 'share-partitions judged' : 'share-partitions excused'] += 1
-      if (!isWhole) continue
-      examiner.judgeProgress(history, rules)
-      const repeated = rules === OF_WORKERS ? findRepeatedJob(history, this.#workers.starts) : null
-      if (repeated !== null) examiner.violate('job-not-repeated', repeated)
+      if (isWhole) examiner.judgeProgress(history, rules)
+      if (rules === OF_WORKERS && this.#areWorkersWhole) this.#judgeRepeats(history)
     }
+  }
+
+  /** A job with a copy in a retry topic rightly runs again. */
+  #judgeRepeats(history: SharePartitionHistory): void {
+    const examiner = this.#examiner
+    const retryPartitions = [...this.#options.cluster.checks.facts.topics].flatMap(({ name }) =>
+      name.startsWith(`retry.${WORKERS_GROUP}.`) ? this.#partitionsOf(name) : [],
+    )
+    const copied = new Set<string | null>(
+      examiner.read(retryPartitions, 'read_committed').map(({ value }) => value),
+    )
+    const moved = new Set(
+      history.deliveries.filter(({ value }) => copied.has(value)).map(({ offset }) => offset),
+    )
+    const repeated = findRepeatedJob(
+      history,
+      this.#workers.starts.filter(({ offset }) => !moved.has(offset)),
+    )
+    if (repeated !== null) examiner.violate('job-not-repeated', repeated)
   }
 
   /** Jobs that have moved to a retry topic may finish after the share group has drained its topic. */

@@ -3,6 +3,7 @@ import { NO_NODE } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { MetadataImage } from '@millrace/metadata'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { MetadataFacts } from '../invariant/metadata-facts.ts'
 import { MetadataFiles } from '../invariant/metadata-files.ts'
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import { producerDivergence } from '../invariant/producer-files.ts'
@@ -46,8 +47,7 @@ export function checkReplicas(
   isKept: (topic: string, partition: number) => boolean,
 ): void {
   for (const { name, partitions } of active?.quorum?.image.topics.values() ?? []) {
-    const policies = checks.facts.configValues(name, 'cleanup.policy')
-    const isCompacted = policies.some((policy) => policy?.includes('compact') === true)
+    const isCompacted = wasCompacted(checks.facts, name)
     for (const [index, { leader, isr }] of partitions.entries()) {
       if (leader === NO_NODE || !isKept(name, index)) continue
       const live = nodes.filter(
@@ -66,6 +66,10 @@ export function checkReplicas(
   }
 }
 
+function wasCompacted(facts: MetadataFacts, topic: string): boolean {
+  return facts.configValues(topic, 'cleanup.policy').some((policy) => policy?.includes('compact') === true)
+}
+
 /**
  * Stops all healthy brokers, so that they write their producer snapshots, and checks those.
  * @param mayForget see `producerDivergence`. @throws Violation
@@ -74,8 +78,11 @@ export function checkProducers({ world, brokers, checks }: SimCluster, mayForget
   const stopped = brokers.filter(({ running, isDiskTouched }) => running !== null && !isDiskTouched)
   for (const node of stopped) node.stop(() => {})
   world.runUntil(() => stopped.every(({ isUp }) => !isUp), STOP_MS, 'the end of all brokers')
+  const compacted = [...checks.facts.topics]
+    .map(({ name }) => name)
+    .filter((name) => wasCompacted(checks.facts, name))
   for (const { id, machine } of stopped) {
-    const divergence = producerDivergence(machine.disk, DATA_FOLDER, mayForget)
+    const divergence = producerDivergence(machine.disk, DATA_FOLDER, mayForget, compacted)
     if (divergence !== null) checks.violate('producers-replayed', `node ${id}: ${divergence}`)
   }
   if (world.scheduler.violation !== null) throw world.scheduler.violation

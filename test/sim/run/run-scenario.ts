@@ -206,10 +206,9 @@ class Run {
 
   get outcomes(): RunResult['outcomes'] {
     return {
-      ...(this.transactions?.outcomes ?? this.history.outcomes),
+      ...(this.transactions?.outcomes ?? this.queues?.outcomes ?? this.history.outcomes),
       ...this.security?.outcomes,
       ...this.schemas?.outcomes,
-      ...this.queues?.outcomes,
       ...(this.#hasTriedMajority && { 'writes beside a faulty replica': 1 }),
       ...(this.followerReads && { 'reads from followers': this.followerReads.count }),
     }
