@@ -85,6 +85,7 @@ export class ScriptedQueue implements Disposable {
 
   /** Adds the start offset to the history. */
   describe(): void {
+    this.cluster.world.runFor(1)
     this.operator.perform(({ cluster }) => describeOffsets(cluster, GROUP))
   }
 
@@ -173,6 +174,8 @@ export class ScriptedMember {
 
   #header(offsets: readonly number[], type: number) {
     const { cluster, topic } = this.#queue
+    // The history can't order a request and a response of the same instant.
+    cluster.world.runFor(1)
     const { id: topicId } = cluster.checks.image.latest!.topics.byName(topic)!
     const acknowledgementBatches = (offsets as Offset[]).map((at) => ({
       firstOffset: at,
