@@ -106,6 +106,7 @@ function shareRules(api: ApiName, things: RealThings, rng: Rng): Rule[] {
     [/\.deliveryCount$/, [1]],
     [/\.(maxRecords|batchSize)$/, [1, 500, 1_000_000]],
     [/\.shareAcquireMode$/, [0, 1]],
+    [/\.handlesDeliveryLimit$/, [false, true]],
     [/\.acknowledgeTypes$/, [0, 1, 2, 3]],
     // A request that opens a session must have no acknowledgements.
     [/\.(acknowledgementBatches|forgottenTopicsData)\[]$/, [0]],
