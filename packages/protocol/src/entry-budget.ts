@@ -35,6 +35,11 @@ const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
  * contain a result per element.
  */
 const CONFIG_LISTS = /^(configs|configurationKeys)$/
+/**
+ * A share consumer may send one byte for each record that it has acquired. Rejecting that would release the records again and
+ * again, until they reach the delivery limit.
+ */
+const ACKNOWLEDGE_TYPES = 'acknowledgeTypes'
 
 /** @returns the fraction of the full limits that a receiver with this heap has */
 export function limitScale(heapBytes: number): number {
@@ -53,6 +58,7 @@ export function checkTextBytes(textBytes: number, scale: number): void {
 export function entryWeight(name: string, element: TypeSpec): number {
   if (REPLICA_LISTS.test(name)) return element.kind === 'struct' ? 1 / 8 : 1 / 16
   if (CONFIG_LISTS.test(name)) return 1 / 4
+  if (name === ACKNOWLEDGE_TYPES) return 1 / 8
   return element.kind === 'int32' ? 1 / 2 : 1
 }
 

@@ -42,6 +42,16 @@ describe.each([
     expect(named(50_001, 'billing-europe-1')).toContain('which may have 50000')
   })
 
+  it('a share consumer can acknowledge 30,000 records one by one, even to a small heap', () => {
+    const acknowledgementBatches = [
+      { firstOffset: 0, lastOffset: 1999, acknowledgeTypes: times(2000, (at) => 1 + (at % 2)) },
+    ]
+    const partitions = times(15, (partitionIndex) => ({ partitionIndex, acknowledgementBatches }))
+    const topics = [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions }]
+    const request = { groupId: 'g', memberId: 'm', shareSessionEpoch: 1, topics }
+    expect(verdict('ShareAcknowledge', request, undefined, 64 * 2 ** 20)).toBe('request')
+  })
+
   it('the largest topic can be created with its replicas named', () => {
     const assignments = times(10_000, (partitionIndex) => ({ partitionIndex, brokerIds: [1, 2, 3, 4, 5] }))
     const topics = [{ name: 't', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }]
