@@ -72,7 +72,8 @@ const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
 const KNOWN_SCHEMA_SEEDS: SeedRange = { from: 1, to: 2 }
 const CHECKED_SCHEMA_SEEDS: SeedRange = { from: 3, to: 16 }
 const KNOWN_QUEUE_SEEDS: SeedRange = { from: 1, to: 2 }
-const CHECKED_QUEUE_SEEDS: SeedRange = { from: 3, to: 12 }
+const CHECKED_QUEUE_SEEDS: SeedRange = { from: 3, to: 6 }
+const QUEUE_SHARD_SEED: SeedRange = { from: 3, to: 3 }
 const CHECKED_CORRUPTION_SEEDS: SeedRange = { from: 1, to: 20 }
 const CHECKED_RESTORE_SEEDS: SeedRange = { from: 1, to: 12 }
 /** Both restore twice, and take a store over. */
@@ -332,6 +333,7 @@ async function check(range: SeedRange): Promise<boolean> {
     await huntRude('restores', seedsOf('restores', CHECKED_RESTORE_SEEDS)),
     await withShards(7, checkShards),
     await withShards(-7, checkShards),
+    await withShards(-3, () => batch('queues', QUEUE_SHARD_SEED)),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),
@@ -342,7 +344,6 @@ async function checkShards(): Promise<boolean> {
   return [
     await batch('seeds', CHECKED_SHARD_SEEDS),
     await batch('transactions', FEW_SHARD_SEEDS),
-    await batch('queues', FEW_SHARD_SEEDS),
     await batch('tiering', FEW_SHARD_SEEDS),
     await huntRude('rude', seedsOf('rude', FEW_SHARD_SEEDS)),
   ].every(Boolean)

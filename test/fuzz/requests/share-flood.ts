@@ -34,6 +34,8 @@ type Acquired = ResponseOf<'ShareFetch'>['responses'][number]['partitions'][numb
 
 const TOPIC = 'share-flood'
 const CONNECTIONS = 16
+/** Below the limits of both wires for the smallest heap. */
+const VALUES_MAX = 30_000
 const RECORDS_MAX = 400_000
 const { GAP, ACCEPT, RELEASE, REJECT, RENEW } = AcknowledgeType
 
@@ -156,10 +158,17 @@ export class ShareFlooder implements Disposable {
         .filter((each) => each.acquiredRecords.length > 0)
       for (const { firstOffset, lastOffset } of held.flatMap(({ acquiredRecords }) => acquiredRecords))
         counts.acquired += lastOffset - firstOffset + 1
-      const partitions = held.map(({ partitionIndex, acquiredRecords }) => ({
-        partitionIndex,
-        acknowledgementBatches: acknowledgementsOf(acquiredRecords, rng),
-      }))
+      // A request with more values would only make the broker close the connection.
+      let valuesLeft = VALUES_MAX
+      const partitions = held
+        .map(({ partitionIndex, acquiredRecords }) => ({
+          partitionIndex,
+          acknowledgementBatches: acknowledgementsOf(acquiredRecords, rng),
+        }))
+        .filter(({ acknowledgementBatches: batches }) => {
+          for (const { acknowledgeTypes } of batches) valuesLeft -= 6 + acknowledgeTypes.length
+          return (valuesLeft -= 6) >= 0
+        })
       const isRenewAck = partitions.some(({ acknowledgementBatches }) =>
         acknowledgementBatches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(RENEW)),
       )

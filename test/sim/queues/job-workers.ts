@@ -45,7 +45,8 @@ export class JobWorkers {
     for (;;) {
       const { isCalm } = this.#clients
       const wire = pick(rng, ['auto', 'kafka'] as const)
-      const consumer = new Consumer({ env, bootstrap, wire, group: WORKERS_GROUP, ...QUICK_REBALANCES })
+      const options = { ...QUICK_REBALANCES, noBrokerTimeoutMs: 3_600_000 }
+      const consumer = new Consumer({ ...options, env, bootstrap, wire, group: WORKERS_GROUP })
       const run = this.#work(consumer, env, rng)
       if (!isCalm && rng.below(2) === 0)
         env.timers.after(rng.below(10_000), () => void unlessFailed(run.close()))
