@@ -6,12 +6,10 @@
  * One Millrace broker without flushes; 10 million records of 100 B over 1,000 keys. BullMQ needs `redis-server`, which
  * runs without persistence. What each contender does: handler-loads.ts.
  */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { freePort } from '../rig/free-port.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
 import { jsonOf, millrace, requireLinux } from '../rig/system.ts'
 import { CONCURRENCY, HANDLER_MS, LOADS } from './handler-loads.ts'
+import { startRedis } from './redis.ts'
 import { Samples, short } from './samples.ts'
 
 const { values: flags } = scriptArguments(import.meta.filename, {
@@ -40,17 +38,6 @@ async function fill(broker, topic) {
   const { Producer } = await import('@millrace/producer-client')
   await using producer = new Producer({ bootstrap: broker.bootstrap, acks: 1, compression })
   await producer.sendMany(topic, records())
-}
-
-async function startRedis() {
-  const port = await freePort()
-  const child = spawn('redis-server', ['--bind', '127.0.0.1', '--port', String(port), '--save', ''])
-  await once(child, 'spawn').catch((cause) => {
-    throw new Error('BullMQ needs redis-server on the PATH: apt-get install redis-server', { cause })
-  })
-  for await (const text of child.stdout.iterator({ destroyOnReturn: false }))
-    if (String(text).includes('Ready to accept connections')) return { port, stop: () => child.kill() }
-  throw new Error('redis-server has ended at its start')
 }
 
 function printRatio(what: string, ratio: number): void {
