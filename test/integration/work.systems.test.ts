@@ -1,6 +1,7 @@
 /** `consumer.work` against Apache Kafka 4.2, which archives a record at the delivery limit. */
 import { once } from 'node:events'
 import { spawn } from 'node:child_process'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { Consumer, string, topic } from '@millrace/consumer-client'
@@ -109,8 +110,8 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
   })
 
   it('dead-letters only the job that kills its process, and loses none at the delivery limit', async () => {
-    await using rig = await queue('fatal', 8)
-    const worker = new URL('handlers/crashing-worker.ts', import.meta.url).pathname
+    await queue('fatal', 8).then(({ consumer }) => consumer.close())
+    const worker = join(import.meta.dirname, 'handlers/crashing-worker.ts')
     const done = new Set()
     let crashes = 0
     for (; ; crashes++) {
@@ -124,7 +125,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
       const [, signal] = await once(child, 'close')
       if (signal !== 'SIGKILL') break
     }
-    expect([...done].sort()).toEqual(['0', '1', '2', '4', '5', '6', '7', 'dead letter 3'])
+    expect(done).toEqual(new Set(['0', '1', '2', '4', '5', '6', '7', 'dead letter 3']))
     expect(crashes).toBe(4)
   })
 })

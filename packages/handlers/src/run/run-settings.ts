@@ -110,13 +110,7 @@ export function resolveRunSettings(
 
 /** @throws ConfigError that names the option and the remedy */
 export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroupOptions): RunSettings {
-  const {
-    order = 'none',
-    onFailure = 'dead-letter',
-    from = 'beginning',
-    aheadMax: _aheadMax,
-    ...others
-  } = options
+  const { order = 'none', onFailure = 'dead-letter', from = 'beginning' } = options
   if (order !== 'none') throw new ConfigError('work handles jobs in no order: leave out order, or use run')
   if (onFailure === 'stop')
     throw new ConfigError(
@@ -129,7 +123,7 @@ export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroup
   // Jobs that are delivered too often are moved to the redrive topic, so every worker needs it.
   const name = retryTopic(group.group, 0)
   requireTopicName("the group's retry topic", name, 'Rename the group')
-  const settings = resolveRunSettings({ ...others, order, onFailure }, group, false)
+  const settings = resolveRunSettings({ ...options, order, onFailure, aheadMax: undefined }, group, false)
   return {
     ...settings,
     copyTopics: [...settings.copyTopics.filter((topic) => topic.name !== name), { name, delayMs: 0 }],

@@ -110,7 +110,9 @@ describe('acknowledgements', () => {
     ])
     expect(ended).toEqual([])
     respond(30)
-    expect(ended.toSorted()).toEqual([0, 1, 2, 4].map((offset) => [offset, null]))
+    expect(ended.toSorted(([one], [other]) => one - other)).toEqual(
+      [0, 1, 2, 4].map((offset) => [offset, null]),
+    )
   })
 
   it('wait for more during a backlog, unless the record was delivered before', () => {
