@@ -3,7 +3,7 @@ import { type Acl, aclText, type Admin, BrokerError } from '@millrace/client'
 import { canonicalHost } from '@millrace/protocol'
 import { CliError, ExitCode } from '../program/cli-error.ts'
 import { openAccessWarnings } from '../security/acl-leftovers.ts'
-import { findRetryTopicOverlaps } from '../security/acl-mistakes.ts'
+import { findRetryTopicOverlaps, requireNoScheduleEscalation } from '../security/acl-mistakes.ts'
 import type { UserSpec } from './cluster-file.ts'
 import type { Plan, PlanStep } from './plan.ts'
 
@@ -20,6 +20,7 @@ export async function planAcls(admin: Admin, users: readonly UserSpec[]): Promis
   const isObsolete = (acl: Acl): boolean => principals.has(acl.principal) && !wanted.has(aclKey(acl))
   const obsolete = all.filter(isObsolete)
   await rejectRetryTopicOverlaps(admin, [...wanted.values()], (acl) => !isObsolete(acl))
+  await requireNoScheduleEscalation(admin, adding, (acl) => !isObsolete(acl))
 
   const step = (verb: 'add' | 'delete', permission: Acl['permission']): PlanStep => {
     const acls = (verb === 'add' ? adding : obsolete).filter((acl) => acl.permission === permission)

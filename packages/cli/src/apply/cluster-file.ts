@@ -48,6 +48,8 @@ const RULE_KEYS = {
   '--retry-delays': 'retryDelays',
   '--state': 'state',
   '--worker': 'worker',
+  '--schedule': 'schedule',
+  '--scheduler': 'scheduler',
   '--allow-unmatchable': 'allowUnmatchable',
 } as const
 const KEY_OF_OPTION: ReadonlyMap<string, string> = new Map([
@@ -151,6 +153,8 @@ function parseAclRule(user: string, rule: YamlNode): ReturnType<typeof buildAcls
     ...(fields.consumer?.asBoolean() && { consumer: true }),
     ...(fields.state?.asBoolean() && { state: true }),
     ...(fields.worker?.asBoolean() && { worker: true }),
+    ...(fields.schedule?.asBoolean() && { schedule: true }),
+    ...(fields.scheduler?.asBoolean() && { scheduler: true }),
     ...(fields.deny?.asBoolean() && { deny: true }),
     ...(fields.allowUnmatchable?.asBoolean() && { allowUnmatchable: true }),
     ...(fields.operations && { operation: parseOperationList(fields.operations.asStrings().join(',')) }),

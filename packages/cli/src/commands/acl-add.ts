@@ -14,6 +14,7 @@ import {
   commaInNameWarnings,
   type MatchOptions,
   requireNoRetryOverlap,
+  requireNoScheduleEscalation,
   unknownUserWarnings,
 } from '../security/acl-mistakes.ts'
 import { addResourceOptions, addPermissionOptions, toPrincipal, USER_HELP } from '../security/acl-options.ts'
@@ -55,6 +56,7 @@ export default defineCommand<Options>({
     const executed = options.dryRun === undefined
     const { added, warnings } = await withAdmin(options, async (admin) => {
       await requireNoRetryOverlap(admin, acls)
+      await requireNoScheduleEscalation(admin, acls)
       const userWarnings = await unknownUserWarnings(admin, subject.principal)
       const existing = new Set((await admin.describeAcls(subject)).map(aclText))
       // Create all ACLs, even those that seem to exist already. The broker that listed them may not know yet that one was just

@@ -2,7 +2,7 @@
  * Warns of two surprises when ACLs are deleted: a principal keeps access through other ACLs, or a resource becomes open to
  * everyone because its last ACL is gone.
  */
-import { changelogTopicOf } from '@millrace/base'
+import { changelogTopicOf, scheduleTopicOf } from '@millrace/base'
 import { type Acl, aclText, type Admin } from '@millrace/client'
 import { deadLetterTopic } from '@millrace/consumer-client'
 import { fetchAccessPolicy } from './access-policy.ts'
@@ -39,7 +39,16 @@ export function leftoverAclWarnings(deleting: readonly Acl[], all: readonly Acl[
       ({ principal, resourceName }) =>
         `${principal} may still alter the configs of group ${resourceName}; with --consumer --worker, the ACLs of a worker are deleted too`,
     )
-  return [...new Set([...notes, ...ofWorkers])]
+  const ofSchedules = deleting
+    .filter(({ permission, resourceType }) => permission === 'allow' && resourceType === 'topic')
+    .filter(({ operation }) => operation === 'write' || operation === 'all')
+    .flatMap(({ resourceName }) =>
+      warningsForTopics(
+        [scheduleTopicOf(resourceName === '*' ? '' : resourceName)],
+        'it can still send messages through it, unless you delete with --schedule or --scheduler',
+      ),
+    )
+  return [...new Set([...notes, ...ofWorkers, ...ofSchedules])]
 }
 
 /** With `allow.everyone.if.no.acl.found`, a resource is open to everyone once its last ACL is gone. */

@@ -100,6 +100,38 @@ export async function requireNoRetryOverlap(admin: Admin, adding: readonly Acl[]
   )
 }
 
+/**
+ * @param stays whether an existing ACL is going to be kept
+ * @throws CliError if the ACLs would let someone write to a topic through its scheduler, although they may not write to it
+ */
+export async function requireNoScheduleEscalation(
+  admin: Admin,
+  adding: readonly Acl[],
+  stays: (acl: Acl) => boolean = () => true,
+): Promise<void> {
+  if (
+    !adding.some(
+      ({ resourceType, operation }) => resourceType === 'topic' && ['write', 'all'].includes(operation),
+    )
+  )
+    return
+  const [acls, topics] = await Promise.all([admin.describeAcls(), admin.listTopics()])
+  const found = aclPresets.escalations(adding, {
+    acls: acls.filter(stays),
+    topics: topics.map(({ name }) => name),
+  })
+  if (found.length === 0) return
+  const remedies = [...Map.groupBy(found, ({ principal }) => principal)].map(([principal, own]) => {
+    const options = own.map(({ deny }) => `--topic ${shellWord(deny.resourceName)}`)
+    return `  millrace acl add ${shellWord(principal)} --deny --operation write ${options.join(' ')}`
+  })
+  throw new CliError(
+    'SCHEDULE_EXPOSED',
+    `nothing was changed: with these ACLs, ${found[0]!.text}`,
+    ['Add these deny ACLs first, then repeat the command:', ...remedies].join('\n'),
+  )
+}
+
 /** @returns a warning if the principal is not a `User:`, or if the cluster has SCRAM users but none of this name */
 export async function unknownUserWarnings(admin: Admin, principal: string): Promise<string[]> {
   if (!principal.startsWith('User:'))

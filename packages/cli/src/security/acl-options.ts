@@ -25,6 +25,8 @@ export interface PermissionOptions extends ResourceOptions {
   readonly retryDelays?: readonly number[]
   readonly state?: true
   readonly worker?: true
+  readonly schedule?: true
+  readonly scheduler?: true
 }
 
 /** The operations that mean something for each type of resource, besides `all`. */
@@ -89,6 +91,11 @@ export function addPermissionOptions(command: Command): void {
     .option(
       '--worker',
       "with --consumer: also the groups' configs and the groups GROUP.retry, for consumer.work",
+    )
+    .option('--schedule', "with --producer: also the topics' schedule topics, for producer.schedule")
+    .option(
+      '--scheduler',
+      "what a consumer needs to send the topics' scheduled messages, which includes writing to the topics",
     )
     .option('--operation <list>', ALL_OPERATIONS.join(', '), parseOperationList)
 }

@@ -29,6 +29,7 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
     const operations = [
       ...((options.producer && aclPresets.producer[type]) ?? []),
       ...((options.consumer && aclPresets.consumer[type]) ?? []),
+      ...(options.scheduler === true && type === 'topic' ? (['write'] as const) : []),
       ...asked.filter(
         (operation) => operation === 'all' || OPERATIONS_BY_RESOURCE[type]!.includes(operation),
       ),
@@ -51,7 +52,13 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
     ...(options.state === true ? groups.map(aclPresets.state) : []),
     ...(options.worker === true ? groups.map(aclPresets.worker) : []),
   ]
-  const all = [...rights, ...own.flatMap((each) => each.rights)]
+  const topics = resources.filter(({ resourceType }) => resourceType === 'topic')
+  const all = [
+    ...rights,
+    ...own.flatMap((each) => each.rights),
+    ...(options.schedule === true ? topics.flatMap(aclPresets.schedule) : []),
+    ...(options.scheduler === true ? topics.flatMap(aclPresets.scheduler) : []),
+  ]
   return {
     rights: [...new Map(all.map((right) => [JSON.stringify(right), right])).values()],
     warnings: own.flatMap(({ warnings }) => warnings),
@@ -59,13 +66,25 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
 }
 
 function validateOptions(
-  { producer, consumer, operation, retries, retryDelays, state, worker }: PermissionOptions,
+  {
+    producer,
+    consumer,
+    operation,
+    retries,
+    retryDelays,
+    state,
+    worker,
+    schedule,
+    scheduler,
+  }: PermissionOptions,
   resources: readonly AclResource[],
 ): void {
   const has = (type: string): boolean => resources.some(({ resourceType }) => resourceType === type)
   if (state === true && consumer === undefined) throw usageError('--state goes only with --consumer')
   if (worker === true && consumer === undefined) throw usageError('--worker goes only with --consumer')
-  if (producer === undefined && consumer === undefined && operation === undefined)
+  if (schedule === true && producer === undefined) throw usageError('--schedule goes only with --producer')
+  if (scheduler === true && !has('topic')) throw usageError('--scheduler needs a topic', 'Add --topic.')
+  if ((producer ?? consumer ?? scheduler ?? operation) === undefined)
     throw usageError('the rights are missing', 'Give --producer, --consumer or --operation.')
   if (consumer === true && !(has('topic') && has('group')))
     throw usageError(

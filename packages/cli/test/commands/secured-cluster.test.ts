@@ -66,6 +66,27 @@ async function newUser(name: string): Promise<ClientOptions> {
   return login(name, (await succeeds(`user add ${name} --generate`)).trim())
 }
 
+test('acl add allows scheduling, and rejects an ACL that would open a topic through its scheduler', async () => {
+  await succeeds('topic create later.mails')
+  await using producer = new Producer(await newUser('planner'))
+  await succeeds('acl add planner --producer --schedule --topic-prefix later.')
+  await producer.schedule('later.mails', { value: 'hello' }, { delayMs: 0 })
+  expect(await succeeds('acl add sender --scheduler --topic later.mails --dry-run')).toContain(
+    'store.millrace-schedule.later.mails._timers',
+  )
+
+  const deny = 'acl add planner --deny --operation write --topic later.mails'
+  const { code, stderr } = await cli(deny)
+  const remedy = 'acl add User:planner --deny --operation write --topic millrace-schedule.later.mails'
+  expect([code, stderr]).toEqual([1, expect.stringContaining(remedy)])
+  expect((await cli('acl delete planner --producer --topic-prefix later.')).stderr).toContain(
+    'can still send messages through it',
+  )
+  for (const line of [remedy, deny, 'acl delete planner --execute', 'acl delete planner --deny --execute'])
+    await succeeds(line)
+  await succeeds('topic delete later.mails millrace-schedule.later.mails --yes')
+})
+
 describe('user', () => {
   test('is added, gets a new password for all mechanisms, and is deleted', async () => {
     const added = await cli(`user add ann --password-file ${fileWith('first', 'fïrst one\n')} --output json`)

@@ -21,6 +21,10 @@ export interface UserRights {
   readonly state?: boolean | undefined
   /** If true, also grants what `consumer.work` needs for the groups, as `--worker` does. */
   readonly worker?: boolean | undefined
+  /** Topics to write and to schedule messages for, as with `--producer --schedule`. */
+  readonly schedule?: readonly string[] | undefined
+  /** Topics whose scheduled messages the user's consumers may send, as with `--scheduler`. */
+  readonly scheduler?: readonly string[] | undefined
   readonly transactionalIds?: readonly string[] | undefined
   /** Any other rules, as for `admin.createAcls`. */
   readonly acls?: readonly Omit<NewAcl, 'principal'>[] | undefined
@@ -44,6 +48,8 @@ const USER_RIGHTS_KEYS = [
   'retryDelaysMs',
   'state',
   'worker',
+  'schedule',
+  'scheduler',
   'transactionalIds',
   'acls',
 ]
@@ -76,6 +82,9 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
     ),
     ...(rights.state === true ? groups : []).flatMap((group) => aclPresets.state(group).rights),
     ...(rights.worker === true ? groups : []).flatMap((group) => aclPresets.worker(group).rights),
+    ...presetAcls('producer', toResourcePatterns('topic', rights.schedule)),
+    ...toResourcePatterns('topic', rights.schedule).flatMap(aclPresets.schedule),
+    ...toResourcePatterns('topic', rights.scheduler).flatMap(aclPresets.scheduler),
     ...(rights.acls ?? []),
   ].map((acl) => ({ ...acl, principal: `User:${name}` }))
 }
