@@ -25,7 +25,7 @@ export function targetOfScheduleTopic(topic: string): string | null {
   return topic.startsWith(PREFIX) && topic.length > PREFIX.length ? topic.slice(PREFIX.length) : null
 }
 
-/** Whether this is a schedule topic, or one of a scheduler's changelog or dead-letter topics. */
+/** Whether this is a schedule topic, or one of a scheduler's changelog topics. */
 export function belongsToScheduler(topic: string): boolean {
-  return ['', 'store.', 'dlq.'].some((kind) => topic.startsWith(kind + PREFIX))
+  return topic.startsWith(PREFIX) || topic.startsWith(`store.${PREFIX}`)
 }

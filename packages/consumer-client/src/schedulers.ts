@@ -32,6 +32,8 @@ interface InternalConsumer {
 
 /** After a crash, the messages of a member's partitions wait this long. */
 const SESSION_TIMEOUT_MS = 10_000
+/** The scheduler shares the application's memory, and is slower than its fetches anyway. */
+const PREFETCH_BYTES = 2 * 1024 * 1024
 /** The listing interval grows with the size of the response, so that its cost stays negligible in a large cluster. */
 const LIST_INTERVAL = { minMs: 5000, msPerPartition: 20, maxMs: 60_000 }
 const CONNECT_POLL_MS = 250
@@ -166,6 +168,7 @@ export class Schedulers {
       apiTimeoutMs: undefined,
       group: scheduleTopicOf(target),
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      prefetchBytes: PREFETCH_BYTES,
       scheduler: false,
     })
   }

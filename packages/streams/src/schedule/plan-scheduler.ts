@@ -18,6 +18,9 @@ import { resolveTimeSettings } from '../time/time-settings.ts'
 import { SchedulerStep } from './scheduler-step.ts'
 import type { Delivery, FailedCall } from './scheduler-step.ts'
 
+/** Lower than a transform's, because the scheduler shares the application's heap, which V8 lets grow to four times the live data. */
+const OUTPUT_BYTES_MAX = 4 * 1024 * 1024
+
 /** @param group the options of the group that is named after the schedule topic @throws ConfigError */
 export function planScheduler(
   target: string,
@@ -38,7 +41,7 @@ export function planScheduler(
   planner.finish(planner.add(step, planner.source(rawTopic(name), { time: undefined, isTable: false })))
   // Without auto-creation, a cron schedule can't bring a deleted topic back.
   const settings = {
-    ...resolveTransformSettings({ allowAutoTopicCreation: false }),
+    ...resolveTransformSettings({ allowAutoTopicCreation: false, outputBytesMax: OUTPUT_BYTES_MAX }),
     ...resolveTimeSettings({ timeHeader: false }),
   }
   const plan: StatePlan = {

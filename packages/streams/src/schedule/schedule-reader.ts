@@ -6,7 +6,7 @@ import type { DeadLetterHost } from '@millrace/handlers'
 import { decodeCall } from '@millrace/producer-client/scheduling'
 import type { ScheduleCall } from '@millrace/producer-client/scheduling'
 import { ErrorCode } from '@millrace/protocol'
-import { Message } from '@millrace/reader'
+import { Message, OffsetOutOfRangeError } from '@millrace/reader'
 import type { ReadOptions } from '@millrace/reader'
 import { parseCheckpoint } from '../core/checkpoint.ts'
 import type { Checkpoint } from '../core/checkpoint.ts'
@@ -17,7 +17,6 @@ export type ScheduleHost = Pick<DeadLetterHost, 'cluster' | 'read'>
 type RawMessage = Message<Buffer | null, Buffer | null>
 
 const READER_OPTIONS = {
-  offsetReset: 'earliest',
   isolationLevel: 'read_committed',
   minBytes: 1,
   prefetchBytes: 2 * 1024 * 1024,
@@ -74,18 +73,28 @@ export class ScheduleReader {
   }
 
   /** Visits a partition's calls, until `visit` returns `stop`. The call is null for a record that will become a dead letter. */
-  calls(
+  async calls(
     partition: number,
     offset: number,
     visit: (message: RawMessage, call: ScheduleCall | null) => 'stop' | void,
   ): Promise<void> {
-    const from = offset > 0 ? { offset } : 'beginning'
-    return this.#read(this.name, { from, partitions: [partition] }, (message) =>
-      visit(message, tryDecodeCall(message)),
-    )
+    for (let from: ReadOptions['from'] = offset > 0 ? { offset } : 'beginning'; ; from = 'beginning') {
+      try {
+        const range = { from, partitions: [partition] }
+        return await this.#read(
+          this.name,
+          range,
+          (message) => visit(message, tryDecodeCall(message)),
+          'error',
+        )
+      } catch (error) {
+        // A scheduler has deleted calls meanwhile. That loses nothing, so don't let the reader warn of it.
+        if (!(error instanceof OffsetOutOfRangeError)) throw error
+      }
+    }
   }
 
-  /** The current entries of a store's partition, by id in the stored form. */
+  /** The current entries of a store's partition, by key in the stored form. */
   async entries(
     store: string,
     partition: number,
@@ -111,9 +120,10 @@ export class ScheduleReader {
     topic: string,
     range: ReadOptions,
     visit: (message: RawMessage) => 'stop' | void,
+    offsetReset: 'earliest' | 'error' = 'earliest',
   ): Promise<void> {
     const options = { ...range, until: 'end', tracing: false, signal: this.#signal } as const
-    await using reader = this.#host.read(topic, options, READER_OPTIONS)
+    await using reader = this.#host.read(topic, options, { ...READER_OPTIONS, offsetReset })
     for await (const batch of reader.batches())
       for (const message of batch) if (visit(message) === 'stop') return
   }

@@ -12,7 +12,7 @@ import { ScheduleReader } from './schedule-reader.ts'
 import type { ScheduleHost } from './schedule-reader.ts'
 import { applyCall, summarizeCall } from './schedule-rules.ts'
 import type { Call, IdState, Pending, Sent } from './schedule-rules.ts'
-import { parseEntry, parseMessage } from './stored-entries.ts'
+import { messageKeyOf, parseEntry, parseMessage } from './stored-entries.ts'
 import type { StoredMessage } from './stored-entries.ts'
 
 /** How many messages are scheduled for a topic, and whether they are sent in time. */
@@ -230,12 +230,12 @@ async function loadMessages(
       unread.delete(offset)
       return unread.size === 0 ? 'stop' : undefined
     })
-  const missing = new Set(listed.flatMap(({ id }) => (messages.has(id) ? [] : id)))
+  const missing = new Map(
+    listed.filter(({ id }) => !messages.has(id)).map((each) => [messageKeyOf(each.id, each), each.id]),
+  )
   if (missing.size === 0) return
-  for (const [id, { value }] of await reader.entries(SCHEDULE_STORES.messages, partition, (each) =>
-    missing.has(each),
-  ))
-    messages.set(id, parseMessage(value!))
+  const stored = await reader.entries(SCHEDULE_STORES.messages, partition, (key) => missing.has(key))
+  for (const [key, { value }] of stored) messages.set(missing.get(key)!, parseMessage(value!))
 }
 
 /** @param message undefined if it was sent or cancelled during the listing */

@@ -18,7 +18,7 @@ import type { StepContext, StoreSpec } from '../steps/step.ts'
 import { toRecordBytes, toText } from '../steps/stored-form.ts'
 import { applyCall, fire, summarizeCall } from './schedule-rules.ts'
 import type { Pending, Sent } from './schedule-rules.ts'
-import { formatEntry, formatMessage, parseEntry, parseMessage } from './stored-entries.ts'
+import { formatEntry, formatMessage, messageKeyOf, parseEntry, parseMessage } from './stored-entries.ts'
 
 /** A record for the target, with what its dead letter would need. */
 export interface Delivery extends ScheduledRecord {
@@ -67,9 +67,9 @@ export class SchedulerStep extends Step {
         id,
         'was sent already, so a repeated call is ignored. To send the same message again, pass deduplicateMs: 0',
       )
-    this.#setTimer(context, id, after.pending)
+    this.#setTimer(context, id, before.pending, after.pending)
     if (after.pending !== null && call !== 'cancel')
-      draft.set(messages, id, formatMessage(call.record), Infinity)
+      draft.set(messages, messageKeyOf(id, after.pending), formatMessage(call.record), Infinity)
     if (after.sent === null) draft.delete(sent, id)
     else if (after.sent !== before.sent) draft.set(sent, id, formatEntry(after.sent), after.sent.dueMs)
   }
@@ -84,7 +84,7 @@ export class SchedulerStep extends Step {
     const pending = parseEntry<Pending>(entry)!
     const firing = fire(pending, task.wallMs, task.outageEndMs)
     if (firing.sendMs !== null) {
-      const stored = draft.get(messages, id).value!
+      const stored = draft.get(messages, messageKeyOf(id, pending)).value!
       const message = parseMessage(stored)
       const own = [
         { key: ID_HEADER, value: toRecordBytes(id) },
@@ -100,7 +100,7 @@ export class SchedulerStep extends Step {
         id,
         `has missed occurrences since ${new Date(pending.dueMs).toJSON()}, which are not all sent`,
       )
-    this.#setTimer(context, id, firing.pending)
+    this.#setTimer(context, id, pending, firing.pending)
     if (firing.sent !== null) draft.set(sent, id, formatEntry(firing.sent), firing.sent.dueMs)
   }
 
@@ -108,14 +108,15 @@ export class SchedulerStep extends Step {
   override onFailed(context: StepContext, id: string, error: unknown): void {
     const { draft, task } = context
     const [timers, messages] = task.tables as Tables
-    const { dueMs, offset, repeats } = parseEntry<Pending>(draft.get(timers, id))!
-    const stored = draft.get(messages, id).value!
+    const pending = parseEntry<Pending>(draft.get(timers, id))!
+    const { dueMs, offset, repeats } = pending
+    const stored = draft.get(messages, messageKeyOf(id, pending)).value!
     const { value, headers } = encodeCall(repeats ?? { at: dueMs }, parseMessage(stored))
     const failure = this.#describeFailure(task.partition, offset, error)
     const topic = deadLetterTopic(failure.group)
     const record = { key: toRecordBytes(id), value, headers: [...headers, ...failureHeaders(failure)] }
     context.write(topic, record, stored.length)
-    this.#setTimer(context, id, null)
+    this.#setTimer(context, id, pending, null)
     this.#warn('failed', id, `is a dead letter in ${topic}: ${failure.message}`)
   }
 
@@ -133,11 +134,12 @@ export class SchedulerStep extends Step {
     }
   }
 
-  #setTimer({ draft, task }: StepContext, id: string, pending: Pending | null): void {
+  /** Also deletes the earlier timer's message, unless the new one has the same. */
+  #setTimer({ draft, task }: StepContext, id: string, before: Pending | null, after: Pending | null): void {
     const [timers, messages] = task.tables as Tables
-    if (pending !== null) return draft.set(timers, id, formatEntry(pending), pending.dueMs)
-    draft.delete(timers, id)
-    draft.delete(messages, id)
+    if (after === null) draft.delete(timers, id)
+    else draft.set(timers, id, formatEntry(after), after.dueMs)
+    if (before !== null && before.offset !== after?.offset) draft.delete(messages, messageKeyOf(id, before))
   }
 
   #describeFailure(partition: number, offset: number, error: unknown): Failure {

@@ -15,6 +15,8 @@ type MessageLayout = [
   headers: [name: string, value: Length][],
 ]
 
+const OFFSET_DIGITS = 8
+
 /** The due time is left out, because a store keeps it beside the value. */
 export function formatEntry(entry: { readonly dueMs: number }): string {
   assert(Number.isSafeInteger(entry.dueMs), 'a changelog could not restore this due time')
@@ -26,6 +28,11 @@ export function parseEntry<Entry extends { readonly dueMs: number }>({
   dueMs,
 }: StoredEntry): Entry | null {
   return value === null ? null : { ...(JSON.parse(toText(value)) as Entry), dueMs }
+}
+
+/** A message's key begins with its call's offset, because a state file inserts ascending keys several times faster. */
+export function messageKeyOf(id: string, { offset }: { readonly offset: number }): string {
+  return `${offset.toString(36).padStart(OFFSET_DIGITS, '0')}/${id}`
 }
 
 /** A line of JSON with the lengths, followed by the bytes of key, value and header values. */

@@ -6,13 +6,14 @@ import { HOUR, MINUTE, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-
 
 const DEAD_LETTERS = `dlq.${SCHEDULE_TOPIC}`
 
-it('runs of two groups get a typed message once and on time, also if they started before the first call', () =>
+it('run and work in two groups get a typed message once and on time, also if they started before the first call', () =>
   withSchedules(
     async ({ sim, consumer, producer, admin, warnings }) => {
       const typed = topic('orders', { key: string(), value: json() })
       const seen = []
       const consumers = ['billing', 'audit'].map((group) => consumer({ group }))
-      for (const each of consumers) await each.run(typed, (message) => seen.push([message, Date.now()])).ready
+      const handle = (message) => seen.push([message, Date.now()])
+      await Promise.all([consumers[0].run(typed, handle).ready, consumers[1].work(typed, handle).ready])
       await sim.sleep(6000)
       expect((await admin.listTopics()).filter(({ name }) => name.includes('schedule'))).toEqual([])
 
@@ -229,6 +230,19 @@ it('messages survive expired offsets and added partitions, and the calls that we
     await sim.sleep(12_000)
     expect((await values()).slice(9)).toEqual(['d'])
     expect(await sim.records(SCHEDULE_TOPIC)).toEqual([])
+  }))
+
+it('stored messages are sent after their schedule topic was deleted and created again', () =>
+  withSchedules(async ({ sim, admin, consumer, schedule, values }) => {
+    consumer().run(orders, () => undefined)
+    for (const id of 'abc') await schedule(id, { id, delayMs: 9000 })
+    await sim.sleep(7000)
+    await admin.deleteTopics([SCHEDULE_TOPIC])
+    const producer = new Producer({ bootstrap: sim.bootstrap })
+    await producer.cancelScheduled(orders, 'a')
+    await producer.schedule(orders, { key: 'k', value: 'd' }, { delayMs: 0 })
+    await sim.sleep(10_000)
+    expect((await values()).toSorted()).toEqual(['b', 'c', 'd'])
   }))
 
 it('rejects at the call what the topic would reject later, and a schedule topic that could lose calls', () =>
