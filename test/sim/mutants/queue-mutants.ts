@@ -107,8 +107,8 @@ export const queueMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${SHARE}/share-partition-driver.ts`,
-        find: 'notices.onAcknowledged(runs)',
-        replace: 'queueMicrotask(() => (this.#shouldWake = false))',
+        find: 'if (runs.every(isRenewal))',
+        replace: 'this.#shouldWake = false\nif (runs.every(isRenewal))',
       },
     ],
   },

@@ -10,7 +10,7 @@ import type { GroupPlan, QueueLoad } from './queue-plan.ts'
 const WARM_UP_MS = 4000
 
 export function drawQueueScenario(seed: number): Scenario {
-  const { protocols: _, ...config } = swarmConfig(seed)
+  const config = { ...swarmConfig(seed), protocols: undefined }
   const rng = seededRng(seed).fork('queues')
   const drawn = scenarioOf(seed, {
     ...config,
