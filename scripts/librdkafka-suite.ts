@@ -3,9 +3,10 @@
  * when one failed. Fetches and builds librdkafka first, once, which takes some minutes.
  *
  *   node --conditions=source scripts/librdkafka-suite.ts [0102 0113 …] [--jobs 2] [--clusters default,noautocreate,secured]
- *     [--group-protocol classic|consumer] [--bootstrap HOST:PORT,…]
+ *     [--group-protocol classic|consumer] [--bootstrap HOST:PORT,…] [--timeout-multiplier 1]
  *
- * Numbers select tests. Without numbers, `--group-protocol consumer` runs only the tests that use groups.
+ * Numbers select tests. Without numbers, `--group-protocol consumer` runs only the tests that use groups. On a busy machine,
+ * `--timeout-multiplier` stretches the time limits of the tests without a login.
  *
  * The tests need three clusters: one that creates topics on first use, one that does not, and one
  * with TLS, logins and ACLs. `--bootstrap` uses running brokers, such as Apache Kafka's, for the first, and leaves out the
@@ -35,6 +36,8 @@ const SETTINGS = {
   'group.consumer.session.timeout.ms': '10000',
   // Test 0113 creates two topics 2 s after its members join, and fails if only one heartbeat falls between the two.
   'group.consumer.heartbeat.interval.ms': '3000',
+  // Tests 0173 and 0176 give their groups short acquisition locks.
+  'group.share.min.record.lock.duration.ms': '1000',
   'default.replication.factor': '3',
   'auto.create.topics.enable': 'true',
 }
@@ -48,6 +51,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     clusters: { type: 'string', default: CLUSTERS.join() },
     'group-protocol': { type: 'string', default: 'classic' },
     bootstrap: { type: 'string' },
+    'timeout-multiplier': { type: 'string', default: '1' },
   },
 })
 const clusters = values.clusters.split(',')
@@ -87,7 +91,8 @@ for (const result of [...failed!, ...leftOut!]) console.log(lineOf(result))
 process.exitCode = failed!.length === 0 ? 0 : 1
 
 function runOpen(scenario: Scenario, bootstrap: string): Promise<void> {
-  const place = { suite, scenario, protocol, client: { 'bootstrap.servers': bootstrap } }
+  const client = { 'bootstrap.servers': bootstrap, 'test.timeout.multiplier': values['timeout-multiplier'] }
+  const place = { suite, scenario, protocol, client }
   return runAll(openNumbers, (number) => runTests(number, place, partial(protocol)[number]))
 }
 

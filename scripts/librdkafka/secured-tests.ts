@@ -10,9 +10,6 @@ export interface SecuredTest {
   readonly part?: PartialTest
 }
 
-const SHARE_GROUPS = 'share groups'
-const credentials = { subtests: ['do_test:'], without: SHARE_GROUPS }
-
 export const securedTests: readonly SecuredTest[] = [
   { number: '0097', login: 'certificate' },
   { number: '0109', login: 'anonymous' },
@@ -25,31 +22,21 @@ export const securedTests: readonly SecuredTest[] = [
     part: {
       subtests: [
         'producer and consumer with oidc configuration: client_credentials',
+        'share consumer with oidc configuration: client_credentials',
+        'OIDC share consumer failing with',
         'OIDC failing with expired JWT',
         'OIDC failing with invalid JWT',
       ],
-      without: `${SHARE_GROUPS}, and other ways to get a token`,
+      without: 'other ways to get a token',
     },
   },
-  { number: '0135', login: 'PLAIN', part: credentials },
-  { number: '0135', login: 'SCRAM-SHA-512', part: credentials },
-  {
-    number: '0142',
-    login: 'SCRAM-SHA-512',
-    part: {
-      subtests: [
-        'do_test_consumer:',
-        'do_test_producer:',
-        'do_test_txn_producer:',
-        'do_test_reauth_failure:',
-      ],
-      without: SHARE_GROUPS,
-    },
-  },
+  { number: '0135', login: 'PLAIN' },
+  { number: '0135', login: 'SCRAM-SHA-512' },
+  { number: '0142', login: 'SCRAM-SHA-512' },
   {
     number: '0142',
     login: 'OAUTHBEARER',
-    part: { subtests: ['do_test_oauthbearer:'], without: SHARE_GROUPS },
+    part: { subtests: ['_oauthbearer:'], without: 'what runs with SCRAM' },
   },
 ]
 

@@ -9,8 +9,8 @@ import { root } from '../../test/rig/broker-process.ts'
 import { downloadKafka, kafkaJars } from '../../test/rig/java.ts'
 import type { GroupProtocol, PartialTest } from './missing-features.ts'
 
-/** The newest one before share groups, which are not there yet. */
-const KAFKA_VERSION = '4.1.0'
+/** The suite leaves out tests that need a newer broker. */
+const KAFKA_VERSION = '4.2.0'
 /** The longest test takes nine minutes on two busy cores. */
 const TIMEOUT_MS = 1_200_000
 const WITH_JAVA_PRODUCER = '0098'
