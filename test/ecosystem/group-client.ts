@@ -17,20 +17,36 @@ export type Commands = Readonly<Record<Client, readonly string[]>>
 /** It contains librdkafka. */
 export const CONFLUENT_KAFKA = 'confluent-kafka==2.16.2'
 
-const source = (name: string): string => join(import.meta.dirname, 'group-clients', name)
+export const source = (name: string): string => join(import.meta.dirname, 'group-clients', name)
+
+/** @returns the command that runs a Python program with librdkafka */
+export async function installConfluentKafka(folder: string): Promise<string[]> {
+  const python = join(folder, 'python')
+  await run('python3', [
+    '-m',
+    'pip',
+    'install',
+    '--quiet',
+    '--no-compile',
+    '--target',
+    python,
+    CONFLUENT_KAFKA,
+  ])
+  return ['env', `PYTHONPATH=${python}`, 'python3', '-u']
+}
 
 export async function installClients(folder: string): Promise<Commands> {
   const jars = kafkaClassPath(['kafka-clients'])
   if (jars === null) throw new Error("Kafka's Java client needs a JDK and Maven")
-  const [python, franzGo] = [join(folder, 'python'), join(folder, 'franz-go')]
-  await Promise.all([
+  const franzGo = join(folder, 'franz-go')
+  const [python] = await Promise.all([
+    installConfluentKafka(folder),
     run('javac', ['-cp', jars, '-d', folder, source('Member.java')]),
-    run('python3', ['-m', 'pip', 'install', '--quiet', '--no-compile', '--target', python, CONFLUENT_KAFKA]),
     run('go', ['build', '-buildvcs=false', '-o', franzGo, '.'], { cwd: source('franz-go') }),
   ])
   return {
     Java: ['java', '-Xmx128m', ...SHORT_RUN_JVM, '-cp', `${folder}:${jars}`, 'Member'],
-    librdkafka: ['env', `PYTHONPATH=${python}`, 'python3', '-u', source('member.py')],
+    librdkafka: [...python, source('member.py')],
     'franz-go': [franzGo],
     platformatic: [process.execPath, source('platformatic.mjs')],
   }
