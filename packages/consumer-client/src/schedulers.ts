@@ -3,7 +3,7 @@
  * scheduler is a run of a separate, internal consumer, because it has its own group.
  *
  * Schedule topics are found by listing all topics. A lookup by name would make a broker with ACLs log a denial for every
- * application that never schedules.
+ * application that never schedules. But a client that sees a very long list can probably see any topic, so it then asks by name.
  */
 import {
   backoffMs,
@@ -34,8 +34,11 @@ interface InternalConsumer {
 const SESSION_TIMEOUT_MS = 10_000
 /** The scheduler shares the application's memory, and is slower than its fetches anyway. */
 const PREFETCH_BYTES = 2 * 1024 * 1024
-/** The listing interval grows with the size of the response, so that its cost stays negligible in a large cluster. */
+/** The listing interval grows with the size of the response. */
 const LIST_INTERVAL = { minMs: 5000, msPerPartition: 20, maxMs: 60_000 }
+/** After a listing with more partitions than this, schedule topics are looked up by name. */
+const LISTED_PARTITIONS_MAX = 1000
+const TOPIC_AUTHORIZATION_FAILED = 29
 const CONNECT_POLL_MS = 250
 const RESTART_BACKOFF = { initialMs: 2000, maxMs: 300_000 }
 
@@ -51,6 +54,8 @@ export class Schedulers {
   readonly #supervisions = new Set<Promise<void>>()
   #routes: readonly Route[] = []
   #watch: AbortController | null = null
+  #isClusterLarge = false
+  #isLookupDenied = false
 
   /** @throws ConfigError */
   constructor(
@@ -105,18 +110,29 @@ export class Schedulers {
         // Leave connecting, and reporting its errors, to the runs.
         if (cluster.metadata.brokers.length === 0) continue
         waitMs = Math.max(waitMs, minMs)
-        const request = { topics: null, allowAutoTopicCreation: false }
+        const request = { topics: this.#topicsToLookUp(), allowAutoTopicCreation: false }
         const { topics } = await cluster.requestAny('Metadata', request, { signal })
         signal.throwIfAborted()
         const partitionCount = topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
         waitMs = Math.max(minMs, Math.min(maxMs, partitionCount * msPerPartition))
-        this.#onListed(topics.flatMap(({ name }) => targetOfScheduleTopic(name ?? '') ?? []))
+        if (request.topics === null) this.#isClusterLarge = partitionCount > LISTED_PARTITIONS_MAX
+        else this.#isLookupDenied = topics.some(({ errorCode }) => errorCode === TOPIC_AUTHORIZATION_FAILED)
+        const existing = topics.filter(({ partitions }) => partitions.length > 0)
+        this.#onListed(existing.flatMap(({ name }) => targetOfScheduleTopic(name ?? '') ?? []))
       } catch (error) {
         // The next listing tries again, and the runs report an outage.
         if (!signal.aborted)
           cluster.env.log.debug({ error }, `can't look for schedule topics: ${messageOf(error)}`)
       }
     }
+  }
+
+  /** @returns null to list all topics */
+  #topicsToLookUp(): { name: string }[] | null {
+    const hasPattern = this.#routes.some(({ pattern }) => pattern !== null)
+    if (!this.#isClusterLarge || this.#isLookupDenied || hasPattern) return null
+    const targets = new Set(this.#routes.flatMap(({ topics }) => topics))
+    return [...targets].map((target) => ({ name: scheduleTopicOf(target) }))
   }
 
   #onListed(targets: readonly string[]): void {
