@@ -59,7 +59,7 @@ export function checkGroupCount(resources: readonly { readonly resourceType: num
 
 const TOO_MANY_GROUPS = createRejection(
   ErrorCode.POLICY_VIOLATION,
-  `At most ${CONFIGURED_GROUPS_MAX} groups can have configs. Delete those of unused groups.`,
+  `At most ${CONFIGURED_GROUPS_MAX} groups can have configs, and deleted groups keep theirs. List them with kafka-configs --describe --entity-type groups, and remove unused ones with millrace group alter GROUP --unset KEY.`,
 )
 const TOO_LONG_GROUP = createRejection(
   ErrorCode.INVALID_REQUEST,

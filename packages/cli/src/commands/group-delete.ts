@@ -19,18 +19,21 @@ export default defineCommand<Options>({
 
   async run({ args, options, output, signal }) {
     const groups = [...new Set(args)]
-    const [{ withAdmin }, { maybeWarnOfStores }] = await Promise.all([
+    const [{ withAdmin }, { maybeWarnOfStores }, { describeKeptConfigs }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/store-warnings.ts'),
+      import('../groups/group-configs.ts'),
     ])
-    await withAdmin(options, async (admin) => {
+    const notes = await withAdmin(options, async (admin) => {
       await maybeWarnOfStores(admin, groups, output)
       if (options.yes !== true && isInteractive()) {
         const question = `Delete ${groups.join(', ')} with all committed offsets?`
         await confirm(question, usageError('nothing was deleted'), signal)
       }
       await admin.deleteGroups(groups)
+      return await describeKeptConfigs(admin, groups)
     })
     output.printResult({ deleted: groups }, () => groups.map((name) => `deleted group ${name}`).join('\n'))
+    for (const note of notes) output.info(note)
   },
 })

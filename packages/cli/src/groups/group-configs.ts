@@ -1,8 +1,10 @@
 /** The configuration of a group. It can be set before the group exists. */
-import { type Admin, BrokerError, type ConfigEntry } from '@millrace/client'
+import { shellWord } from '@millrace/base'
+import { type Admin, BrokerError, type Cluster, type ConfigEntry, MillraceError } from '@millrace/client'
 import { formatTable } from '../terminal/table.ts'
 import { CliError } from '../program/cli-error.ts'
 
+const GROUP_RESOURCE_TYPE = 32
 const TOO_OLD_HINT = 'These brokers are too old to configure groups. Apache Kafka needs version 4.0.'
 
 export async function describeGroupConfigs(admin: Admin, group: string): Promise<ConfigEntry[]> {
@@ -14,6 +16,46 @@ export async function describeGroupConfigs(admin: Admin, group: string): Promise
       throw new CliError(error.code, error.message, TOO_OLD_HINT)
     })
   return described!.configs.toSorted((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+/** The groups that exist, and those that only have configs, if the brokers tell this client of them. */
+export async function listConfigurableGroups(admin: Admin, cluster: Cluster): Promise<string[]> {
+  const request = { resourceTypes: [GROUP_RESOURCE_TYPE] }
+  const { configResources } = await cluster
+    .retrying('list the groups with configs', cluster.scope({}), (signal) =>
+      cluster.requestAny('ListConfigResources', request, { signal }),
+    )
+    .catch((error: unknown) => {
+      // Apache Kafka has this listing from 4.1 on.
+      if (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION')
+        return { configResources: [] }
+      throw error
+    })
+  const configured = configResources.filter(({ resourceType }) => resourceType === GROUP_RESOURCE_TYPE)
+  const existing = (await admin.listGroups()).map(({ group }) => group)
+  return [...new Set([...existing, ...configured.map(({ resourceName }) => resourceName)])]
+}
+
+/**
+ * Deleting a group keeps its configs, as in Kafka. Removing them too would make a share group that comes back skip its backlog, and
+ * get aborted records.
+ * @returns a note for each of the groups that has configs
+ */
+export async function describeKeptConfigs(admin: Admin, groups: readonly string[]): Promise<string[]> {
+  const described = await admin
+    .describeConfigs(groups.map((name) => ({ type: 'group', name })))
+    .catch((error: unknown) => {
+      // The groups are deleted, even if the brokers have no group configs or hide them from this user.
+      if (error instanceof MillraceError) return []
+      throw error
+    })
+  return described.flatMap(({ name: group, configs }) => {
+    const options = configs.flatMap(({ name, source }) =>
+      source === 'dynamic-group' ? `--unset ${name}` : [],
+    )
+    if (options.length === 0) return []
+    return `group ${group} keeps its configs. If it won't be used again: \`millrace group alter ${shellWord(group)} ${options.toSorted().join(' ')}\``
+  })
 }
 
 export function formatConfigTable(configs: readonly ConfigEntry[]): string {

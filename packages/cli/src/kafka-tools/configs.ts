@@ -1,6 +1,7 @@
 /** `kafka-configs`: topic, broker and group configs, user and client quotas, and SCRAM passwords. */
 import { SCRAM_MECHANISMS } from '@millrace/client'
-import type { Admin, ConfigEntry, ConfigSource, QuotaEntity } from '@millrace/client'
+import type { Admin, Cluster, ConfigEntry, ConfigSource, QuotaEntity } from '@millrace/client'
+import { listConfigurableGroups } from '../groups/group-configs.ts'
 import { usageError } from '../program/cli-error.ts'
 import { maybeWarnOfCleanupPolicy } from '../schemas/loss-warning.ts'
 import { parseConnection, type KafkaTool, print, withCluster } from './kafka-tool.ts'
@@ -29,9 +30,9 @@ export const configs: KafkaTool = {
     const { type, name } = entities[0]!
     if (change !== null && entities.some((entity) => entity.name === undefined))
       throw usageError('--alter needs --entity-name or --entity-default')
-    await withCluster(parseConnection(args), output, async (admin) => {
+    await withCluster(parseConnection(args), output, async (admin, cluster) => {
       if (type === 'topic' || type === 'broker' || type === 'group') {
-        if (change === null) return await printConfigs(admin, type, name, args.has('all'))
+        if (change === null) return await printConfigs(admin, cluster, type, name, args.has('all'))
         if (type === 'topic') maybeWarnOfCleanupPolicy(name ?? '', change, output)
         await admin.alterConfigs([
           { type, name: name ?? '', set: Object.fromEntries(change.set), remove: change.remove },
@@ -91,13 +92,14 @@ function parseConfigChange(args: ToolArguments): ConfigChange {
 
 async function printConfigs(
   admin: Admin,
+  cluster: Cluster,
   type: 'topic' | 'broker' | 'group',
   wanted: ConfigEntity['name'],
   all: boolean,
 ): Promise<void> {
   const listEntityNames = async (): Promise<string[]> => {
     if (type === 'topic') return (await admin.listTopics()).map(({ name }) => name)
-    if (type === 'group') return (await admin.listGroups()).map(({ group }) => group)
+    if (type === 'group') return await listConfigurableGroups(admin, cluster)
     return [...(await admin.describeCluster()).brokers.map(({ nodeId }) => String(nodeId)), '']
   }
   for (const name of wanted === undefined ? await listEntityNames() : [wanted ?? '']) {

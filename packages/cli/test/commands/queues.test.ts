@@ -156,6 +156,20 @@ test('the group commands create, move and delete the offsets of a share group', 
   expect((await cli('queue', 'list', 'importer')).stderr).toContain('there is no such group')
 })
 
+test('the configs that outlive a deleted share group can be found and removed', async () => {
+  await createTopic('trials', [])
+  {
+    await using consumer = new Consumer({ bootstrap, group: 'trial' })
+    await consumer.work('trials', () => undefined).ready
+  }
+  const script = ['kafka-tool', 'kafka-configs', '--bootstrap-server', bootstrap]
+  const listing = async () => (await callCli([...script, '--describe', '--entity-type', 'groups'])).stdout
+  const [, remedy] = /`millrace (.*)`/.exec((await cli('group', 'delete', 'trial')).stderr)!
+  expect(await listing()).toContain('configs for group trial are')
+  await cli(...remedy.split(' '))
+  expect(await listing()).not.toContain('configs for group trial are')
+})
+
 test('messages can be scheduled, replaced, listed and cancelled', async () => {
   await createTopic('reports', [])
   const add = (...args: string[]) => cli('schedule', 'add', 'reports', '--value', 'daily\u001b', ...args)
