@@ -1,4 +1,5 @@
 /** Owns a consumer's connections and options, and opens and closes the readers, group members and runs that share them. */
+import { retryGroup } from '@millrace/base'
 import { ClosedError, Cluster, ConfigError, MessagingTracer, warnOfUnknownOptions } from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
 import {
@@ -25,7 +26,7 @@ import type {
   SchedulerOptions,
 } from '@millrace/reader'
 import type { DeadLetterHost, Route, RunArguments, RunPlan } from '@millrace/handlers'
-import { handlesTopic, requireCompatibleRuns, retryGroup, Run, RunTopics } from '@millrace/handlers'
+import { handlesTopic, requireCompatibleRuns, Run, RunTopics } from '@millrace/handlers'
 import { planRun, planScheduler } from '@millrace/streams'
 import { Schedulers } from './schedulers.ts'
 

@@ -83,10 +83,10 @@ export {
   HeldLettersError,
   readFailure,
   redrivenTopic,
-  retryGroup,
   retryTopic,
   Run,
 } from '@millrace/handlers'
+export { retryGroup } from '@millrace/base'
 export type { RunSchedulerOptions } from './schedulers.ts'
 export { ScheduledMessages, store, stream } from '@millrace/streams'
 export type {

@@ -19,7 +19,7 @@ export type {
 export { DeadLetters } from './failures/dead-letters.ts'
 export { readFailure, type Failure, type Origin } from './failures/failure-headers.ts'
 export type { DeadLetterHost } from './failures/dead-letter-operation.ts'
-export { deadLetterTopic, redrivenTopic, retryGroup, retryTopic } from './failures/topic-names.ts'
+export { deadLetterTopic, redrivenTopic, retryTopic } from './failures/topic-names.ts'
 export { planRoute, requireCompatibleRuns, type RunArguments } from './plan-route.ts'
 export { handlesTopic, type Route } from './run/route.ts'
 export type {

@@ -9,6 +9,7 @@
  *
  * A share group's start offset takes the place of the committed offset, and the records that it has finished don't count.
  */
+import { retryGroup } from '@millrace/base'
 
 /** The result of a ListOffsets query with `read_committed`. */
 export interface RangeEnd {
@@ -52,11 +53,6 @@ export function sharePartitionLag(reported: number | null, unread: number | null
   return reported === null ? null : Math.min(reported, unread ?? reported)
 }
 
-/** The consumer group that reads the retry topics of a share group. */
-export function retryGroupOf(shareGroup: string): string {
-  return `${shareGroup}.retry`
-}
-
 /** A record in a retry topic with this timestamp or a later one is still waiting for its retry delay at time `wallMs`. */
 export function notDueTimestamp(wallMs: number, delayMs: number): number {
   return Math.max(0, wallMs - delayMs + 1)
@@ -71,9 +67,7 @@ export function parseRetryTopic(topic: string): { group: string; delayMs: number
 /** Null unless the topic is one of this group's retry topics, or of the share group whose retries it reads. */
 export function retryDelayMs(group: string, topic: string): number | null {
   const retry = parseRetryTopic(topic)
-  return retry !== null && (retry.group === group || retryGroupOf(retry.group) === group)
-    ? retry.delayMs
-    : null
+  return retry !== null && (retry.group === group || retryGroup(retry.group) === group) ? retry.delayMs : null
 }
 
 /** Updates a partition's stall with a new sample. An unknown lag (null) neither starts nor ends a stall. */

@@ -1,7 +1,7 @@
 /** Recognises a group's internal topics: its retry, dead-letter, redrive and changelog topics. Pure. */
-import { storeOfTopic, changelogTopicOf } from '@millrace/base'
+import { storeOfTopic, changelogTopicOf, retryGroup } from '@millrace/base'
 import { deadLetterTopic, redrivenTopic } from '@millrace/consumer-client'
-import { parseRetryTopic, retryGroupOf } from '@millrace/operations/lag'
+import { parseRetryTopic } from '@millrace/operations/lag'
 import type { TopicOwner } from '../shared/cluster-view.ts'
 
 /**
@@ -19,7 +19,7 @@ export function topicOwners(
     const owner = ownerOf(topic)
     if (owner === null || !types.has(owner.group)) continue
     if (owner.role === 'retry' && types.get(owner.group) === 'share')
-      owners.set(topic, { ...owner, reader: retryGroupOf(owner.group) })
+      owners.set(topic, { ...owner, reader: retryGroup(owner.group) })
     else if (owner.role !== 'store' || all.has(changelogTopicOf(owner.group, '_checkpoint')))
       owners.set(topic, owner)
   }

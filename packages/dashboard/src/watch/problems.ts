@@ -264,12 +264,12 @@ function compactionProblems(faults: ObservedCluster['faults']): Problem[] {
   return [{ ...createProblem('compaction', 'warning', what), help: first[1] }]
 }
 
-/** Sorts by lag, but groups without members last, so that an abandoned group's huge lag can't hide an active group. */
 /** `queueProblems` reports a share group without members. A scheduler without members matters only once messages are overdue. */
 function isIdleQueueGroup({ group, members, isShareGroup }: SubscriptionView): boolean {
   return members === 0 && (isShareGroup === true || targetOfScheduleTopic(group) !== null)
 }
 
+/** Sorts by lag, but groups without members last, so that an abandoned group's huge lag can't hide an active group. */
 function byUrgency(one: SubscriptionView, other: SubscriptionView): number {
   return Number(one.members === 0) - Number(other.members === 0) || (other.lag ?? 0) - (one.lag ?? 0)
 }

@@ -1,8 +1,8 @@
 /** The permissions that producers and consumers need, for `millrace acl` and the testkit. Pure. */
-import { changelogTopicOf } from '@millrace/base'
+import { changelogTopicOf, retryGroup } from '@millrace/base'
 import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
 import { findRetryOverlaps } from './retry-overlaps.ts'
-import { deadLetterTopic, redrivenTopic, retryGroup, retryTopic } from './topic-names.ts'
+import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
 import { findNewScheduleEscalations, scheduleGrants, schedulerGrants } from './schedule-acls.ts'
 
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>

@@ -19,11 +19,6 @@ export function redrivenTopic(group: string): string {
   return `retry.${group}.redriven`
 }
 
-/** The consumer group in which the workers of a share group read its retry topics. */
-export function retryGroup(group: string): string {
-  return `${group}.retry`
-}
-
 /** The delay of one of the group's retry topics; null for any other topic. */
 export function retryDelayMs(group: string, topic: string): number | null {
   const prefix = `retry.${group}.`

@@ -6,11 +6,11 @@
  * service, whose retries it must not consume. Such a run adopts a retry topic only if no member reads it, and only while this
  * consumer can handle every topic that the group reads.
  */
-import { messageOf } from '@millrace/base'
+import { messageOf, retryGroup } from '@millrace/base'
 import { BrokerError, delay, isRetriable } from '@millrace/client'
 import type { Admin, Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
-import { retryDelayMs, retryGroup } from '../failures/topic-names.ts'
+import { retryDelayMs } from '../failures/topic-names.ts'
 import { handlesTopic } from './route.ts'
 import type { Route } from './route.ts'
 

@@ -1,9 +1,9 @@
 /** Counts the messages of all queues, for the command line and the dashboard. A count that fails leaves the others intact. */
-import { mapConcurrent, scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
+import { mapConcurrent, scheduleTopicOf, targetOfScheduleTopic, retryGroup } from '@millrace/base'
 import { type Admin, type GroupListing, MillraceError, partitionName } from '@millrace/client'
 import { type Consumer, deadLetterTopic } from '@millrace/consumer-client'
 import { fetchSharePartitions, type SharePartition } from '../groups/share-partitions.ts'
-import { parseRetryTopic, partitionLag, retryGroupOf } from '../lag.ts'
+import { parseRetryTopic, partitionLag } from '../lag.ts'
 import { fetchOffsetRanges } from '../partition-ranges.ts'
 import { overdueMsOf } from './queue-report.ts'
 import type { Queue, QueueReport, QueueTopic, TopicSchedule } from './queue-report.ts'
@@ -148,7 +148,7 @@ class QueueCounter {
     const { admin } = this.#clients
     const names = this.#retryTopicsByGroup.get(group)
     if (names === undefined) return 0
-    const commits = await admin.listGroupOffsets(retryGroupOf(group), { ...this.#options, type: 'consumer' })
+    const commits = await admin.listGroupOffsets(retryGroup(group), { ...this.#options, type: 'consumer' })
     const offsets = new Map(commits.map((each) => [partitionName(each), each.offset]))
     const queries = (await admin.describeTopics(names, this.#options)).flatMap(
       ({ name: topic, partitions }) =>

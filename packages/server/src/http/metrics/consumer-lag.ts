@@ -4,16 +4,10 @@
  *
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
-import { isPastEnd, type NodeId, targetOfScheduleTopic } from '@millrace/base'
+import { isPastEnd, type NodeId, targetOfScheduleTopic, retryGroup } from '@millrace/base'
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { MetadataImage } from '@millrace/metadata'
-import {
-  updateStall,
-  parseRetryTopic,
-  partitionLag,
-  retryDelayMs,
-  retryGroupOf,
-} from '@millrace/operations/lag'
+import { updateStall, parseRetryTopic, partitionLag, retryDelayMs } from '@millrace/operations/lag'
 import type { RangeEnd, OffsetStall } from '@millrace/operations/lag'
 import { coordinatorPartitionFor } from '@millrace/protocol'
 import { type PrometheusWriter, formatLabels } from './prometheus-writer.ts'
@@ -152,11 +146,7 @@ function collectCommits(shards: MetricsByShard, image: MetadataImage): TopicComm
   for (const { name, partitions } of image.topics.values()) {
     const owner = parseRetryTopic(name)?.group
     const readers =
-      owner === undefined
-        ? targetOfScheduleTopic(name) === null
-          ? []
-          : [name]
-        : [owner, retryGroupOf(owner)]
+      owner === undefined ? (targetOfScheduleTopic(name) === null ? [] : [name]) : [owner, retryGroup(owner)]
     for (const reader of readers)
       if (!shareGroups.has(reader)) byGroup.get(reader)?.set(name, zeroOffsets(partitions))
   }
