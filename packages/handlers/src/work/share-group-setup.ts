@@ -2,7 +2,7 @@
 import { messageOf } from '@millrace/base'
 import { BrokerError, delay, findCoordinator, isRetriable, MillraceError, versionOf } from '@millrace/client'
 import type { Admin, Cluster, ConfigEntry, IsolationLevel } from '@millrace/client'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, errorInfo } from '@millrace/protocol'
 
 export interface ShareGroupSetup {
   readonly cluster: Cluster
@@ -42,7 +42,10 @@ export async function requireShareGroups({ cluster, group, signal }: ShareGroupS
           versionOf(link, 'ShareFetch') < SHARE_FETCH_VERSION
         )
           throw new BrokerError(ErrorCode.UNSUPPORTED_VERSION, `describe share group ${group}`)
-        return groups[0]?.errorCode === ErrorCode.GROUP_ID_NOT_FOUND
+        const errorCode = groups[0]?.errorCode ?? ErrorCode.NONE
+        // A coordinator that is still loading can't tell whether the group exists.
+        if (errorInfo(errorCode).retriable) throw new BrokerError(errorCode, `describe share group ${group}`)
+        return errorCode === ErrorCode.GROUP_ID_NOT_FOUND
       },
     )
   } catch (error) {
