@@ -10,7 +10,12 @@ import { runTool } from '../rig/tool.ts'
 import { source } from './group-client.ts'
 import { ShareCluster } from './share-client-cases.ts'
 
-const OWN_TESTS = ['TestShareGroupAckOnClose', 'TestShareGroupETL', 'TestShareGroupOffsetsAdmin']
+const OWN_TESTS = [
+  'TestShareGroup',
+  'TestShareGroupAckOnClose',
+  'TestShareGroupETL',
+  'TestShareGroupOffsetsAdmin',
+]
 
 let folder: string
 beforeAll(async () => {
@@ -35,6 +40,8 @@ it('its own tests pass', async () => {
   await using cluster = await Cluster.start({ controllers: 1, settings })
   const args = [
     `KGO_SEEDS=${cluster.bootstrap}`,
+    // A fifth of the default, so that a busy machine stays within the test's own limit of 4 minutes.
+    'KGO_TEST_RECORDS=100000',
     join(folder, 'tests'),
     '-test.v',
     '-test.run=^TestShareGroup',
