@@ -7,6 +7,7 @@ import { Admin } from '@millrace/client'
 import { Consumer, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { callCli } from '../../packages/cli/test/run-cli.ts'
 import { javaWorks } from '../oracle/comparison.ts'
 import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'
@@ -53,6 +54,28 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     const named = (eventName) => events.filter((event) => event.name === eventName)
     return { jobs, send, consumer, named, [Symbol.asyncDispose]: () => consumer.close() }
   }
+
+  it('the command line counts and resets a queue, and shows what Kafka does not report as unknown', async () => {
+    const cli = async (line) => {
+      const { stdout, stderr } = await callCli([...line.split(' '), '--bootstrap', bootstrap])
+      return stdout + stderr
+    }
+    {
+      await using rig = await queue('counted', 5)
+      const run = rig.consumer.work(rig.jobs, () => undefined)
+      await expect.poll(() => run.status().handled).toBe(5)
+      await expect
+        .poll(() => cli('group describe counted'))
+        .toMatch(/^counted +counted +1 +0 +\? +0 +0 +0\+\? +-$/m)
+    }
+    await expect.poll(() => cli('group list')).toMatch(/^counted +Empty +share/m)
+    expect(await cli('group reset-offsets counted --to 2 --execute')).toContain(
+      'continues from these offsets',
+    )
+    await expect.poll(() => cli('queue list counted')).toMatch(/^counted +counted +0 +3 +\? /m)
+    expect(await cli('group delete-offsets counted --topic counted')).toContain('deleted 1 offset')
+    expect(await cli('group delete counted')).toBe('deleted group counted\n')
+  })
 
   it('handles each job once, retries through a topic, and redrives dead letters to their source', async () => {
     await using rig = await queue('mail', 300, 3)

@@ -1,4 +1,4 @@
-import { Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { parseTopicChoices } from '../groups/topic-choice.ts'
@@ -28,33 +28,7 @@ export default defineCommand<Options>({
     'millrace group reset-offsets billing --topic orders:1 --shift-by 1 --execute',
   ],
 
-  configure(command) {
-    command
-      .argument('<group>', 'name of the group, which must have no members')
-      .option(
-        '--topic <name...>',
-        'only these topics, or NAME:0,2 for some partitions (default: all that the group has offsets for)',
-      )
-      .option('--partition <list>', 'only these partitions of the topics, such as 0,2-5', parsePartitionList)
-      .option(
-        '--to <position>',
-        'earliest, latest, an offset, a time (2026-11-23T08:00Z), or how long ago (-15m)',
-        parseStartPosition,
-      )
-      .option(
-        '--shift-by <records>',
-        'move forward by this many records, or back if negative',
-        integerParser(-(2 ** 53) + 1),
-      )
-      .addOption(
-        new Option(
-          '--type <type>',
-          'type of the group, if it does not exist yet (default: consumer)',
-        ).choices(['consumer', 'share']),
-      )
-      .option('--execute', 'change the offsets; without this option, only show the plan')
-    addConnectionOptions(command)
-  },
+  configure,
 
   async run({ args: [group = ''], options, output }) {
     const { to, shiftBy, type, execute } = options
@@ -101,3 +75,31 @@ export default defineCommand<Options>({
     )
   },
 })
+
+function configure(command: Command): void {
+  command
+    .argument('<group>', 'name of the group, which must have no members')
+    .option(
+      '--topic <name...>',
+      'only these topics, or NAME:0,2 for some partitions (default: all that the group has offsets for)',
+    )
+    .option('--partition <list>', 'only these partitions of the topics, such as 0,2-5', parsePartitionList)
+    .option(
+      '--to <position>',
+      'earliest, latest, an offset, a time (2026-11-23T08:00Z), or how long ago (-15m)',
+      parseStartPosition,
+    )
+    .option(
+      '--shift-by <records>',
+      'move forward by this many records, or back if negative',
+      integerParser(-(2 ** 53) + 1),
+    )
+    .addOption(
+      new Option('--type <type>', 'type of the group, if it does not exist yet (default: consumer)').choices([
+        'consumer',
+        'share',
+      ]),
+    )
+    .option('--execute', 'change the offsets; without this option, only show the plan')
+  addConnectionOptions(command)
+}

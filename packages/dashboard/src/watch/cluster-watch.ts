@@ -66,6 +66,7 @@ export class ClusterWatch {
   #previousEnds: Offsets | null = null
   /** Depends on the groups and topics, so the poll of the groups wakes it once it has found them. */
   readonly #queuePoll: Poll
+  /** False while the model's groups are missing, or date from before a time without viewers. */
   #hasPolledGroups = false
   #timer: NodeJS.Timeout | null = null
   #isPublishScheduled = false
@@ -102,6 +103,7 @@ export class ClusterWatch {
   addViewer(viewer: Viewer): () => void {
     if (this.#viewers.size === 0) {
       this.#model.resume(Date.now())
+      this.#hasPolledGroups = false
       for (const poll of this.#polls) poll.start()
     }
     this.#viewers.set(viewer, { version: 0, event: 0 })
@@ -252,8 +254,10 @@ export class ClusterWatch {
       beforeEnd: skipped,
       beforeDueEnd,
     })
-    if (!this.#hasPolledGroups) void this.#queuePoll.pollNow()
-    this.#hasPolledGroups = true
+    if (!this.#hasPolledGroups) {
+      this.#hasPolledGroups = true
+      void this.#queuePoll.pollNow()
+    }
     const deadLetterResponses = await this.#pollDeadLetters(topics, owners, ends, signal)
     return (
       groups.length * 4 +
@@ -265,7 +269,7 @@ export class ClusterWatch {
 
   async #pollQueues(signal: AbortSignal): Promise<number> {
     const { groups, topics } = this.#model
-    if (groups === null) return 0
+    if (groups === null || !this.#hasPolledGroups) return 0
     const hasQueues =
       groups.some(({ type }) => type === 'share') ||
       topics === null ||
