@@ -46,11 +46,12 @@ export function partitionLag(
 /**
  * The broker's figure counts transaction markers and aborted records until a fetch passes them, and `unread` counts finished
  * records. So the lower one is the closer.
- * @param reported the lag from DescribeShareGroupOffsets
+ * @param reported the lag from DescribeShareGroupOffsets. Apache Kafka has none before 4.2, and none from a reset until the
+ *   group's next progress.
  * @param unread the `partitionLag` of the start offset
  */
 export function sharePartitionLag(reported: number | null, unread: number | null): number | null {
-  return reported === null ? null : Math.min(reported, unread ?? reported)
+  return reported === null ? unread : Math.min(reported, unread ?? reported)
 }
 
 /** A record in a retry topic with this timestamp or a later one is still waiting for its retry delay at time `wallMs`. */

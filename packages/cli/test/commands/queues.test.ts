@@ -2,7 +2,7 @@ import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Clients } from '../../../dashboard/src/clients.ts'
 import type { ClusterView, SubscriptionView } from '../../../dashboard/src/shared/cluster-view.ts'
 import { ClusterWatch } from '../../../dashboard/src/watch/cluster-watch.ts'
@@ -59,7 +59,7 @@ test('the command line, the metrics and the dashboard agree on the messages of a
   await producer.schedule('mails', { value: 'reminder' }, { delayMs: HOUR_MS })
   const release = Promise.withResolvers<void>()
   await using consumer = new Consumer({ bootstrap, group: 'mailer', clientId: 'worker' })
-  await using _work = consumer.work(
+  consumer.work(
     'mails',
     async ({ value }) => {
       if (['fatal', 'later'].includes(String(value))) throw new Error(String(value))
@@ -123,10 +123,11 @@ test('a skipped message counts as failed, and a queue without workers causes a w
   {
     await using consumer = new Consumer({ bootstrap, group: 'counter' })
     const options = { retry: { attempts: 1 }, onFailure: 'skip' } as const
-    await using _work = consumer.work('clicks', () => Promise.reject(new Error('no')), options)
+    const work = consumer.work('clicks', () => Promise.reject(new Error('no')), options)
     await expect
       .poll(() => scrape('consumergroup="counter"'))
       .toMatchObject({ millrace_queue_discarded_messages_total: 1 })
+    await work.close()
   }
   await producer.send('clicks', { value: 'good' })
   const { stdout, stderr } = await cli('queue', 'list', 'counter')
@@ -200,7 +201,8 @@ test('overdue messages cause a warning everywhere, even if no worker has ever ru
   await createTopic('invoices', [])
   await producer.schedule('invoices', { value: 'x' }, { delayMs: HOUR_MS })
   const realNow = Date.now
-  using _clock = vi.spyOn(Date, 'now').mockImplementation(() => realNow() + 4.5 * HOUR_MS)
+  onTestFinished(() => void vi.restoreAllMocks())
+  vi.spyOn(Date, 'now').mockImplementation(() => realNow() + 4.5 * HOUR_MS)
   for (const command of [
     ['queue', 'list'],
     ['schedule', 'list', 'invoices'],

@@ -48,7 +48,7 @@ const startAt = (topic: string, partition: number, offset: number, lag: number |
 test('what the broker does not report, or the user may not read, is unknown and not 0', async () => {
   const { queues, schedules, problems } = await fetchFromKafka([
     startAt('a', 0, 4, 3),
-    startAt('b', 0, 4, null),
+    startAt('b', 0, -1, null),
   ])
   expect(queues[0]!.topics).toEqual([
     { topic: 'a', waiting: 3, active: null, discarded: null, uncountedPartitions: 1, oldestAt: null },
@@ -59,6 +59,11 @@ test('what the broker does not report, or the user may not read, is unknown and 
     expect.stringContaining('the oldest message of a'),
     expect.stringContaining('the scheduled messages of c'),
   ])
+})
+
+test('a group for which Kafka reports no lag, as after a reset, is counted from its start offset', async () => {
+  const { queues } = await fetchFromKafka([startAt('a', 0, 4, null)])
+  expect(queues[0]!.topics).toMatchObject([{ waiting: 6 }])
 })
 
 test('transaction markers are not waiting messages', async () => {
