@@ -74,7 +74,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     )
     await expect.poll(() => cli('queue list counted')).toMatch(/^counted +counted +0 +3 +\? /m)
     expect(await cli('group delete-offsets counted --topic counted')).toContain('deleted 1 offset')
-    expect(await cli('group delete counted')).toBe('deleted group counted\n')
+    expect(await cli('group delete counted')).toMatch(/^deleted group counted\n.* keeps its configs/)
   })
 
   it('handles each job once, retries through a topic, and redrives dead letters to their source', async () => {
