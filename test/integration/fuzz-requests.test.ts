@@ -40,10 +40,10 @@ it('fuzzed acknowledgements reach the records of their sessions', async () => {
   const things = await createRealThings({ broker: port, controller: port }, 'real')
   const aim = { api: 'ShareAcknowledge', listener: 'broker', wire: 'kafka', session: 'share' } as const
   const errorCodes = new Set<number>()
-  for (let seed = 0; seed < 20; seed++) {
+  for (let seed = 0; seed < 50; seed++) {
     using connection = await RawConnection.open(port, 'kafka')
     const shareSession = await openShareSession(connection, `group${seed}`, things)
-    const { version, body } = extremeRequest(aim, { ...things, shareSession }, seededRng(seed), 100)
+    const { version, body } = extremeRequest(aim, { ...things, shareSession }, seededRng(seed), 3000)
     const { responses } = await connection.request(aim.api, version, body as RequestOf<'ShareAcknowledge'>)
     for (const { errorCode } of responses.flatMap(({ partitions }) => partitions)) errorCodes.add(errorCode)
   }

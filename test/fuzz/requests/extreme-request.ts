@@ -144,7 +144,9 @@ class RequestPlan {
       const make = this.maker(element, path, repeats, null)
       return () => [make(0)]
     }
-    const length = Math.min(this.#pick(LENGTHS), Math.floor(this.#elementsLeft / repeats))
+    // Leave entries for the inner lists, because without them a request acknowledges nothing.
+    const room = this.#elementsLeft / (this.#aim.session === 'share' ? 4 : 1)
+    const length = Math.min(this.#pick(LENGTHS), Math.floor(room / repeats))
     const isDifferent = this.#rng.below(2) === 0
     this.#elementsLeft -= repeats * length
     this.notes.push(`${path} has ${length} ${isDifferent ? 'different' : 'equal'}`)
