@@ -131,6 +131,11 @@ export interface Clock {
    * @unpublished
    */
   threadCpuMs?(): number
+  /**
+   * Set once a simulation's `fastForward` has moved this clock. Its jumps stand for time in which everything was running.
+   * @unpublished
+   */
+  readonly isFastForwarded?: boolean
 }
 
 export type TimerId = { readonly '~brand': 'TimerId' }

@@ -55,8 +55,8 @@ export const CLIENT_ERROR_CODES = {
     "Read `cause`: the handler's error, or the reason why the message could not be moved to a retry or dead-letter topic.",
   ],
   INCONSISTENT_GROUP_PROTOCOL: [
-    'The member and its group have no assignor in common.',
-    'Add the assignor that the other members use to `assignors`.',
+    'The member and its group have no assignor in common, or the group is a share group.',
+    'Add the assignor that the other members use to `assignors`, or choose another group.',
   ],
   INCONSISTENT_TOPIC_ID: [
     'The topic was deleted and created again.',

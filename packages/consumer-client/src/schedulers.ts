@@ -8,7 +8,9 @@
 import {
   backoffMs,
   belongsToScheduler,
+  changelogTopicOf,
   messageOf,
+  SCHEDULE_STORES,
   scheduleTopicOf,
   targetOfScheduleTopic,
 } from '@millrace/base'
@@ -118,7 +120,7 @@ export class Schedulers {
         if (request.topics === null) this.#isClusterLarge = partitionCount > LISTED_PARTITIONS_MAX
         else this.#isLookupDenied = topics.some(({ errorCode }) => errorCode === TOPIC_AUTHORIZATION_FAILED)
         const existing = topics.filter(({ partitions }) => partitions.length > 0)
-        this.#onListed(existing.flatMap(({ name }) => targetOfScheduleTopic(name ?? '') ?? []))
+        this.#onListed(existing.map(({ name }) => name ?? ''))
       } catch (error) {
         // The next listing tries again, and the runs report an outage.
         if (!signal.aborted)
@@ -132,12 +134,21 @@ export class Schedulers {
     const hasPattern = this.#routes.some(({ pattern }) => pattern !== null)
     if (!this.#isClusterLarge || this.#isLookupDenied || hasPattern) return null
     const targets = new Set(this.#routes.flatMap(({ topics }) => topics))
-    return [...targets].map((target) => ({ name: scheduleTopicOf(target) }))
+    const names = [...[...targets].map(scheduleTopicOf), ...[...this.#automatic.keys()].map(timersTopicOf)]
+    return names.map((name) => ({ name }))
   }
 
-  #onListed(targets: readonly string[]): void {
+  #onListed(names: readonly string[]): void {
+    const listed = new Set(names)
+    const targets = names.flatMap((name) => targetOfScheduleTopic(name) ?? [])
     this.#stopAutomatic((target) => !targets.includes(target))
-    for (const target of targets) {
+    // Stored messages outlive their schedule topic. A scheduler that starts creates that topic again.
+    const orphans = [...new Set([...this.#routes.flatMap(({ topics }) => topics), ...names])].filter(
+      (target) =>
+        listed.has(timersTopicOf(target)) && !listed.has(scheduleTopicOf(target)) && this.#isRead(target),
+    )
+    for (const target of orphans) this.#warnOfDeletion(scheduleTopicOf(target))
+    for (const target of [...targets, ...orphans]) {
       if (this.#automatic.has(target) || !this.#isRead(target)) continue
       const stopping = new AbortController()
       const supervision = this.#supervise(target, stopping.signal).finally(() =>
@@ -146,6 +157,11 @@ export class Schedulers {
       this.#automatic.set(target, stopping)
       this.#supervisions.add(supervision)
     }
+  }
+
+  #warnOfDeletion(name: string): void {
+    const text = `the topic ${name} was deleted, with any calls that no worker had read. It is created again, and the stored messages are still sent. To drop them too, stop the workers, and also delete the group ${name} and the topics ${changelogTopicOf(name, '*')}`
+    this.#cluster.warnings.warn(`scheduler:deleted:${name}`, text)
   }
 
   #stopAutomatic(shouldStop: (target: string) => boolean): void {
@@ -188,4 +204,8 @@ export class Schedulers {
       scheduler: false,
     })
   }
+}
+
+function timersTopicOf(target: string): string {
+  return changelogTopicOf(scheduleTopicOf(target), SCHEDULE_STORES.timers)
 }

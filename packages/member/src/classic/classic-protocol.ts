@@ -521,6 +521,6 @@ function subscribedTopicsOf(members: readonly GroupMember[]): string[] {
 function withAssignorAdvice(problem: MemberFailure, { config }: Outbox): MemberFailure {
   if (problem.kind !== 'refused' || problem.errorCode !== ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     return problem
-  const advice = `the members have no assignor in common: this one offers ${(config.customAssignors?.names ?? config.assignors).join(', ')}. Name what the other members of ${config.group} use in \`assignors\`, such as ['range', 'roundrobin']. For kafkajs, that is ['RoundRobinAssigner']`
+  const advice = `the members have no assignor in common: this one offers ${(config.customAssignors?.names ?? config.assignors).join(', ')}. Name what the other members of ${config.group} use in \`assignors\`, such as ['range', 'roundrobin']. For kafkajs, that is ['RoundRobinAssigner']. If ${config.group} is a share group, as for work, choose another group`
   return { ...problem, advice }
 }

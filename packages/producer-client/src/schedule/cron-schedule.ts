@@ -14,6 +14,8 @@ const OFFSET_REACH_MS = 26 * HOUR_MS
 const EXPRESSION_LENGTH_MAX = 200
 const CACHED_MAX = 256
 const OFFSET = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?$/
+/** Three-letter names that `Intl` may accept, but that are no IANA zones. It takes BST for Bangladesh, and AST for Alaska. */
+const ABBREVIATION = /^(?!UTC|UCT|GMT|CET|EET|MET|WET|EST|HST|MST|PRC|ROC|ROK)[A-Z]{3}$/i
 const EXAMPLE = "such as '0 9 * * MON-FRI'"
 
 const cache = new Map<string, CronSchedule>()
@@ -46,7 +48,7 @@ export class CronSchedule {
   static parse(expression: unknown, timeZone: unknown): CronSchedule {
     if (typeof expression !== 'string' || expression.length > EXPRESSION_LENGTH_MAX)
       throw new ConfigError(`cron must be a string of up to ${EXPRESSION_LENGTH_MAX} characters, ${EXAMPLE}`)
-    if (typeof timeZone !== 'string') throw createTimeZoneError(timeZone)
+    if (typeof timeZone !== 'string' || ABBREVIATION.test(timeZone)) throw createTimeZoneError(timeZone)
     const name = JSON.stringify([expression, timeZone])
     const schedule = cache.get(name) ?? new CronSchedule(expression, timeZone)
     if (cache.size >= CACHED_MAX && !cache.has(name)) cache.delete(cache.keys().next().value!)

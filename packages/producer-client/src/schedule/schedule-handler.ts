@@ -5,7 +5,13 @@
  * Invariant: a call enters the `SendPipeline` before it returns, even if it must wait for a topic, a validator or a schema id. So
  * the calls for one id are stored in order, and `flush`, `close` and a commit wait for them.
  */
-import { getOrInsert, SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
+import {
+  changelogTopicOf,
+  getOrInsert,
+  SCHEDULE_PARTITIONS,
+  SCHEDULE_STORES,
+  scheduleTopicOf,
+} from '@millrace/base'
 import { BrokerError, ConfigError, TimeoutError, withinScope } from '@millrace/client'
 import type { CallOptions, Cluster, MessagingTracer, RawInput } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
@@ -199,7 +205,13 @@ export class ScheduleHandler {
     const what = `scheduled message for topic ${target.name}`
     if (exceeded !== undefined) {
       const detail = `it has about ${bytes} bytes before compression; max.message.bytes of ${exceeded.name} is ${exceeded.messageBytesMax}`
-      throw new BrokerError(ErrorCode.MESSAGE_TOO_LARGE, what, detail)
+      // Raising only the schedule topic's limit would turn the message into a dead letter.
+      const store = changelogTopicOf(schedule.name, SCHEDULE_STORES.messages)
+      const remedy =
+        exceeded === schedule
+          ? `. Raise it on ${store} first, restart the workers, and then raise it on ${schedule.name}`
+          : ''
+      throw new BrokerError(ErrorCode.MESSAGE_TOO_LARGE, what, detail + remedy)
     }
     throw new ConfigError(
       needsKey ? `a ${what} needs a key, because it is compacted` : schedule.retentionProblem!,

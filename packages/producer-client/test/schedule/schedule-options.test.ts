@@ -31,6 +31,7 @@ it.each([
   [{ id, cron: '0 0 30 2 *' }, /never matches/],
   [{ id, cron: '0 0 0 1 1 * 2020' }, /never matches/],
   [{ id, cron: '@daily', timeZone: 'Europe/Berlim' }, /IANA time zone.* not "Europe\/Berlim"/],
+  [{ id, cron: '@daily', timeZone: 'BST' }, /IANA time zone.* not "BST"/],
   [{ id, cron: '@daily', timezone: 'Europe/Berlin' }, /no option timezone: did you mean timeZone/],
   [{ id, cron: '@daily', missed: 'some' }, /missed must be/],
   [{ cron: '@daily' }, /cron needs an id/],

@@ -6,6 +6,7 @@ import type { Scheduler } from './scheduler.ts'
 const WALL_START_MS = 1_767_225_600_000
 
 export class SimClock implements Clock {
+  isFastForwarded = false
   readonly #scheduler: Scheduler
   #rate = 1
   /** The elapsed local time at the last rate change. `#sinceMs` is the simulation time of that change. */
@@ -36,6 +37,11 @@ export class SimClock implements Clock {
 
   jumpWall(deltaMs: number): void {
     this.#wallOffsetMs += deltaMs
+  }
+
+  fastForward(ms: number): void {
+    this.isFastForwarded ||= ms > 0
+    this.jumpWall(ms)
   }
 
   /** @param rate the clock's speed relative to simulation time, 1 ± 0.05. Pending timers keep their due time. */

@@ -36,6 +36,9 @@ export function createSimEnv(options: SimEnvOptions): Env {
         owner.assertAlive()
         return clock.wallMs()
       },
+      get isFastForwarded() {
+        return clock.isFastForwarded
+      },
     },
     timers: createSimTimers(scheduler, clock, owner),
     rng: createProcessRng(rng.fork('rng'), owner),

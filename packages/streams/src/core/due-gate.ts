@@ -18,11 +18,14 @@ export interface GateTick {
   readonly hasDue: boolean
   /** Whether all calls are processed, as far as a recent fetch shows. */
   readonly isCaughtUp: boolean
+  /** See `Clock.isFastForwarded`. */
+  readonly isFastForwarded: boolean
 }
 
 interface Barrier {
   timeMs: number
   readonly startedAtMs: number
+  readonly followsJump: boolean
   lookedUpAtMs: number
   /** Infinity until a lookup has succeeded. */
   endOffset: number
@@ -31,27 +34,40 @@ interface Barrier {
 export class DueGate {
   clearedMs = -Infinity
   /**
-   * The cleared time at the end of the last outage. Outages are measured on the monotonic clock, so setting the wall clocks
-   * forward misses no occurrence.
+   * The cleared time at the end of the last outage. A jump of the wall clocks is an outage too, because the monotonic clock
+   * stands still while a machine is suspended.
    */
   outageEndMs = -Infinity
   #barrier: Barrier | null = null
   #isLookingUp = false
   /** The last monotonic time at which nothing was waiting to be sent. */
   #onTimeAtMs = -Infinity
+  /** The wall time minus the monotonic time, at the last tick. */
+  #offsetMs = Infinity
+  /** Whether the wall clocks have jumped forward since the last barrier began. */
+  #hasJumped = false
 
   /** @returns whether to look the high watermark up now, and to pass the result to `onLookup` */
-  onTick({ nowMs, monoMs, hasDue, isCaughtUp }: GateTick): boolean {
+  onTick({ nowMs, monoMs, hasDue, isCaughtUp, isFastForwarded }: GateTick): boolean {
     const barrier = this.#barrier
     // After the clocks were set back, calls for the times in between can be acknowledged again.
     this.clearedMs = Math.min(this.clearedMs, nowMs)
     this.outageEndMs = Math.min(this.outageEndMs, nowMs)
     if (barrier !== null) barrier.timeMs = Math.min(barrier.timeMs, nowMs)
-    if (!hasDue && isCaughtUp) this.#onTimeAtMs = monoMs
+    this.#hasJumped ||= !isFastForwarded && nowMs - monoMs - this.#offsetMs > MISSED_AFTER_MS
+    this.#offsetMs = nowMs - monoMs
+    if (!hasDue && isCaughtUp) [this.#onTimeAtMs, this.#hasJumped] = [monoMs, false]
     if (this.#isLookingUp) return false
     if (barrier === null) {
       if (!hasDue || nowMs <= this.clearedMs) return false
-      this.#barrier = { timeMs: nowMs, startedAtMs: monoMs, lookedUpAtMs: monoMs, endOffset: Infinity }
+      this.#barrier = {
+        timeMs: nowMs,
+        startedAtMs: monoMs,
+        followsJump: this.#hasJumped,
+        lookedUpAtMs: monoMs,
+        endOffset: Infinity,
+      }
+      this.#hasJumped = false
     } else if (monoMs - barrier.lookedUpAtMs < LOOKUP_AGAIN_MS) return false
     else barrier.lookedUpAtMs = monoMs
     return (this.#isLookingUp = true)
@@ -63,7 +79,9 @@ export class DueGate {
     this.#isLookingUp = false
     if (barrier === null) return
     barrier.endOffset = Math.min(barrier.endOffset, endOffset ?? Infinity)
-    if (barrier.endOffset === Infinity) this.#barrier = null
+    if (barrier.endOffset < Infinity) return
+    this.#barrier = null
+    this.#hasJumped ||= barrier.followsJump
   }
 
   /** @param offset all calls below it have changed the state @returns whether `clearedMs` has changed */
@@ -72,7 +90,7 @@ export class DueGate {
     if (barrier === null || offset < barrier.endOffset) return false
     this.#barrier = null
     this.clearedMs = barrier.timeMs
-    if (monoMs - this.#onTimeAtMs > MISSED_AFTER_MS) this.outageEndMs = barrier.timeMs
+    if (barrier.followsJump || monoMs - this.#onTimeAtMs > MISSED_AFTER_MS) this.outageEndMs = barrier.timeMs
     this.#onTimeAtMs = Math.max(this.#onTimeAtMs, barrier.startedAtMs)
     return true
   }

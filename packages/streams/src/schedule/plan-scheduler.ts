@@ -36,7 +36,7 @@ export function planScheduler(
     group,
     cluster,
   )
-  const step = new SchedulerStep(target, cluster.warnings)
+  const step = new SchedulerStep(target, cluster.env.clock, cluster.warnings)
   const planner = new StagePlanner(name, false)
   planner.finish(planner.add(step, planner.source(rawTopic(name), { time: undefined, isTable: false })))
   // Without auto-creation, a cron schedule can't bring a deleted topic back.

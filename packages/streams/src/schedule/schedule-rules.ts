@@ -48,6 +48,8 @@ export interface Firing {
 /** The most overdue occurrences of one schedule that are sent in a row, which bounds the work after a long outage. */
 export const CATCH_UP_MAX = 1000
 const CANCELLED_CRON_KEPT_MS = 24 * 3_600_000
+/** If the last occurrence is further ahead of both clocks than this, they were wrong when it was sent. */
+const CLOCK_CORRECTION_MS = 3 * 3_600_000
 const FINGERPRINT_LENGTH = 22
 
 /** The fingerprint leaves the headers out, because a repeated call has another trace context. */
@@ -62,16 +64,19 @@ export function summarizeCall(call: ScheduleCall, offset: number, storedMs: numb
   return { offset, storedMs, timing, fingerprint: hash.digest('base64url').slice(0, FINGERPRINT_LENGTH) }
 }
 
-export function applyCall({ pending, sent }: IdState, call: Call): IdState | 'duplicate' {
+/** @param readMs the reader's own wall time */
+export function applyCall({ pending, sent }: IdState, call: Call, readMs: number): IdState | 'duplicate' {
   const { offset, storedMs, timing, fingerprint } = call
-  const lastMs = pending?.lastMs ?? sent?.lastMs
+  const lastMs = [pending?.lastMs, sent?.lastMs].find(
+    (timeMs) => timeMs !== undefined && timeMs <= Math.max(storedMs, readMs) + CLOCK_CORRECTION_MS,
+  )
   if (timing === null)
     return {
       pending: null,
       sent: lastMs === undefined ? null : { lastMs, dueMs: storedMs + CANCELLED_CRON_KEPT_MS },
     }
   if ('cron' in timing) {
-    const dueMs = firstOccurrenceMs(timing, pending, Math.max(storedMs, lastMs ?? -Infinity))
+    const dueMs = firstOccurrenceMs(timing, pending, Math.max(storedMs, lastMs ?? -Infinity), readMs)
     return { pending: dueMs === Infinity ? null : { dueMs, offset, repeats: timing, lastMs }, sent }
   }
   if (fingerprint !== undefined && fingerprint === sent?.fingerprint && storedMs < sent.dueMs)
@@ -81,11 +86,18 @@ export function applyCall({ pending, sent }: IdState, call: Call): IdState | 'du
 }
 
 /** A schedule that is registered again keeps an unsent occurrence, provided that the new expression matches it too. */
-function firstOccurrenceMs(timing: CronTiming, earlier: Pending | null, afterMs: number): number {
+function firstOccurrenceMs(
+  timing: CronTiming,
+  earlier: Pending | null,
+  afterMs: number,
+  readMs: number,
+): number {
   const schedule = CronSchedule.parse(timing.cron, timing.timeZone)
   if (earlier?.repeats === undefined) return schedule.next(afterMs)
   const { dueMs, repeats } = earlier
-  if (repeats.cron === timing.cron && repeats.timeZone === timing.timeZone) return dueMs
+  // A due time beyond the next occurrence comes from a fast clock, and would stop the schedule until then.
+  if (repeats.cron === timing.cron && repeats.timeZone === timing.timeZone)
+    return Math.min(dueMs, schedule.next(Math.max(afterMs, readMs)))
   return Math.min(schedule.next(afterMs), schedule.next(dueMs - 1) === dueMs ? dueMs : Infinity)
 }
 

@@ -105,6 +105,8 @@ export class ScheduledMessages {
     if (id !== undefined) requireId(id)
     return await this.#withReader(options, async (reader, topic) => {
       if (topic === undefined) return []
+      const onlyId = id === undefined ? null : toStored(id)
+      const nowMs = this.#host.cluster.env.clock.wallMs()
       let earliest: Listed[] = []
       for (
         let partition = 0;
@@ -112,7 +114,7 @@ export class ScheduledMessages {
         partition++
       ) {
         if (id !== undefined && partition !== hashPartition(id, SCHEDULE_PARTITIONS)) continue
-        const found = await listPartition(reader, topic, partition, id === undefined ? null : toStored(id))
+        const found = await listPartition(reader, topic, partition, onlyId, nowMs)
         earliest = [...earliest, ...found].sort((one, other) => one.dueMs - other.dueMs).slice(0, limit)
       }
       const messages = new Map<string, StoredMessage>()
@@ -189,6 +191,7 @@ async function listPartition(
   topic: TopicMetadata,
   partition: number,
   onlyId: string | null,
+  nowMs: number,
 ): Promise<Listed[]> {
   const isWanted = (id: string): boolean => onlyId === null || id === onlyId
   const calls = new Map<string, Call[]>()
@@ -206,7 +209,7 @@ async function listPartition(
     const stored = parseEntry<Pending>(timers.get(id) ?? absent)
     let state: IdState = { pending: stored, sent: parseEntry<Sent>(sent?.get(id) ?? absent) }
     for (const call of calls.get(id) ?? []) {
-      const after = call.offset < unreadOffset ? state : applyCall(state, call)
+      const after = call.offset < unreadOffset ? state : applyCall(state, call, nowMs)
       if (after !== 'duplicate') state = after
     }
     const { pending } = state

@@ -5,6 +5,7 @@
  * Invariants: an id has a message if and only if it has a timer. Output goes only to the target or the dead-letter topic.
  */
 import { SCHEDULE_STORES, scheduleTopicOf } from '@millrace/base'
+import type { Clock } from '@millrace/base'
 import type { Warnings } from '@millrace/client'
 import { deadLetterTopic, describeError, failureHeaders } from '@millrace/handlers'
 import type { Failure } from '@millrace/handlers'
@@ -39,11 +40,13 @@ export class SchedulerStep extends Step {
     { name: SCHEDULE_STORES.sent, shape: SCHEDULER_SHAPE, isDueByClock: true },
   ]
   readonly #target: string
+  readonly #clock: Clock
   readonly #warnings: Warnings
 
-  constructor(target: string, warnings: Warnings) {
+  constructor(target: string, clock: Clock, warnings: Warnings) {
     super()
     this.#target = target
+    this.#clock = clock
     this.#warnings = warnings
   }
 
@@ -60,7 +63,11 @@ export class SchedulerStep extends Step {
       pending: parseEntry<Pending>(draft.get(timers, id)),
       sent: parseEntry<Sent>(draft.get(sent, id)),
     }
-    const after = applyCall(before, summarizeCall(call, message.offset, message.timestamp))
+    const after = applyCall(
+      before,
+      summarizeCall(call, message.offset, message.timestamp),
+      this.#clock.wallMs(),
+    )
     if (after === 'duplicate')
       return this.#warn(
         'duplicate',

@@ -35,14 +35,15 @@ export class TaskGate {
 
   /** @throws StateFileError */
   onTick(): void {
-    const { input, tables, reference } = this.#options
+    const { cluster, input, tables, reference } = this.#options
     const { earliestMs, monoMs } = reference
     if (earliestMs === null) return
     const nowMs = Math.floor(earliestMs)
     this.#checkProgress()
     const hasDue = tables.some((table) => table.firstDue(nowMs) !== undefined)
     const isCaughtUp = input.isCaughtUp && input.options.feed.unfinishedOffset === Infinity
-    if (this.core.onTick({ nowMs, monoMs, hasDue, isCaughtUp })) void this.#lookUpEndOffset()
+    const { isFastForwarded = false } = cluster.env.clock
+    if (this.core.onTick({ nowMs, monoMs, hasDue, isCaughtUp, isFastForwarded })) void this.#lookUpEndOffset()
   }
 
   #checkProgress(): void {

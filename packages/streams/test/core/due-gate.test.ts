@@ -1,7 +1,13 @@
 import { expect, it } from 'vitest'
 import { DueGate } from '../../src/core/due-gate.ts'
 
-const due = (nowMs: number, monoMs = 0) => ({ nowMs, monoMs, hasDue: true, isCaughtUp: false })
+const due = (nowMs: number, monoMs = 0) => ({
+  nowMs,
+  monoMs,
+  hasDue: true,
+  isCaughtUp: false,
+  isFastForwarded: false,
+})
 
 function clear(gate: DueGate, nowMs: number, monoMs: number): void {
   expect(gate.onTick(due(nowMs, monoMs))).toBe(true)
@@ -41,11 +47,25 @@ it('withdraws what it has cleared when the clocks are set back', () => {
   expect(gate.clearedMs).toBe(2000)
 })
 
-it('counts a start and a stall as outages, but neither an idle time nor a clock that is set forward', () => {
+it('counts a jump of the clocks as an outage, which a lookup from before the jump does not end', () => {
   const gate = new DueGate()
   clear(gate, 1000, 0)
-  clear(gate, 9_000_000, 100)
-  gate.onTick({ nowMs: 9_500_000, monoMs: 500_000, hasDue: false, isCaughtUp: true })
+  gate.onTick(due(1100, 100))
+  gate.onTick(due(9_000_000, 200))
+  gate.onLookup(0)
+  gate.onProcessed(0, 200)
+  expect(gate.outageEndMs).toBe(1000)
+  clear(gate, 9_000_100, 300)
+  expect(gate.outageEndMs).toBe(9_000_100)
+})
+
+it("counts a start and a stall as outages, but neither an idle time nor a simulation's jump", () => {
+  const gate = new DueGate()
+  clear(gate, 1000, 0)
+  gate.onTick({ ...due(9_000_000, 100), isFastForwarded: true })
+  gate.onLookup(0)
+  gate.onProcessed(0, 100)
+  gate.onTick({ ...due(9_500_000, 500_000), hasDue: false, isCaughtUp: true })
   clear(gate, 9_500_100, 500_100)
   expect(gate.outageEndMs).toBe(1000)
   clear(gate, 9_600_000, 600_000)

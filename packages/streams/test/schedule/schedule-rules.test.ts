@@ -5,8 +5,8 @@ const MINUTE = 60_000
 const NINE = Date.parse('2027-01-04T09:00Z')
 const NONE = { pending: null, sent: null }
 
-const register = (state, cron, storedMs, missed = 'latest') =>
-  applyCall(state, { offset: 0, storedMs, timing: { cron, timeZone: 'UTC', missed } })
+const register = (state, cron, storedMs, missed = 'latest', readMs = storedMs) =>
+  applyCall(state, { offset: 0, storedMs, timing: { cron, timeZone: 'UTC', missed } }, readMs)
 
 it('sends a bounded number of occurrences after years, and ends with the latest', () => {
   const nowMs = NINE + 5e6 * MINUTE
@@ -27,7 +27,11 @@ it('a changed expression keeps an unsent occurrence only if it matches that too'
 
 it('a slow clock repeats no occurrence when a schedule is changed, or cancelled and registered again', () => {
   const { pending } = fire(register(NONE, '0 9 * * *', NINE - 1).pending, NINE, -Infinity)
-  const cancelled = applyCall({ pending, sent: null }, { offset: 1, storedMs: NINE - 900, timing: null })
+  const cancelled = applyCall(
+    { pending, sent: null },
+    { offset: 1, storedMs: NINE - 900, timing: null },
+    NINE,
+  )
   for (const state of [{ pending, sent: null }, cancelled])
     expect(register(state, '0 9 * * MON-FRI', NINE - 800).pending.dueMs).toBe(NINE + 1440 * MINUTE)
 })
@@ -35,4 +39,18 @@ it('a slow clock repeats no occurrence when a schedule is changed, or cancelled 
 it('a schedule ends with the last year that it names', () => {
   const { pending } = register(NONE, '0 0 9 4 1 * 2027', NINE - 1)
   expect(fire(pending, NINE, -Infinity)).toMatchObject({ sendMs: NINE, pending: null })
+})
+
+it('registering again corrects a due time from a fast broker clock', () => {
+  const distant = register(NONE, '0 9 * * *', NINE + 1e6 * MINUTE)
+  expect(register(distant, '0 9 * * *', NINE - 1).pending.dueMs).toBe(NINE)
+})
+
+it('registering again repeats no occurrence if only the broker clock is days behind', () => {
+  const waiting = register(NONE, '0 9 * * *', NINE - 1)
+  const sent = { ...NONE, pending: fire(waiting.pending, NINE, -Infinity).pending }
+  for (const state of [waiting, sent])
+    expect(register(state, '0 9 * * *', NINE - 5000 * MINUTE, 'latest', NINE - 1).pending.dueMs).toBe(
+      state.pending.dueMs,
+    )
 })

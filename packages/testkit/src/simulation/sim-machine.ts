@@ -143,7 +143,7 @@ export class SimMachine {
 
   /** Unlike `jumpClock`, this does not count as a fault and is not recorded in the timeline. */
   advanceWallClock(ms: number): void {
-    this.#node.clock.jumpWall(ms)
+    this.#node.clock.fastForward(ms)
   }
 
   #boot(): ProcessLifecycle {

@@ -53,7 +53,7 @@ export class SimMachines {
   /** Moves the date of every machine forward, including those that are added later. */
   advanceWallClocks(ms: number): void {
     this.#skippedMs += ms
-    this.#testNode.clock.jumpWall(ms)
+    this.#testNode.clock.fastForward(ms)
     for (const machine of this.#machines.values()) machine.advanceWallClock(ms)
   }
 

@@ -1,0 +1,60 @@
+import { Consumer } from '@millrace/consumer-client'
+import { expect, it } from 'vitest'
+import { DAY, HOUR, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
+
+function startWorker(sim) {
+  sim.start(
+    'worker',
+    () => new Consumer({ bootstrap: sim.bootstrap, group: 'billing' }).run(orders, () => undefined).done,
+  )
+}
+
+function jumpClocks(sim, deltaMs) {
+  for (const machine of ['worker', sim.brokers[0]]) sim.jumpClock(machine, deltaMs)
+}
+
+it('a machine that sleeps with its broker and its worker misses the occurrences in between', () =>
+  withSchedules(async ({ sim, schedule, values }) => {
+    for (const missed of ['latest', 'skip']) await schedule(missed, { id: missed, cron: '@hourly', missed })
+    startWorker(sim)
+    await sim.sleep(2000)
+    jumpClocks(sim, 8.5 * HOUR)
+    await sim.sleep(2000)
+    expect(await values()).toEqual(['latest'])
+  }))
+
+it('a cron schedule that was sent while all clocks were a year ahead resumes when it is registered again', () =>
+  withSchedules(async ({ sim, schedule, values }) => {
+    const when = { id: 'tick', cron: '@hourly' }
+    await schedule('before', when)
+    startWorker(sim)
+    for (const deltaMs of [365 * DAY, -365 * DAY]) {
+      await sim.sleep(1500)
+      jumpClocks(sim, deltaMs)
+    }
+    await schedule('after', when)
+    await sim.sleep(4000)
+    jumpClocks(sim, HOUR)
+    await sim.sleep(1000)
+    expect(await values()).toEqual(['before', 'after'])
+  }))
+
+it('stored messages are sent although their schedule topic is deleted and no further call comes', () =>
+  withSchedules(async ({ sim, admin, consumer, schedule, values, warnings }) => {
+    await schedule('a', { delayMs: 7000 })
+    consumer().run(orders, () => undefined)
+    await sim.sleep(2000)
+    await admin.deleteTopics([SCHEDULE_TOPIC])
+    await sim.sleep(8000)
+    expect(await values()).toEqual(['a'])
+    expect(warnings).toContainEqual(expect.stringContaining(`${SCHEDULE_TOPIC} was deleted`))
+  }))
+
+it('names every limit to raise for a message that only the topic itself has room for', () =>
+  withSchedules(async ({ admin, producer, schedule }) => {
+    await producer.cancelScheduled(orders, 'a')
+    await admin.alterConfigs([{ type: 'topic', name: 'orders', set: { 'max.message.bytes': '3000000' } }])
+    await expect(schedule('x'.repeat(2e6), { delayMs: 0 })).rejects.toThrow(
+      `Raise it on store.${SCHEDULE_TOPIC}._messages first`,
+    )
+  }))
