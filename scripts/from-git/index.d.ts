@@ -542,6 +542,8 @@ interface TopicPartition {
 }
 /** `topic-partition`, as Kafka writes it. */
 export declare function partitionName({ topic, partition }: TopicPartition): string;
+/** The consumer group in which the workers of a share group read its retry topics. */
+export declare function retryGroup(group: string): string;
 type VersionsText = `${number}+` | `${number}-${number}` | `${number}`;
 /** Inclusive; empty when `min > max`. */
 interface VersionRange {
@@ -3559,6 +3561,259 @@ declare const apis: {
   }>, {
     readonly broker: "any-shard";
   }>;
+  readonly ShareGroupHeartbeat: Api<"ShareGroupHeartbeat", MessageTypes<{
+    groupId: Field$1<string, string, false>;
+    memberId: Field$1<string, string, false>;
+    memberEpoch: Field$1<number, number, false>;
+    rackId: Field$1<string | null, string | null, true>;
+    subscribedTopicNames: Field$1<string[] | null, readonly string[] | null, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    memberId: Field$1<string | null, string | null, true>;
+    memberEpoch: Field$1<number, number, true>;
+    heartbeatIntervalMs: Field$1<number, number, true>;
+    assignment: Field$1<{
+      topicPartitions: {
+        topicId: Uuid;
+        partitions: number[];
+      }[];
+    } | null, {
+      readonly topicPartitions: readonly {
+        readonly partitions: readonly number[];
+        readonly topicId: Uuid;
+      }[];
+    } | null, true>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly ShareGroupDescribe: Api<"ShareGroupDescribe", MessageTypes<{
+    groupIds: Field$1<string[], readonly string[], false>;
+    includeAuthorizedOperations: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    groups: Field$1<{
+      errorCode: number;
+      errorMessage: string | null;
+      groupId: string;
+      groupState: string;
+      groupEpoch: number;
+      assignmentEpoch: number;
+      assignorName: string;
+      members: {
+        memberId: string;
+        rackId: string | null;
+        memberEpoch: number;
+        clientId: string;
+        clientHost: string;
+        subscribedTopicNames: string[];
+        assignment: {
+          topicPartitions: {
+            topicId: Uuid;
+            topicName: string;
+            partitions: number[];
+          }[];
+        };
+      }[];
+      authorizedOperations: number;
+    }[], readonly {
+      readonly assignmentEpoch?: number | undefined;
+      readonly assignorName?: string | undefined;
+      readonly authorizedOperations?: number | undefined;
+      readonly errorCode: number;
+      readonly errorMessage?: string | null | undefined;
+      readonly groupEpoch?: number | undefined;
+      readonly groupId: string;
+      readonly groupState?: string | undefined;
+      readonly members?: readonly {
+        readonly assignment: {
+          readonly topicPartitions: readonly {
+            readonly partitions: readonly number[];
+            readonly topicId: Uuid;
+            readonly topicName: string;
+          }[];
+        };
+        readonly clientHost: string;
+        readonly clientId: string;
+        readonly memberEpoch: number;
+        readonly memberId: string;
+        readonly rackId?: string | null | undefined;
+        readonly subscribedTopicNames: readonly string[];
+      }[] | undefined;
+    }[], false>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly ShareFetch: Api<"ShareFetch", MessageTypes<{
+    groupId: Field$1<string | null, string | null, true>;
+    memberId: Field$1<string | null, string | null, false>;
+    shareSessionEpoch: Field$1<number, number, false>;
+    maxWaitMs: Field$1<number, number, false>;
+    minBytes: Field$1<number, number, false>;
+    maxBytes: Field$1<number, number, true>;
+    maxRecords: Field$1<number, number, false>;
+    batchSize: Field$1<number, number, false>;
+    shareAcquireMode: Field$1<number, number, true>;
+    isRenewAck: Field$1<boolean, boolean, true>;
+    topics: Field$1<{
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        acknowledgementBatches: {
+          firstOffset: Offset;
+          lastOffset: Offset;
+          acknowledgeTypes: number[];
+        }[];
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly acknowledgementBatches: readonly {
+          readonly acknowledgeTypes: readonly number[];
+          readonly firstOffset: Offset;
+          readonly lastOffset: Offset;
+        }[];
+        readonly partitionIndex: number;
+      }[];
+      readonly topicId: Uuid;
+    }[], false>;
+    forgottenTopicsData: Field$1<{
+      topicId: Uuid;
+      partitions: number[];
+    }[], readonly {
+      readonly partitions: readonly number[];
+      readonly topicId: Uuid;
+    }[], true>;
+    handlesDeliveryLimit: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    acquisitionLockTimeoutMs: Field$1<number, number, true>;
+    responses: Field$1<{
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        errorCode: number;
+        errorMessage: string | null;
+        acknowledgeErrorCode: number;
+        acknowledgeErrorMessage: string | null;
+        currentLeader: {
+          leaderId: NodeId;
+          leaderEpoch: LeaderEpoch;
+        };
+        records: Buffer<ArrayBufferLike>;
+        acquiredRecords: {
+          firstOffset: Offset;
+          lastOffset: Offset;
+          deliveryCount: number;
+        }[];
+        deletedOffset: Offset;
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly acknowledgeErrorCode?: number | undefined;
+        readonly acknowledgeErrorMessage?: string | null | undefined;
+        readonly acquiredRecords?: readonly {
+          readonly deliveryCount: number;
+          readonly firstOffset: Offset;
+          readonly lastOffset: Offset;
+        }[] | undefined;
+        readonly currentLeader: {
+          readonly leaderEpoch?: LeaderEpoch | undefined;
+          readonly leaderId?: NodeId | undefined;
+        };
+        readonly deletedOffset?: Offset | undefined;
+        readonly errorCode?: number | undefined;
+        readonly errorMessage?: string | null | undefined;
+        readonly partitionIndex: number;
+        readonly records: Chunk;
+      }[];
+      readonly topicId: Uuid;
+    }[], true>;
+    nodeEndpoints: Field$1<{
+      nodeId: NodeId;
+      host: string;
+      port: number;
+      rack: string | null;
+    }[], readonly {
+      readonly host: string;
+      readonly nodeId: NodeId;
+      readonly port: number;
+      readonly rack?: string | null | undefined;
+    }[], true>;
+    deliveryCountLimit: Field$1<number, number, true>;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
+  readonly ShareAcknowledge: Api<"ShareAcknowledge", MessageTypes<{
+    groupId: Field$1<string | null, string | null, true>;
+    memberId: Field$1<string | null, string | null, false>;
+    shareSessionEpoch: Field$1<number, number, false>;
+    isRenewAck: Field$1<boolean, boolean, true>;
+    topics: Field$1<{
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        acknowledgementBatches: {
+          firstOffset: Offset;
+          lastOffset: Offset;
+          acknowledgeTypes: number[];
+        }[];
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly acknowledgementBatches: readonly {
+          readonly acknowledgeTypes: readonly number[];
+          readonly firstOffset: Offset;
+          readonly lastOffset: Offset;
+        }[];
+        readonly partitionIndex: number;
+      }[];
+      readonly topicId: Uuid;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    acquisitionLockTimeoutMs: Field$1<number, number, true>;
+    responses: Field$1<{
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        errorCode: number;
+        errorMessage: string | null;
+        currentLeader: {
+          leaderId: NodeId;
+          leaderEpoch: LeaderEpoch;
+        };
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly currentLeader: {
+          readonly leaderEpoch?: LeaderEpoch | undefined;
+          readonly leaderId?: NodeId | undefined;
+        };
+        readonly errorCode?: number | undefined;
+        readonly errorMessage?: string | null | undefined;
+        readonly partitionIndex: number;
+      }[];
+      readonly topicId: Uuid;
+    }[], true>;
+    nodeEndpoints: Field$1<{
+      nodeId: NodeId;
+      host: string;
+      port: number;
+      rack: string | null;
+    }[], readonly {
+      readonly host: string;
+      readonly nodeId: NodeId;
+      readonly port: number;
+      readonly rack?: string | null | undefined;
+    }[], true>;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly AddRaftVoter: Api<"AddRaftVoter", MessageTypes<{
     clusterId: Field$1<string | null, string | null, true>;
     timeoutMs: Field$1<number, number, false>;
@@ -3632,6 +3887,128 @@ declare const apis: {
     }, true>;
   }>, {
     readonly controller: "quorum";
+  }>;
+  readonly DescribeShareGroupOffsets: Api<"DescribeShareGroupOffsets", MessageTypes<{
+    groups: Field$1<{
+      groupId: string;
+      topics: {
+        topicName: string;
+        partitions: number[];
+      }[] | null;
+    }[], readonly {
+      readonly groupId: string;
+      readonly topics: readonly {
+        readonly partitions: readonly number[];
+        readonly topicName: string;
+      }[] | null;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    groups: Field$1<{
+      groupId: string;
+      topics: {
+        topicName: string;
+        topicId: Uuid;
+        partitions: {
+          partitionIndex: number;
+          startOffset: Offset;
+          leaderEpoch: LeaderEpoch;
+          lag: number;
+          errorCode: number;
+          errorMessage: string | null;
+          acquiredCount: number;
+          deliveryCompleteCount: number;
+          discardedCount: number;
+        }[];
+      }[];
+      errorCode: number;
+      errorMessage: string | null;
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+      readonly groupId: string;
+      readonly topics?: readonly {
+        readonly partitions: readonly {
+          readonly acquiredCount?: number | undefined;
+          readonly deliveryCompleteCount?: number | undefined;
+          readonly discardedCount?: number | undefined;
+          readonly errorCode?: number | undefined;
+          readonly errorMessage?: string | null | undefined;
+          readonly lag?: number | undefined;
+          readonly leaderEpoch?: LeaderEpoch | undefined;
+          readonly partitionIndex: number;
+          readonly startOffset?: Offset | undefined;
+        }[];
+        readonly topicId: Uuid;
+        readonly topicName: string;
+      }[] | undefined;
+    }[], false>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly AlterShareGroupOffsets: Api<"AlterShareGroupOffsets", MessageTypes<{
+    groupId: Field$1<string, string, false>;
+    topics: Field$1<{
+      topicName: string;
+      partitions: {
+        partitionIndex: number;
+        startOffset: Offset;
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly partitionIndex: number;
+        readonly startOffset: Offset;
+      }[];
+      readonly topicName: string;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    responses: Field$1<{
+      topicName: string;
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        errorCode: number;
+        errorMessage: string | null;
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly errorCode?: number | undefined;
+        readonly errorMessage?: string | null | undefined;
+        readonly partitionIndex: number;
+      }[];
+      readonly topicId: Uuid;
+      readonly topicName: string;
+    }[], true>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly DeleteShareGroupOffsets: Api<"DeleteShareGroupOffsets", MessageTypes<{
+    groupId: Field$1<string, string, false>;
+    topics: Field$1<{
+      topicName: string;
+    }[], readonly {
+      readonly topicName: string;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    responses: Field$1<{
+      topicName: string;
+      topicId: Uuid;
+      errorCode: number;
+      errorMessage: string | null;
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+      readonly topicId: Uuid;
+      readonly topicName: string;
+    }[], true>;
+  }>, {
+    readonly broker: "group-coordinator";
   }>;
   readonly SchemaRegistry: Api<"SchemaRegistry", MessageTypes<{
     method: Field$1<string, string, false>;
@@ -4023,6 +4400,7 @@ declare const apis: {
             offset: Offset;
             metadata: string;
           }[];
+          isShare: boolean;
         }[];
       }[];
     } | null, {
@@ -4054,6 +4432,7 @@ declare const apis: {
         readonly fencedId: Uuid;
         readonly groups: readonly {
           readonly groupId: string;
+          readonly isShare?: boolean | undefined;
           readonly offsets: readonly {
             readonly metadata: string;
             readonly offset: Offset;
@@ -4503,6 +4882,123 @@ declare const apis: {
   }>, {
     readonly broker: "every-shard";
   }>;
+  readonly ReadShareState: Api<"ReadShareState", MessageTypes<{
+    groupId: Field$1<string, string, false>;
+    partitions: Field$1<{
+      topicId: Uuid;
+      partition: number;
+      leaderEpoch: LeaderEpoch;
+    }[], readonly {
+      readonly leaderEpoch: LeaderEpoch;
+      readonly partition: number;
+      readonly topicId: Uuid;
+    }[], false>;
+  }, {
+    partitions: Field$1<{
+      stateEpoch: number;
+      sequence: number;
+      startOffset: Offset;
+      stateBatches: {
+        firstOffset: Offset;
+        lastOffset: Offset;
+        deliveryState: number;
+        deliveryCount: number;
+      }[];
+      discardedCount: number;
+      errorCode: number;
+      writtenLeaderEpoch: LeaderEpoch;
+    }[], readonly {
+      readonly discardedCount?: number | undefined;
+      readonly errorCode?: number | undefined;
+      readonly sequence?: number | undefined;
+      readonly startOffset?: Offset | undefined;
+      readonly stateBatches?: readonly {
+        readonly deliveryCount: number;
+        readonly deliveryState: number;
+        readonly firstOffset: Offset;
+        readonly lastOffset: Offset;
+      }[] | undefined;
+      readonly stateEpoch?: number | undefined;
+      readonly writtenLeaderEpoch?: LeaderEpoch | undefined;
+    }[], false>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly WriteShareState: Api<"WriteShareState", MessageTypes<{
+    groupId: Field$1<string, string, false>;
+    partitions: Field$1<{
+      stateEpoch: number;
+      sequence: number;
+      startOffset: Offset;
+      stateBatches: {
+        firstOffset: Offset;
+        lastOffset: Offset;
+        deliveryState: number;
+        deliveryCount: number;
+      }[];
+      discardedCount: number;
+      topicId: Uuid;
+      partition: number;
+      leaderEpoch: LeaderEpoch;
+    }[], readonly {
+      readonly discardedCount?: number | undefined;
+      readonly leaderEpoch: LeaderEpoch;
+      readonly partition: number;
+      readonly sequence?: number | undefined;
+      readonly startOffset?: Offset | undefined;
+      readonly stateBatches?: readonly {
+        readonly deliveryCount: number;
+        readonly deliveryState: number;
+        readonly firstOffset: Offset;
+        readonly lastOffset: Offset;
+      }[] | undefined;
+      readonly stateEpoch?: number | undefined;
+      readonly topicId: Uuid;
+    }[], false>;
+  }, {
+    partitions: Field$1<{
+      errorCode: number;
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+    }[], false>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
+  readonly DescribeSharePartitions: Api<"DescribeSharePartitions", MessageTypes<{
+    topics: Field$1<{
+      name: string;
+      topicId: Uuid;
+      partitions: {
+        id: number;
+        partitionIndex: number;
+        groupId: string;
+      }[];
+    }[], readonly {
+      readonly name: string;
+      readonly partitions: readonly {
+        readonly groupId: string;
+        readonly id: number;
+        readonly partitionIndex: number;
+      }[];
+      readonly topicId: Uuid;
+    }[], false>;
+  }, {
+    partitions: Field$1<{
+      id: number;
+      errorCode: number;
+      logStartOffset: Offset;
+      highWatermark: Offset;
+      acquiredCount: number;
+    }[], readonly {
+      readonly acquiredCount?: number | undefined;
+      readonly errorCode?: number | undefined;
+      readonly highWatermark?: Offset | undefined;
+      readonly id: number;
+      readonly logStartOffset?: Offset | undefined;
+    }[], false>;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
 };
 type Apis = typeof apis;
 type ApiName = keyof Apis;
@@ -4623,10 +5119,15 @@ declare const ErrorCode: {
   readonly UNKNOWN_CONTROLLER_ID: 116;
   readonly INVALID_REGISTRATION: 119;
   readonly TRANSACTION_ABORTABLE: 120;
+  readonly INVALID_RECORD_STATE: 121;
+  readonly SHARE_SESSION_NOT_FOUND: 122;
+  readonly INVALID_SHARE_SESSION_EPOCH: 123;
+  readonly FENCED_STATE_EPOCH: 124;
   readonly INVALID_VOTER_KEY: 125;
   readonly DUPLICATE_VOTER: 126;
   readonly VOTER_NOT_FOUND: 127;
   readonly INVALID_REGULAR_EXPRESSION: 128;
+  readonly SHARE_SESSION_LIMIT_REACHED: 133;
 };
 type ErrorName = keyof typeof ErrorCode;
 /** An error code from the table. A peer may send others, so decoded fields are plain numbers. */
@@ -5007,6 +5508,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
           offset: Offset;
           metadata: string;
         }[];
+        isShare: boolean;
       }[];
     }[];
   };
@@ -5040,6 +5542,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
       readonly fencedId: Uuid;
       readonly groups: readonly {
         readonly groupId: string;
+        readonly isShare?: boolean | undefined;
         readonly offsets: readonly {
           readonly metadata: string;
           readonly offset: Offset;
@@ -5222,11 +5725,13 @@ declare const remoteStoreFields: {
         offset: Offset;
         metadata: string;
       }[];
+      isShare: boolean;
     }[];
   }[], readonly {
     readonly fencedId: Uuid;
     readonly groups: readonly {
       readonly groupId: string;
+      readonly isShare?: boolean | undefined;
       readonly offsets: readonly {
         readonly metadata: string;
         readonly offset: Offset;
@@ -5474,6 +5979,16 @@ interface ClientEventFields {
   readonly 'dead-letter': MessageFields & {
     readonly deadLetterTopic: string;
   };
+  /**
+   * The broker has stored the acknowledgement of a job of `Consumer.work`. After `accept` or `reject`, it never delivers the record
+   * again. `movedTo` is the retry or dead-letter topic that has the job's copy, or null.
+   */
+  readonly acknowledged: Omit<MessageFields, 'error'> & {
+    readonly type: 'accept' | 'reject' | 'release';
+    readonly movedTo: string | null;
+  };
+  /** `Consumer.work` has lost the lock on a job before its acknowledgement was confirmed. The job may be delivered again. */
+  readonly 'lock-lost': MessageFields;
   /** Throttling of `Consumer.run` started, changed or ended (`reason` is null). `error` is the cause, or null. */
   readonly brake: GroupFields & {
     readonly reason: 'breaker' | 'retry-after' | 'rate-limit' | null;
@@ -5940,29 +6455,44 @@ interface UpgradeFeaturesOptions extends CallOptions {
 /** One group in the result of `listGroups`. */
 interface GroupListing {
   readonly group: string;
-  /** `classic`, or `consumer` if the broker assigns the partitions (KIP-848). Apache Kafka also lists `share` and `streams`. */
+  /**
+   * `classic`; `consumer` if the broker assigns the partitions (KIP-848); or `share` for a queue (KIP-932). Apache Kafka also
+   * lists `streams`.
+   */
   readonly type: string;
   /**
    * Kafka's name, such as `Stable` or `Empty`; empty on brokers before 2.6. A rebalance is `PreparingRebalance` and
    * `CompletingRebalance` in a classic group, and `Assigning` and `Reconciling` in one of type `consumer`.
    */
   readonly state: string;
-  /** `consumer` for consumer groups. */
+  /** `consumer` for consumer groups, and `share` for share groups. */
   readonly protocolType: string;
 }
 interface CommittedOffset extends TopicPartition {
-  /** Offset of the next message that the group will read. */
+  /** Offset of the next message that the group will read. In a share group, the start offset: all earlier records are finished. */
   readonly offset: number;
   readonly metadata: string;
+  /** Only in a share group. A count is null if the broker does not report it. */
+  readonly share?: {
+    /** The records from the start offset on that are not finished. Apache Kafka reports this from 4.2 on. */
+    readonly lag: number | null;
+    /** The records of the lag that members have acquired. Only Millrace reports this. */
+    readonly acquiredCount: number | null;
+    /** The records that were rejected, or reached the delivery limit, since the last reset. Only Millrace reports this. */
+    readonly discardedCount: number | null;
+  };
 }
-/** A member of a group, with its assignment. The fields from `protocol` on exist only in groups of type `consumer`. */
+/**
+ * A member of a group, with its assignment. The fields from `protocol` on exist in groups of type `consumer`. Of these, a share
+ * group has `memberEpoch` and `topics`.
+ */
 interface GroupMemberDescription {
   readonly memberId: string;
   /** Null if the member is not static. */
   readonly groupInstanceId: string | null;
   readonly clientId: string;
   readonly host: string;
-  /** The partitions that the member owns now, including `revoking`. */
+  /** The partitions that the member owns now, including `revoking`. In a share group, other members may read them too. */
   readonly partitions: readonly TopicPartition[];
   /** The undecoded member fields of DescribeGroups, for protocols with their own encoding. Set only with `includeRaw`. */
   readonly raw?: {
@@ -5995,9 +6525,9 @@ interface GroupDescription extends GroupListing {
   readonly members: readonly GroupMemberDescription[];
   /** Says which members a rebalance is waiting for, or is null. Apache Kafka does not report this for classic groups. */
   readonly waitingFor: string | null;
-  /** Only for type `consumer`. It increases whenever members, subscriptions or topics change. */
+  /** Not for classic groups. It increases whenever members, subscriptions or topics change. */
   readonly groupEpoch?: number;
-  /** Only for type `consumer`: the group epoch for which the members' target partitions were computed. */
+  /** Not for classic groups: the group epoch for which the members' target partitions were computed. */
   readonly assignmentEpoch?: number;
 }
 interface ReplicaDescription extends TopicPartition {
@@ -6060,6 +6590,11 @@ type ElectionType = 'preferred' | 'unclean';
 interface ElectionOutcome extends TopicPartition {
   /** False if no election was needed. */
   readonly elected: boolean;
+}
+/** Options of the calls that read or change a group's offsets. */
+interface GroupOffsetOptions extends CallOptions {
+  /** The group's `type`, as in `listGroups`. By default the client finds it out, which can take more requests. */
+  readonly type?: string | undefined;
 }
 /** A controller's address, with the name of its listener. */
 interface QuorumEndpoint extends Endpoint {
@@ -6437,8 +6972,8 @@ export declare class Admin {
   }): Promise<GroupListing[]>;
   /**
    * State and members, in the order of `groups`.
-   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` reads a topic that
-   * the client may not describe
+   * @throws BrokerError GROUP_ID_NOT_FOUND; TOPIC_AUTHORIZATION_FAILED if a group of type `consumer` or `share` reads a
+   * topic that the client may not describe
    */
   describeGroups(groups: readonly string[], options?: CallOptions & {
     readonly includeRaw?: boolean | undefined;
@@ -6446,8 +6981,11 @@ export declare class Admin {
   /**
    * A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag.
    * `includeNegative` adds the −1 and −2 that kafkajs commits to reset a group. Consumers treat those as no offset.
+   *
+   * For a share group, these are the start offsets, and `share` has the lag. `includeNegative` adds −1 for partitions that
+   * the group has not fetched from yet, or that the broker can't describe now.
    */
-  listGroupOffsets(group: string, options?: CallOptions & {
+  listGroupOffsets(group: string, options?: GroupOffsetOptions & {
     readonly includeNegative?: boolean | undefined;
   }): Promise<CommittedOffset[]>;
   /**
@@ -6463,20 +7001,27 @@ export declare class Admin {
    * Each offset gets its leader epoch, so that consumers notice a later loss of records (KIP-320). It is stored without
    * one if it is outside the log on the leader's disk, or if the leader does not respond within a second.
    *
+   * In a share group, this sets the start offsets: all later records are delivered again, even those that were finished. A
+   * group that does not exist becomes a consumer group, unless `type` is `share`.
+   *
    * @example
    * ```ts
    * await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 0, offset: 0 }])
    * ```
-   * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members
+   * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members; NON_EMPTY_GROUP for a share group
    */
   alterGroupOffsets(group: string, offsets: readonly (TopicPartition & {
     readonly offset: number;
-  })[], options?: CallOptions & {
+  })[], options?: GroupOffsetOptions & {
     readonly allowNegative?: boolean | undefined;
     readonly metadata?: string | undefined;
   }): Promise<void>;
-  /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
-  deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<void>;
+  /**
+   * Deletes a group's offsets for partitions that no member reads. A share group must have no members, and loses its offsets
+   * only for whole topics.
+   * @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC; NON_EMPTY_GROUP for a share group
+   */
+  deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: GroupOffsetOptions): Promise<void>;
   /**
    * Removes static members, so that their partitions are reassigned without waiting for the session timeout. Stop the members
    * first, or they rejoin.
@@ -6643,6 +7188,7 @@ declare const CLIENT_ERROR_CODES: {
   INCONSISTENT_GROUP_PROTOCOL: [string, string];
   INCONSISTENT_TOPIC_ID: [string, string];
   LETTERS_HELD: [string, string];
+  LOCK_LOST: [string, string];
   MESSAGE_TOO_LARGE: [string, string];
   MISSING_KEY: [string, string];
   NO_DEAD_LETTER: [string, string];
@@ -6662,6 +7208,7 @@ declare const CLIENT_ERROR_CODES: {
   REGISTRY_UNAVAILABLE: [string, string];
   SASL: [string, string];
   SEND_MANY: [string, string];
+  SCHEDULE_EXPOSED: [string, string];
   STATE_DISK: [string, string];
   STATE_ENDED: [string, string];
   STATE_MISMATCH: [string, string];
@@ -7079,6 +7626,15 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   readonly checkCrc?: boolean | undefined;
   /** A compressed batch that decompresses to more bytes than this is rejected. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined;
+  /** Whether the consumer's runs also send the scheduled messages of their topics, and where they keep them. Default true. */
+  readonly scheduler?: boolean | SchedulerOptions | undefined;
+}
+/** Where a worker keeps its share of a topic's scheduled messages. */
+interface SchedulerOptions {
+  /** Memory for scheduled messages; beyond it, they move to disk. Default 10,485,760. */
+  readonly stateBytesMax?: number | undefined;
+  /** The directory for them, which is only a cache. Default: a subdirectory of the system's temporary directory. */
+  readonly stateDirectory?: string | undefined;
 }
 /** What a reader does when its offset is not in the log. */
 type OffsetReset = 'earliest' | 'latest' | 'error';
@@ -8101,6 +8657,18 @@ declare function findRetryOverlaps(adding: readonly Acl[], existing: {
   readonly acls: readonly Acl[];
   readonly topics: readonly string[];
 }): RetryOverlap[];
+interface ScheduleEscalation {
+  /** The principal that could write to the target through its scheduler. */
+  readonly principal: string;
+  readonly text: string;
+  /** A deny ACL on this topic would prevent that. */
+  readonly deny: Pick<Acl, 'resourceName' | 'patternType'>;
+}
+/** The escalations that new ACLs would open, among the topics that have a schedule topic or ACLs for one. */
+declare function findNewScheduleEscalations(adding: readonly Acl[], existing: {
+  readonly acls: readonly Acl[];
+  readonly topics: readonly string[];
+}): ScheduleEscalation[];
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 type AclGrant = AclResource & Pick<Acl, 'operation'>;
 type OperationsByResource = Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>;
@@ -8130,8 +8698,19 @@ export declare const aclPresets: {
    * covers the stores of groups such as `GROUP.eu`, and a warning says so.
    */
   readonly state: (group: AclResource) => PresetGrants;
+  /**
+   * What `consumer.work` needs besides the other presets. It sets its share group's configs, and reads its retry topics in the
+   * consumer group `GROUP.retry`.
+   */
+  readonly worker: (group: AclResource) => PresetGrants;
   /** Finds new ACLs whose prefix for one group's retry topics would also match the topics of another group. */
   readonly overlaps: typeof findRetryOverlaps;
+  /** What `producer.schedule` needs for a topic or a prefix, besides the ACLs of a producer. */
+  readonly schedule: (topic: AclResource) => readonly AclGrant[];
+  /** What a consumer needs to send the scheduled messages of a topic or a prefix. That includes writing to it. */
+  readonly scheduler: (topic: AclResource) => readonly AclGrant[];
+  /** Finds the principals that new ACLs would let write to a topic through its scheduler, although they may not write to it. */
+  readonly escalations: typeof findNewScheduleEscalations;
 };
 /**
  * Lists, redrives or discards a group's dead letters. It does not join the group, so it works whether or not the group is
@@ -8211,7 +8790,7 @@ interface BatchAttempt {
   readonly number: number;
   /**
    * Aborts when the attempt has run for `timeoutMs`, when a rebalance or `close` has waited `drainMs` for it, or when the
-   * partition is lost. Pass it to slow calls: an attempt that is still running one second after `timeoutMs` counts as failed, and
+   * partition or the job's lock is lost. Pass it to slow calls: an attempt that is still running one second after `timeoutMs` counts as failed, and
    * is abandoned.
    */
   readonly signal: AbortSignal;
@@ -8317,6 +8896,18 @@ interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOpti
   readonly onFailure?: 'stop' | Disposal | undefined;
   /** How many messages a partition may run ahead of its first unfinished message. Default 10,000. */
   readonly aheadMax?: number | undefined;
+}
+/** Options of `consumer.work`. */
+interface WorkOptions extends HandlerOptions {
+  /** What happens to a job when its retries are used up. Default `dead-letter`. */
+  readonly onFailure?: Disposal | undefined;
+  /**
+   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
+   * later start at their beginning, and so do topics that are created while a worker runs.
+   */
+  readonly from?: 'beginning' | 'end' | undefined;
+  /** Aborting closes the run. */
+  readonly signal?: AbortSignal | undefined;
 }
 /** Options of `consumer.runBatches`. */
 interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
@@ -8491,6 +9082,36 @@ type Acks = 0 | 1 | 'all';
 export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** The codec that compresses a producer's batches. */
 type Compression = (typeof COMPRESSIONS)[number];
+/** Options of `producer.schedule`. Give one of `delayMs`, `at` and `cron`. */
+interface ScheduleOptions extends CallOptions {
+  /** Sends the message after this long. */
+  readonly delayMs?: number | undefined;
+  /** Sends the message at this time: a `Date`, milliseconds since 1970, or an ISO 8601 string with an offset. A past time means now. */
+  readonly at?: Date | number | string | undefined;
+  /** Sends the message at each occurrence of this cron expression. It has five fields, or six with seconds first. Needs `id`. */
+  readonly cron?: string | undefined;
+  /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default `UTC`. */
+  readonly timeZone?: string | undefined;
+  /**
+   * Which occurrences of `cron` are sent after an outage of more than a minute: only the `latest` (default), `all` up to a limit of
+   * 1,000, or none with `skip`.
+   */
+  readonly missed?: 'latest' | 'all' | 'skip' | undefined;
+  /** Names the message within its topic, in up to 200 bytes. It replaces an unsent message with this id. Default: a new unique id. */
+  readonly id?: string | undefined;
+  /**
+   * For this long after a message with an `id` was sent, a call with the same id, key, value and `delayMs` or `at` is a duplicate,
+   * and is ignored. With 0, this call is never a duplicate. Default: one day.
+   */
+  readonly deduplicateMs?: number | undefined;
+}
+/** The result of `producer.schedule`. */
+interface ScheduleResult {
+  /** Pass it to `cancelScheduled`. */
+  readonly id: string;
+  /** When the message or the next occurrence is due, in milliseconds since 1970. */
+  readonly dueAt: number;
+}
 /**
  * An open transaction. Once its callback has ended or timed out, every method fails with `TRANSACTION_ENDED`. A late send to an
  * aborted transaction never causes an unhandled rejection.
@@ -8504,6 +9125,13 @@ interface Transaction {
   /** Like `Producer.sendMany`. It need not be awaited, and a failure aborts the transaction. */
   sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   sendMany<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  /** Like `Producer.schedule`. It need not be awaited, and a failure aborts the transaction. */
+  schedule(topic: string, record: ProducerRecord<RawInput, RawInput>, options: ScheduleOptions): Promise<ScheduleResult>;
+  schedule<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options: ScheduleOptions): Promise<ScheduleResult>;
+  /** Like `Producer.cancelScheduled`. It takes effect when the transaction commits. */
+  cancelScheduled(topic: string | {
+    readonly name: string;
+  }, id: string, options?: CallOptions): Promise<void>;
   /**
    * Commits a group's offsets if and only if the transaction commits.
    * @example `tx.addOffsets(reader.offsets())`
@@ -8570,6 +9198,29 @@ export declare class Producer {
    */
   sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  /**
+   * Sends a record later: after `delayMs`, `at` a time, or on a `cron` schedule. The record is serialized now. Any consumer that
+   * has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
+   *
+   * @returns the message's id and due time, once the call is stored
+   * @throws ConfigError for an invalid time, cron expression or time zone; BrokerError `MESSAGE_TOO_LARGE`; the errors of `send`
+   * @example
+   * ```ts
+   * await producer.schedule(reminders, { key: 'ada', value }, { delayMs: 3 * 86_400_000, id: 'trial-ada' })
+   * await producer.schedule(reports, { value }, { cron: '0 9 * * MON', timeZone: 'Europe/Berlin', id: 'weekly' })
+   * ```
+   */
+  schedule(topic: string, record: ProducerRecord<RawInput, RawInput>, options: ScheduleOptions): Promise<ScheduleResult>;
+  schedule<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options: ScheduleOptions): Promise<ScheduleResult>;
+  /**
+   * Cancels the scheduled message or cron schedule with this id, if there is one. If this call resolves before the due time, the
+   * message is never sent, even if no worker is running.
+   *
+   * @throws ConfigError; the errors of `send`
+   */
+  cancelScheduled(topic: string | {
+    readonly name: string;
+  }, id: string, options?: CallOptions): Promise<void>;
   /**
    * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
    * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so a call inside
@@ -8701,7 +9352,8 @@ interface RunStatus {
   readonly brake: BrakeStatus | null;
   /**
    * The number of unfinished messages in this member's partitions, including those of retry topics. A message whose output is not
-   * committed yet counts as unfinished. Null if the number is currently unknown.
+   * committed yet counts as unfinished. Null if the number is currently unknown. For `work`, it covers the whole share group, as
+   * of an earlier call: each call fetches it in the background, at most every 5 s.
    */
   readonly lag: number | null;
   /** The messages that a handler has finished since the start. */
@@ -8746,7 +9398,7 @@ export declare class Run implements AsyncDisposable {
   get ready(): Promise<void>;
   /** The partitions that this member has at the moment, including those of retry topics. */
   get partitions(): readonly TopicPartition[];
-  /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
+  /** The run's state, for a health check. Waits for no request, and can be sent as JSON. */
   status(): RunStatus;
   /**
    * Looks up a key's committed value in one of the transform's stores. If another member owns the key's partition, the result
@@ -8765,7 +9417,8 @@ export declare class Run implements AsyncDisposable {
    * @example `const found = await run.queryWindows<number>('acme')`
    */
   queryWindows<Sum = unknown>(key: unknown, options?: WindowQueryOptions): Promise<QueryResult<WindowResult<Sum>[]>>;
-  /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions. */
+  /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions.
+   * A worker leaves the jobs that are not running to other workers. */
   pause(): void;
   /** Undoes `pause`. */
   resume(): void;
@@ -9053,6 +9706,43 @@ interface ProcessOptions<Key, Value, Result> {
   /** How long records wait for older ones, with the order `event-time`. Still older ones are handled at once. Default 1,000. */
   readonly graceMs?: number | undefined;
 }
+/** How many messages are scheduled for a topic, and whether they are sent in time. */
+interface ScheduleStatus {
+  /** The scheduled messages. A cron schedule counts once. It is an estimate while `unread` is above 0. */
+  readonly count: number;
+  /** The `schedule` and `cancelScheduled` calls that no worker has read yet. */
+  readonly unread: number;
+  /** The earliest due time, in milliseconds since 1970; null if nothing is scheduled. */
+  readonly nextDueAt: number | null;
+  /** How long the earliest message is overdue, or 0. If thousands of calls are unread, the oldest counts as overdue too. */
+  readonly overdueMs: number;
+}
+/** A message that is not sent yet, or a cron schedule. */
+interface ScheduledMessage {
+  readonly id: string;
+  /** When the message or the next occurrence is due, in milliseconds since 1970. */
+  readonly dueAt: number;
+  readonly cron: string | null;
+  readonly timeZone: string | null;
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: readonly MessageHeader[];
+}
+/** Options of `ScheduledMessages.list`. */
+interface ListScheduledOptions extends CallOptions {
+  /** The most messages to return, up to 10,000. Default: 100. */
+  readonly limit?: number | undefined;
+  /** Lists only the message with this id. */
+  readonly id?: string | undefined;
+}
+/** A topic's scheduled messages, to count and list. Get it from `consumer.scheduled`. */
+export declare class ScheduledMessages {
+  #private;
+  /** The topic that the messages are for. */
+  readonly topic: string;
+  /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
+  list({ limit, id, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
+}
 /**
  * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may
  * also contain Date, Set, Map, bigint and bytes. With `ttlMs`, a value expires that long after it was set, in event time.
@@ -9120,6 +9810,11 @@ declare class Stream<Key, Value> {
   process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result>;
   /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
   to(topic: string | SinkTopic<Key, Value>): Stream<Key, Value>;
+}
+/** Options of `consumer.runScheduler`. Those that you leave out come from the consumer's option `scheduler`. */
+interface RunSchedulerOptions extends SchedulerOptions {
+  /** Aborting closes the run. */
+  readonly signal?: AbortSignal | undefined;
 }
 /** Delivers a table's changes to any number of async iterators. Each iterator buffers only the latest change per key. */
 interface TableChange<Key, Value> {
@@ -9267,6 +9962,22 @@ export declare class Consumer {
   run<const Topics extends SeveralTopics>(topics: Topics, handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
   run<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: NoInfer<RunOptions<Key, Value>>): Run;
   /**
+   * Calls a handler for each message of a job queue. The consumer's `group` is a share group (KIP-932): any number of workers take
+   * messages from any partition, in no order, and acknowledge each one on its own. A job that keeps failing becomes a dead letter.
+   * Needs Millrace, or Apache Kafka 4.2 or newer.
+   *
+   * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
+   * @throws ConfigError for invalid options
+   * @example
+   * ```ts
+   * await using mailer = consumer.work(emails, ({ value }, { signal }) => send(value, { signal }), { concurrency: 20 })
+   * await mailer.done
+   * ```
+   */
+  work(topics: OneOrMore<string>, handler: Handler<Buffer | null, Buffer | null>, options?: WorkOptions): Run;
+  work<const Topics extends SeveralTopics>(topics: Topics, handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: WorkOptions): Run;
+  work<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: WorkOptions): Run;
+  /**
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
    *
@@ -9316,6 +10027,20 @@ export declare class Consumer {
    * @example `consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))`
    */
   pipeline<Key, Value>(steps: Stream<Key, Value>, options?: PipelineOptions): Run;
+  /**
+   * Sends a topic's scheduled messages when they are due. Runs on that topic do so by themselves, so you need this only for a topic
+   * that is read by loops or by other clients. It needs no `group`, and any number of processes may call it.
+   *
+   * @throws ConfigError for invalid options
+   * @example `await consumer.runScheduler('reminders').done`
+   */
+  runScheduler(topic: string | {
+    readonly name: string;
+  }, options?: RunSchedulerOptions): Run;
+  /** A topic's scheduled messages, to count and list. */
+  scheduled(topic: string | {
+    readonly name: string;
+  }): ScheduledMessages;
   /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
@@ -10050,4 +10775,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
