@@ -93,6 +93,7 @@ const CONFIG_TYPES = [
   'password',
 ] as const
 
+/** `Admin.describeConfigs`, for a client that has a `Cluster`. */
 export async function describeConfigs(
   cluster: Cluster,
   resources: readonly ConfigResource[],

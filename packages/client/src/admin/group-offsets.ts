@@ -19,6 +19,7 @@ export interface GroupOffsetOptions extends CallOptions {
   readonly type?: string | undefined
 }
 
+/** `Admin.listGroupOffsets`, for a client that has a `Cluster`. Unlike `listGroupOffsets`, it also serves share groups. */
 export async function listOffsetsOfGroup(
   cluster: Cluster,
   group: string,

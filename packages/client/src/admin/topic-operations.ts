@@ -122,6 +122,7 @@ interface CreateTopicsFlags {
   readonly ifNotExists?: boolean | undefined
 }
 
+/** `Admin.createTopics`, for a client that has a `Cluster`. */
 export async function createTopics(
   cluster: Cluster,
   topics: readonly NewTopic[],
