@@ -26,7 +26,8 @@ export interface ScheduleOptions extends CallOptions {
   readonly id?: string | undefined
   /**
    * For this long after a message with an `id` was sent, a call with the same id, key, value and `delayMs` or `at` is a duplicate,
-   * and is ignored. With 0, this call is never a duplicate. Default: one day.
+   * and is ignored. With 0, this call is never a duplicate. Default: one day with `at`, and 0 with `delayMs`, because a polling loop or
+   * an inactivity timer repeats its call on purpose.
    */
   readonly deduplicateMs?: number | undefined
 }
@@ -63,7 +64,8 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d\
 /** @throws ConfigError with the reason */
 export function resolveTiming(options: ScheduleOptions, nowMs: number): ScheduleTiming {
   requireKnownOptions(options)
-  const { delayMs, at, cron, id, deduplicateMs = id === undefined ? 0 : DEDUPLICATE_MS_DEFAULT } = options
+  const { delayMs, at, cron, id } = options
+  const { deduplicateMs = id === undefined || at === undefined ? 0 : DEDUPLICATE_MS_DEFAULT } = options
   if ([delayMs, at, cron].filter((given) => given !== undefined).length !== 1)
     throw new ConfigError(
       'schedule takes exactly one of delayMs, at and cron: schedule(topic, record, { delayMs })',

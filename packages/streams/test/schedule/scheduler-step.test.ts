@@ -56,7 +56,7 @@ it('a pattern gets scheduled messages only when they are due, and scheduler: fal
 it('an id schedules once, even if the duplicate comes after the message, and can be replaced and reused', () =>
   withSchedules(async ({ sim, producer, schedule, startScheduler, values, warnings }) => {
     await startScheduler()
-    const once = { id: 'a', delayMs: 1000 }
+    const once = { id: 'a', delayMs: 1000, deduplicateMs: HOUR }
     // The calls are not awaited, and the first ones wait for the topic's configs.
     void schedule('replaced', once)
     void schedule('cancelled', { ...once, id: 'b' })
@@ -80,6 +80,18 @@ it('an id schedules once, even if the duplicate comes after the message, and can
       await sim.sleep(2500)
     }
     expect(await values()).toEqual(['first', 'first', 'second', 'second'])
+  }))
+
+it('by default, a call that is repeated after its message is a duplicate with at, and a new message with delayMs', () =>
+  withSchedules(async ({ sim, schedule, startScheduler, values }) => {
+    await startScheduler()
+    const { dueAt } = await schedule('timer', { id: 'timer', delayMs: 1000 })
+    for (let round = 0; round < 2; round++) {
+      await schedule('timer', { id: 'timer', delayMs: 1000 })
+      await schedule('appointment', { id: 'appointment', at: dueAt + 1000 })
+      await sim.sleep(4000)
+    }
+    expect((await values()).toSorted()).toEqual(['appointment', 'timer', 'timer'])
   }))
 
 it('a cancellation before the due time wins, although no worker ran and it lies behind a backlog', () =>
