@@ -18,6 +18,11 @@ it('the presets suffice, and cause no denial; a worker without them leaves the s
   const broker = recordWarnings()
   await using cluster = await startCluster({ secure: true, config: CONFIG, log: broker.log })
   await cluster.createTopic('orders')
+  await using sender = new Producer(await cluster.addUser('sender', { produce: ['orders'] }))
+  await expect(sender.schedule('orders', { value: 'tea' }, { delayMs: 0 })).rejects.toThrow(
+    'millrace acl add USER --producer --schedule --topic orders',
+  )
+  broker.warnings.length = 0
   await using shop = new Producer(await cluster.addUser('shop', { schedule: ['orders'] }))
   await shop.schedule('orders', { value: 'tea' }, { delayMs: 0 })
   const startWorker = async (group, rights) => {

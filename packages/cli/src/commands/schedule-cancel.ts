@@ -15,7 +15,8 @@ export default defineCommand<ConnectionOptions>({
   async run({ args: [topic = '', ...ids], options, output, signal }) {
     const cancelled = [...new Set(ids)]
     const { DURABLE_SENDS, withProducer } = await import('../connection/producer-session.ts')
-    await withProducer({ ...options, ...DURABLE_SENDS }, 0, (producer) =>
+    // Creating a misspelled topic would report success, and leave the message scheduled.
+    await withProducer({ ...options, ...DURABLE_SENDS, allowAutoTopicCreation: false }, 0, (producer) =>
       Promise.all(cancelled.map((id) => producer.cancelScheduled(topic, id, { signal }))),
     )
     output.printResult({ topic, cancelled }, () =>

@@ -1,3 +1,4 @@
+import { belongsToScheduler } from '@millrace/base'
 import { usageError } from '../program/cli-error.ts'
 import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
@@ -21,6 +22,10 @@ export default defineCommand<Options>({
   async run({ args, options, output, signal }) {
     const names = [...new Set(args)]
     maybeWarnOfDeletion(names, output)
+    for (const name of names.filter(belongsToScheduler))
+      output.warn(
+        `${name} holds the only copy of scheduled messages, or state that they can't be sent without.`,
+      )
     if (options.yes !== true && isInteractive()) {
       await confirm(`Delete ${names.join(', ')} with all records?`, usageError('nothing was deleted'), signal)
     }

@@ -11,6 +11,7 @@ export interface ProducerCommandOptions extends ConnectionOptions {
   readonly acks: '0' | '1' | 'all'
   readonly compression: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
   readonly lingerMs: number
+  readonly allowAutoTopicCreation?: false
 }
 
 /** For commands that send a few records, and have no producer options. */
@@ -61,6 +62,7 @@ export async function withProducer<Result>(
       acks: options.acks === 'all' ? 'all' : (Number(options.acks) as 0 | 1),
       compression: options.compression,
       lingerMs: options.lingerMs,
+      allowAutoTopicCreation: options.allowAutoTopicCreation,
       requestBytesMax,
       bufferBytes: Math.max(BUFFER_BYTES, requestBytesMax),
       deliveryTimeoutMs: options.timeout,

@@ -197,6 +197,16 @@ test('messages can be scheduled, replaced, listed and cancelled', async () => {
     expect((await add(...args)).stderr).toContain(reason)
 })
 
+test('a cancellation for a misspelled topic fails, and deleting stored messages causes a warning', async () => {
+  expect((await cli('schedule', 'cancel', 'mials', 'a', '--timeout', '2000')).stderr).toContain(
+    'does not exist',
+  )
+  expect((await cli('topic', 'list')).stdout).not.toContain('mials')
+  expect((await cli('topic', 'delete', 'store.millrace-schedule.mials._timers')).stderr).toContain(
+    'the only copy',
+  )
+})
+
 test('overdue messages cause a warning everywhere, even if no worker has ever run', async () => {
   await createTopic('invoices', [])
   await producer.schedule('invoices', { value: 'x' }, { delayMs: HOUR_MS })

@@ -86,5 +86,10 @@ async function createScheduleTopic(cluster: Cluster, target: string, scope: Call
       ...(inSyncMin !== null && { 'min.insync.replicas': inSyncMin }),
     },
   }
-  await createTopics(cluster, [topic], { ifNotExists: true }, scope)
+  await createTopics(cluster, [topic], { ifNotExists: true }, scope).catch((error: unknown) => {
+    if (!(error instanceof BrokerError && error.code === 'TOPIC_AUTHORIZATION_FAILED')) throw error
+    // The broker's error names only the first of several missing ACLs.
+    const detail = `this client may not use or create it. Allow that with \`millrace acl add USER --producer --schedule --topic ${target}\`, or with --scheduler for a worker`
+    throw new BrokerError(error.errorCode, `topic ${topic.name}`, detail)
+  })
 }
