@@ -58,3 +58,12 @@ it('names every limit to raise for a message that only the topic itself has room
       `Raise it on store.${SCHEDULE_TOPIC}._messages first`,
     )
   }))
+
+it('says that the group must be deleted too when lost state is restored', () =>
+  withSchedules(async ({ admin, schedule, startScheduler }) => {
+    const run = await startScheduler()
+    const failed = expect(run.done).rejects.toThrow(/delete the group.* from one backup/)
+    await admin.deleteTopics([`store.${SCHEDULE_TOPIC}._sent`])
+    await schedule('a', { delayMs: HOUR })
+    await failed
+  }))
