@@ -11,7 +11,7 @@ it('counts and lists stored and unread messages alike, earliest first', () =>
     const { dueAt } = await schedule('soon', { id: 'é', delayMs: HOUR })
     await schedule('yearly', { id: 'cron', cron: '0 0 1 7 *', timeZone: 'Asia/Tokyo' })
     for (const id of ['replaced', 'cancelled']) await schedule('old', { id, delayMs: 2 * HOUR })
-    await schedule('sent', { id: 'sent', delayMs: 0 })
+    await schedule('sent', { id: 'sent', delayMs: 0, deduplicateMs: DAY })
     await sim.sleep(1000)
     expect(await scheduled.status()).toEqual({ count: 4, unread: 0, nextDueAt: dueAt, overdueMs: 0 })
 
@@ -21,7 +21,7 @@ it('counts and lists stored and unread messages alike, earliest first', () =>
       dueAt,
     )
     await schedule('new', { id: 'replaced', delayMs: DAY })
-    await schedule('sent', { id: 'sent', delayMs: 0 })
+    await schedule('sent', { id: 'sent', delayMs: 0, deduplicateMs: DAY })
     await producer.cancelScheduled(orders, 'cancelled')
     const shown = async (options) =>
       (await scheduled.list(options)).map(({ id, key, value, timeZone }) => [id, `${key} ${value}`, timeZone])
