@@ -29,6 +29,8 @@ it('installed from git, it has the dependencies of the published command line, o
   // Plain versions, because only pnpm knows what `catalog:` means, and only in this repository.
   expect(manifest.dependencies).toEqual({
     ...versions([...Object.keys(cli.dependencies!), ...PAGE_LIBRARIES]),
+    // The tarballs bundle it.
+    ...versions(['croner']),
     '@msgpack/msgpack': expect.stringMatching(/^\d/),
     rolldown: expect.stringMatching(/^\d/),
   })

@@ -19,14 +19,16 @@ async function discover(partitionCount: number, missingErrorCode: number, patter
     if (topics === null) return { topics: [topicOf('orders', partitionCount), ...found] }
     return { topics: found.length > 0 ? found : [topicOf(SCHEDULE_TOPIC, 0, missingErrorCode)] }
   }
-  const timers = { after: (_, fire) => setImmediate(fire), cancel: clearImmediate }
+  const timers = { after: (_, fire: () => void) => setImmediate(fire), cancel: clearImmediate }
   const env = { timers, clock: { monoMs: () => 0 }, rng: { u32: () => 0 } }
   const started = Promise.withResolvers<string[]>()
   const startRun = () => (started.resolve([...asked]), { done: Promise.resolve() })
   const cluster = { env, metadata: { brokers: [{}] }, requestAny }
   const schedulers = new Schedulers(cluster, {}, () => ({ startRun, close: async () => {} }))
   schedulers.onRunsChanged([{ topics: ['orders'], pattern }])
-  return await started.promise.finally(() => schedulers.close())
+  const askedUntilStart = await started.promise
+  await schedulers.close()
+  return askedUntilStart
 }
 
 it('lists a large cluster only once, and then asks for its own schedule topics', async () => {

@@ -84,7 +84,7 @@ export const shardMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/shard/partition-handover.ts',
-        find: "return both.includes('busy') ? 'busy' : 'ready'",
+        find: "return all.includes('busy') ? 'busy' : 'ready'",
         replace: "return 'ready'",
       },
     ],

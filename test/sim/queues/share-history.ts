@@ -5,7 +5,7 @@
 import { getOrInsert } from '@millrace/base'
 import type { Incarnation } from '@millrace/sim'
 
-export interface Span {
+interface Span {
   readonly sentMs: number
   receivedMs: number
 }

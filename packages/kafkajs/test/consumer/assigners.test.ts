@@ -69,5 +69,6 @@ test.each([
     assignorName: '',
   }
   cluster.intercept('ConsumerGroupDescribe', () => ({ groups: [missing] }))
+  cluster.intercept('ShareGroupDescribe', () => ({ groups: [missing] }))
   expect(await cluster.until(Promise.allSettled([connection.describeGroup('g')]))).toMatchObject([expected])
 })

@@ -21,7 +21,7 @@ export const TIME_MS_MAX = 253_402_300_799_999
 const ID_BYTES_MAX = 256
 const CALL_BYTES_MAX = 2048
 
-export interface OnceTiming {
+interface OnceTiming {
   /** With `delayMs`, the due time by the producer's clock. */
   readonly at: number
   readonly delayMs?: number

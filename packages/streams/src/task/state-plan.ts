@@ -25,7 +25,7 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
  * Marks the run that sends scheduled messages. It has no event time, and a `DueGate` holds its timers back. Its input is deleted
  * once it is read, so its state can't be computed again. It therefore continues where another run would stop and need a reset.
  */
-export interface SchedulerPlan {
+interface SchedulerPlan {
   /** Only this many partitions of the input are used, however many it has. */
   readonly partitionCount: number
   readonly prepare: (host: OutcomeSinkHost, signal: AbortSignal) => Promise<void>

@@ -14,7 +14,7 @@ import { AcknowledgeType, DeliveryState, ErrorCode } from '@millrace/protocol'
 import { type AcknowledgementRun, invalidRequest, type ShareError } from './acknowledgements.ts'
 import type { Acquisition, AcquisitionLock } from './acquisition.ts'
 
-export interface StateBatch {
+interface StateBatch {
   readonly firstOffset: number
   lastOffset: number
   readonly deliveryState: number
