@@ -9101,7 +9101,8 @@ interface ScheduleOptions extends CallOptions {
   readonly id?: string | undefined;
   /**
    * For this long after a message with an `id` was sent, a call with the same id, key, value and `delayMs` or `at` is a duplicate,
-   * and is ignored. With 0, this call is never a duplicate. Default: one day.
+   * and is ignored. With 0, this call is never a duplicate. Default: one day with `at`, and 0 with `delayMs`, because a polling loop or
+   * an inactivity timer repeats its call on purpose.
    */
   readonly deduplicateMs?: number | undefined;
 }
