@@ -19,7 +19,7 @@ import { SchedulerStep } from './scheduler-step.ts'
 import type { Delivery, FailedCall } from './scheduler-step.ts'
 
 /** Lower than a transform's, because the scheduler shares the application's heap, which V8 lets grow to four times the live data. */
-const OUTPUT_BYTES_MAX = 4 * 1024 * 1024
+const OUTPUT_BYTES_MAX = 2 * 1024 * 1024
 
 /** @param group the options of the group that is named after the schedule topic @throws ConfigError */
 export function planScheduler(
