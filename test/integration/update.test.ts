@@ -56,7 +56,9 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
   expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
 
   const described = await runMillrace(['cluster', 'describe', '--bootstrap', cluster.bootstrap])
-  expect(described.output).toMatch(/^level +millrace\.version 4, transaction\.version 2, group\.version 1$/m)
+  expect(described.output).toMatch(
+    /^level +millrace\.version 4, transaction\.version 2, group\.version 1, share\.version 1$/m,
+  )
   const tool = kafkaTool('org.apache.kafka.tools.FeatureCommand', [
     '--bootstrap-server',
     cluster.bootstrap,

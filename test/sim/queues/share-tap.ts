@@ -47,6 +47,12 @@ const RESET_REJECTIONS: readonly number[] = [
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ]
 
+/** Java's client never sends the tagged field, whose members are also told of deleted records. */
+function isKnownError({ errorCode, deletedOffset }: FetchedPartition, request: ShareFetch): boolean {
+  if (errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) return JAVA_FETCH_ERRORS.includes(errorCode)
+  return request.handlesDeliveryLimit === true && deletedOffset >= 0
+}
+
 export class ShareTap implements Disposable {
   readonly history = new ShareHistory()
   /** Called with a broker's machine when it gets a state write as a coordinator, or has confirmed an acknowledgement. */
@@ -184,6 +190,8 @@ export class ShareTap implements Disposable {
       for (const { topicId, partitions: fetched } of response.responses) {
         for (const each of fetched) {
           const history = this.#byId(session.group, topicId, each.partitionIndex)
+          if (!isKnownError(each, request))
+            this.#violate(session, `${history.name}: the error ${each.errorCode}, at which Java throws`)
           records += this.#onFetched(history, fetch, each, response.acquisitionLockTimeoutMs)
         }
       }
@@ -202,7 +210,6 @@ export class ShareTap implements Disposable {
   ): number {
     const violate = (problem: string): void => this.#violate(fetch.session, `${history.name}: ${problem}`)
     const { errorCode, acquiredRecords } = fetched
-    if (!JAVA_FETCH_ERRORS.includes(errorCode)) violate(`the error ${errorCode}, at which Java throws`)
     if (acquiredRecords.length === 0) return 0
     if (errorCode !== ErrorCode.NONE || lockMs <= 0)
       violate(`records with the error ${errorCode} and locks of ${lockMs} ms`)
