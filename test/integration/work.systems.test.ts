@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { Consumer, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, it } from 'vitest'
 import { callCli } from '../../packages/cli/test/run-cli.ts'
 import { javaWorks } from '../oracle/comparison.ts'
 import { FROM_SOURCES } from '../rig/from-sources.ts'
@@ -55,7 +55,9 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     return { jobs, send, consumer, named, [Symbol.asyncDispose]: () => consumer.close() }
   }
 
-  it('the command line counts and resets a queue, and shows what Kafka does not report as unknown', async () => {
+  it('the command line counts and resets a queue, and shows what Kafka does not report as unknown', async ({
+    expect,
+  }) => {
     const cli = async (line) => {
       const { stdout, stderr } = await callCli([...line.split(' '), '--bootstrap', bootstrap])
       return stdout + stderr
@@ -77,7 +79,9 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     expect(await cli('group delete counted')).toMatch(/^deleted group counted\n.* keeps its configs/)
   })
 
-  it('handles each job once, retries through a topic, and redrives dead letters to their source', async () => {
+  it('handles each job once, retries through a topic, and redrives dead letters to their source', async ({
+    expect,
+  }) => {
     await using rig = await queue('mail', 300, 3)
     const done = []
     let isFixed = false
@@ -100,7 +104,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     expect((await admin.describeGroups(['mail']))[0].members).toEqual([])
   })
 
-  it('renews the lock of a slow job, while other jobs pass it', async () => {
+  it('renews the lock of a slow job, while other jobs pass it', async ({ expect }) => {
     await admin.alterConfigs([
       { type: 'group', name: 'slow', set: { 'share.record.lock.duration.ms': String(LOCK_MS) } },
     ])
@@ -116,7 +120,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     expect(rig.named('lock-lost')).toEqual([])
   })
 
-  it("starts at the end with from: 'end', and skips markers and aborted records", async () => {
+  it("starts at the end with from: 'end', and skips markers and aborted records", async ({ expect }) => {
     await using rig = await queue('late', 5)
     await using writer = new Producer({ bootstrap, transactionalId: 'late' })
     const done = []
@@ -132,7 +136,9 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     await expect.poll(async () => (await admin.listGroupOffsets('late'))[0].share.lag).toBe(0)
   })
 
-  it('dead-letters only the job that kills its process, and loses none at the delivery limit', async () => {
+  it('dead-letters only the job that kills its process, and loses none at the delivery limit', async ({
+    expect,
+  }) => {
     await queue('fatal', 8).then(({ consumer }) => consumer.close())
     const worker = join(import.meta.dirname, 'handlers/crashing-worker.ts')
     const done = new Set()
