@@ -160,5 +160,7 @@ function remedyFor(topic: string, error: MillraceError): string | null {
     return `Copies keep the schema ids of their source: turn off schema validation for ${topic}`
   if (error.code === 'INVALID_RECORD' || error.code === 'CORRUPT_MESSAGE')
     return `A compacted topic needs keys: set cleanup.policy of ${topic} to delete`
+  if (error.code === 'INVALID_TIMESTAMP')
+    return `Check the clocks of this machine and the brokers, and message.timestamp.after.max.ms and message.timestamp.before.max.ms of ${topic}`
   return error instanceof BrokerError ? `Check the configs of ${topic}` : null
 }

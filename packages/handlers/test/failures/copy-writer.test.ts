@@ -34,7 +34,8 @@ test.each([
   [ErrorCode.MESSAGE_TOO_LARGE, 'Raise max.message.bytes of dlq.billing'],
   [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Allow this client to describe and write to dlq.billing'],
   [ErrorCode.INVALID_RECORD, 'set cleanup.policy of dlq.billing to delete'],
-  [ErrorCode.INVALID_TIMESTAMP, 'Check the configs of dlq.billing'],
+  [ErrorCode.INVALID_TIMESTAMP, 'Check the clocks of this machine and the brokers'],
+  [ErrorCode.INVALID_REQUIRED_ACKS, 'Check the configs of dlq.billing'],
 ])('the refusal %i names its remedy', async (errorCode, remedy) => {
   const { rig, write } = await start()
   rig.refuse('dlq.billing', errorCode)
