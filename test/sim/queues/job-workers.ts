@@ -1,5 +1,6 @@
 /** Processes that run `consumer.work` on jobs that are quick, slow, flaky, poison or fatal to the process, and what they have done. */
 import type { Env, Rng } from '@millrace/base'
+import { MillraceError } from '@millrace/client'
 import { Consumer, type Run } from '@millrace/consumer-client'
 import { EventKind, type SimNode } from '@millrace/sim'
 import { pause, unlessFailed } from '../../rig/transactions/transactor.ts'
@@ -51,6 +52,8 @@ export class JobWorkers {
       if (!isCalm && rng.below(2) === 0)
         env.timers.after(rng.below(10_000), () => void unlessFailed(run.close()))
       await run.done.catch((error: unknown) => {
+        // A broker whose clock is behind rejects copies, so the run stops with that remedy. The job must still be done or dead later.
+        if (!isCalm && isCausedBy(error, 'INVALID_TIMESTAMP')) return
         checks.violate('keeps-running', `a worker's run stops: ${String(error)}`)
       })
       await unlessFailed(consumer.close())
@@ -91,4 +94,8 @@ export class JobWorkers {
     scheduler.schedule(0, EventKind.task, null, () => machine.kill())
     scheduler.schedule(RESTART_MS, EventKind.task, null, () => machine.restart())
   }
+}
+
+function isCausedBy(error: unknown, code: MillraceError['code']): boolean {
+  return error instanceof MillraceError && (error.code === code || isCausedBy(error.cause, code))
 }

@@ -11,7 +11,7 @@ import {
 import { Consumer } from '@millrace/consumer-client'
 import { ErrorCode } from '@millrace/protocol'
 import type { SimNode } from '@millrace/sim'
-import { pause, unlessFailed } from '../../rig/transactions/transactor.ts'
+import { pause } from '../../rig/transactions/transactor.ts'
 import { PORTS } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { judgeLocks, type Violate } from './lock-judge.ts'
@@ -82,7 +82,12 @@ export class ShareExaminer {
       }
       const locked = (await describeOffsets(cluster, group)).find(({ acquiredCount }) => acquiredCount > 0)
       if (locked !== undefined) return `${group} has locks in ${partitionName(locked)}`
-      const [{ members } = { members: [] }] = await admin.describeGroups([group])
+      const [{ members } = { members: [] }] = await admin.describeGroups([group]).catch((error: unknown) => {
+        const isMissing = error instanceof MillraceError && error.code === 'GROUP_ID_NOT_FOUND'
+        // Faults can keep all members from ever joining.
+        if (isMissing && !this.#history.sessions.some((session) => session.group === group)) return []
+        throw error
+      })
       return members.length === 0 ? null : `${group} has ${members.length} members`
     }
     this.require('queue-rests', probe, 2 * SESSION_MS + this.#limits.lockMs)
@@ -131,12 +136,14 @@ export class ShareExaminer {
     limitMs = CATCH_UP_MS,
   ): void {
     const problem = this.#perform(async (env) => {
-      const options = { env, bootstrap: this.#cluster.bootstrap, allowAutoTopicCreation: false }
+      const options = { env, bootstrap: this.#cluster.bootstrap }
       await using admin = new Admin(options)
-      const cluster = new Cluster(options)
+      const cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
       for (const endMs = env.clock.monoMs() + limitMs; ; await pause(env, LOOK_MS)) {
-        const result = await unlessFailed(findProblem(cluster, admin).then((found) => ({ found })))
-        const found = result === null ? 'a request fails' : result.found
+        const found = await findProblem(cluster, admin).catch((error: unknown) => {
+          if (!(error instanceof MillraceError)) throw error
+          return `a request fails: ${String(error)}`
+        })
         if (found !== null && env.clock.monoMs() < endMs) continue
         cluster.close()
         return found
