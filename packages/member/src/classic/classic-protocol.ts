@@ -164,6 +164,9 @@ export class ClassicProtocol implements JoinProtocol {
   }
 
   onCommitRejected(errorCode: number, sentAs: MemberIdentity): boolean {
+    // If the group was deleted or lost, OffsetCommit v9 says so, where older versions respond with ILLEGAL_GENERATION.
+    if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND)
+      return this.onCommitRejected(ErrorCode.ILLEGAL_GENERATION, sentAs)
     if (errorCode !== ErrorCode.REBALANCE_IN_PROGRESS && !MEMBERSHIP_LOST_ERRORS.has(errorCode)) return false
     // A static member keeps its member id after UNKNOWN_MEMBER_ID. In a group with both classic and KIP-848 members, Kafka sends
     // that error to an instance that another process has replaced. If the old instance rejoined with an empty member id, it would
