@@ -51,6 +51,8 @@ export class ClusterNode {
   #life = 0
   /** Its disk failed or was replaced: it may stop by itself. */
   isDiskTouched = false
+  /** Whether it has been restored from a snapshot. */
+  isRestored = false
   /** A power cut may have taken what was left in the page cache. */
   hasLostPower = false
   /** One of its processes has ended without a clean shutdown. */
@@ -186,7 +188,7 @@ export class ClusterNode {
     const restore = this.machine.disk.snapshot(path)
     return () => {
       this.kill()
-      this.isDiskTouched = true
+      this.isDiskTouched = this.isRestored = true
       restore()
       this.#files.rebuild(this.machine.disk)
     }

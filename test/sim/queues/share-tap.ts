@@ -145,7 +145,7 @@ export class ShareTap implements Disposable {
     if (this.#cluster.nodes.some(({ plan }) => plan.name === process.node)) return null
     if (api === 'ShareFetch') return this.#onFetch(this.#sessionOf(process, broker, body), body)
     if (api === 'ShareAcknowledge') return this.#onAcknowledge(this.#sessionOf(process, broker, body), body)
-    if (api === 'DescribeShareGroupOffsets') return this.#onDescribe()
+    if (api === 'DescribeShareGroupOffsets') return this.#onDescribe(broker)
     if (api === 'AlterShareGroupOffsets') return this.#onAlter(body)
     if (api === 'DeleteShareGroupOffsets') return this.#onDelete(body)
     if (api !== 'DeleteRecords') return null
@@ -271,9 +271,11 @@ export class ShareTap implements Disposable {
     }
   }
 
-  #onDescribe(): OnResponse<'DescribeShareGroupOffsets'> {
+  #onDescribe(broker: string): OnResponse<'DescribeShareGroupOffsets'> {
     const sentMs = this.#nowMs
     return ({ groups }) => {
+      // A restored broker can report old offsets while no replica with newer ones is running (docs/start/guarantees.md).
+      if (this.#cluster.brokers.some(({ plan, isRestored }) => isRestored && plan.name === broker)) return
       for (const { groupId, topics } of groups.filter(({ errorCode }) => errorCode === ErrorCode.NONE))
         for (const { topicName, partitions } of topics)
           for (const { partitionIndex, startOffset, errorCode } of partitions) {
