@@ -3,6 +3,7 @@
  * itself, because requests look their API up by name, in one table.
  */
 import type { Plugin } from 'rolldown'
+import { membersOf, without } from './members.ts'
 
 const INTER_NODE_APIS = [
   'AllocateProducerIds',
@@ -24,8 +25,6 @@ const INTER_NODE_APIS = [
   'WriteShareState',
 ]
 const NAME = `(?:${INTER_NODE_APIS.join('|')})`
-/** An entry of the table as the compiler writes it: one line of JavaScript, or a type of many lines. */
-const ENTRY = new RegExp(`^ {4}(?:${NAME}: \\w+,|readonly ${NAME}: [^]*?^ {4}\\S.*;)$`, 'gm')
 
 export const withoutInterNodeApis: Plugin = {
   name: 'without-inter-node-apis',
@@ -33,9 +32,10 @@ export const withoutInterNodeApis: Plugin = {
     order: 'pre',
     filter: { id: /\/protocol\/dist\/api-list\.(js|d\.ts)$/ },
     handler(code, id) {
-      if (code.match(ENTRY)?.length !== INTER_NODE_APIS.length)
+      const entries = membersOf(id, code).filter(({ name = '' }) => INTER_NODE_APIS.includes(name))
+      if (entries.length !== INTER_NODE_APIS.length)
         throw new Error(`${id} does not list each of ${INTER_NODE_APIS.join(', ')}`)
-      return code.replaceAll(ENTRY, '')
+      return without(code, entries)
     },
   },
   renderChunk(code, { facadeModuleId }) {

@@ -1,6 +1,8 @@
 /** Writes the public API of `millrace` as two files, for installs from git. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { ESTree } from 'rolldown/utils'
+import { parsed, without } from './members.ts'
 import { exportsOf, librariesOf } from './packages.ts'
 import { rollUpTypes } from './types.ts'
 
@@ -33,16 +35,23 @@ ${names.map((name) => `  ${name},\n`).join('')}} = millrace
  * @returns text by name
  */
 export function exportedDeclarations(types: string): Map<string, string> {
-  const code = types.replaceAll(/[ \t]*\/\*\*[\s\S]*?\*\/[ \t]*\n/g, '')
-  const listed = [...code.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].flatMap(([, names]) =>
-    names!.split(','),
+  const { program, comments } = parsed('index.d.ts', types)
+  const listed = new Set(
+    program.body.flatMap((node) =>
+      node.type === 'ExportNamedDeclaration'
+        ? node.specifiers.map(({ local }) => types.slice(local.start, local.end))
+        : [],
+    ),
   )
-  const exported = new Set(listed.map((name) => name.trim()))
-  const statements = code.split(/^(?=[a-z])/m).flatMap((statement) => {
-    const [, exports, name = ''] =
-      /^(export )?(?:declare )?(?:abstract )?(?:class|const|function|interface|type) (\w+)/.exec(statement) ??
-      []
-    return exports !== undefined || exported.has(name) ? [[name, statement.trim()] as const] : []
+  const statements = program.body.flatMap((node) => {
+    const isExport = node.type === 'ExportNamedDeclaration'
+    const name = nameOf(isExport ? node.declaration : node)
+    if (name === undefined || !(isExport || listed.has(name))) return []
+    const inside = comments
+      .filter(({ start }) => start > node.start && start < node.end)
+      .map(({ start, end }) => ({ start: start - node.start, end: end - node.start }))
+    const lines = without(types.slice(node.start, node.end), inside).split('\n')
+    return [[name, lines.filter((line) => line.trim() !== '').join('\n')] as const]
   })
   // Overloads have one name.
   return new Map(
@@ -51,4 +60,9 @@ export function exportedDeclarations(types: string): Map<string, string> {
       all.map(([, text]) => text).join('\n'),
     ]),
   )
+}
+
+function nameOf(node: ESTree.Node | null): string | undefined {
+  const named = node?.type === 'VariableDeclaration' ? node.declarations[0]! : node
+  return named !== null && 'id' in named && named.id?.type === 'Identifier' ? named.id.name : undefined
 }

@@ -7,9 +7,17 @@ import { rolldown } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import { ourPackages } from './code.ts'
 import { withoutInterNodeApis } from './inter-node-apis.ts'
+import { membersOf, without } from './members.ts'
 
-/** A member with the tag `@unpublished`. Applications can't reach it, and it would pull internal types into the published ones. */
-const UNPUBLISHED = /\/\*\*(?:(?!\*\/)[\s\S])*@unpublished[\s\S]*?\*\/\s*.*;\n/g
+/** Applications can't reach a member with this tag, and it would pull internal types into the published ones. */
+const UNPUBLISHED = '@unpublished'
+
+export function withoutUnpublished(code: string, file: string): string {
+  const tagged = membersOf(file, code).filter(({ docstring }) => docstring.includes(UNPUBLISHED))
+  const rest = without(code, tagged)
+  if (rest.includes(UNPUBLISHED)) throw new Error(`${file} has ${UNPUBLISHED} outside a member's docstring`)
+  return rest
+}
 
 /** @param ours compiled entries of our packages by specifier */
 export async function rollUpTypes(
@@ -18,11 +26,7 @@ export async function rollUpTypes(
   { comments = true, isClient = false } = {},
 ): Promise<string> {
   const declarations = (file: string): string => file.replace(/\.js$/, '.d.ts')
-  const transform = {
-    order: 'pre' as const,
-    filter: { code: '@unpublished' },
-    handler: (code: string) => code.replaceAll(UNPUBLISHED, ''),
-  }
+  const transform = { order: 'pre' as const, filter: { code: UNPUBLISHED }, handler: withoutUnpublished }
   const build = await rolldown({
     input: { index: declarations(entry) },
     // Nothing is left to be generated: any generator does.

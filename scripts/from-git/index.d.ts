@@ -9741,6 +9741,8 @@ export declare class ScheduledMessages {
   #private;
   /** The topic that the messages are for. */
   readonly topic: string;
+  /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
+  status(options?: CallOptions): Promise<ScheduleStatus>;
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
   list({ limit, id, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
 }
