@@ -1,4 +1,4 @@
-/** Data folders of earlier releases (test/released) open with their content unchanged. */
+/** Data directories of earlier releases (test/released) open with their content unchanged. */
 import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,9 @@ const names = readdirSync(folder).flatMap((file) => /^(.+)\.tar\.zst$/.exec(file
 const hasTools = ['kcat', 'jq', 'zstd'].every((tool) => findTool(tool, tool) !== null)
 
 it('there is something of every release', () =>
-  expect(names).toEqual(expect.arrayContaining(['89368c1-killed', '729e1df-killed', '7b65888-journal'])))
+  expect([...new Set(names.map((name) => name.split('-')[0]))]).toEqual(
+    expect.arrayContaining(['89368c1', '729e1df', '7b65888', '3845457', '3463568']),
+  ))
 
 it.runIf(hasTools).each(names)('%s opens whole', async (name) => {
   // A stored cluster has fixed ports, so two checkouts must take turns.
