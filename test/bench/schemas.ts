@@ -4,7 +4,7 @@
  * faster than the registry. The first run installs the add-on and the commit into .cache.
  *
  *   node --conditions=source test/bench/schemas.ts [--rounds 5] [--records 300000] [--versions 10000,100000] [--only decoding|serdes|loading]
- *     [--commit 38454570] [--serdes REGEX]
+ *     [--commit 3463568b] [--serdes REGEX]
  */
 import { availableParallelism } from 'node:os'
 import { scriptArguments } from '../rig/script-arguments.ts'
@@ -19,7 +19,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     records: { type: 'string', default: '300000' },
     versions: { type: 'string', default: '10000,100000' },
     only: { type: 'string' },
-    commit: { type: 'string', default: '38454570' },
+    commit: { type: 'string', default: '3463568b' },
     serdes: { type: 'string', default: '.' },
   },
 })

@@ -13,8 +13,8 @@ import { runTool } from '../rig/tool.ts'
 
 /** It knows no feature levels. */
 const RELEASE = installedMain('729e1df')
-/** It knows feature level 3. */
-const LAST_RELEASE = installedMain('3845457')
+/** It knows feature level 4. */
+const LAST_RELEASE = installedMain('3463568')
 const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 
 const HOLD = ['--set', 'feature.level.hold=0']
@@ -157,7 +157,7 @@ it('a rolling upgrade from the last release, its rollback and a second upgrade l
     'transaction.state.log.num.partitions': 1,
     // Each version has to read the other's snapshots, too.
     'metadata.log.max.record.bytes.between.snapshots': 2048,
-    'feature.level.hold': 3,
+    'feature.level.hold': 4,
   }
   await using cluster = await Cluster.start({ main: released, settings })
   await using admin = cluster.admin()
