@@ -1,6 +1,5 @@
 /** How many shards the brokers of a seed have. */
 import { seededRng } from '@millrace/base'
-import { FRESH_SEEDS_FROM } from '../run/seed-ranges.ts'
 
 export interface ShardPlan {
   /**
@@ -16,11 +15,10 @@ export interface ShardPlan {
 const FORCED = 'SIM_SHARDS'
 const COUNTS = [0, 1, 2, 3, 7, -3, -7]
 
-/** A quarter of the fresh seeds have shard threads. The remainder chooses them, so that the kept fresh seeds stay as they were. */
+/** A quarter of the seeds have shard threads. The remainder chooses them, so that 16 consecutive seeds have every kind. */
 export function drawShards(seed: number): ShardPlan {
   const plan = drawCounts(seed)
-  const mayHaveFirewall = plan.shards !== undefined && seed >= FRESH_SEEDS_FROM
-  return mayHaveFirewall && seededRng(seed).fork('firewall').below(4) === 0
+  return plan.shards !== undefined && seededRng(seed).fork('firewall').below(4) === 0
     ? { ...plan, hasFirewall: true }
     : plan
 }
@@ -28,7 +26,6 @@ export function drawShards(seed: number): ShardPlan {
 function drawCounts(seed: number): ShardPlan {
   const forced = forcedShards()
   if (forced !== null) return { shards: [forced] }
-  if (seed < FRESH_SEEDS_FROM) return {}
   const rng = seededRng(seed).fork('shards')
   const mixed = Array.from({ length: 4 }, () => COUNTS[rng.below(COUNTS.length)]!)
   const shards = [[2 + rng.below(2)], [-2 - rng.below(6)], mixed, [7]][(seed % 16) - 12]

@@ -4,7 +4,7 @@
  */
 import { seededRng } from '@millrace/base'
 import type { ConsumerOptions } from '@millrace/consumer-client'
-import { FRESH_SEEDS_FROM, PROTOCOL_SEEDS_FROM } from '../run/seed-ranges.ts'
+import { PROTOCOL_SEEDS_FROM } from '../run/seed-ranges.ts'
 
 export interface ProtocolPlan {
   readonly seed: number
@@ -37,9 +37,9 @@ const CLASSIC: MemberProtocol = {
   subscription: (topics) => topics,
 }
 
-/** A fifth of the fresh seeds have a plan, too. @returns the fields to add to a run's own plan */
+/** A fifth of the lower seeds have a plan, too. @returns the fields to add to a run's own plan */
 export function drawProtocols(seed: number): { readonly protocols?: ProtocolPlan } {
-  if (seed < PROTOCOL_SEEDS_FROM && (seed < FRESH_SEEDS_FROM || seed % 5 !== 2)) return {}
+  if (seed < PROTOCOL_SEEDS_FROM && seed % 5 !== 2) return {}
   const rng = seededRng(seed).fork('protocols')
   const pick = <const T>(label: string, choices: readonly T[]): T =>
     choices[rng.fork(label).below(choices.length)]!

@@ -1,6 +1,6 @@
 /** Draws the runs of `--queues`: the usual clusters and faults, with share groups, workers and scheduled messages. */
 import { type Rng, seededRng } from '@millrace/base'
-import { scenarioOf, withGrayFaults, withRestores } from '../run/draw-scenario.ts'
+import { scenarioOf } from '../run/draw-scenario.ts'
 import type { Scenario } from '../run/scenario.ts'
 import { swarmConfig } from '../run/swarm-config.ts'
 import { pick } from '../rude/plan.ts'
@@ -12,7 +12,7 @@ const WARM_UP_MS = 4000
 export function drawQueueScenario(seed: number): Scenario {
   const config = { ...swarmConfig(seed), protocols: undefined }
   const rng = seededRng(seed).fork('queues')
-  const drawn = scenarioOf(seed, {
+  const scenario = scenarioOf(seed, {
     ...config,
     controllers: config.controllers === 5 ? 3 : config.controllers,
     brokers: pick(rng.fork('brokers'), [1, 2, 3, 3, 3, 3, 4]),
@@ -22,7 +22,6 @@ export function drawQueueScenario(seed: number): Scenario {
     load: { admins: 1, producers: 0, operations: 0, topicNames: 1, dataTopics: 0, voterChanges: false },
     queues: drawLoad(rng),
   })
-  const scenario = withGrayFaults(withRestores(drawn))
   const faultsFromMs = rng.fork('early-faults').below(5) === 0 ? 0 : WARM_UP_MS
   return { ...scenario, faults: scenario.faults.filter(({ atMs }) => atMs >= faultsFromMs) }
 }

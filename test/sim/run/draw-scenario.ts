@@ -1,49 +1,22 @@
 /** Draws a run's configuration, operations and faults from a seed. */
 import { seededRng } from '@millrace/base'
 import { nodePlans } from '../cluster/node-plan.ts'
-import { DATA_LOSS_KINDS } from '../fault/fault-event.ts'
+import { DATA_LOSS_KINDS, type FaultEvent } from '../fault/fault-event.ts'
 import { planFaults, planShardFaults } from '../fault/fault-plan.ts'
 import { planGrayFaults } from '../fault/gray-fault.ts'
 import { planRestores } from '../fault/snapshot-faults.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
 import type { Scenario } from './scenario.ts'
-import { FRESH_SEEDS_FROM, PROTOCOL_SEEDS_FROM } from './seed-ranges.ts'
 import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
 import { maybeWithWrongClock } from './wrong-clock.ts'
 
 const FAULTS_FROM_MS = 300
-/** An odd number, so that these seeds fall to both workers. */
-const SCHEMAS_ONE_IN = 15
 /** Most runs with schemas have no faults until then, or many would end before their first schema. */
 const WARM_UP_MS = 3000
 
 export function drawScenario(seed: number): Scenario {
-  if (seed >= FRESH_SEEDS_FROM && seed < PROTOCOL_SEEDS_FROM && seed % SCHEMAS_ONE_IN === 0)
-    return drawSchemaScenario(seed)
-  return maybeWithWrongClock(withGrayFaults(withRestores(scenarioOf(seed, swarmConfig(seed)))))
-}
-
-export function withGrayFaults(scenario: Scenario): Scenario {
-  const { seed, config, faults } = scenario
-  if (config.grayFault === undefined) return scenario
-  const gray = planGrayFaults(seededRng(seed).fork('gray-faults'), nodePlans(config), config.chaosMs)
-  return { ...scenario, faults: [...faults, ...gray].toSorted((a, b) => a.atMs - b.atMs) }
-}
-
-export function withRestores(scenario: Scenario): Scenario {
-  const { seed, config, faults } = scenario
-  if (seed < FRESH_SEEDS_FROM || config.faults.kinds.length === 0) return scenario
-  const brokers = nodePlans(config).filter(({ isBroker }) => isBroker)
-  // The first broker keeps its data, and a restored voter could vote twice.
-  const victims = brokers.slice(1).flatMap(({ name, isController }) => (isController ? [] : [name]))
-  const restores = planRestores(
-    seededRng(seed).fork('restores'),
-    victims,
-    brokers.map(({ name }) => name),
-    config.chaosMs,
-  )
-  return { ...scenario, faults: [...faults, ...restores].toSorted((a, b) => a.atMs - b.atMs) }
+  return maybeWithWrongClock(scenarioOf(seed, swarmConfig(seed)))
 }
 
 export function drawSchemaScenario(seed: number): Scenario {
@@ -56,8 +29,6 @@ export function drawSchemaScenario(seed: number): Scenario {
 export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
   const plans = nodePlans(config)
   const voters = plans.filter(({ isController }) => isController)
-  // Only fresh seeds flip bits on voters, so that known seeds keep their faults.
-  const spared = new Set(seed < FRESH_SEEDS_FROM ? voters.map(({ name }) => name) : [])
   // One broker keeps its data, so that clients always have a broker to talk to.
   const keeper = plans.find(({ isBroker }) => isBroker)?.name
   const rng = seededRng(seed).fork('scenario')
@@ -69,14 +40,15 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
     endMs: config.chaosMs,
     everyMs: config.faults.everyMs,
     dataLossNodesMax: losersMax(config),
-  }).filter((fault) => {
-    if (!DATA_LOSS_KINDS.has(fault.kind) || !('node' in fault)) return true
-    return fault.node !== keeper && !(fault.kind === 'bit-flip' && spared.has(fault.node))
-  })
+  }).filter((fault) => !DATA_LOSS_KINDS.has(fault.kind) || !('node' in fault) || fault.node !== keeper)
   const shardFaults =
     config.shards === undefined || config.faults.kinds.length === 0
       ? []
       : planShardFaults(rng.fork('shard-faults'), plans, FAULTS_FROM_MS, config.chaosMs)
+  const grayFaults =
+    config.grayFault === undefined
+      ? []
+      : planGrayFaults(seededRng(seed).fork('gray-faults'), plans, config.chaosMs)
   return {
     seed,
     config,
@@ -87,8 +59,24 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
         voters.map(({ id }) => id),
       ),
     ),
-    faults: [...faults, ...shardFaults].toSorted((a, b) => a.atMs - b.atMs),
+    faults: [...faults, ...shardFaults, ...restoresOf(seed, config), ...grayFaults].toSorted(
+      (a, b) => a.atMs - b.atMs,
+    ),
   }
+}
+
+function restoresOf(seed: number, config: SwarmConfig): FaultEvent[] {
+  // The checks of object storage allow no loss of acknowledged records.
+  if (config.faults.kinds.length === 0 || config.tiering !== undefined) return []
+  const brokers = nodePlans(config).filter(({ isBroker }) => isBroker)
+  // The first broker keeps its data, and a restored voter could vote twice.
+  const victims = brokers.slice(1).flatMap(({ name, isController }) => (isController ? [] : [name]))
+  return planRestores(
+    seededRng(seed).fork('restores'),
+    victims,
+    brokers.map(({ name }) => name),
+    config.chaosMs,
+  )
 }
 
 /** A minority of the controllers may lose data; none if the voter set can change. */

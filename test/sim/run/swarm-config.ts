@@ -13,7 +13,6 @@ import type { SchemaLoad } from '../schemas/schema-load.ts'
 import type { SecurityLoad } from '../security/accounts.ts'
 import type { TieringLoad } from '../tiering/tiering-load.ts'
 import type { TransactionLoad } from '../transactions/transaction-load.ts'
-import { FRESH_SEEDS_FROM } from './seed-ranges.ts'
 
 /** See `log.flush.policy`. */
 export type FlushPolicy = 'commit' | 'interval' | 'os'
@@ -158,12 +157,10 @@ export function swarmConfig(seed: number): SwarmConfig {
     shortOneIn: of('short').below(4) === 0 ? 20 : 0,
     ...(of('sendfile').below(3) === 0 && { sendfileBytes: oneOf(of('sendfile-bytes'), [1, 200]) }),
     ...((load.deletions || load.expiry) && { retentionCheckMs: 500 + of('retention').below(3000) }),
-    ...(seed >= FRESH_SEEDS_FROM &&
-      of('linger').below(2) === 0 && { lingerMs: oneOf(of('linger-ms'), [8, 8, 100]) }),
-    ...(seed >= FRESH_SEEDS_FROM && of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
-    ...(seed >= FRESH_SEEDS_FROM &&
-      of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
-    ...(seed >= FRESH_SEEDS_FROM && of('scrub').below(4) === 0 && { scrubMs: 3000 }),
+    ...(of('linger').below(2) === 0 && { lingerMs: oneOf(of('linger-ms'), [8, 8, 100]) }),
+    ...(of('racks').below(2) === 0 && { racks: 2 + of('rack-count').below(2) }),
+    ...(of('gray').below(3) === 0 && { grayFault: oneOf(of('gray-fault'), GRAY_FAULTS) }),
+    ...(of('scrub').below(4) === 0 && { scrubMs: 3000 }),
     ...drawShards(seed),
     load,
     ...(protocols !== undefined && { protocols }),

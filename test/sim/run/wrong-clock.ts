@@ -3,7 +3,6 @@ import { seededRng } from '@millrace/base'
 import { nodePlans } from '../cluster/node-plan.ts'
 import type { FaultEvent } from '../fault/fault-event.ts'
 import type { Scenario } from './scenario.ts'
-import { FRESH_SEEDS_FROM } from './seed-ranges.ts'
 
 const DAY_MS = 86_400_000
 const DAYS_MAX = 3650
@@ -14,7 +13,7 @@ export function maybeWithWrongClock(scenario: Scenario): Scenario {
   const rng = seededRng(seed).fork('wrong-clock')
   // A node that founds a cluster by itself has nothing to compare its clock with.
   const startsAlone = config.isCombined && config.controllers === 1
-  if (seed < FRESH_SEEDS_FROM || startsAlone || rng.below(ONE_IN) !== 0) return scenario
+  if (startsAlone || rng.below(ONE_IN) !== 0) return scenario
   const plans = nodePlans(config)
   const { name: node } = plans[rng.below(plans.length)]!
   const jumps = Array.from({ length: 1 + rng.below(4) }, (): FaultEvent => {

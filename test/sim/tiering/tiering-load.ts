@@ -75,7 +75,6 @@ export function drawTieringScenario(seed: number): Scenario {
   const kinds = swarmKinds(rng.fork('faults'), [...HARMLESS_KINDS, 'wipe'])
   const scenario = scenarioOf(seed, {
     ...swarmConfig(seed),
-    ...(rng.fork('racks').below(3) === 0 && { racks: 2 }),
     protocols: undefined,
     controllers,
     brokers,
