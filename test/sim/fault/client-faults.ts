@@ -1,6 +1,7 @@
 /** The faults that a workload adds to those of the cluster: faults of its clients, and faults at critical moments. */
 import type { Rng } from '@millrace/base'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { FaultConfig } from '../run/swarm-config.ts'
 import { START_MS } from '../workload/names.ts'
 import type { FaultEvent } from './fault-event.ts'
 import { planFaults } from './fault-plan.ts'
@@ -25,10 +26,17 @@ export function planClientFaults(
 }
 
 /** Hits a broker now, because random faults rarely fall between a write and its commit. @returns when the fault ends */
-export function ambush(nemesis: Nemesis, rng: Rng, node: string, atMs: number): number {
+export function ambush(
+  nemesis: Nemesis,
+  rng: Rng,
+  node: string,
+  atMs: number,
+  { hasNoPowerCuts }: FaultConfig,
+): number {
   const durationMs = rng.below(AMBUSH_MS_MAX)
   const choice = rng.below(4)
-  if (choice === 0) nemesis.schedule([{ atMs, kind: 'kill', node, downMs: durationMs }])
+  if (choice === 0 || (choice === 1 && hasNoPowerCuts === true))
+    nemesis.schedule([{ atMs, kind: 'kill', node, downMs: durationMs }])
   else if (choice === 1)
     nemesis.schedule([{ atMs, kind: 'power-cut', node, downMs: durationMs, mode: 'random' }])
   else nemesis.strike({ atMs, kind: 'isolate', node, durationMs })

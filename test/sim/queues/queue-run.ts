@@ -225,10 +225,10 @@ export class QueueRun implements Disposable {
   }
 
   #maybeAmbush(broker: string): void {
-    const { cluster, load, nemesis } = this.#options
+    const { cluster, config, load, nemesis } = this.#options
     const atMs = cluster.world.nowMs
     if (load.ambushOneIn === 0 || atMs < this.#nextAmbushMs || this.#ambushRng.below(load.ambushOneIn) !== 0)
       return
-    this.#nextAmbushMs = ambush(nemesis, this.#ambushRng, broker, atMs)
+    this.#nextAmbushMs = ambush(nemesis, this.#ambushRng, broker, atMs, config.faults)
   }
 }

@@ -7,6 +7,7 @@ import { planGrayFaults } from '../fault/gray-fault.ts'
 import { planRestores } from '../fault/snapshot-faults.ts'
 import { schemaConfig } from '../schemas/schema-load.ts'
 import { planWorkload, targetsOf } from '../workload/workload-plan.ts'
+import { withRareLosses } from './rare-losses.ts'
 import type { Scenario } from './scenario.ts'
 import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
 import { maybeWithWrongClock } from './wrong-clock.ts'
@@ -49,7 +50,7 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
     config.grayFault === undefined
       ? []
       : planGrayFaults(seededRng(seed).fork('gray-faults'), plans, config.chaosMs)
-  return {
+  return withRareLosses({
     seed,
     config,
     operations: planWorkload(
@@ -62,7 +63,7 @@ export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
     faults: [...faults, ...shardFaults, ...restoresOf(seed, config), ...grayFaults].toSorted(
       (a, b) => a.atMs - b.atMs,
     ),
-  }
+  })
 }
 
 function restoresOf(seed: number, config: SwarmConfig): FaultEvent[] {

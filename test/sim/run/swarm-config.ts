@@ -115,11 +115,13 @@ export interface LoadConfig {
   readonly batchBytesMax?: number
 }
 
-interface FaultConfig {
+export interface FaultConfig {
   /** Kinds that this seed may have. */
   readonly kinds: readonly FaultKind[]
   /** Mean virtual time between two faults. */
   readonly everyMs: number
+  /** Kills take the place of all power cuts. */
+  readonly hasNoPowerCuts?: boolean
 }
 
 /** Room for one or two records. */

@@ -128,11 +128,11 @@ export class TransactionRun implements Disposable {
   }
 
   #maybeAmbush({ plan: { name: node } }: ClusterNode): void {
-    const { cluster, load, nemesis } = this.#options
+    const { cluster, config, load, nemesis } = this.#options
     const rng = this.#ambushRng
     const atMs = cluster.world.nowMs
     if (load.ambushOneIn === 0 || atMs < this.#nextAmbushMs || rng.below(load.ambushOneIn) !== 0) return
-    this.#nextAmbushMs = ambush(nemesis, rng, node, atMs)
+    this.#nextAmbushMs = ambush(nemesis, rng, node, atMs, config.faults)
   }
 
   #planClientFaults(): void {
