@@ -1,22 +1,25 @@
 /**
  * Puts known bugs back, one at a time, and prints a table of the runs that find them. Exit code 1: a bug was missed.
  *
- *   pnpm sim:mutants [--seeds 2000] [--counted 40] [--only ID,ID] [--workers 2]
- *   pnpm sim:mutants --quick           tries each bug's `foundBy` run first, and searches on only if that passes
- *   pnpm sim:mutants --pinned          tries only each bug's `foundBy` run
- *   pnpm sim:mutants --sample          a few bugs that the first seeds must find; part of the check
+ *   pnpm sim:mutants [--only ID,ID]    runs all of the first `--counted` seeds, and searches on if none finds the bug
+ *   pnpm sim:mutants --pinned          tries only each bug's `foundBy` run; part of the check's third tier
+ *   pnpm sim:mutants --quick           tries that run first. If it passes, searches on, and prints the new `foundBy`
+ *   pnpm sim:mutants --sample          a few bugs that the first seeds must find; part of the second tier
+ *   with FILE…                         only the bugs that patch these files, or are listed in them
  *
- * A run finds a bug if it fails with the bug and passes without it. By default, the first `--counted` seeds all run,
- * and the table shows how many of them find the bug. The bugs are in test/sim/mutants; mutant.ts explains the kinds of runs.
+ * A run finds a bug if it fails with the bug and passes without it. The bugs are in test/sim/mutants; mutant.ts explains
+ * the kinds of runs.
  */
+import { relative } from 'node:path'
 import type { Mutant } from '../test/sim/mutants/mutant.ts'
-import { catalogue } from '../test/sim/mutants/catalogue.ts'
+import { catalogue, mutantsOf, SAMPLE } from '../test/sim/mutants/catalogue.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, usageError } from './sim/arguments.ts'
-import { type Finding, hunt, huntAll, huntPinned, huntQuickly, huntSample } from './sim/hunt.ts'
+import { type Finding, huntAll } from './sim/hunt.ts'
 import { mutantTable } from './sim/mutant-table.ts'
 
-const { values } = scriptArguments(import.meta.filename, {
+const { values, positionals } = scriptArguments(import.meta.filename, {
+  allowPositionals: true,
   options: {
     seeds: { type: 'string', default: '2000' },
     counted: { type: 'string', default: '40' },
@@ -31,32 +34,32 @@ const { values } = scriptArguments(import.meta.filename, {
 process.exitCode = (await main()) ? 0 : 1
 
 async function main(): Promise<boolean> {
+  const mode = values.pinned ? 'pinned' : values.quick || values.sample ? 'quick' : 'count'
+  const counted = countOf('--counted', values.counted)
+  const seeds = values.sample ? counted : countOf('--seeds', values.seeds)
   const workers = countOf('--workers', values.workers)
-  if (values.sample) return await huntSample(workers)
-  const limits = {
-    counted: countOf('--counted', values.counted),
-    seeds: countOf('--seeds', values.seeds),
-  }
-  const huntOne = values.pinned ? huntPinned : values.quick ? huntQuickly : hunt
-  const findings = await huntAll(chosen(), (mutant) => huntOne(mutant, limits), printProgress, workers)
-  console.log(`\n${mutantTable(findings, values.quick || values.pinned ? null : limits.counted)}\n`)
-  for (const { mutant, found } of values.quick ? findings : []) {
+  const findings = await huntAll(chosen(), { mode, counted, seeds }, workers, printProgress)
+  console.log(`\n${mutantTable(findings, mode === 'count' ? counted : null)}\n`)
+  for (const { mutant, found } of mode === 'quick' ? findings : []) {
     if (found !== null && found.run !== mutant.foundBy)
       console.log(`${mutant.id}: ${mutant.foundBy} no longer finds it. Write foundBy: '${found.run}'`)
   }
-  const missed = findings.filter(({ found }) => found === null)
+  const missed = findings.filter(({ found }) => found === null).map(({ mutant }) => mutant.id)
+  if (missed.length > 0 && mode === 'pinned')
+    console.log(`Search for new runs with: pnpm sim:mutants --quick --only ${missed.join()}`)
   console.log(`${findings.length} bugs put back, ${missed.length} missed`)
   return missed.length === 0
 }
 
 function chosen(): readonly Mutant[] {
-  if (values.only === undefined) return catalogue
-  return values.only
-    .split(',')
-    .map(
-      (id) =>
-        catalogue.find((mutant) => mutant.id === id) ?? usageError(`--only ${id}: there is no such mutant`),
-    )
+  const root = `${import.meta.dirname}/..`
+  const files = positionals.map((path) => relative(root, path).replaceAll('\\', '/'))
+  const candidates = files.length === 0 ? catalogue : mutantsOf(files)
+  if (candidates.length === 0) usageError(`no planted bug patches ${files.join(' or ')}`)
+  const ids = values.sample ? SAMPLE : values.only?.split(',')
+  const find = (id: string): Mutant =>
+    candidates.find((mutant) => mutant.id === id) ?? usageError(`--only ${id}: there is no such mutant`)
+  return ids?.map(find) ?? candidates
 }
 
 function printProgress({ mutant, found, runs }: Finding): void {

@@ -7,6 +7,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path/posix'
+import { mutantsOf } from '../../test/sim/mutants/catalogue.ts'
 import { projectOf } from './projects.ts'
 
 /** The test paths of each step that has to run; an empty list stands for all of its tests. */
@@ -29,6 +30,7 @@ const WHOLE_PRODUCT = [
   'compose',
   'chaos',
   'hunt',
+  'mutant-sample',
 ]
 const PAGE = /\.(md|svg|png)$/
 /** Most packages' tests import these. The rest of the rig would tie them to the whole product. */
@@ -44,7 +46,13 @@ export function affectedBy(changed: readonly string[], imports: Imports): Affect
     whole.push('unit', ...WHOLE_PRODUCT)
   if ([...reached].some((part) => !isTest(part) && !part.endsWith('/test'))) whole.push(...WHOLE_PRODUCT)
   const tests = [...reached].filter((part) => isTest(part) && !part.endsWith('.systems.test.ts'))
-  return new Map([...Map.groupBy(tests, stepOf), ...whole.map((step): [string, string[]] => [step, []])])
+  const steps = new Map([
+    ...Map.groupBy(tests, stepOf),
+    ...whole.map((step): [string, string[]] => [step, []]),
+  ])
+  // All planted bugs take too long, so only those of the changed files run.
+  const patched = code.filter((path) => mutantsOf([path]).length > 0)
+  return patched.length === 0 ? steps : steps.set('mutants', patched)
 }
 
 /** Files that differ from a commit, and new ones. @throws where there is no such commit */

@@ -19,7 +19,7 @@ export interface StepResult {
 interface Conditions {
   /** Its output is printed as it comes. */
   readonly isVerbose: boolean
-  /** Test files or folders; empty: all. */
+  /** The files or directories that the step is limited to; empty: all. */
   readonly paths: readonly string[]
   readonly onProgress: (status: string) => void
 }
@@ -62,7 +62,7 @@ export function command(
   return {
     name,
     async run(conditions) {
-      const { code, lines } = await execute(name, invocation, conditions, {
+      const { code, lines } = await execute(name, [...invocation, ...conditions.paths], conditions, {
         env: { ...process.env, ...environment },
       })
       if (code === 0) return { passed: 1, failed: 0, skipped: 0, details: [] }

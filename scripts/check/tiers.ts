@@ -9,6 +9,7 @@ export interface Stage {
 
 /** Seeds are fixed, so that a failure is the change's doing. `pnpm sim --minutes 60` tries fresh ones. */
 const simulator = (...args: string[]): string[] => ['--conditions=source', 'scripts/sim.ts', ...args]
+const mutants = (mode: string): string[] => ['--conditions=source', 'scripts/sim-mutants.ts', mode]
 const FIRST_TIER = ['unit', 'isolated']
 const STORAGE_TESTS = [
   'packages/storage/',
@@ -60,7 +61,8 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
           command('format', ['node_modules/oxfmt/bin/oxfmt', '--check', '.']),
           command('lint', ['node_modules/oxlint/bin/oxlint', '--type-aware', '--deny-warnings']),
           vitest('tidy'),
-          command('simulation', simulator('--known')),
+          command('simulation', simulator('--known', '--workers', '1')),
+          command('mutant-sample', mutants('--sample')),
         ],
       ],
     },
@@ -74,7 +76,10 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
     },
   ],
   // The chart is tested with its default timeouts, so it gets the machine to itself.
-  systems: [TYPES, { lanes: [[vitest('systems'), vitest('kubernetes')]] }],
+  systems: [
+    TYPES,
+    { lanes: [[vitest('systems'), vitest('kubernetes'), command('mutants', mutants('--pinned'))]] },
+  ],
 }
 
 /** Runs the storage tests and some seeds on a simulated disk that follows the rules of another operating system. */

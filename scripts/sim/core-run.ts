@@ -5,79 +5,72 @@
  * Call `loadCore` only after the mutant is installed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { basename, join } from 'node:path'
 
 export const CORES = ['raft', 'replication', 'coordinator'] as const
 export type CoreName = (typeof CORES)[number]
 
-interface Schedule {
-  readonly nowMs: number
-  readonly count: number
+/** Scenarios in `test/sim/core` check only the invariants. The others must also match their recorded output. */
+const SCENARIOS: Readonly<Record<CoreName, readonly string[]>> = {
+  raft: ['test/sim/core', 'test/scenario/raft'],
+  replication: ['test/scenario/replication'],
+  coordinator: [],
 }
 
 interface ScriptedCore {
-  readonly schedule: Schedule
   execute(command: string): readonly string[]
 }
 
-export interface Core {
-  readonly Random: new (seed: number) => { readonly schedule: Schedule; run(): void }
-  /** For text scenarios; null: there are none. */
-  readonly Scripted: (new () => ScriptedCore) | null
-  /** Folder of scenarios that check only the invariants; null if there is none. They run first. */
-  readonly promised: string | null
-  /** Folder of scenarios that must also match their recorded output; null if there is none. */
-  readonly recorded: string | null
-}
-
-export interface CoreFailure {
-  readonly message: string
-  readonly atMs: number
-  readonly step: number
+interface Core {
+  readonly name: CoreName
+  readonly Random: new (seed: number) => { run(): void }
+  /** For text scenarios, if there are any. */
+  readonly Scripted?: new () => ScriptedCore
 }
 
 export async function loadCore(name: CoreName): Promise<Core> {
   if (name === 'raft') {
     const { RandomCluster: Random } = await import('../../packages/raft/test/cluster/random-cluster.ts')
     const { ScriptedCluster: Scripted } = await import('../../packages/raft/test/cluster/scripted-cluster.ts')
-    return { Random, Scripted, promised: 'test/sim/core', recorded: 'test/scenario/raft' }
+    return { name, Random, Scripted }
   }
   if (name === 'coordinator') {
     const { RandomGroups: Random } = await import('../../packages/coordinator/test/random/random-groups.ts')
-    return { Random, Scripted: null, promised: null, recorded: null }
+    return { name, Random }
   }
   const { RandomCluster: Random } = await import('../../packages/replication/test/cluster/random-cluster.ts')
   const { ScriptedCluster: Scripted } =
     await import('../../packages/replication/test/cluster/scripted-cluster.ts')
-  return { Random, Scripted, promised: null, recorded: 'test/scenario/replication' }
+  return { name, Random, Scripted }
 }
 
-/** @returns null if all invariants held */
-export function runCoreSeed({ Random }: Core, seed: number): CoreFailure | null {
-  const cluster = new Random(seed)
-  return attempt(cluster, () => cluster.run())
+/** @throws Error if an invariant breaks */
+export function runCoreSeed({ Random }: Core, seed: number): void {
+  new Random(seed).run()
 }
 
-/** The paths of the scenarios in a folder. */
-export function coreScenarios(folder: string | null): string[] {
-  if (folder === null) return []
-  const url = new URL(`../../${folder}/`, import.meta.url)
-  return readdirSync(url)
-    .filter((name) => name.endsWith('.txt'))
-    .toSorted()
-    .map((name) => fileURLToPath(new URL(name, url)))
+/** The names of a core's scenarios. */
+export function coreScenarios(name: CoreName): string[] {
+  return scenarioPaths(name).map((path) => basename(path, '.txt'))
 }
 
-/** @returns null if all invariants held and the output matches the recorded one, if there is any */
-export function runCoreScenario({ Scripted }: Core, path: string): CoreFailure | null {
+/** @throws Error if an invariant breaks, or the output differs from the recorded one */
+export function runCoreScenario({ name, Scripted }: Core, id: string): void {
+  const path = scenarioPaths(name).find((other) => basename(other, '.txt') === id)
+  if (path === undefined || Scripted === undefined) throw new Error(`${name} has no scenario ${id}`)
   const [script = '', recorded] = readFileSync(path, 'utf8').split('\n----\n')
   const commands = script.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
-  if (Scripted === null) throw new Error(`nobody can run ${path}`)
   const cluster = new Scripted()
-  return attempt(cluster, () => {
-    const happened = commands.map((command) => [`> ${command}`, ...execute(cluster, command)].join('\n'))
-    if (recorded === undefined || `${happened.join('\n')}\n` === recorded) return
+  const happened = commands.map((command) => [`> ${command}`, ...execute(cluster, command)].join('\n'))
+  if (recorded !== undefined && `${happened.join('\n')}\n` !== recorded)
     throw new Error('the replicas do something else than what is recorded')
+}
+
+function scenarioPaths(name: CoreName): string[] {
+  return SCENARIOS[name].flatMap((directory) => {
+    const path = join(import.meta.dirname, '../..', directory)
+    const files = readdirSync(path).filter((file) => file.endsWith('.txt'))
+    return files.toSorted().map((file) => join(path, file))
   })
 }
 
@@ -87,13 +80,4 @@ function execute(cluster: ScriptedCore, command: string): readonly string[] {
   if (verb !== 'batches') return cluster.execute(command)
   Object.assign(cluster, { fetchBatchesMax: Number(count) })
   return []
-}
-
-function attempt({ schedule }: { readonly schedule: Schedule }, run: () => void): CoreFailure | null {
-  try {
-    run()
-    return null
-  } catch (error) {
-    return { message: String(error), atMs: schedule.nowMs, step: schedule.count }
-  }
 }

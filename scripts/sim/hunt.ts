@@ -1,245 +1,104 @@
-/** Searches for planted bugs: in whole clusters by seed, in scenarios, and in a pure core alone. */
+/** Searches for planted bugs: in a workload by seed, in scripted scenarios, and in a pure core alone. */
+import { workloadOf } from '../../test/sim/mutants/catalogue.ts'
 import type { Mutant, RunName } from '../../test/sim/mutants/mutant.ts'
-import {
-  catalogue,
-  consumerMutants,
-  handlerMutants,
-  kafkajsMutants,
-  pipelineMutants,
-  queueMutants,
-  schemaMutants,
-  securityMutants,
-  stateMutants,
-  tieringMutants,
-  transactionMutants,
-} from '../../test/sim/mutants/catalogue.ts'
-import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
-import { type CoreName, CORES } from './core-run.ts'
+import { seeds as range, WORKLOADS } from '../../test/sim/workloads.ts'
+import { scriptedIds } from './checked-runs.ts'
+import { coreScenarios } from './core-run.ts'
+import { coreOf, nameOf, type Outcome, pinnedRun, type Run, seedRuns } from './run.ts'
+import { WorkerProcess } from './worker-process.ts'
 
 export interface Finding {
   readonly mutant: Mutant
   /** The first run that failed, and the invariant that it broke; null if the bug was missed. */
   readonly found: { readonly run: RunName; readonly invariant: string } | null
-  /** How many of the counted seeds found the bug. */
+  /** How many runs found the bug. It exceeds 1 only where seeds are counted. */
   readonly count: number
   /** How many seeds and scenarios were run. */
   readonly runs: number
 }
 
-export interface HuntLimits {
-  /** The first so many seeds all run, to count how many find the bug. */
+export interface Search {
+  /** `pinned` tries only the bug's `foundBy` run, and `quick` tries it first. `count` begins with all the first seeds. */
+  readonly mode: 'pinned' | 'quick' | 'count'
+  /** How many seeds are the first ones. */
   readonly counted: number
   /** The last seed to try. */
   readonly seeds: number
 }
 
-type Runs = Partial<WorkerRange> & { readonly kind: RunKind }
-
-/** A few seeds find these bugs, so a miss shows quickly that the simulator has gone blind. */
-const SAMPLE: readonly (readonly [id: string, kind: RunKind])[] = [
-  ['vote-file-not-synced', 'seeds'],
-  ['flush-told-early', 'seeds'],
-  ['answer-before-commit', 'seeds'],
-  ['image-misses-records', 'seeds'],
-  ['fenced-broker-leads', 'seeds'],
-  ['names-not-synced', 'seeds'],
-  ['commits-older-epoch', 'raft'],
-  ['change-before-epoch-commit', 'raft'],
-  ['second-vote', 'raft'],
-  ['unclean-by-default', 'seeds'],
-  ['producers-not-replicated', 'seeds'],
-  ['followers-keep-segments', 'seeds'],
-  ['isr-shrinks-before-answer', 'replication'],
-  ['writer-watermark-before-records', 'pipelines'],
-  ['fast-clock-trusted', 'pipelines'],
-  ['late-record-dropped', 'pipelines'],
-]
-const SAMPLE_SEEDS = 20
-
-/** Counts how many of the first seeds find the bug, and searches on if none does. */
-export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
-  const kind = seedKindOf(mutant)
-  return search(mutant, [
-    { kind, to: counted, stopAtFirst: false },
-    ...otherRuns(mutant, seeds),
-    ...(counted < seeds ? [{ kind, from: counted + 1, to: seeds }] : []),
-  ])
-}
-
-/** Tries the run that is known to find the bug, and searches on only if it passes. */
-export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
-  const kind = seedKindOf(mutant)
-  // A change of the code usually only moves the bug to a nearby seed.
-  const nearby =
-    /^(rude |handlers |kafkajs |state |pipelines |restores |transactions |security |schemas |queues |tiering )?seed/.test(
-      mutant.foundBy,
-    )
-      ? Math.min(counted, seeds)
-      : 0
-  return search(mutant, [
-    runsOf(mutant, mutant.foundBy),
-    ...(nearby > 0 ? [{ kind, to: nearby }] : []),
-    ...otherRuns(mutant, seeds),
-    ...(nearby < seeds ? [{ kind, from: nearby + 1, to: seeds }] : []),
-  ])
-}
-
-/** Tries only the run that is known to find the bug. */
-export async function huntPinned(mutant: Mutant): Promise<Finding> {
-  const runs = runsOf(mutant, mutant.foundBy)
-  if (runs.kind !== 'scripted') return await search(mutant, [runs])
-  // The check already runs every scripted cluster without a bug.
-  const lines = await runWith(mutant, runs)
-  return { mutant, found: firstFailure(runs.kind, lines), count: 0, runs: lines.length }
-}
-
-/** The core that contains all of the bug's edits, if there is one. */
-export function coreOf({ edits }: Mutant): CoreName | undefined {
-  return CORES.find((name) => edits.every(({ file }) => file.startsWith(`packages/${name}/`)))
-}
-
-function seedKindOf(mutant: Mutant): RunKind {
-  if (mutant.foundBy.startsWith('restores ')) return 'restores'
-  if (transactionMutants.includes(mutant)) return 'transactions'
-  if (securityMutants.includes(mutant)) return 'security'
-  if (schemaMutants.includes(mutant)) return 'schemas'
-  if (queueMutants.includes(mutant)) return 'queues'
-  if (tieringMutants.includes(mutant)) return 'tiering'
-  if (kafkajsMutants.includes(mutant)) return 'kafkajs'
-  if (stateMutants.includes(mutant)) return 'state'
-  if (pipelineMutants.includes(mutant)) return 'pipelines'
-  if (handlerMutants.includes(mutant)) return 'handlers'
-  return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
-}
-
-/** The bug's core alone, then the scripted clusters. */
-function otherRuns(mutant: Mutant, seeds: number): Runs[] {
-  // The coordinator's core runs only groups.
-  if (seedKindOf(mutant) === 'transactions') return [{ kind: 'scripted' }]
-  const core = coreOf(mutant)
-  const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
-  return ['seeds', 'security', 'schemas', 'queues', 'tiering'].includes(seedKindOf(mutant))
-    ? [...runs, { kind: 'scripted' }]
-    : runs
-}
-
-async function search(mutant: Mutant, stages: readonly Runs[]): Promise<Finding> {
-  let runs = 0
-  for (const stage of stages) {
-    const lines = await runWith(mutant, stage)
-    runs += lines.length
-    const found = firstFailure(stage.kind, lines)
-    if (found === null) continue
-    await requirePassWithoutBug(mutant, found.run)
-    return { mutant, found, count: stage.stopAtFirst === false ? lines.filter(isFailing).length : 0, runs }
-  }
-  return { mutant, found: null, count: 0, runs }
-}
-
-/** Runs without any bug. They are cached, because the same few find many bugs. */
-const cleanRuns = new Map<string, Promise<SeedLine[]>>()
-
-/** A run that also fails without the bug proves nothing. @throws Error if it does */
-async function requirePassWithoutBug(mutant: Mutant, name: RunName): Promise<void> {
-  const runs = runsOf(mutant, name)
-  const key = `${runs.kind} ${name}`
-  const run = cleanRuns.get(key) ?? runWith(null, runs)
-  cleanRuns.set(key, run)
-  const failed = (await run).find(isFailing)
-  if (failed === undefined) return
-  throw new Error(`${name}, which found ${mutant.id}, fails without it: ${failed.violation!.message}`)
-}
-
 /** @param onFinding called as each hunt ends. @param workers how many hunts run at once */
 export async function huntAll(
   mutants: readonly Mutant[],
-  huntOne: (mutant: Mutant) => Promise<Finding>,
-  onFinding: (finding: Finding) => void,
+  search: Search,
   workers: number,
+  onFinding: (finding: Finding) => void,
 ): Promise<Finding[]> {
+  using clean = new CleanRuns()
   const queue = [...mutants]
   const findings: Finding[] = []
-  const takeOne = async (): Promise<void> => {
+  const work = async (): Promise<void> => {
     for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-      const finding = await huntOne(mutant)
+      const finding = await hunt(mutant, search, clean)
       findings.push(finding)
       onFinding(finding)
     }
   }
-  await Promise.all(Array.from({ length: workers }, takeOne))
+  await Promise.all(Array.from({ length: workers }, work))
   return findings
 }
 
-/** Prints one line. @returns whether every bug of the sample was found */
-export async function huntSample(workers: number): Promise<boolean> {
-  const kinds = new Map(SAMPLE)
-  const mutants = catalogue.filter(({ id }) => kinds.has(id))
-  if (mutants.length !== kinds.size) throw new Error('the sample names a mutant that does not exist')
-  const huntOne = async (mutant: Mutant): Promise<Finding> => {
-    const kind = kinds.get(mutant.id)!
-    // A seed of pipelines takes seconds, so only the known one runs.
-    const runs = kind === 'pipelines' ? runsOf(mutant, mutant.foundBy) : { kind, to: SAMPLE_SEEDS }
-    const lines = await runWith(mutant, runs)
-    return { mutant, found: firstFailure(kind, lines), count: 0, runs: lines.length }
+async function hunt(mutant: Mutant, search: Search, clean: CleanRuns): Promise<Finding> {
+  using worker = new WorkerProcess(mutant.id)
+  const failed: Outcome[] = []
+  let runs = 0
+  for await (const run of runsFor(mutant, search)) {
+    const outcome = await worker.execute(run)
+    runs += 1
+    if (outcome.violation !== null) failed.push(outcome)
+    if (failed.length > 0 && (search.mode !== 'count' || runs >= search.counted)) break
   }
-  const findings = await huntAll(mutants, huntOne, () => {}, workers)
-  const missed = findings.filter(({ found }) => found === null).map(({ mutant }) => mutant.id)
-  const verdict = missed.length === 0 ? 'all found' : `missed ${missed.join(', ')}`
-  console.log(`mutants: ${findings.length} bugs put back, ${verdict}`)
-  return missed.length === 0
+  const [first] = failed
+  if (first === undefined) return { mutant, found: null, count: 0, runs }
+  // The check already runs every scripted scenario without a bug.
+  if (first.run.type !== 'scenario') await clean.requirePass(first.run, mutant)
+  const found = { run: nameOf(first.run), invariant: first.violation!.invariant }
+  return { mutant, found, count: runs > search.counted ? 0 : failed.length, runs }
 }
 
-/** @param mutant null runs the sources unchanged */
-async function runWith(mutant: Mutant | null, range: Partial<WorkerRange>): Promise<SeedLine[]> {
-  const lines: SeedLine[] = []
-  const variables = { SIM_MUTANT: mutant?.id ?? '' }
-  const code = await runWorker({ from: 1, step: 1, stopAtFirst: true, ...range, variables }, (line) => {
-    lines.push(line)
-  })
-  // A planted bug may crash the worker. The lines that it printed until then still count.
-  if (code !== 0 && (lines.length === 0 || mutant === null))
-    throw new Error(`the worker with ${mutant?.id ?? 'no bug'} ended with code ${code}`)
-  return lines
+/** The likeliest come first. A change of the code usually only moves a bug to a nearby seed. */
+async function* runsFor(mutant: Mutant, { mode, counted, seeds }: Search): AsyncGenerator<Run> {
+  const pinned = pinnedRun(mutant)
+  if (mode !== 'count') yield pinned
+  if (mode === 'pinned') return
+  const workload = pinned.type === 'seed' ? pinned.workload : workloadOf(mutant)
+  const firstSeeds = Math.min(counted, seeds)
+  yield* seedRuns(workload, range(1, firstSeeds))
+  const core = coreOf(mutant)
+  if (core !== undefined) {
+    yield* coreScenarios(core).map((id): Run => ({ type: 'core scenario', core, id }))
+    yield* range(1, seeds).map((seed): Run => ({ type: 'core seed', core, seed }))
+  }
+  // Scripted scenarios have whole clusters, but few applications.
+  if (pinned.type === 'scenario' || 'drawScenario' in (await WORKLOADS[workload].load()))
+    yield* (await scriptedIds()).map((id): Run => ({ type: 'scenario', id }))
+  yield* seedRuns(workload, range(firstSeeds + 1, seeds))
 }
 
-function firstFailure(kind: RunKind, lines: readonly SeedLine[]): Finding['found'] {
-  const line = lines.find(isFailing)
-  return line === undefined ? null : { run: nameOf(kind, line), invariant: line.violation!.invariant }
-}
+/** Runs without any bug. They are remembered, because the same few find many bugs. */
+class CleanRuns implements Disposable {
+  readonly #worker = new WorkerProcess('')
+  readonly #outcomes = new Map<string, Promise<Outcome>>()
 
-function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
-  if (
-    kind === 'rude' ||
-    kind === 'handlers' ||
-    kind === 'kafkajs' ||
-    kind === 'state' ||
-    kind === 'pipelines' ||
-    kind === 'restores' ||
-    kind === 'transactions' ||
-    kind === 'security' ||
-    kind === 'schemas' ||
-    kind === 'queues' ||
-    kind === 'tiering'
-  )
-    return `${kind} seed ${seed}`
-  const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
-  return name === undefined ? `${prefix}seed ${seed}` : `${prefix}scenario ${name}`
-}
+  /** A run that also fails without the bug proves nothing. @throws Error if it does */
+  async requirePass(run: Run, { id }: Mutant): Promise<void> {
+    const key = JSON.stringify(run)
+    if (!this.#outcomes.has(key)) this.#outcomes.set(key, this.#worker.execute(run))
+    const { violation } = await this.#outcomes.get(key)!
+    if (violation !== null)
+      throw new Error(`${nameOf(run)}, which found ${id}, fails without it: ${violation.message}`)
+  }
 
-/** The inverse of `nameOf`. */
-function runsOf(mutant: Mutant, name: RunName): Runs {
-  const [, prefix, type, id] =
-    /^(?:(core|rude|handlers|kafkajs|state|pipelines|restores|transactions|security|schemas|queues|tiering) )?(seed|scenario) (.*)$/.exec(
-      name,
-    )!
-  const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
-  const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
-  if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)
-  return type === 'seed'
-    ? { kind, from: Number(id), to: Number(id), scenario: '' }
-    : { kind, to: 0, scenario: id! }
-}
-
-function isFailing({ violation }: SeedLine): boolean {
-  return violation !== null
+  [Symbol.dispose](): void {
+    this.#worker[Symbol.dispose]()
+  }
 }

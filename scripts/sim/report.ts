@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url'
 import { usageError } from './arguments.ts'
 import type { RunResult } from '../../test/sim/run/run-scenario.ts'
 import type { Scenario } from '../../test/sim/run/scenario.ts'
-import { shrinkScenario } from '../../test/sim/run/shrink-scenario.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 export const REGRESSIONS = join(root, 'test/sim/regressions')
@@ -40,6 +39,7 @@ export async function keepShrunk(
   { violation }: RunResult,
   folder: string,
 ): Promise<void> {
+  const { shrinkScenario } = await import('../../test/sim/run/shrink-scenario.ts')
   const { invariant, message } = violation!
   const shrunk = await shrinkScenario(scenario, { clock: { monoMs }, limitMs: SHRINK_MS, invariant })
   const found = { gitHash: gitHash(), violation: message.split('\n')[0]! }
@@ -71,13 +71,8 @@ export function readScenario(path: string): Scenario {
 
 /** Paths of all scenarios that once failed. */
 export function regressions(): string[] {
-  try {
-    return readdirSync(REGRESSIONS)
-      .filter((name) => name.endsWith('.json'))
-      .toSorted()
-      .map((name) => join(REGRESSIONS, name))
-  } catch {
-    // No folder: none has been kept yet.
-    return []
-  }
+  return readdirSync(REGRESSIONS)
+    .filter((name) => name.endsWith('.json'))
+    .toSorted()
+    .map((name) => join(REGRESSIONS, name))
 }

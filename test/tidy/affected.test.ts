@@ -46,7 +46,14 @@ it('a source file affects all tests of its package, and all that run the whole p
   expect(affected('packages/kafkajs/src/consumer/slice-handler.ts')).toEqual({
     ...EVERYTHING,
     unit: expect.arrayContaining(own),
+    mutants: ['packages/kafkajs/src/consumer/slice-handler.ts'],
   })
+})
+
+it('a file runs the planted bugs that patch it, or that it lists', () => {
+  const paths = ['packages/kafkajs/src/consumer/slice-handler.ts', 'test/sim/mutants/rack-mutants.ts']
+  expect(affected(...paths, 'packages/raft/src/index.ts').mutants).toEqual(paths)
+  expect(affected('packages/raft/src/index.ts')).not.toHaveProperty('mutants')
 })
 
 it('a source file affects the packages that import it, also through others', () => {

@@ -11,9 +11,10 @@ export interface ShardPlan {
   readonly hasFirewall?: boolean
 }
 
-/** `--shards` sets this environment variable, so that it reaches the worker processes too. */
-const FORCED = 'SIM_SHARDS'
 const COUNTS = [0, 1, 2, 3, 7, -3, -7]
+
+/** The count that `withShards` has set. */
+let forced: number | undefined
 
 /** A quarter of the seeds have shard threads. The remainder chooses them, so that 16 consecutive seeds have every kind. */
 export function drawShards(seed: number): ShardPlan {
@@ -24,31 +25,20 @@ export function drawShards(seed: number): ShardPlan {
 }
 
 function drawCounts(seed: number): ShardPlan {
-  const forced = forcedShards()
-  if (forced !== null) return { shards: [forced] }
+  if (forced !== undefined) return { shards: [forced] }
   const rng = seededRng(seed).fork('shards')
   const mixed = Array.from({ length: 4 }, () => COUNTS[rng.below(COUNTS.length)]!)
   const shards = [[2 + rng.below(2)], [-2 - rng.below(6)], mixed, [7]][(seed % 16) - 12]
   return shards === undefined ? {} : { shards }
 }
 
-function forcedShards(): number | null {
-  const text = process.env[FORCED] ?? ''
-  return text === '' ? null : Number(text)
-}
-
-/** The arguments that repeat the forced count, with a space at the end; empty if there is none. */
-export function shardsArgument(): string {
-  return forcedShards() === null ? '' : `--shards=${forcedShards()} `
-}
-
-/** Gives all brokers this many shards while `run` runs. */
-export async function withShards<T>(count: number, run: () => Promise<T>): Promise<T> {
-  const before = process.env[FORCED] ?? ''
-  process.env[FORCED] = String(count)
+/** Gives all brokers this many shards while `run` runs. Without a count, the seed decides. */
+export async function withShards<T>(count: number | undefined, run: () => Promise<T>): Promise<T> {
+  const before = forced
+  forced = count
   try {
     return await run()
   } finally {
-    process.env[FORCED] = before
+    forced = before
   }
 }

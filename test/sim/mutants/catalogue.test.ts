@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
-import { basename } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { coreScenarios, loadCore } from '../../../scripts/sim/core-run.ts'
-import { coreOf } from '../../../scripts/sim/hunt.ts'
+import { coreScenarios } from '../../../scripts/sim/core-run.ts'
+import { nameOf, pinnedRun } from '../../../scripts/sim/run.ts'
 import { scriptedScenarios } from '../scripted/scenarios.ts'
 import { mutate } from './mutant.ts'
 import { catalogue } from './catalogue.ts'
@@ -17,22 +16,16 @@ describe('the catalogue of mutants', () => {
     }
   })
 
-  it('names only runs that exist', async () => {
+  it('names only runs that exist', () => {
     for (const mutant of catalogue) {
-      const { id, foundBy } = mutant
-      if (foundBy.startsWith('scenario '))
+      const run = pinnedRun(mutant)
+      expect(nameOf(run), mutant.id).toBe(mutant.foundBy)
+      if (run.type === 'scenario')
         expect(
-          scriptedScenarios.map((scenario) => `scenario ${scenario.id}`),
-          id,
-        ).toContain(foundBy)
-      if (foundBy.startsWith('core ')) expect(coreOf(mutant), id).toBeDefined()
-      if (!foundBy.startsWith('core scenario ')) continue
-      const { promised, recorded } = await loadCore(coreOf(mutant)!)
-      const paths = [promised, recorded].flatMap(coreScenarios)
-      expect(
-        paths.map((path) => `core scenario ${basename(path, '.txt')}`),
-        id,
-      ).toContain(foundBy)
+          scriptedScenarios.map(({ id }) => id),
+          mutant.id,
+        ).toContain(run.id)
+      if (run.type === 'core scenario') expect(coreScenarios(run.core), mutant.id).toContain(run.id)
     }
   })
 

@@ -2,28 +2,18 @@
  * A planted bug: a text patch of one place in the sources, or of several if more than one check would stop the bug.
  * It is applied while modules load, so production code contains none of it.
  */
+import type { WorkloadName } from '../workloads.ts'
 
 /**
  * One run of the simulator.
  *
- * - `seed`: a whole cluster with random faults.
- * - `rude seed`: applications that misuse the consumer.
- * - `handlers seed`: applications that misuse `run` and `runBatches`.
- * - `kafkajs seed`: kafkajs programs that misbehave.
- * - `state seed`: applications with stores, timers, windows and joins.
- * - `pipelines seed`: random pipelines and chains of runs, with default settings.
- * - `transactions seed`: a whole cluster with random faults and transactional clients.
- * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
- * - `schemas seed`: a whole cluster with random faults and clients of the schema registry.
- * - `queues seed`: a whole cluster with random faults, share groups, workers and scheduled messages.
- * - `tiering seed`: whole clusters with random faults and a bucket, which are lost and restored.
- * - `restores seed`: clusters on one bucket, whose operator restores, takes over and moves them.
+ * - `seed`: a seed of the default workload. Other workloads put their name in front, as in `state seed 4`.
  * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
  * - `scenario`: a whole cluster, scripted in `test/sim/scripted`.
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'kafkajs ' | 'state ' | 'pipelines ' | 'restores ' | 'transactions ' | 'security ' | 'schemas ' | 'queues ' | 'tiering ' | 'core '}seed ${number}`
+  | `${'' | `${WorkloadName} ` | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {
@@ -38,7 +28,7 @@ export interface Mutant {
   readonly id: string
   /** Row of `docs/internals/traps.md` that describes the bug; 0 if none does. */
   readonly trap: number
-  /** A run that fails with the bug and passes without it. `pnpm sim:mutants --quick` tries it first. */
+  /** A run that fails with the bug and passes without it. `pnpm sim:mutants --pinned` checks that. */
   readonly foundBy: RunName
   readonly title: string
   readonly edits: readonly Edit[]

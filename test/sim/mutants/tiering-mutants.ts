@@ -1,7 +1,6 @@
 /** Bugs of tiering, backups and restores. The runs of `--tiering` and the scenarios `bucket-*` find them. */
 import { mergeMutants } from './merge-mutants.ts'
 import type { Mutant } from './mutant.ts'
-import { restoreMutants } from './restore-mutants.ts'
 
 const CONTROLLER = 'packages/controller/src/alter-remote-state.ts'
 const FETCH = 'packages/broker/src/fetch/fetch-read.ts'
@@ -18,7 +17,6 @@ const UPLOADER = 'packages/tiering/src/core/upload-machine.ts'
 
 export const tieringMutants: readonly Mutant[] = [
   ...mergeMutants,
-  ...restoreMutants,
   {
     id: 'dropped-before-head',
     trap: 0,

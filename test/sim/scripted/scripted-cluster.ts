@@ -43,7 +43,7 @@ export async function runScripted(scenario: ScriptedScenario, seed = SEED): Prom
     await run(scenario, seed, false)
   } catch (error) {
     // Stack traces cost time, so only the replay of a failure has them.
-    await run(scenario, seed, true)
+    if (Error.stackTraceLimit > 0) await run(scenario, seed, true)
     throw error
   }
 }

@@ -1,0 +1,168 @@
+/**
+ * The simulator's workloads. Each is a flag of `pnpm sim`, a part of the check, and a place to search for planted bugs.
+ *
+ * A workload loads its code on demand, because a planted bug must be installed before the files that it patches.
+ */
+import type { Scenario } from './run/scenario.ts'
+import { PROTOCOL_SEEDS_FROM } from './run/seed-ranges.ts'
+
+export interface Workload {
+  /** For `--help`. */
+  readonly about: string
+  /** Seeds that have found a bug, or that reach a rare state. `--known` runs them. */
+  readonly known: readonly number[]
+  /** `--check` runs these, and the seeds that planted bugs are pinned to. */
+  readonly checked: readonly number[]
+  /** `--check` also runs these with seven shards, and with up to seven. */
+  readonly checkedWithShards?: readonly number[]
+  load(): Promise<ScenarioRunner | PlanRunner>
+}
+
+/** The seed draws a whole cluster and its faults as data, which `runScenario` runs, and which can be shrunk and saved. */
+interface ScenarioRunner {
+  readonly drawScenario: (seed: number) => Scenario
+}
+
+/** The seed draws a plan that only the workload itself can run. */
+interface PlanRunner {
+  readonly drawPlan: (seed: number) => object
+  /** @throws Violation if the cluster breaks an invariant */
+  readonly run: (seed: number) => Promise<Verdict>
+}
+
+interface Verdict {
+  /** A description for each broken invariant. */
+  readonly violations: ReadonlyMap<string, string>
+  readonly handledCount: number
+  /** False if exemptions kept the main check from most records. Default: true. */
+  readonly isChecked?: boolean
+}
+
+/** Both ends are included. */
+export function seeds(from: number, to: number): number[] {
+  return Array.from({ length: to - from + 1 }, (_, i) => from + i)
+}
+
+function protocolSeeds(from: number, to: number): number[] {
+  return seeds(PROTOCOL_SEEDS_FROM + from, PROTOCOL_SEEDS_FROM + to)
+}
+
+const TABLE = {
+  clusters: {
+    about: 'producers, consumer groups and administrators on clusters with faults; the default',
+    // The last three have a rolling change of protocol, a group of only new members, and a mixed one with patterns.
+    known: [...seeds(1, 30), ...protocolSeeds(1, 3)],
+    // `--check --seeds` names the others.
+    checked: [],
+    checkedWithShards: seeds(1, 3),
+    load: () => import('./run/draw-scenario.ts'),
+  },
+  transactions: {
+    about: 'clusters with transactional clients',
+    known: [...seeds(1, 3), ...protocolSeeds(1, 1)],
+    checked: [...seeds(4, 24), ...protocolSeeds(4, 6)],
+    checkedWithShards: seeds(1, 2),
+    load: async () => ({
+      drawScenario: (await import('./transactions/transaction-load.ts')).drawTransactionScenario,
+    }),
+  },
+  security: {
+    about: 'clusters with authentication, and ACLs that keep changing',
+    known: seeds(1, 3),
+    checked: [...seeds(4, 20), ...protocolSeeds(4, 6)],
+    load: async () => ({ drawScenario: (await import('./security/security-load.ts')).drawSecurityScenario }),
+  },
+  schemas: {
+    about: 'clusters with clients of the schema registry',
+    known: seeds(1, 2),
+    checked: seeds(3, 16),
+    load: async () => ({ drawScenario: (await import('./run/draw-scenario.ts')).drawSchemaScenario }),
+  },
+  queues: {
+    about: 'clusters with share groups, workers and scheduled messages',
+    known: seeds(1, 2),
+    checked: seeds(3, 6),
+    checkedWithShards: [3],
+    load: async () => ({ drawScenario: (await import('./queues/queue-load.ts')).drawQueueScenario }),
+  },
+  tiering: {
+    about: 'clusters with object storage, which are lost and restored',
+    // Both restore twice, and take a store over.
+    known: seeds(7, 8),
+    checked: seeds(9, 16),
+    checkedWithShards: seeds(1, 2),
+    load: async () => ({ drawScenario: (await import('./tiering/tiering-load.ts')).drawTieringScenario }),
+  },
+  restores: {
+    about: 'clusters that share a bucket, whose operator restores, takes over and moves them',
+    known: [],
+    checked: seeds(1, 12),
+    load: async () => ({
+      drawPlan: (await import('./restores/restores-plan.ts')).drawRestoresPlan,
+      run: (await import('./restores/restores-run.ts')).runRestoresSeed,
+    }),
+  },
+  corruption: {
+    about: 'corrupt segments on up to all replicas',
+    known: [],
+    checked: seeds(1, 20),
+    load: async () => {
+      const { drawCorruptionPlan, runCorruptionSeed } = await import('./corruption/corruption-run.ts')
+      return { drawPlan: drawCorruptionPlan, run: runCorruptionSeed }
+    },
+  },
+  rude: {
+    about: 'applications that misuse the consumer',
+    known: [1, 3, 8, 10, 19, 24, 67, 421, ...protocolSeeds(1, 2)],
+    checked: [],
+    checkedWithShards: seeds(1, 2),
+    load: async () => ({
+      drawPlan: (await import('./rude/plan.ts')).drawRudePlan,
+      run: (await import('./rude/simulated-stage.ts')).runRudeSeed,
+    }),
+  },
+  handlers: {
+    about: 'applications that misuse run and runBatches',
+    // In 139, 333 and 449, messages kill the process. 11 and 30 have a canary, and 17 and 30 are throttled.
+    known: [1, 4, 5, 11, 17, 30, 139, 333, 449, 1917141201, ...protocolSeeds(3, 3)],
+    checked: [...seeds(100, 119), ...protocolSeeds(4, 6)],
+    load: async () => ({
+      drawPlan: (await import('./rude/handlers/handler-plan.ts')).drawHandlerPlan,
+      run: (await import('./rude/simulated-stage.ts')).runHandlerSeed,
+    }),
+  },
+  kafkajs: {
+    about: 'kafkajs programs that misbehave',
+    // 5 grows the topic, 16 creates it again, and 21 has an outage and a crash.
+    known: [1, 5, 16, 21, 23, ...protocolSeeds(1, 1)],
+    checked: [],
+    load: async () => ({
+      drawPlan: (await import('./rude/plan.ts')).drawKafkajsPlan,
+      run: (await import('./rude/simulated-stage.ts')).runKafkajsSeed,
+    }),
+  },
+  state: {
+    about: 'applications with stores, timers, windows and joins',
+    // 4, 15 and 50 have timers, 20 has windows with `by`, and 35 a join and a reset.
+    known: [4, 15, 20, 35, 50],
+    checked: seeds(100, 114),
+    load: async () => ({
+      drawPlan: (await import('./state/state-plan.ts')).drawStatePlan,
+      run: (await import('./state/state-run.ts')).runStateSeed,
+    }),
+  },
+  pipelines: {
+    about: 'random pipelines and chains of runs, with default settings',
+    known: [],
+    // Two backfills, and a slow worker clock.
+    checked: [8, 140, 196633309],
+    load: async () => ({
+      drawPlan: (await import('./pipelines/pipeline-plan.ts')).drawPipelinePlan,
+      run: (await import('./pipelines/pipeline-run.ts')).runPipelineSeed,
+    }),
+  },
+} satisfies Record<string, Workload>
+
+export type WorkloadName = keyof typeof TABLE
+export const WORKLOADS: Readonly<Record<WorkloadName, Workload>> = TABLE
+export const WORKLOAD_NAMES = Object.keys(TABLE) as readonly WorkloadName[]
