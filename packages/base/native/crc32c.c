@@ -20,9 +20,9 @@ enum { PIECES = 8, STEP = 16 * PIECES, FOLD_MIN_BYTES = 256 };
 #include <cpuid.h>
 #include <immintrin.h>
 
-#define WITH_CRC __attribute__((target("sse4.2")))
-#define WITH_FOLDING __attribute__((target("sse4.2,pclmul")))
-#define WITH_WIDE_FOLDING __attribute__((target("sse4.2,pclmul,avx2,vpclmulqdq")))
+#define WITH_CRC __attribute__((target("sse4.2,crc32")))
+#define WITH_FOLDING __attribute__((target("sse4.2,crc32,pclmul")))
+#define WITH_WIDE_FOLDING __attribute__((target("sse4.2,crc32,pclmul,avx2,vpclmulqdq")))
 
 WITH_CRC static uint32_t crc_8_bytes(uint32_t state, uint64_t word) { return (uint32_t)_mm_crc32_u64(state, word); }
 WITH_CRC static uint32_t crc_byte(uint32_t state, uint8_t byte) { return _mm_crc32_u8(state, byte); }
