@@ -36,6 +36,9 @@ catalogs:
     '@types/node':
       specifier: 24.10.1
       version: 24.10.1
+    '@types/semver':
+      specifier: 7.8.0
+      version: 7.8.0
     '@xterm/headless':
       specifier: 6.0.0
       version: 6.0.0
@@ -132,6 +135,9 @@ catalogs:
     selfsigned:
       specifier: 5.5.0
       version: 5.5.0
+    semver:
+      specifier: 7.8.6
+      version: 7.8.6
     snappy:
       specifier: 7.4.3
       version: 7.4.3
@@ -300,6 +306,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.10.1
+      '@types/semver':
+        specifier: 'catalog:'
+        version: 7.8.0
       '@xterm/headless':
         specifier: 'catalog:'
         version: 6.0.0
@@ -342,6 +351,9 @@ importers:
       rolldown-plugin-dts:
         specifier: 'catalog:'
         version: 0.31.0(rolldown@1.5.1)(typescript@7.0.2)
+      semver:
+        specifier: 'catalog:'
+        version: 7.8.6
       testcontainers:
         specifier: 'catalog:'
         version: 12.2.2(bare-buffer@3.7.4)(supports-color@7.2.0)
@@ -3379,6 +3391,9 @@ packages:
 
   '@types/node@24.10.1':
     resolution: {integrity: sha512-GNWcUTRBgIRJD5zj+Tq0fKOJ5XZajIiBroOF0yvj2bSU1WvNdYS/dn9UxwsujGW4JX06dnHyjV2y9rRaybH0iQ==}
+
+  '@types/semver@7.8.0':
+    resolution: {integrity: sha512-1mAINjtQCXXeLkJ9ehXkwOcBpqtLxiVtKhpUf83DdRNdQKV0iXZpaHYqRr7nj+wvxuJzoAmAwXI+sCNMv1CzLQ==}
 
   '@types/ssh2@1.15.6':
     resolution: {integrity: sha512-oGdxhBqcRTwSTKFm+9EiKzkNVYRLEFkcW44lhguvBalGJbWfGnDt/ezwSUZc+SF9m9bMc3VyklNAtp7zICjS5w==}
@@ -6877,6 +6892,8 @@ snapshots:
   '@types/node@24.10.1':
     dependencies:
       undici-types: 7.16.0
+
+  '@types/semver@7.8.0': {}
 
   '@types/ssh2@1.15.6':
     dependencies:

@@ -29,6 +29,7 @@ catalog:
   '@opentelemetry/sdk-trace-node': 2.12.2
   '@platformatic/kafka': 2.12.1
   '@types/node': 24.10.1
+  '@types/semver': 7.8.0
   '@xterm/headless': 6.0.0
   ajv: 8.21.0
   avsc: 5.7.9
@@ -61,6 +62,7 @@ catalog:
   rolldown-plugin-dts: 0.31.0
   rxjs: 7.8.2
   selfsigned: 5.5.0
+  semver: 7.8.6
   snappy: 7.4.3
   testcontainers: 12.2.2
   tsx: 4.23.15

@@ -2,13 +2,16 @@
  * Makes the tarballs that npm would publish. Prints their paths to stdout, and how to install them to stderr.
  *
  *   pnpm tarballs [FOLDER]    default: .pack. Millrace's earlier tarballs in it are deleted
+ *
+ * `pnpm release` adds --for-registry and --repository URL, which complete the manifests for a registry.
  */
 import { spawnSync, type SpawnSyncOptions } from 'node:child_process'
-import { copyFileSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import workspace from '../package.json' with { type: 'json' }
 import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
 import { manifestOf } from './bundling/packages.ts'
+import { registryManifest } from './bundling/registry-manifest.ts'
 
 /** The packages that applications install, by directory. */
 const FOR_APPLICATIONS = {
@@ -21,7 +24,12 @@ const FOR_APPLICATIONS = {
   testkit: 'clusters for tests',
 }
 
-const { positionals } = scriptArguments(import.meta.filename, { allowPositionals: true })
+const { values, positionals } = scriptArguments(import.meta.filename, {
+  options: { 'for-registry': { type: 'boolean', default: false }, repository: { type: 'string' } },
+  allowPositionals: true,
+})
+if (values.repository !== undefined && !values['for-registry'])
+  refuseArguments(import.meta.filename, '--repository needs --for-registry')
 if (positionals.length > 1) refuseArguments(import.meta.filename, 'give at most one FOLDER')
 
 const root = join(import.meta.dirname, '..')
@@ -50,6 +58,15 @@ function installAdvice([directory, contents]: [string, string]): string {
   return `  ${name}: ${contents}\n    npm install "${alias}${tarball}"`
 }
 
+function completeManifests(): void {
+  for (const name of readdirSync(join(stage, 'packages'))) {
+    const directory = `packages/${name}`
+    const origin = { release: workspace.version, directory, repository: values.repository }
+    const manifest = registryManifest(manifestOf(join(stage, directory)), origin)
+    writeFileSync(join(stage, directory, 'package.json'), JSON.stringify(manifest, null, 2))
+  }
+}
+
 mkdirSync(destination, { recursive: true })
 for (const file of globSync('millrace-*.tgz', { cwd: destination })) rmSync(join(destination, file))
 rmSync(stage, { recursive: true, force: true })
@@ -59,6 +76,7 @@ run(process.execPath, ['node_modules/typescript/bin/tsc', '-b'])
 console.error('Bundling')
 run(process.execPath, ['scripts/stage.ts', stage])
 console.error('Packing')
+if (values['for-registry']) completeManifests()
 writeFileSync(join(stage, 'package.json'), '{ "private": true }')
 for (const file of ['pnpm-workspace.yaml', 'pnpm-lock.yaml'])
   copyFileSync(join(root, file), join(stage, file))
@@ -70,5 +88,7 @@ for (const file of globSync('*.tgz', { cwd: stage }).toSorted()) {
   copyFileSync(join(stage, file), tarball)
   console.log(tarball)
 }
-console.error('\nApplications install one or more of these. Each works without the other tarballs.\n')
-console.error(Object.entries(FOR_APPLICATIONS).map(installAdvice).join('\n'))
+if (!values['for-registry']) {
+  console.error('\nApplications install one or more of these. Each works without the other tarballs.\n')
+  console.error(Object.entries(FOR_APPLICATIONS).map(installAdvice).join('\n'))
+}
