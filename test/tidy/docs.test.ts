@@ -105,6 +105,7 @@ describe('top level', () => {
         'ARCHITECTURE.md',
         'CHANGELOG.md',
         'CONTRIBUTING.md',
+        'SECURITY.md',
         'LICENSE',
         'layers.json',
         'vitest.config.ts',

@@ -13,7 +13,7 @@ it.each([
   [['CHANGELOG.md'], /^[\s\S]*?\n## (\d\S*)/g],
   [
     ['README.md', '{docs,docker}/*.md', 'docs/{start,build,operate}/*.md'],
-    /(?:millrace(?!-kafkajs)[a-z-]*[-:]|\btag[=:] ?)(\d+\.\d+\.\d+)/g,
+    /(?:millrace(?!-kafkajs)[a-z-]*[-:]|\btag[=:] ?)(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/g,
   ],
 ])('%s: the number is that of this release', (patterns, number) => {
   const stated = globSync(patterns, { cwd: root }).flatMap((file) =>
@@ -21,6 +21,11 @@ it.each([
   )
   expect(stated).not.toEqual([])
   expect(stated.filter(({ version }) => version !== VERSION)).toEqual([])
+})
+
+it('the security policy supports this minor version', () => {
+  const policy = readFileSync(join(root, 'SECURITY.md'), 'utf8')
+  expect(policy).toContain(`| ${VERSION.split('.', 2).join('.')}.x | yes |`)
 })
 
 it('clients report the number to brokers, but simulations do not depend on it', () => {
