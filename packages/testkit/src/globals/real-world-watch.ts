@@ -66,7 +66,9 @@ export function watchRealWorld(onUse: (error: Error) => void): RealWorldWatch {
     error.stack = [String(error), ...frames].join('\n')
     onUse(error)
   }
-  const hook = createHook({ init }).enable()
+  // Promises are of no interest here, and tracking them slows each one. A Node without this option ignores it.
+  const options = { init, trackPromises: false }
+  const hook = createHook(options).enable()
   return {
     describePendingJobs: () => [...new Set(jobs.filter(isAsyncJob).map(describeJob))],
     end: () => void hook.disable(),
