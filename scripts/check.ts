@@ -5,6 +5,7 @@
  *   pnpm test                  every package's behaviour, once: unit
  *   pnpm test --long           types, format, lint, tidy; all cases and seeds: volume, simulation, hunt; simulated disks: windows-disk,
  *                              windows-sim, macos-disk, macos-sim; processes: integration, compose, chaos, browser
+ *   pnpm test --ci             both of these in one pass: unit runs all cases, in place of volume
  *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF (by default, HEAD) can reach in the first two tiers
@@ -14,19 +15,21 @@
  */
 import { join, relative } from 'node:path'
 import { styleText } from 'node:util'
+import { childrenCpuSeconds } from '../test/rig/children-cpu.ts'
 import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
 import { affectedBy, changedSince, importsOf, withPageTests } from './check/affected.ts'
 import type { Affected } from './check/affected.ts'
 import { Progress } from './check/progress.ts'
 import { logOf, root } from './check/step.ts'
 import type { Step, StepResult } from './check/step.ts'
-import { type Stage, stepsOf, TIERS } from './check/tiers.ts'
+import { CI_STAGES, type Stage, stepsOf, TIERS } from './check/tiers.ts'
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
   allowPositionals: true,
   options: {
     only: { type: 'string' },
     long: { type: 'boolean', default: false },
+    ci: { type: 'boolean', default: false },
     systems: { type: 'boolean', default: false },
     changed: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
@@ -59,13 +62,16 @@ async function main(): Promise<void> {
   const [passed, failed, skipped] = (['passed', 'failed', 'skipped'] as const).map((count) =>
     results.reduce((sum, result) => sum + result[count], 0),
   )
-  console.log(`\n${secondsSince(startedMs)} s in all`)
+  console.log(`\nIn all: ${timesOf(startedMs, childrenCpuSeconds())}`)
   console.log(`${passed} passed, ${failed} failed${skipped === 0 ? '' : `, ${skipped} skipped`}`)
   process.exitCode = failed === 0 ? 0 : 1
 }
 
 function stages(): readonly Stage[] {
-  const { long, systems, changed, only } = values
+  const { long, ci, systems, changed, only } = values
+  if (ci && (long || systems || changed || only !== undefined))
+    refuse('--ci runs all of the first two tiers, so no other option can choose steps')
+  if (ci) return CI_STAGES
   if (!changed && only === undefined)
     return long || systems
       ? [...new Set([...(long ? TIERS.long : []), ...(systems ? TIERS.systems : [])])]
@@ -103,18 +109,19 @@ async function run(step: Step, progress: Progress, paths: readonly string[]): Pr
   onProgress('')
   const result = await step.run({ isVerbose: values.verbose, paths, onProgress })
   progress.running.delete(step.name)
-  const { passed, failed, skipped, details } = result
+  const { passed, failed, skipped, details, cpuSeconds } = result
   const mark =
     failed > 0 ? styleText('red', '✗') : passed === 0 ? styleText('yellow', '–') : styleText('green', '✓')
   const counts = `${String(passed).padStart(5)} passed ${failed} failed${skipped > 0 ? ` ${skipped} skipped` : ''}`
-  progress.print(`${mark} ${step.name.padEnd(12)} ${counts}  ${secondsSince(startedMs)} s`)
+  progress.print(`${mark} ${step.name.padEnd(12)} ${counts}  ${timesOf(startedMs, cpuSeconds)}`)
   const whole = failed > 0 ? [`The whole output: ${relative(root, logOf(step.name))}`] : []
   for (const detail of [...details, ...whole]) progress.print(detail.replaceAll(/^/gm, '    '))
   return result
 }
 
-function secondsSince(startedMs: number): string {
-  return ((performance.now() - startedMs) / 1000).toFixed(1)
+function timesOf(startedMs: number, cpuSeconds: number | null): string {
+  const wall = `${((performance.now() - startedMs) / 1000).toFixed(1)} s`
+  return cpuSeconds === null ? wall : `${wall}, CPU ${cpuSeconds.toFixed(1)} s`
 }
 
 function refuse(problem: string): never {

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
+import { childrenCpuSeconds } from '../../test/rig/children-cpu.ts'
 import { failuresIn } from './failures.ts'
 
 export const root: string = join(import.meta.dirname, '../..')
@@ -14,6 +15,8 @@ export interface StepResult {
   readonly skipped: number
   /** What failed, and what could not be tested. */
   readonly details: readonly string[]
+  /** Of its processes, without containers; null unless this is Linux. */
+  readonly cpuSeconds: number | null
 }
 
 interface Conditions {
@@ -32,6 +35,7 @@ export interface Step {
 interface Outcome {
   readonly code: number | null
   readonly lines: readonly string[]
+  readonly cpuSeconds: number | null
 }
 
 interface VitestReport {
@@ -62,12 +66,17 @@ export function command(
   return {
     name,
     async run(conditions) {
-      const { code, lines } = await execute(name, [...invocation, ...conditions.paths], conditions, {
-        env: { ...process.env, ...environment },
-      })
-      if (code === 0) return { passed: 1, failed: 0, skipped: 0, details: [] }
+      const { code, lines, cpuSeconds } = await execute(
+        name,
+        [...invocation, ...conditions.paths],
+        conditions,
+        {
+          env: { ...process.env, ...environment },
+        },
+      )
+      if (code === 0) return { passed: 1, failed: 0, skipped: 0, details: [], cpuSeconds }
       const skipped = Number(code === notTestedCode)
-      return { passed: 0, failed: 1 - skipped, skipped, details: lines.slice(-KEPT_LINES) }
+      return { passed: 0, failed: 1 - skipped, skipped, details: lines.slice(-KEPT_LINES), cpuSeconds }
     },
   }
 }
@@ -102,7 +111,7 @@ export function vitest(name: string, { projects = [name], paths, environment }: 
   }
 }
 
-function resultOf(json: VitestReport | null, { code, lines }: Outcome): StepResult {
+function resultOf(json: VitestReport | null, { code, lines, cpuSeconds }: Outcome): StepResult {
   const skipped = json?.numPendingTests ?? 0
   const details = [...new Set(lines.filter((line) => line.includes('NOT TESTED')))]
   details.push(...failuresIn(lines))
@@ -110,7 +119,13 @@ function resultOf(json: VitestReport | null, { code, lines }: Outcome): StepResu
   // A crash, a failed hook or an unhandled error fails the run without failing a test.
   const isBroken = code !== 0 && failed === 0
   if (isBroken) details.push(...lines.slice(-KEPT_LINES))
-  return { passed: json?.numPassedTests ?? 0, failed: failed + Number(isBroken), skipped, details }
+  return {
+    passed: json?.numPassedTests ?? 0,
+    failed: failed + Number(isBroken),
+    skipped,
+    details,
+    cpuSeconds,
+  }
 }
 
 async function execute(
@@ -132,6 +147,18 @@ async function execute(
     if (isVerbose) stream.pipe(process.stdout, { end: false })
   }
   const [code] = (await once(child, 'close')) as [number | null]
+  const cpuSeconds = takeCpuSeconds()
   await finished(log.end())
-  return { code, lines: readFileSync(logOf(name), 'utf8').trimEnd().split('\n') }
+  return { code, lines: readFileSync(logOf(name), 'utf8').trimEnd().split('\n'), cpuSeconds }
+}
+
+let takenCpuSeconds = 0
+
+/** Linux adds a child's CPU time to its parent's count when the child ends. So the increase belongs to the step that just ended. */
+function takeCpuSeconds(): number | null {
+  const total = childrenCpuSeconds()
+  if (total === null) return null
+  const increase = total - takenCpuSeconds
+  takenCpuSeconds = total
+  return increase
 }

@@ -41,6 +41,9 @@ const TYPES: Stage = {
   lanes: [[command('types', ['node_modules/typescript/bin/tsc', '-b', '--checkers', '1'])]],
 }
 
+const ALL_CASES = { projects: FIRST_TIER, environment: { FULL_VOLUME: '1' } }
+const VOLUME = vitest('volume', { ...ALL_CASES, paths: () => volumeTests(root) })
+
 export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[]>> = {
   test: [{ lanes: [[vitest('unit', { projects: FIRST_TIER })]] }],
   long: [
@@ -49,11 +52,7 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
     {
       lanes: [
         [
-          vitest('volume', {
-            projects: FIRST_TIER,
-            paths: () => volumeTests(root),
-            environment: { FULL_VOLUME: '1' },
-          }),
+          VOLUME,
           ...['windows', 'macos'].flatMap(underDiskRules),
           command('hunt', simulator('--check', '--seeds', '9000..9099')),
         ],
@@ -81,6 +80,14 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
     { lanes: [[vitest('systems'), vitest('kubernetes'), command('mutants', mutants('--pinned'))]] },
   ],
 }
+
+/** The first two tiers in one pass. No file of the first tier runs twice: `unit` has all the cases that `volume` would add. */
+export const CI_STAGES: readonly Stage[] = [
+  { lanes: [[vitest('unit', ALL_CASES)]] },
+  ...TIERS.long.map(({ lanes }) => ({
+    lanes: lanes.map((steps) => steps.filter((step) => step !== VOLUME)),
+  })),
+]
 
 /** Runs the storage tests and some seeds on a simulated disk that follows the rules of another operating system. */
 function underDiskRules(platform: string): Step[] {

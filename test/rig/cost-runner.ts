@@ -1,10 +1,10 @@
 /** Notes what each test file costs in .cache/check/costs.tsv. CPU time shows what to speed up, also on a busy machine. */
-import { appendFileSync, mkdirSync, readFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type RunnerTestFile, TestRunner } from 'vitest'
+import { childrenCpuSeconds } from './children-cpu.ts'
 
 const COSTS = join(import.meta.dirname, '../../.cache/check/costs.tsv')
-const TICKS_PER_SECOND = 100
 
 export default class CostRunner extends TestRunner {
   #start = { cpu: 0, wall: 0 }
@@ -26,9 +26,5 @@ export default class CostRunner extends TestRunner {
 /** On Linux, this includes the child processes that have ended. */
 function cpuSeconds(): number {
   const { user, system } = process.cpuUsage()
-  const own = (user + system) / 1e6
-  if (process.platform !== 'linux') return own
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ')
-  const [childrenUser, childrenSystem] = fields.slice(13, 15)
-  return own + (Number(childrenUser) + Number(childrenSystem)) / TICKS_PER_SECOND
+  return (user + system) / 1e6 + (childrenCpuSeconds() ?? 0)
 }

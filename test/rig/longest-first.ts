@@ -4,7 +4,18 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** Longest first, by wall time in .cache/check/costs.tsv. The other files follow in Vitest's own order. */
 const ORDER: Readonly<Record<string, readonly string[]>> = {
-  unit: ['log-repair', 'supervisor', 'cluster-rebalance', 'outage', 'restore', 'tls-listener', 'examples'],
+  unit: [
+    'stateless-sink-faults',
+    'schedule-model',
+    'damaged-files',
+    'log-repair',
+    'supervisor',
+    'cluster-rebalance',
+    'outage',
+    'restore',
+    'tls-listener',
+    'examples',
+  ],
   integration: [
     'install',
     'released',
