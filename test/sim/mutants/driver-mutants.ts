@@ -21,7 +21,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'messages-overtake-votes',
     trap: 1,
-    foundBy: 'seed 3',
+    foundBy: 'scenario slow-voter',
     title: 'Messages are sent before the vote that they depend on is durable (barrier: epoch and vote)',
     edits: [
       {
@@ -319,7 +319,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'segments-dropped-first',
     trap: 35,
-    foundBy: 'scenario power-cut-in-install',
+    foundBy: 'scenario log-start-crash-in-reset',
     title: 'Segments of a log that a snapshot replaces are dropped before its new start is on disk',
     edits: [
       {

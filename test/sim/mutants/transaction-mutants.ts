@@ -118,7 +118,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'prepare-not-resumed',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'scenario prepared-at-failover',
     title: 'A new coordinator does not send the markers of a Prepare record',
     edits: [
       {
@@ -184,7 +184,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'offsets-outside-transaction',
     trap: 0,
-    foundBy: 'transactions seed 18',
+    foundBy: 'scenario killed-at-offsets',
     title: 'A transform commits its offsets before its transaction',
     edits: [
       {

@@ -46,6 +46,25 @@ const deafLeader: ScriptedScenario = {
   },
 }
 
+const slowVoter: ScriptedScenario = {
+  id: 'slow-voter',
+  title: 'a vote counts only once it is durable, however slow the disk of its voter is (trap 1)',
+  shape: {},
+  script(cluster) {
+    for (let round = 0; round < ROUNDS; round += 1) {
+      const leader = requireActive(cluster, 20_000)
+      const { disk } = cluster.controllers.find((other) => other !== leader)!.machine
+      disk.setExtraLatency(100, 50)
+      leader.kill()
+      // The invariant `vote-durable` looks at the voters' disks when the successor begins to lead.
+      requireActive(cluster, 20_000)
+      disk.setExtraLatency(0)
+      leader.start()
+      cluster.world.runFor(3000)
+    }
+  },
+}
+
 const wipedVoter: ScriptedScenario = {
   id: 'wiped-voter',
   title: 'a voter with a replaced disk has no vote under its old id (trap 8)',
@@ -207,6 +226,7 @@ const lateImage: ScriptedScenario = {
 export const quorumScenarios: readonly ScriptedScenario[] = [
   flapping,
   deafLeader,
+  slowVoter,
   wipedVoter,
   wipedMajority,
   failovers,

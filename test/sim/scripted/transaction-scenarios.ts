@@ -1,8 +1,10 @@
 /** Traps of transactions that random faults rarely reach. */
-import { assert } from '@millrace/base'
+import { assert, type Env } from '@millrace/base'
 import { Admin, MillraceError } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
+import { EventKind } from '@millrace/sim'
 import { type Identity, RawRequests } from '../../rig/transactions/raw-requests.ts'
 import { IMPATIENT, pause } from '../../rig/transactions/transactor.ts'
 import { ScriptedClient } from './scripted-client.ts'
@@ -84,8 +86,90 @@ const unansweredCommit: ScriptedScenario = {
   },
 }
 
+const preparedAtFailover: ScriptedScenario = {
+  id: 'prepared-at-failover',
+  title: 'a new coordinator sends the markers of a commit that its predecessor has only prepared',
+  shape: { controllers: 1, brokers: 3 },
+  script(cluster) {
+    const { world, bootstrap } = cluster
+    const machine = world.addNode('writer')
+    machine.start(() => {})
+    const [admin, producer] = world.perform(
+      machine,
+      async (env) =>
+        [new Admin({ env, bootstrap }), new Producer({ env, bootstrap, transactionalId: 'id' })] as const,
+      CALL_MS,
+    )
+    const describe = async () => (await admin.describeTransactions(['id']))[0]!
+    const reader = new ScriptedClient(cluster)
+    reader.createTopic('first')
+    const write = (topic: string, beforeCommit: (env: Env) => Promise<void>): void =>
+      world.perform(
+        machine,
+        (env) =>
+          producer.transaction(async (tx) => {
+            await tx.send(topic, { value: 'paid' })
+            await beforeCommit(env)
+          }),
+        CALL_MS,
+      )
+    write('first', async () => {})
+    const coordinator = cluster.node(world.perform(machine, describe, CALL_MS).coordinator)
+    const leader = cluster.brokers.find((broker) => broker !== coordinator)!
+    world.perform(
+      machine,
+      () => admin.createTopics([{ name: PLACE.topic, assignments: [[leader.id]] }]),
+      CALL_MS,
+    )
+    write(PLACE.topic, async (env) => {
+      world.scheduler.schedule(0, EventKind.fault, null, () => leader.kill())
+      await pause(env, STEP_MS)
+    })
+    assert(
+      world.perform(machine, describe, CALL_MS).state === 'PrepareCommit',
+      'the commit is not only prepared',
+    )
+    coordinator.kill()
+    leader.start()
+    world.runFor(10_000)
+    const { state } = world.perform(machine, describe, CALL_MS)
+    assert(state === 'CompleteCommit', `the transaction stays in the state ${state}`)
+    assert([...reader.read(PLACE.topic).values()].includes('paid'), 'the committed record is missing')
+  },
+}
+
+const killedAtOffsets: ScriptedScenario = {
+  id: 'killed-at-offsets',
+  title: 'a transform that is killed as soon as its offsets show has also committed its output',
+  shape: { controllers: 1, brokers: 1 },
+  script(cluster) {
+    const { world, bootstrap, brokers } = cluster
+    const client = new ScriptedClient(cluster)
+    client.createTopic('input')
+    client.createTopic(PLACE.topic)
+    client.produce('input', ['paid'])
+    // Each step of the commit then takes longer than a look at the offsets.
+    brokers[0]!.machine.disk.setExtraLatency(2 * STEP_MS, STEP_MS)
+    const machine = world.addNode('worker')
+    machine.start((env) => {
+      const consumer = new Consumer({ env, bootstrap, group: 'copy' })
+      consumer.transform('input', ({ value }, output) => output.send(PLACE.topic, { value }))
+    })
+    for (const endMs = world.nowMs + CALL_MS; client.committed('copy') !== 1; world.runFor(5))
+      assert(world.nowMs < endMs, 'the transform commits nothing')
+    machine.kill()
+    world.runFor(2 * CALL_MS)
+    assert(
+      [...client.read(PLACE.topic).values()].includes('paid'),
+      'the input is committed without its output',
+    )
+  },
+}
+
 export const transactionScenarios: readonly ScriptedScenario[] = [
   markerDuringVerification,
   unansweredCommit,
+  preparedAtFailover,
+  killedAtOffsets,
   shortHeap,
 ]
