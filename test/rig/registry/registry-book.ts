@@ -38,7 +38,12 @@ export class RegistryBook {
   readonly #deletions = new Map<string, Set<Deletion>>()
   readonly #schemasById = new Map<number, string>()
   readonly #idsByVersion = new Map<string, number>()
+  readonly #onViolation: () => void
   #ticks = 0
+
+  constructor(onViolation: () => void = () => {}) {
+    this.#onViolation = onViolation
+  }
 
   tick(): number {
     return ++this.#ticks
@@ -46,6 +51,7 @@ export class RegistryBook {
 
   violate(invariant: string, details: string): void {
     this.violations.push(`[${invariant}] ${details}`)
+    this.#onViolation()
   }
 
   onSchema(id: number, schema: TestSchema): void {

@@ -39,9 +39,16 @@ export function recordKeyOf(value: number): string {
   return `key${value % RECORD_KEYS}`
 }
 
+/** The transactional id that commits the offsets of this group. */
+export function transactionalIdOf(group: string): string {
+  return group.slice(0, group.lastIndexOf('-group'))
+}
+
 export class TransactionBook {
   /** How many transactions ended in each way. */
   readonly outcomes = { ok: 0, fail: 0, info: 0 }
+  /** The transactional id that has drawn each record, by its value. */
+  readonly writers = new Map<number, string>()
   readonly #options: TransactionBookOptions
   /** By group: the partitions that it may have an offset for. */
   readonly #groups = new Map<string, Set<string>>()
@@ -63,6 +70,7 @@ export class TransactionBook {
       value: this.#next++,
       offset: null,
     }))
+    for (const { value } of records) this.writers.set(value, transactionalId)
     const group = `${transactionalId}-group${rng.below(GROUPS_PER_ID)}`
     return { records, commit: hasOffsets ? { ...anywhere(), group, offset: this.#next++ } : null }
   }
@@ -87,9 +95,10 @@ export class TransactionBook {
     }
   }
 
-  /** Looks up the offsets of all groups. Call it when no transaction is open. @throws MillraceError */
-  async lookUpOffsets(admin: Admin): Promise<void> {
+  /** Looks up the offsets of the groups. Call it when none of them has an open transaction. @throws MillraceError */
+  async lookUpOffsets(admin: Admin, isWanted: (group: string) => boolean = () => true): Promise<void> {
     for (const [group, keys] of this.#groups) {
+      if (!isWanted(group)) continue
       const line = { proc: 'lookup', f: 'committed' } as const
       this.#options.record({ ...line, type: 'invoke', mops: [...keys].map((key) => ['g', group, key, null]) })
       const found = new Map((await admin.listGroupOffsets(group)).map((at) => [partitionName(at), at.offset]))

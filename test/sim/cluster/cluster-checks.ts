@@ -1,6 +1,6 @@
 /** The checks that run while a cluster runs, and how they report a violation. */
 import type { World } from '@millrace/sim'
-import { ImageChecks } from '../invariant/image-checks.ts'
+import { ImageChecks, type ImageChecksOptions } from '../invariant/image-checks.ts'
 import { MetadataFacts } from '../invariant/metadata-facts.ts'
 import { QuorumChecks } from '../invariant/quorum-checks.ts'
 import { RightsHistory } from '../security/rights-history.ts'
@@ -20,7 +20,7 @@ export function clusterChecks(
   world: World,
   plans: readonly NodePlan[],
   mayForget: (node: number) => boolean,
-  mayHaveLost: (node: number, topic: string) => boolean,
+  mayHaveLost: ImageChecksOptions['mayHaveLost'],
 ): ClusterChecks {
   const violate = (invariant: string, details: string): void => {
     world.reportViolation('invariant', `[${invariant}] ${details}`)

@@ -8,11 +8,12 @@
 import { DiskError, NO_NODE, type Env, type Rng } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { type LoadedConfig, type RunningNode, startNode, StartupError } from '@millrace/server'
-import { type CrashMode, EventKind, type SimNode, type World } from '@millrace/sim'
+import { type CrashMode, EventKind, type SimNode, type SimThread, type World } from '@millrace/sim'
 import type { NodeView } from '../../../packages/server/src/node/node.ts'
 import { MetadataFiles } from '../invariant/metadata-files.ts'
 import { ObservedDisk } from '../invariant/observed-disk.ts'
 import type { ClusterChecks } from './cluster-checks.ts'
+import { WALL_START_MS } from './cluster-target.ts'
 import { FLUSH_KEYS } from '../workload/operation.ts'
 import { DATA_FOLDER, type NodePlan } from './node-plan.ts'
 
@@ -27,7 +28,8 @@ export interface ClusterNodeOptions {
 
 const RESTART_MS = 1000
 const STOP_MS_MAX = 120_000
-const METADATA_FOLDER = `${DATA_FOLDER}/__cluster_metadata-0`
+export const METADATA_LOG = '__cluster_metadata-0'
+const METADATA_FOLDER = `${DATA_FOLDER}/${METADATA_LOG}`
 
 export class ClusterNode {
   /** What monitoring sees of the latest process. */
@@ -49,12 +51,15 @@ export class ClusterNode {
   #haltsSeen = 0
   /** Counts the starts. Callbacks of an earlier start are ignored. */
   #life = 0
-  /** Its disk failed or was replaced: it may stop by itself. */
-  isDiskTouched = false
-  /** Whether it has been restored from a snapshot. */
-  isRestored = false
+  /** The last life in which one of its shards was killed. */
+  #shardKilledLife = 0
+  #diskTouchedMs = Infinity
   /** A power cut may have taken what was left in the page cache. */
-  hasLostPower = false
+  #firstPowerCutMs = Infinity
+  /** How far its wall clock was ahead after each jump. */
+  readonly #clockErrors: { readonly fromMs: number; readonly aheadMs: number }[] = []
+  /** When it was last restored from a snapshot; null if it never was. */
+  restoredMs: number | null = null
   /** One of its processes has ended without a clean shutdown. */
   hasEndedUncleanly = false
 
@@ -93,9 +98,39 @@ export class ClusterNode {
     return this.machine.isAlive
   }
 
-  /** Whether a fault may have removed acknowledged records of the topic from its disk. */
+  /** Its disk failed or was replaced: it may stop by itself. */
+  get isDiskTouched(): boolean {
+    return this.#diskTouchedMs < Infinity
+  }
+
+  set isDiskTouched(isTouched: boolean) {
+    this.#diskTouchedMs = isTouched ? Math.min(this.#diskTouchedMs, this.#options.world.nowMs) : Infinity
+  }
+
+  get hasLostPower(): boolean {
+    return this.#firstPowerCutMs < Infinity
+  }
+
+  /** When a fault may first have removed acknowledged records of the topic from its disk; Infinity if none has. */
+  firstLossMs(topic: string): number {
+    const wasUnflushed = this.hasLostPower && this.acknowledgesUnflushed(topic)
+    return Math.min(this.#diskTouchedMs, wasUnflushed ? this.#firstPowerCutMs : Infinity)
+  }
+
   mayHaveLost(topic: string): boolean {
-    return this.isDiskTouched || (this.hasLostPower && this.acknowledgesUnflushed(topic))
+    return this.firstLossMs(topic) < Infinity
+  }
+
+  /** @param directory its name in the data directory */
+  hasFlippedBitsIn(directory: string): boolean {
+    return [...this.machine.disk.flippedPaths].some((path) => path.startsWith(`${DATA_FOLDER}/${directory}/`))
+  }
+
+  /** How far jumps have put its wall clock ahead at any time since `sinceMs`. A negative value is behind. */
+  clockErrorsSince(sinceMs: number): number[] {
+    return this.#clockErrors
+      .filter((_, at) => (this.#clockErrors[at + 1]?.fromMs ?? Infinity) >= sinceMs)
+      .map(({ aheadMs }) => aheadMs)
   }
 
   /**
@@ -148,12 +183,23 @@ export class ClusterNode {
   killShard(): void {
     const { threads } = this.machine
     if (threads.length === 0) return this.kill()
-    threads[this.#shardRng.below(threads.length)]!.terminate()
+    this.killThread(threads[this.#shardRng.below(threads.length)]!)
+  }
+
+  killThread(thread: SimThread): void {
+    this.#shardKilledLife = this.#life
+    thread.terminate()
+  }
+
+  jumpWall(deltaMs: number): void {
+    const { clock } = this.machine
+    const fromMs = this.#options.world.nowMs
+    clock.jumpWall(deltaMs)
+    this.#clockErrors.push({ fromMs, aheadMs: clock.wallMs() - WALL_START_MS - Math.floor(fromMs) })
   }
 
   powerCut(mode: CrashMode): void {
     this.#mustRun = false
-    this.hasLostPower = true
     this.machine.powerCut(mode)
     this.#onPowerCut()
   }
@@ -163,7 +209,6 @@ export class ClusterNode {
     if (!this.machine.isAlive) return
     this.machine.powerCutAtWrite(changes, mode, () => {
       this.#mustRun = false
-      this.hasLostPower = true
       this.#onPowerCut()
       onCut()
     })
@@ -188,7 +233,8 @@ export class ClusterNode {
     const restore = this.machine.disk.snapshot(path)
     return () => {
       this.kill()
-      this.isDiskTouched = this.isRestored = true
+      this.isDiskTouched = true
+      this.restoredMs = this.#options.world.nowMs
       restore()
       this.#files.rebuild(this.machine.disk)
     }
@@ -256,7 +302,8 @@ export class ClusterNode {
       const isOfDisk = error instanceof SuppressedError && error.error instanceof DiskError
       const cause: unknown = isOfDisk ? error.suppressed : error
       // A broker does not restart a shard that is killed during the broker's start. It exits with the thread's error.
-      const isShardKilled = cause instanceof Error && cause.message === 'the thread ended'
+      const isShardKilled =
+        this.#shardKilledLife === life && cause instanceof Error && cause.message === 'the thread ended'
       if (cause instanceof StartupError) this.#onExit(env, cause, life)
       else if (isShardKilled) this.#exitSoon()
       else throw error
@@ -333,6 +380,7 @@ export class ClusterNode {
   }
 
   #onPowerCut(): void {
+    this.#firstPowerCutMs = Math.min(this.#firstPowerCutMs, this.#options.world.nowMs)
     this.#forget()
     this.#files.rebuild(this.machine.disk)
   }

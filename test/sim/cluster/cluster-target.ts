@@ -26,9 +26,11 @@ export function clusterTarget(cluster: SimCluster): FaultTarget {
     pause: (node) => on(node).machine.pause(),
     resume: (node) => on(node).machine.resume(),
     setEventMs: (node, eventMs) => on(node).machine.setEventMs(eventMs),
+    jumpWall: (node, deltaMs) => on(node).jumpWall(deltaMs),
     clock: (node) => on(node).machine.clock,
     disk: (node) => on(node).machine.disk,
     threads: (node) => on(node).machine.threads,
+    killThread: (node, thread) => on(node).killThread(thread),
   }
 }
 
@@ -45,15 +47,20 @@ export function markLosses(cluster: SimCluster, faults: readonly FaultEvent[]): 
 
 /** Undoes the effects of faults that the nemesis does not undo. */
 export function settleMachines(cluster: SimCluster, shortOneIn: number): void {
-  for (const { machine } of cluster.nodes) {
+  for (const node of cluster.nodes) {
+    const { machine } = node
     machine.disk.stopAfter(Infinity)
     machine.disk.setShortIo(shortOneIn)
     machine.clock.setRate(1)
-    setTrueTime(cluster.world, machine)
+    node.jumpWall(clockLagMs(cluster.world, machine))
   }
 }
 
 /** A machine that is added later needs this, because its wall clock begins at `WALL_START_MS` too. */
-export function setTrueTime({ nowMs }: World, { clock }: SimNode): void {
-  clock.jumpWall(Math.round(WALL_START_MS + nowMs - clock.wallMs()))
+export function setTrueTime(world: World, machine: SimNode): void {
+  machine.clock.jumpWall(clockLagMs(world, machine))
+}
+
+function clockLagMs({ nowMs }: World, { clock }: SimNode): number {
+  return Math.round(WALL_START_MS + nowMs - clock.wallMs())
 }

@@ -3,8 +3,9 @@ import { formatBootstrapServers } from '@millrace/base'
 import type { LoadedConfig } from '@millrace/server'
 import { EventKind, type World } from '@millrace/sim'
 import { preloadRegistry } from '../../../packages/broker/src/index.ts'
+import { holdersOf } from '../invariant/lost-records.ts'
 import { type ClusterChecks, clusterChecks } from './cluster-checks.ts'
-import { ClusterNode } from './cluster-node.ts'
+import { ClusterNode, METADATA_LOG } from './cluster-node.ts'
 import { type ClusterShape, listeningRoles, loadPlan, type NodePlan, nodePlans } from './node-plan.ts'
 
 export interface LoadedPlans {
@@ -45,7 +46,10 @@ export class SimCluster {
       world,
       plans,
       (id) => this.#mayForget(id),
-      (id, topic) => this.node(id).mayHaveLost(topic) && this.node(id).acknowledgesUnflushed(topic),
+      (place) =>
+        holdersOf(this, place).some(
+          (node) => node.mayHaveLost(place.topic) && node.acknowledgesUnflushed(place.topic),
+        ),
     )
     this.bootstrap = bootstrap
     world.log.listeners.push(({ fields }) => {
@@ -100,9 +104,14 @@ export class SimCluster {
     this.#superviseSoon()
   }
 
+  /** The furthest that a jump has put any node's wall clock ahead; 0 if none has. */
+  get clockAheadMsMax(): number {
+    return Math.max(0, ...this.nodes.flatMap((node) => node.clockErrorsSince(0)))
+  }
+
   #mayForget(id: number): boolean {
-    const { plan, isDiskTouched, machine } = this.node(id)
-    return machine.disk.hasFlippedBits || (isDiskTouched && !plan.isController)
+    const node = this.node(id)
+    return node.hasFlippedBitsIn(METADATA_LOG) || (node.isDiskTouched && !node.plan.isController)
   }
 
   #superviseSoon(): void {

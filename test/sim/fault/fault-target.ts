@@ -22,9 +22,11 @@ export interface FaultTarget {
   pause(node: string): void
   resume(node: string): void
   setEventMs(node: string, eventMs: number): void
+  jumpWall(node: string, deltaMs: number): void
   clock(node: string): SimClock
   disk(node: string): SimDisk
   threads(node: string): readonly SimThread[]
+  killThread(node: string, thread: SimThread): void
 }
 
 /** A target of bare nodes. By default it has no leader, and `stop` kills. */
@@ -48,8 +50,10 @@ export function worldTarget(world: World, leader: () => string | null = () => nu
     pause: (node) => world.node(node).pause(),
     resume: (node) => world.node(node).resume(),
     setEventMs: (node, eventMs) => world.node(node).setEventMs(eventMs),
+    jumpWall: (node, deltaMs) => world.node(node).clock.jumpWall(deltaMs),
     clock: (node) => world.node(node).clock,
     disk: (node) => world.node(node).disk,
     threads: (node) => world.node(node).threads,
+    killThread: (_, thread) => thread.terminate(),
   }
 }

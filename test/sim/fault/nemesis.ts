@@ -161,7 +161,7 @@ export class Nemesis {
     const thread = threads[fault.shard % threads.length]!
     switch (fault.kind) {
       case 'kill-shard':
-        thread.terminate()
+        this.#target.killThread(fault.node, thread)
         break
       case 'block-shard':
         thread.pause()
@@ -235,7 +235,7 @@ export class Nemesis {
         disk.injectFault({ operation: fault.operation, code: 'EIO', after: fault.after })
         break
       case 'wall-jump':
-        target.clock(node).jumpWall(fault.deltaMs)
+        target.jumpWall(node, fault.deltaMs)
         break
       case 'clock-drift':
         target.clock(node).setRate(fault.rate)

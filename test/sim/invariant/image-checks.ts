@@ -7,6 +7,7 @@
  *
  * Owns: fingerprints by offset, the epochs of every partition. Must not know: how records are committed.
  */
+import type { TopicPartition } from '@millrace/client'
 import { NO_NODE, type NodeId } from '@millrace/base'
 import type { MetadataImage, MetadataRecord, PartitionImage, TopicImage } from '@millrace/metadata'
 import type { MetadataUpdate } from '@millrace/metadata-log'
@@ -17,8 +18,8 @@ export interface ImageChecksOptions {
   /** Called with all committed records, some of them more than once. */
   onCommitted(records: readonly MetadataRecord[]): void
   violate(invariant: string, details: string): void
-  /** Whether a fault may have removed acknowledged records of the topic from the node's disk, under a policy other than `commit`. */
-  mayHaveLost(node: number, topic: string): boolean
+  /** Whether a fault may have removed acknowledged records from a replica's disk, under a policy other than `commit`. */
+  mayHaveLost(place: TopicPartition): boolean
 }
 
 /** The progress of one process through the metadata log. */
@@ -48,7 +49,7 @@ export class ImageChecks {
   #rulesEnd = 0
   /** The latest image that any replica has published. */
   #latest: MetadataImage | null = null
-  /** Topics that may have an unclean election without `unclean.leader.election.enable`. */
+  /** Topics for which an operator has asked for an unclean election. */
   readonly #uncleanTopics = new Set<string>()
 
   constructor(options: ImageChecksOptions) {
@@ -136,13 +137,11 @@ export class ImageChecks {
     if (isr.some((id) => !replicas.includes(id))) wrong(`ISR ${isr.join()} is not among ${replicas.join()}`)
     if (new Set(isr).size !== isr.length) wrong(`ISR ${isr.join()} names one twice`)
     // If every replica is back and none has the committed records, the controller gives them up by itself.
-    const isLoss =
-      leaderRecoveryState !== 0 && replicas.some((id) => this.#options.mayHaveLost(id, topic.name))
-    if (isLoss) this.#uncleanTopics.add(topic.name)
     if (
       leaderRecoveryState !== 0 &&
       !isUncleanAllowed(image, topic.name) &&
-      !this.#uncleanTopics.has(topic.name)
+      !this.#uncleanTopics.has(topic.name) &&
+      !this.#options.mayHaveLost({ topic: topic.name, partition: index })
     )
       wrong(`leader ${leader} was elected uncleanly, and nobody has allowed that`)
     if (leader !== NO_NODE) {

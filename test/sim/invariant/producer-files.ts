@@ -24,20 +24,18 @@ const TXN_FIRST_OFFSET_AT = 38
 
 /**
  * @param folder the data folder
- * @param mayForget a jump of the wall clock may have expired a producer
  * @param compacted the names of the compacted topics
  * @returns a description of the first difference between a snapshot and its log; null if there is none
  */
 export function producerDivergence(
   disk: DiskContent,
   folder: string,
-  mayForget: boolean,
   compacted: readonly string[],
 ): string | null {
   for (const path of disk.files()) {
     const [, log, digits] = SNAPSHOT.exec(path) ?? []
     if (log === undefined || !log.startsWith(`${folder}/`)) continue
-    const { firstOffset, replayed, transactional, continued } = replay(disk, log, Number(digits))
+    const { firstOffset, replayed, transactional, continued, spans } = replay(disk, log, Number(digits))
     const isCompacted = compacted.some((topic) => log.replace(/-\d+$/, '') === `${folder}/${topic}`)
     const told = entriesOf(disk.contentOf(path))
     for (const [id, entry] of told) {
@@ -46,11 +44,12 @@ export function producerDivergence(
       // Its batches may have been dropped by retention.
       if (known === undefined && entry.lastOffset < firstOffset) continue
       // Compaction keeps only a producer's very last batch, which may have come after the snapshot.
-      if (isCompacted && continued.has(id) && (known?.lastOffset ?? -1) < entry.lastOffset) continue
+      const isRemoved = !spans.some(([first, last]) => first <= entry.lastOffset && entry.lastOffset <= last)
+      const isLater = (known?.lastOffset ?? -1) < entry.lastOffset && entry.lastOffset < Number(digits)
+      if (isCompacted && continued.has(id) && isRemoved && isLater) continue
       if (JSON.stringify(known) !== JSON.stringify(entry)) return difference(path, id, entry, known)
     }
-    for (const [id, known] of replayed)
-      if (!mayForget && !told.has(id)) return difference(path, id, undefined, known)
+    for (const [id, known] of replayed) if (!told.has(id)) return difference(path, id, undefined, known)
   }
   return null
 }
@@ -71,6 +70,7 @@ function replay(disk: DiskContent, log: string, endOffset: number) {
   const transactional = new Set<number>()
   const continued = new Set<number>()
   const replayed = new Map<number, LastBatch>()
+  const spans: [firstOffset: number, lastOffset: number][] = []
   let firstOffset = endOffset
   for (const path of disk.files().toSorted()) {
     if (!path.startsWith(`${log}/`) || !SEGMENT.test(path)) continue
@@ -79,13 +79,15 @@ function replay(disk: DiskContent, log: string, endOffset: number) {
     for (const { position, baseOffset, lastOffset, isControl } of readBatches(bytes, 0, false).batches) {
       firstOffset = Math.min(firstOffset, baseOffset)
       const { producerId, producerEpoch, baseSequence, lastOffsetDelta } = view.at(bytes, position)
+      // Compaction fills some of its gaps with an empty batch of no producer.
+      if (view.recordCount > 0 || producerId >= 0) spans.push([baseOffset, lastOffset])
       if (view.isTransactional) transactional.add(producerId)
       if (lastOffset >= endOffset) continued.add(producerId)
       if (producerId < 0 || view.isTransactional || isControl || lastOffset >= endOffset) continue
       replayed.set(producerId, { producerEpoch, lastSequence: baseSequence + lastOffsetDelta, lastOffset })
     }
   }
-  return { firstOffset, replayed, transactional, continued }
+  return { firstOffset, replayed, transactional, continued, spans }
 }
 
 function entriesOf(bytes: Buffer): ReadonlyMap<number, LastBatch> {

@@ -16,7 +16,7 @@ export interface QuorumChecksOptions {
   readonly genesisVoters: readonly VoterSeen[]
   /** Ends the run. */
   violate(invariant: string, details: string): void
-  /** True for a node with flipped bits, or an observer with a failed disk. It fetches again what it can't read. */
+  /** True for a node with flipped bits in its metadata log, or an observer with a failed disk. It fetches again what it can't read. */
   mayForget(node: number): boolean
 }
 

@@ -55,10 +55,6 @@ export function fileBelow(disk: DiskContent, name: string, offset: number): stri
   return next !== undefined && Number(SEGMENT.exec(next)![1]) <= offset ? segments[0]! : null
 }
 
-export function hasRecords(disk: DiskContent, name: string): boolean {
-  return batchesOf(disk, name, 0).size > 0
-}
-
 /** Bytes of each batch that has records at `from` or later, by base offset. */
 export function batchesOf(disk: DiskContent, name: string, from: number): Map<number, Buffer> {
   const folder = `${DATA_FOLDER}/${name}`

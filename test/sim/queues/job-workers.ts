@@ -16,6 +16,8 @@ const RETRY_DELAY_MS = 1000
 /** For the ordinary groups that read the retry topics and the schedules. */
 const QUICK_REBALANCES = { sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
 const RESTART_MS = 300
+/** `message.timestamp.after.max.ms`, less the drift of a clock. */
+const REJECTING_LAG_MS = 3_590_000
 /** A job whose number is a multiple of one of these always has that flaw. */
 const [POISON, SLOW, FATAL] = [23, 31, 149]
 
@@ -40,11 +42,12 @@ export class JobWorkers {
 
   /** Closes its run now and then, as a deployment would, and starts a new one. */
   async #main(processEnv: Env): Promise<never> {
-    const { bootstrap, checks } = this.#cluster
+    const { bootstrap, brokers, checks, world } = this.#cluster
     const rng = processEnv.rng.fork('fate')
     const env = { ...processEnv, stateFiles: new StateFolder(rng.fork('files')).filesOf(this) }
     for (;;) {
       const { isCalm } = this.#clients
+      const startMs = world.nowMs
       const wire = pick(rng, ['auto', 'kafka'] as const)
       const options = { ...QUICK_REBALANCES, noBrokerTimeoutMs: 3_600_000 }
       const consumer = new Consumer({ ...options, env, bootstrap, wire, group: WORKERS_GROUP })
@@ -53,7 +56,10 @@ export class JobWorkers {
         env.timers.after(rng.below(10_000), () => void unlessFailed(run.close()))
       await run.done.catch((error: unknown) => {
         // A broker whose clock is behind rejects copies, so the run stops with that remedy. The job must still be done or dead later.
-        if (!isCalm && isCausedBy(error, 'INVALID_TIMESTAMP')) return
+        const wasBehind = brokers.some(
+          (broker) => Math.min(...broker.clockErrorsSince(startMs)) < -REJECTING_LAG_MS,
+        )
+        if (wasBehind && isCausedBy(error, 'INVALID_TIMESTAMP')) return
         checks.violate('keeps-running', `a worker's run stops: ${String(error)}`)
       })
       await unlessFailed(consumer.close())

@@ -6,14 +6,13 @@
 import type { Rng } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
-import { coordinatorPartitionFor } from '@millrace/protocol'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { ambush, planClientFaults } from '../fault/client-faults.ts'
 import { worldTarget } from '../fault/fault-target.ts'
 import { Nemesis } from '../fault/nemesis.ts'
-import { isReadableIn } from '../run/end-checks.ts'
+import { awaitRecovery, firstLossMs, isMostlyChecked, isWhole } from '../invariant/lost-records.ts'
 import type { SwarmConfig } from '../run/swarm-config.ts'
-import { TRANSACTIONS_TOPIC } from '../transactions/topics.ts'
+import { coordinatorOf, TRANSACTIONS_TOPIC } from '../transactions/topics.ts'
 import { GROUPS_TOPIC } from '../workload/group-history.ts'
 import { PROBE_TOPIC } from '../workload/names.ts'
 import { findRepeatedJob } from './job-judge.ts'
@@ -31,8 +30,6 @@ export interface QueueRunOptions {
   readonly load: QueueLoad
   /** The nemesis of the cluster's nodes. */
   readonly nemesis: Nemesis
-  /** False if faults may have lost acknowledged records of this partition. */
-  isKept(topic: string, partition: number): boolean
 }
 
 const OF_WORKERS: GroupRules = {
@@ -42,6 +39,8 @@ const OF_WORKERS: GroupRules = {
 }
 
 export class QueueRun implements Disposable {
+  /** Whether the bulk of the delivered records was checked against the logs. */
+  isChecked = false
   readonly #options: QueueRunOptions
   readonly #tap: ShareTap
   readonly #clients: QueueClients
@@ -94,22 +93,28 @@ export class QueueRun implements Disposable {
     const examiner = this.#examiner
     const { subscriptions, isSetUp, monitor } = this.#clients
     for (const machine of this.#readers) machine.kill()
+    awaitRecovery(this.#options.cluster)
     const calmFrom = history.sessions.length
+    const drained = new Set<string>()
     if (isSetUp) {
       for (const machine of this.#readers) machine.restart()
       if (this.#options.load.hasSchedules) this.#awaitSchedules()
       for (const [group, topics] of subscriptions) {
         const whole = partitionsOf(topics).filter((place) => this.#canDrain(group, place))
-        if (whole.length > 0) examiner.requireDrained(group, whole)
+        if (whole.length === 0) continue
+        examiner.requireDrained(group, whole)
+        drained.add(group)
       }
       if (subscriptions.has(WORKERS_GROUP)) this.#checkJobs()
     }
     for (const machine of [...this.#readers, monitor]) machine.kill()
     for (const group of isSetUp ? subscriptions.keys() : []) {
       const sessions = history.sessions.slice(calmFrom).filter((session) => session.group === group)
-      if (this.#isCoordinatorWhole(group)) examiner.requireRest(group, sessions)
+      const hasJoined = drained.has(group) || history.sessions.some((session) => session.group === group)
+      if (this.#isCoordinatorWhole(group)) examiner.requireRest(group, sessions, !hasJoined)
     }
-    this.#judgeHistory()
+    const checked = this.#judgeHistory()
+    this.isChecked = drained.size > 0 && isMostlyChecked(checked)
   }
 
   [Symbol.dispose](): void {
@@ -120,23 +125,33 @@ export class QueueRun implements Disposable {
     return [...this.#clients.members, ...this.#workers.machines]
   }
 
-  #judgeHistory(): void {
+  /** @returns for each delivery, whether all invariants were checked */
+  #judgeHistory(): boolean[] {
+    const { cluster, load } = this.#options
     const examiner = this.#examiner
-    for (const history of this.#tap.history.partitions) {
-      const rules = this.#options.load.groups.find(({ name }) => name === history.group) ?? OF_WORKERS
+    return this.#tap.history.partitions.flatMap((history) => {
+      const rules = load.groups.find(({ name }) => name === history.group) ?? OF_WORKERS
       examiner.judgeLocks(history, rules)
-      const isWhole = this.#isCoordinatorWhole(history.group) && this.#isWhole(history)
-      this.#judged[isWhole ? 'share-partitions judged' : 'share-partitions excused'] += 1
-      if (isWhole) examiner.judgeProgress(history, rules)
-      if (rules === OF_WORKERS && this.#areWorkersWhole) this.#judgeRepeats(history)
-    }
+      const lost = this.#lostOf([history, coordinatorOf(GROUPS_TOPIC, history.group)])
+      this.#judged[lost.length === 0 ? 'share-partitions judged' : 'share-partitions excused'] += 1
+      if (lost.length === 0) examiner.judgeProgress(history, rules)
+      else
+        examiner.judgeProgressBefore(
+          history,
+          rules,
+          Math.min(...lost.map((place) => firstLossMs(cluster, place))),
+        )
+      const hasWholeJobs = rules === OF_WORKERS && this.#areJobsWhole(history)
+      if (hasWholeJobs) this.#judgeRepeats(history)
+      return history.deliveries.map(() => (rules === OF_WORKERS ? hasWholeJobs : lost.length === 0))
+    })
   }
 
   /** A job with a copy in a retry topic rightly runs again. */
   #judgeRepeats(history: SharePartitionHistory): void {
     const examiner = this.#examiner
     const retryPartitions = [...this.#options.cluster.checks.facts.topics].flatMap(({ name }) =>
-      name.startsWith(`retry.${WORKERS_GROUP}.`) ? this.#partitionsOf(name) : [],
+      isRetryTopic(name) ? this.#partitionsOf(name) : [],
     )
     const copied = new Set<string | null>(
       examiner.read(retryPartitions, 'read_committed').map(({ value }) => value),
@@ -153,9 +168,10 @@ export class QueueRun implements Disposable {
 
   /** Jobs that have moved to a retry topic may finish after the share group has drained its topic. */
   #checkJobs(): void {
-    if (!this.#areWorkersWhole) return
+    const whole = partitionsOf([JOBS]).filter((place) => this.#areJobsWhole(place))
+    if (whole.length === 0) return
     const examiner = this.#examiner
-    const jobs = examiner.read(partitionsOf([JOBS]), 'read_committed')
+    const jobs = examiner.read(whole, 'read_committed')
     examiner.require('job-done-or-dead', async () => {
       const letters = await examiner.readAll(this.#partitionsOf(DEAD_LETTERS), 'read_committed')
       const dead = new Set(letters.map(({ value }) => value))
@@ -163,6 +179,7 @@ export class QueueRun implements Disposable {
       return lost === undefined ? null : `job ${lost.value} at offset ${lost.offset} is neither done nor dead`
     })
     this.#judged['jobs judged'] = jobs.length
+    if (!this.#areSchedulesWhole) return
     const deliveries = this.#tap.history.partitions.flatMap((history) =>
       history.topic === JOBS ? history.deliveries : [],
     )
@@ -174,7 +191,7 @@ export class QueueRun implements Disposable {
 
   /** Waits until the schedulers have read every call, and have nothing left to send. */
   #awaitSchedules(): void {
-    if (!this.#areWorkersWhole) return
+    if (!this.#areSchedulesWhole) return
     const examiner = this.#examiner
     examiner.require('scheduled-is-sent', async ({ env }) => {
       await using consumer = new Consumer({ env, bootstrap: this.#options.cluster.bootstrap })
@@ -187,36 +204,43 @@ export class QueueRun implements Disposable {
 
   /** A transaction whose coordinator has lost its records may never end. */
   #canDrain(group: string, place: TopicPartition): boolean {
-    if (group === WORKERS_GROUP) return this.#areWorkersWhole
+    if (group === WORKERS_GROUP) return this.#areJobsWhole(place)
     const { isolationLevel } = this.#options.load.groups.find(({ name }) => name === group)!
     const needed = isolationLevel === 'read_committed' ? this.#partitionsOf(TRANSACTIONS_TOPIC) : []
-    return this.#isCoordinatorWhole(group) && [place, ...needed].every((each) => this.#isWhole(each))
+    return this.#isCoordinatorWhole(group) && this.#lostOf([place, ...needed]).length === 0
   }
 
-  /** A job may pass through any of the topics and groups of the workers and their schedulers. */
-  get #areWorkersWhole(): boolean {
+  /**
+   * A job of this partition may pass through the retry topics, their groups and the dead-letter queue. A scheduler's
+   * transaction may hold it up.
+   */
+  #areJobsWhole(place: TopicPartition): boolean {
     const { cluster, load } = this.#options
-    const unrelated = [...SHARED_TOPICS, PROBE_TOPIC, ...(load.hasSchedules ? [] : [TRANSACTIONS_TOPIC])]
-    return [...cluster.checks.facts.topics]
-      .flatMap(({ name }) => (unrelated.includes(name) ? [] : this.#partitionsOf(name)))
-      .every((place) => this.#isWhole(place))
+    const topics = [GROUPS_TOPIC, DEAD_LETTERS, ...(load.hasSchedules ? [TRANSACTIONS_TOPIC] : [])]
+    const retryTopics = [...cluster.checks.facts.topics].flatMap(({ name }) =>
+      isRetryTopic(name) ? name : [],
+    )
+    const needed = [...topics, ...retryTopics].flatMap((topic) => this.#partitionsOf(topic))
+    return this.#lostOf([place, ...needed]).length === 0
+  }
+
+  /** A scheduled message may pass through any of the topics and groups of the workers and their schedulers. */
+  get #areSchedulesWhole(): boolean {
+    const unrelated = [...SHARED_TOPICS, PROBE_TOPIC]
+    const topics = [...this.#options.cluster.checks.facts.topics].filter(
+      ({ name }) => !unrelated.includes(name),
+    )
+    return this.#lostOf(topics.flatMap(({ name }) => this.#partitionsOf(name))).length === 0
   }
 
   #isCoordinatorWhole(group: string): boolean {
-    const partitions = this.#partitionsOf(GROUPS_TOPIC)
-    return (
-      partitions.length === 0 || this.#isWhole(partitions[coordinatorPartitionFor(group, partitions.length)]!)
-    )
+    return this.#lostOf([coordinatorOf(GROUPS_TOPIC, group)]).length === 0
   }
 
-  /** Whether the partition has its records and works. Only lost data excuses one that does not work. */
-  #isWhole({ topic, partition }: TopicPartition): boolean {
+  /** Those of the partitions that exist, and that may have lost records or stopped working. */
+  #lostOf(places: readonly TopicPartition[]): TopicPartition[] {
     const { cluster } = this.#options
-    const mayHaveLost = cluster.brokers.some((node) => node.mayHaveLost(topic))
-    return (
-      this.#options.isKept(topic, partition) &&
-      (!mayHaveLost || isReadableIn(cluster, cluster.checks.image.latest!, { topic, partition }))
-    )
+    return places.filter((place) => this.#partitionsOf(place.topic).length > 0 && !isWhole(cluster, place))
   }
 
   #partitionsOf(topic: string): TopicPartition[] {
@@ -231,4 +255,8 @@ export class QueueRun implements Disposable {
       return
     this.#nextAmbushMs = ambush(nemesis, this.#ambushRng, broker, atMs, config.faults)
   }
+}
+
+function isRetryTopic(name: string): boolean {
+  return name.startsWith(`retry.${WORKERS_GROUP}.`)
 }

@@ -66,9 +66,11 @@ export class ShareExaminer {
 
   /**
    * Call it after the group's processes have ended on a healthy network.
-   * @param sessions those of these processes. @throws Violation
+   * @param sessions those of these processes
+   * @param mayNeverHaveJoined lost data has kept the group from working, so it need not exist
+   * @throws Violation
    */
-  requireRest(group: string, sessions: readonly Session[]): void {
+  requireRest(group: string, sessions: readonly Session[], mayNeverHaveJoined = false): void {
     this.#cluster.world.runFor(LOOK_MS)
     const probe = async (cluster: Cluster, admin: Admin): Promise<string | null> => {
       for (const { memberId, broker, epoch } of sessions) {
@@ -84,8 +86,7 @@ export class ShareExaminer {
       if (locked !== undefined) return `${group} has locks in ${partitionName(locked)}`
       const [{ members } = { members: [] }] = await admin.describeGroups([group]).catch((error: unknown) => {
         const isMissing = error instanceof MillraceError && error.code === 'GROUP_ID_NOT_FOUND'
-        // Faults can keep all members from ever joining.
-        if (isMissing && !this.#history.sessions.some((session) => session.group === group)) return []
+        if (isMissing && mayNeverHaveJoined) return []
         throw error
       })
       return members.length === 0 ? null : `${group} has ${members.length} members`
@@ -107,6 +108,12 @@ export class ShareExaminer {
     const mayBeCompacted = (offset: number): boolean => topic === COMPACTED && !lastOfKeys.has(offset)
     const all = { ...this.#rulesOf(history, rules), log, mayBeCompacted }
     new ProgressJudge(history, all, this.#violateIn(history)).judge()
+  }
+
+  /** For a share-partition whose records may be lost from this time on. @throws Violation */
+  judgeProgressBefore(history: SharePartitionHistory, rules: GroupRules, endMs: number): void {
+    const all = { ...this.#rulesOf(history, rules), log: new Map(), mayBeCompacted: () => false }
+    new ProgressJudge(history, all, this.#violateIn(history)).judgeOrderBefore(endMs)
   }
 
   read(partitions: readonly TopicPartition[], isolationLevel: IsolationLevel): LoggedRecord[] {

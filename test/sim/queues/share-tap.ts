@@ -4,6 +4,7 @@
  */
 import { type Incarnation, stub } from '@millrace/sim'
 import {
+  AcknowledgeType,
   type ApiName,
   ErrorCode,
   type RequestInputOf,
@@ -47,10 +48,17 @@ const RESET_REJECTIONS: readonly number[] = [
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ]
 
-/** Java's client never sends the tagged field, whose members are also told of deleted records. */
-function isKnownError({ errorCode, deletedOffset }: FetchedPartition, request: ShareFetch): boolean {
+/**
+ * Java's client never sends the tagged field, whose members are also told of deleted records.
+ * @param deletedBefore somebody has asked to delete the records below this offset
+ */
+function isKnownError(
+  { errorCode, deletedOffset }: FetchedPartition,
+  request: ShareFetch,
+  deletedBefore: number,
+): boolean {
   if (errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) return JAVA_FETCH_ERRORS.includes(errorCode)
-  return request.handlesDeliveryLimit === true && deletedOffset >= 0
+  return request.handlesDeliveryLimit === true && deletedOffset >= 0 && deletedOffset < deletedBefore
 }
 
 export class ShareTap implements Disposable {
@@ -190,7 +198,7 @@ export class ShareTap implements Disposable {
       for (const { topicId, partitions: fetched } of response.responses) {
         for (const each of fetched) {
           const history = this.#byId(session.group, topicId, each.partitionIndex)
-          if (!isKnownError(each, request))
+          if (!isKnownError(each, request, this.history.deletedBefore(history.topic, history.partition)))
             this.#violate(session, `${history.name}: the error ${each.errorCode}, at which Java throws`)
           records += this.#onFetched(history, fetch, each, response.acquisitionLockTimeoutMs)
         }
@@ -274,16 +282,36 @@ export class ShareTap implements Disposable {
   #onDescribe(broker: string): OnResponse<'DescribeShareGroupOffsets'> {
     const sentMs = this.#nowMs
     return ({ groups }) => {
-      // A restored broker can report old offsets while no replica with newer ones is running (docs/start/guarantees.md).
-      if (this.#cluster.brokers.some(({ plan, isRestored }) => isRestored && plan.name === broker)) return
       for (const { groupId, topics } of groups.filter(({ errorCode }) => errorCode === ErrorCode.NONE))
         for (const { topicName, partitions } of topics)
           for (const { partitionIndex, startOffset, errorCode } of partitions) {
             const { descriptions } = this.history.of(groupId, topicName, partitionIndex)
             if (errorCode === ErrorCode.NONE)
-              descriptions.push({ sentMs, receivedMs: this.#nowMs, startOffset })
+              descriptions.push({
+                sentMs,
+                receivedMs: this.#nowMs,
+                startOffset,
+                mayBeStale: this.#mayBeStale(broker, groupId, sentMs),
+              })
           }
     }
+  }
+
+  /**
+   * A restored broker can report old offsets while no replica with newer ones is running (docs/start/guarantees.md).
+   * That ends once the group's coordinator has stored an acknowledgement, because it needs the newest records for that.
+   */
+  #mayBeStale(broker: string, group: string, askedMs: number): boolean {
+    const { restoredMs } = this.#cluster.nodeOn(broker)
+    if (restoredMs === null) return false
+    const isStored = ({ sentMs, receivedMs, errorCode, types }: Acknowledgement): boolean =>
+      sentMs > restoredMs &&
+      receivedMs < askedMs &&
+      errorCode === ErrorCode.NONE &&
+      [...types.values()].includes(AcknowledgeType.ACCEPT)
+    return !this.history.partitions.some(
+      (each) => each.group === group && each.acknowledgements.some(isStored),
+    )
   }
 
   #onAlter({

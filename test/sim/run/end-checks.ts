@@ -2,15 +2,18 @@
 import { NO_NODE } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { MetadataImage } from '@millrace/metadata'
+import { RecordBatchView } from '@millrace/record'
+import { WALL_START_MS } from '../cluster/cluster-target.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { awaitRecovery, isKept, isServedIn } from '../invariant/lost-records.ts'
 import type { MetadataFacts } from '../invariant/metadata-facts.ts'
 import { MetadataFiles } from '../invariant/metadata-files.ts'
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import { producerDivergence } from '../invariant/producer-files.ts'
-import { fileBelow, hasRecords, replicaDivergence } from '../invariant/replica-files.ts'
+import { batchesOf, fileBelow, replicaDivergence } from '../invariant/replica-files.ts'
 import type { History, Stored } from '../workload/history.ts'
-import { minInsyncReplicas } from '../workload/operation.ts'
 import type { SimClient } from '../workload/sim-client.ts'
+import { awaitRest } from './liveness.ts'
 
 const READ_MS = 120_000
 const STOP_MS = 150_000
@@ -32,7 +35,19 @@ type Place = Pick<Stored, 'topic' | 'partition'>
 export function checkEnd(cluster: SimCluster, history: History, client: SimClient): void {
   checkLogs(cluster)
   checkImages(cluster)
-  checkRecords(cluster, history, client)
+  checkRecords(cluster, history, client, isReadableIn)
+}
+
+/**
+ * Reads the partitions that `checkEnd` could not, mostly because their replicas were left dead. All nodes start for that.
+ * @throws Violation
+ */
+export function checkUnread(cluster: SimCluster, history: History, client: SimClient): void {
+  if (!history.unread.some((place) => history.isKept(place))) return
+  for (const node of cluster.nodes) node.start()
+  awaitRest(cluster, history)
+  awaitRecovery(cluster)
+  checkRecords(cluster, history, client, (...at) => history.isKept(at[2]) && isServedIn(...at))
 }
 
 /**
@@ -41,20 +56,17 @@ export function checkEnd(cluster: SimCluster, history: History, client: SimClien
  * that remain in their segment.
  * @throws Violation
  */
-export function checkReplicas(
-  { world, nodes, active, checks }: SimCluster,
-  history: History,
-  isKept: (topic: string, partition: number) => boolean,
-): void {
+export function checkReplicas(cluster: SimCluster, history: History): void {
+  const { world, nodes, active, checks } = cluster
   for (const { name, partitions } of active?.quorum?.image.topics.values() ?? []) {
     const isCompacted = wasCompacted(checks.facts, name)
     for (const [index, { leader, isr }] of partitions.entries()) {
-      if (leader === NO_NODE || !isKept(name, index)) continue
+      if (leader === NO_NODE || !isKept(cluster, { topic: name, partition: index })) continue
       const live = nodes.filter(
         ({ id, running }) => isr.some((replica) => replica === id) && running !== null,
       )
       // A flipped bit stays on the disk until that part is read.
-      const sound = live.filter(({ machine: { disk } }) => !disk.hasFlippedBits)
+      const sound = live.filter((node) => !node.hasFlippedBitsIn(`${name}-${index}`))
       const files = sound.map(({ id: node, machine: { disk } }) => ({ node, disk }))
       const deleted = history.mayBeGoneBefore({ topic: name, partition: index })
       const compare = (): string | null => replicaDivergence(`${name}-${index}`, files, deleted, isCompacted)
@@ -72,9 +84,9 @@ function wasCompacted(facts: MetadataFacts, topic: string): boolean {
 
 /**
  * Stops all healthy brokers, so that they write their producer snapshots, and checks those.
- * @param mayForget see `producerDivergence`. @throws Violation
+ * @throws Violation
  */
-export function checkProducers({ world, brokers, checks }: SimCluster, mayForget: boolean): void {
+export function checkProducers({ world, brokers, checks }: SimCluster): void {
   const stopped = brokers.filter(({ running, isDiskTouched }) => running !== null && !isDiskTouched)
   for (const node of stopped) node.stop(() => {})
   world.runUntil(() => stopped.every(({ isUp }) => !isUp), STOP_MS, 'the end of all brokers')
@@ -82,7 +94,7 @@ export function checkProducers({ world, brokers, checks }: SimCluster, mayForget
     .map(({ name }) => name)
     .filter((name) => wasCompacted(checks.facts, name))
   for (const { id, machine } of stopped) {
-    const divergence = producerDivergence(machine.disk, DATA_FOLDER, mayForget, compacted)
+    const divergence = producerDivergence(machine.disk, DATA_FOLDER, compacted)
     if (divergence !== null) checks.violate('producers-replayed', `node ${id}: ${divergence}`)
   }
   if (world.scheduler.violation !== null) throw world.scheduler.violation
@@ -132,7 +144,8 @@ export function checkRemade(cluster: SimCluster, { filled }: History, client: Si
  */
 export function checkDropped(cluster: SimCluster, history: History): void {
   waitWhileThere(cluster, 'dropped-segments', () => droppedFile(cluster, history))
-  waitWhileThere(cluster, 'expired-records', () => expiredRecords(cluster, history))
+  const wallMs = WALL_START_MS + cluster.world.nowMs
+  waitWhileThere(cluster, 'expired-records', () => expiredRecords(cluster, history, wallMs))
   waitWhileThere(cluster, 'unused-folders', () => unusedFolder(cluster))
 }
 
@@ -174,12 +187,19 @@ function droppedFile(cluster: SimCluster, history: History): string | null {
   return null
 }
 
-function expiredRecords(cluster: SimCluster, history: History): string | null {
+/** @param wallMs the true time, at which all records had been written */
+function expiredRecords(cluster: SimCluster, history: History, wallMs: number): string | null {
   const image = cluster.active?.quorum?.image
   if (image === undefined) return null
   for (const { place, folder, node } of soundReplicas(cluster)) {
     if (!history.expires(place.topic) || !isReadableIn(cluster, image, place)) continue
-    if (hasRecords(node.machine.disk, folder)) return `node ${node.id} has records in ${folder} that expired`
+    const batches = [...batchesOf(node.machine.disk, folder, 0).values()].map(
+      (bytes) => new RecordBatchView(bytes),
+    )
+    // A marker carries a broker's time. One from a clock that was ahead keeps its segment, and all later ones.
+    const hasFutureMarker = batches.some(({ isControl, maxTimestamp }) => isControl && maxTimestamp > wallMs)
+    if (batches.length > 0 && !(hasFutureMarker && cluster.clockAheadMsMax > 0))
+      return `node ${node.id} has records in ${folder} that expired`
   }
   return null
 }
@@ -197,20 +217,10 @@ function* soundReplicas({ active, nodes }: SimCluster) {
   }
 }
 
-/**
- * Whether a reader can expect an answer from this partition. It can't in three cases: the leader's disk has failed; the
- * leader is dead, but a late heartbeat has extended its session; or the ISR is below its minimum, so the high watermark
- * is unknown.
- */
-export function isReadableIn(
-  cluster: SimCluster,
-  image: MetadataImage,
-  { topic, partition }: Place,
-): boolean {
-  const found = image.partition(topic, partition)
-  if (found === undefined || found.leader === NO_NODE) return false
-  const { running, isDiskTouched } = cluster.node(found.leader)
-  return running !== null && !isDiskTouched && found.isr.length >= minInsyncReplicas(image, topic)
+/** Whether a reader can expect a response from this partition. It can't if the leader's disk has failed. */
+export function isReadableIn(cluster: SimCluster, image: MetadataImage, place: Place): boolean {
+  if (!isServedIn(cluster, image, place)) return false
+  return !cluster.node(image.partition(place.topic, place.partition)!.leader).isDiskTouched
 }
 
 /** All faults have ended, so a client's error is a violation. @returns null in that case */
@@ -268,16 +278,16 @@ export function checkImages({ world, nodes, checks }: SimCluster): void {
   }
 }
 
-function checkRecords(cluster: SimCluster, history: History, client: SimClient): void {
+function checkRecords(
+  cluster: SimCluster,
+  history: History,
+  client: SimClient,
+  canRead: typeof isReadableIn,
+): void {
   const { world } = cluster
   const image = cluster.active?.quorum?.image
   if (image === undefined) return
-  const isReadable = (place: Place): boolean => isReadableIn(cluster, image, place)
-  const names = history.acknowledged.filter(isReadable).map(({ topic, partition }) => `${topic}/${partition}`)
-  const partitions = [...new Set(names)].map((name) => {
-    const [topic, partition] = name.split('/')
-    return { topic: topic!, partition: Number(partition) }
-  })
+  const partitions = history.unread.filter((place) => canRead(cluster, image, place))
   const read = attempt(cluster, () =>
     world.perform(client.machine, () => client.readAll(partitions), READ_MS),
   )

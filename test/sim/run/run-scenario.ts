@@ -6,6 +6,7 @@ import { rackOf } from '../cluster/node-plan.ts'
 import { Nemesis } from '../fault/nemesis.ts'
 import { probeFetches } from '../invariant/fetch-probe.ts'
 import { FollowerReads } from '../invariant/follower-reads.ts'
+import { isKept } from '../invariant/lost-records.ts'
 import { checkMajorityWrites } from '../invariant/majority-writes.ts'
 import { GroupWatch } from '../groups/group-watch.ts'
 import { QueueRun } from '../queues/queue-run.ts'
@@ -17,7 +18,7 @@ import { TransactionRun } from '../transactions/transaction-run.ts'
 import { GroupHistory } from '../workload/group-history.ts'
 import { GroupMembers } from '../workload/group-members.ts'
 import { History } from '../workload/history.ts'
-import { MINIMUM_KEY, type Operation, RETENTION_KEY } from '../workload/operation.ts'
+import { type Operation, RETENTION_KEY } from '../workload/operation.ts'
 import { SimClient } from '../workload/sim-client.ts'
 import { SimMember } from '../workload/sim-member.ts'
 import {
@@ -30,7 +31,14 @@ import {
 } from '../workload/names.ts'
 import { chart } from './chart.ts'
 import { requireProcessed } from './group-checks.ts'
-import { checkDropped, checkEnd, checkProducers, checkRemade, checkReplicas } from './end-checks.ts'
+import {
+  checkDropped,
+  checkEnd,
+  checkProducers,
+  checkRemade,
+  checkReplicas,
+  checkUnread,
+} from './end-checks.ts'
 import { awaitRest, chooseCore, requireLiveness } from './liveness.ts'
 import { checkMemberships } from './membership-checks.ts'
 import type { Scenario } from './scenario.ts'
@@ -52,6 +60,8 @@ export interface RunResult {
   /** What the coordinators did; only for runs with the consumer protocol. */
   readonly groups: Readonly<Record<string, number>> | undefined
   readonly elections: number
+  /** False if most of its records were exempt from the main check, or the run ended before it. */
+  readonly isChecked: boolean
   readonly violation: ViolationReport | null
   /** The last log lines; empty unless the run failed. */
   readonly log: string
@@ -136,7 +146,7 @@ class Run {
       facts: checks.facts,
       nowMs: () => world.nowMs,
       violate: (invariant, details) => checks.violate(invariant, details),
-      isKept: (topic, partition) => this.#isKept(topic, partition),
+      isKept: (topic, partition) => isKept(this.cluster, { topic, partition }),
       retentionMs: (topic) => this.#retentionMs(topic),
     })
     const { load, chaosMs, racks, protocols } = scenario.config
@@ -152,12 +162,12 @@ class Run {
       chaosMs,
       protocols,
       rng: world.rng('group'),
-      isKept: (topic, partition) => this.#isKept(topic, partition),
+      isKept: (topic, partition) => isKept(this.cluster, { topic, partition }),
       violate: (invariant, details) => checks.violate(invariant, details),
     })
     this.#groups = new GroupHistory({
       violate: (invariant, details) => checks.violate(invariant, details),
-      isKept: (topic, partition) => this.#isKept(topic, partition),
+      isKept: (topic, partition) => isKept(this.cluster, { topic, partition }),
     })
     const { flushPolicy, restartFlushPolicy = flushPolicy } = scenario.config
     const canForget = (): boolean =>
@@ -197,6 +207,10 @@ class Run {
 
   get clusters(): readonly SimCluster[] {
     return [this.cluster]
+  }
+
+  get isChecked(): boolean {
+    return (this.transactions ?? this.queues ?? this.schemas ?? this.history).isChecked
   }
 
   get faults(): RunResult['faults'] {
@@ -257,19 +271,18 @@ class Run {
     watch?.checkStates()
     checkEnd(this.cluster, this.history, reader)
     checkRemade(this.cluster, this.history, reader)
-    const hasWallJumps = config.faults.kinds.includes('wall-jump')
-    // Markers carry the broker's time. After a jump they may lie in the future, and keep their segments.
-    if ((transactions ?? queues) === null || !hasWallJumps) checkDropped(this.cluster, this.history)
-    checkReplicas(this.cluster, this.history, (topic, partition) => this.#isKept(topic, partition))
+    checkDropped(this.cluster, this.history)
+    checkReplicas(this.cluster, this.history)
     if (config.grayFault !== undefined && (this.security ?? this.schemas ?? transactions ?? queues) === null)
       this.#hasTriedMajority = checkMajorityWrites(this.cluster, reader, config.grayFault)
     if (this.#hasTriedMajority) awaitRest(this.cluster, this.history)
-    checkProducers(this.cluster, hasWallJumps)
     const leader = this.cluster.brokers.find(
       ({ running, isDiskTouched }) => running !== null && !isDiskTouched,
     )
     if (config.shards !== undefined && this.security === null && leader !== undefined)
       probeFetches(this.cluster, { replicas: [leader], isDone: (records) => records === PROBED_RECORDS })
+    checkUnread(this.cluster, this.history, reader)
+    checkProducers(this.cluster)
   }
 
   #startTransactions(): TransactionRun | null {
@@ -280,7 +293,6 @@ class Run {
       config,
       load: config.transactions,
       nemesis: this.nemesis,
-      isKept: (topic, partition) => this.#isKept(topic, partition),
       awaitRest: () => awaitRest(this.cluster, this.history),
     })
     return this.transactions
@@ -294,7 +306,6 @@ class Run {
       config,
       load: config.queues,
       nemesis: this.nemesis,
-      isKept: (topic, partition) => this.#isKept(topic, partition),
     })
     return this.queues
   }
@@ -305,7 +316,6 @@ class Run {
     this.schemas = new SchemaRun({
       cluster: this.cluster,
       load: config.schemas,
-      isKept: (topic, partition) => this.#isKept(topic, partition),
       awaitRest: () => awaitRest(this.cluster, this.history),
     })
   }
@@ -354,27 +364,7 @@ class Run {
     const retentionMs = this.cluster.checks.facts.smallestConfig(topic, RETENTION_KEY, Infinity)
     const isForever = retentionMs < 0
     if (isForever || retentionMs > RUN_MS_MAX) return Infinity
-    const { chaosMs, faults } = this.#scenario.config
-    return faults.kinds.includes('wall-jump') ? 0 : retentionMs - chaosMs * DRIFT_MAX
-  }
-
-  /**
-   * Whether acknowledged records must still be there. They may be gone only if a current or former replica has lost
-   * data, and at least `min.insync.replicas` of these replicas are suspect. Then every replica with the records may
-   * look as if it had lost them.
-   */
-  #isKept(topic: string, partition: number): boolean {
-    const { checks } = this.cluster
-    const image = checks.image.latest
-    const found = image?.topics.byName(topic)
-    const replicas = found?.partitions[partition]?.replicas
-    if (image === null || found === undefined || replicas === undefined) return false
-    const holders = [...(checks.facts.topic(found.id)?.holders.get(partition) ?? replicas)]
-    const nodes = holders.map((id) => this.cluster.node(id))
-    const suspects = nodes.filter((node) => node.isSuspect(topic))
-    // It may have been acknowledged under any minimum that the topic has had.
-    const minimum = Math.min(checks.facts.smallestConfig(topic, MINIMUM_KEY, 1), replicas.length)
-    return !nodes.some((node) => node.mayHaveLost(topic)) || suspects.length < minimum
+    return Math.max(0, retentionMs - this.#scenario.config.chaosMs * DRIFT_MAX - this.cluster.clockAheadMsMax)
   }
 }
 
@@ -388,6 +378,8 @@ function result(world: World, run: Run | TieringRun | null, violation: Violation
     outcomes: run?.outcomes ?? {},
     groups: run instanceof Run ? run.watch?.counts : undefined,
     elections: clusters.reduce((sum, { checks }) => sum + checks.quorum.elections, 0),
+    // No fault of a run with object storage exempts a record.
+    isChecked: violation === null && (!(run instanceof Run) || run.isChecked),
     violation: violation === null ? null : report(violation, world),
     log: violation === null ? '' : world.logText(),
     chart: world.trace.isRecording ? chartOf(world, clusters) : '',

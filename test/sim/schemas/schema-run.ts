@@ -19,7 +19,7 @@ import { part } from '../../rig/registry/test-schemas.ts'
 import { IMPATIENT, pause, unlessFailed } from '../../rig/transactions/transactor.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { shuffled } from '../fault/shuffled.ts'
-import { isReadableIn } from '../run/end-checks.ts'
+import { awaitRecovery, firstLossMs, isWhole } from '../invariant/lost-records.ts'
 import { EAGER_COMPACTION } from '../transactions/topics.ts'
 import { brokerRegistrar } from './broker-registrar.ts'
 import type { SchemaLoad } from './schema-load.ts'
@@ -27,8 +27,6 @@ import type { SchemaLoad } from './schema-load.ts'
 interface SchemaRunOptions {
   readonly cluster: SimCluster
   readonly load: SchemaLoad
-  /** False if faults may have lost acknowledged records of this partition. */
-  isKept(topic: string, partition: number): boolean
   /** Runs until the cluster is at rest. @throws Violation */
   awaitRest(): void
 }
@@ -42,10 +40,15 @@ const LAST_CALLS_MS = 21_000
 const CALL_MS = 120_000
 
 export class SchemaRun {
+  /** Whether the registry had to keep its schemas until the end. */
+  isChecked = false
   readonly #options: SchemaRunOptions
-  readonly #book = new RegistryBook()
+  readonly #book = new RegistryBook(() => this.#violationsMs.push(this.#options.cluster.world.nowMs))
+  /** When each of the book's violations was noted. */
+  readonly #violationsMs: number[] = []
   readonly #machines: SimNode[] = []
-  #isJudged = false
+  /** The registry was still whole at this time. */
+  #examinedMs = 0
 
   /** Starts the clients. */
   constructor(options: SchemaRunOptions) {
@@ -56,7 +59,7 @@ export class SchemaRun {
   }
 
   get outcomes(): Readonly<Record<string, number>> {
-    return { ...this.#book.counts, judged: Number(this.#isJudged) }
+    return this.#book.counts
   }
 
   stop(): void {
@@ -65,22 +68,33 @@ export class SchemaRun {
 
   /** Call it when the cluster is at rest. @throws Violation */
   check(): void {
+    const { cluster } = this.#options
+    cluster.world.runFor(LAST_CALLS_MS)
+    if (this.#isWhole(SCHEMAS_TOPIC)) this.#examineTwice()
+    const exemptFromMs = this.isChecked
+      ? Infinity
+      : firstLossMs(cluster, { topic: SCHEMAS_TOPIC, partition: 0 })
+    const first = this.#book.violations.find(
+      (_, at) => this.#violationsMs[at]! < exemptFromMs || this.#violationsMs[at]! <= this.#examinedMs,
+    )
+    if (first !== undefined) throw cluster.world.reportViolation('invariant', first)
+  }
+
+  #examineTwice(): void {
     const { cluster, awaitRest } = this.#options
     const { world } = cluster
-    world.runFor(LAST_CALLS_MS)
-    if (!this.#isWhole(SCHEMAS_TOPIC)) return
     const examiner = this.#add('examiner', async () => {})
     world.perform(examiner, (env) => this.#examine(env), CALL_MS)
+    this.#examinedMs = world.nowMs
     // After a restart, the brokers know only what compaction has left.
     const brokers = cluster.brokers.filter(({ isUp }) => isUp)
     for (const node of brokers) node.stop(() => {})
     world.runUntil(() => brokers.every(({ isUp }) => !isUp), CALL_MS, 'the end of all brokers')
     for (const node of brokers) node.start()
     awaitRest()
-    if (this.#isWhole(SCHEMAS_TOPIC)) world.perform(examiner, (env) => this.#examine(env), CALL_MS)
-    this.#isJudged = true
-    const [first] = this.#book.violations
-    if (first !== undefined) throw world.reportViolation('invariant', first)
+    awaitRecovery(cluster)
+    this.isChecked = this.#isWhole(SCHEMAS_TOPIC)
+    if (this.isChecked) world.perform(examiner, (env) => this.#examine(env), CALL_MS)
   }
 
   #add(name: string, main: (env: Env) => Promise<void>): SimNode {
@@ -159,13 +173,9 @@ export class SchemaRun {
     return this.#options.cluster.checks.facts.named(topic).length > 0
   }
 
-  /** Whether the topic exists, has its records and works. Only lost data excuses one that does not work. */
   #isWhole(topic: string): boolean {
-    const { cluster, isKept } = this.#options
-    const { image } = cluster.active!.quorum!
-    const mayHaveLost = cluster.brokers.some((node) => node.mayHaveLost(topic))
-    const works = (partition: number): boolean =>
-      isKept(topic, partition) && (!mayHaveLost || isReadableIn(cluster, image, { topic, partition }))
-    return image.topics.byName(topic)?.partitions.every((_, partition) => works(partition)) ?? false
+    const { cluster } = this.#options
+    const partitions = cluster.checks.image.latest!.topics.byName(topic)?.partitions
+    return partitions?.every((_, partition) => isWhole(cluster, { topic, partition })) ?? false
   }
 }

@@ -21,6 +21,8 @@ export interface Outputs {
   readonly dead: string
 }
 
+export type MessagePlace = Pick<Message, 'topic' | 'partition' | 'offset'>
+
 export interface MemberOptions {
   readonly plan: StatePlan
   readonly env: ClientEnv
@@ -32,7 +34,7 @@ export interface MemberOptions {
   /** Called if the run stops by itself. */
   readonly onStopped: (error: unknown) => void
   /** Called if the run takes a message for the cause of the kills. */
-  readonly onBlamed: () => void
+  readonly onBlamed: (message: MessagePlace) => void
 }
 
 type InputMessage = Message<string, Input>
@@ -60,7 +62,7 @@ export class StateMember {
       env,
       log: quietLog(() => {}),
       onEvent: (event) => {
-        if (event.name === 'handler-error' && codeOf(event.error) === 'HANDLER_CRASHED') onBlamed()
+        if (event.name === 'handler-error' && codeOf(event.error) === 'HANDLER_CRASHED') onBlamed(event)
       },
       group: GROUP,
       groupInstanceId: plan.isStatic ? machine : undefined,

@@ -15,6 +15,7 @@ import type { StoredInput } from './timed-input.ts'
 interface Row {
   readonly topic: string
   readonly partition: number
+  readonly offset: number
   readonly key: string
   /** Undefined for a tombstone. */
   readonly value: unknown
@@ -121,11 +122,12 @@ export class StateOperator {
       const rows: Row[] = []
       await using reader = this.#consumer.read(topics, { from: 'beginning', until: 'end' })
       for await (const batch of reader.batches())
-        for (const { topic, partition, key, value } of batch)
+        for (const { topic, partition, offset, key, value } of batch)
           if (String(key) !== SENTINEL)
             rows.push({
               topic,
               partition,
+              offset,
               key: String(key),
               value: value === null ? undefined : JSON.parse(String(value)),
             })

@@ -12,11 +12,11 @@ import { MemberSlot } from './member-slot.ts'
 import { strike } from './state-faults.ts'
 import { StateFolder } from './state-folder.ts'
 import { InputWriter } from './state-input.ts'
-import { GROUP, type Outputs, StateMember } from './state-member.ts'
+import { GROUP, type MessagePlace, type Outputs, StateMember } from './state-member.ts'
 import { StateOperator } from './state-operator.ts'
 import { drawStatePlan, type StateFault, type StatePlan } from './state-plan.ts'
-import { Verdict } from './state-verdict.ts'
-import { type Span, timedInput, type TimedInput } from './timed-input.ts'
+import { type Evidence, Verdict } from './state-verdict.ts'
+import { type Span, type StoredInput, timedInput } from './timed-input.ts'
 import { judgeAggregate, judgeJoin } from './window-judge.ts'
 
 const RUN_MS_MAX = 1_800_000
@@ -53,8 +53,10 @@ class StateDirector {
   #isStriking = true
   #hasGrown = false
   #mismatchCount = 0
-  /** A run has put a healthy message aside, because its members were killed too often. No judge expects that. */
-  #hasBlamed = false
+  /** The healthy messages that a run has put aside, because its members were killed too often. */
+  readonly #blamed: MessagePlace[] = []
+  /** Empty until the input is complete. */
+  #stored: readonly StoredInput[] = []
 
   constructor(plan: StatePlan, cluster: SimCluster, env: Env) {
     const { world, bootstrap } = cluster
@@ -70,7 +72,8 @@ class StateDirector {
       const machine = slotMachine(slot)
       const folder = { none: null, own: new StateFolder(world.rng(`files/${slot}`)), shared }[plan.files]
       const onStopped = (error: unknown): void => this.#onStopped(machine, error)
-      const options = { plan, bootstrap, machine, onStopped, onBlamed: () => (this.#hasBlamed = true) }
+      const onBlamed = (message: MessagePlace): void => void this.#blamed.push(message)
+      const options = { plan, bootstrap, machine, onStopped, onBlamed }
       return new MemberSlot(
         world,
         world.addNode(machine),
@@ -88,26 +91,37 @@ class StateDirector {
     await Promise.all([this.#writer.writeWhile(() => this.#isStriking), this.#trouble(), this.#compact()])
     if (idleMs === null) await this.#writer.writeSentinels()
     await this.#producer.close()
-    const stored = await this.#operator.readInput()
-    const input = timedInput(this.#plan, stored, this.#writer.deliveries, this.#outages)
-    this.#verdict.handledCount = input.length
-    await this.#awaitResults(input)
+    this.#stored = await this.#operator.readInput()
+    this.#verdict.handledCount = this.#stored.length
+    await this.#awaitResults()
     if (grows && this.#goesOn) await this.#grow()
     await this.#closeMembers()
     // The close must not have added anything.
-    if (!this.#hasGrown && this.#goesOn) this.#accept(await this.#judge(input))
+    if (!this.#hasGrown && this.#goesOn) this.#accept(await this.#judge())
+    this.#verdict.isChecked &&= this.#blamedInput !== null
     await this.#operator.close()
     return this.#verdict
   }
 
   get #goesOn(): boolean {
-    return this.#verdict.violations.size === 0 && !this.#hasBlamed
+    return this.#verdict.violations.size === 0 && this.#blamedInput !== null
+  }
+
+  /** Null if nothing can be checked: the blame stops the run, or it is on a sentinel or on a repartitioned copy. */
+  get #blamedInput(): StoredInput[] | null {
+    if (this.#blamed.length > 0 && this.#plan.onFailure === 'stop') return null
+    const found = this.#blamed.flatMap(({ topic, partition, offset }) =>
+      this.#stored.filter(
+        (each) => each.topic === topic && each.partition === partition && each.offset === offset,
+      ),
+    )
+    return found.length === this.#blamed.length ? found : null
   }
 
   #onStopped(machine: string, error: unknown): void {
     const isMismatch = codeOf(error) === 'STATE_MISMATCH'
     if (isMismatch && this.#hasGrown) this.#mismatchCount++
-    else if (!this.#hasBlamed)
+    else if (this.#blamed.length === 0 || this.#plan.onFailure !== 'stop')
       this.#verdict.violate(
         isMismatch ? 'state-restored' : 'keeps-running',
         `${machine}: ${messageOf(error)}`,
@@ -126,6 +140,7 @@ class StateDirector {
       await sleep(this.#env, LOOK_MS)
       await this.#closeMembers()
       await this.#operator.reset()
+      this.#blamed.length = 0
       this.#outputs = outputsOf(2)
       await this.#operator.createOutputs(this.#outputs)
       for (const slot of this.#slots) slot.holds--
@@ -164,7 +179,7 @@ class StateDirector {
 
   /* ------------------------------------------------ the end */
 
-  async #awaitResults(input: readonly TimedInput[]): Promise<void> {
+  async #awaitResults(): Promise<void> {
     const endMs = this.#env.clock.monoMs() + PATIENCE_MS
     while (this.#goesOn) {
       await sleep(this.#env, LOOK_MS)
@@ -174,27 +189,34 @@ class StateDirector {
         (status) => status?.keyedState!.restoring.length === 0 && status.lag === 0,
       )
       if (!isIdle && !isLast) continue
-      const verdict = await this.#judge(input)
+      const verdict = await this.#judge()
+      if (!this.#goesOn) return
       const lateCount = statuses.reduce((sum, status) => sum + (status?.keyedState!.late ?? 0), 0)
       if (!isIdle) verdict.miss('liveness', `the members never come to rest: ${JSON.stringify(statuses)}`)
-      if (lateCount !== verdict.lateCount)
+      if (lateCount !== verdict.lateCount && this.#blamed.length === 0)
         verdict.miss('same-windows', `the members count ${lateCount} late records, not ${verdict.lateCount}`)
       // The topics are not read at one instant, so only the verdict on a complete output counts.
       if (verdict.missing === null || isLast) return this.#accept(verdict)
     }
   }
 
-  async #judge(input: readonly TimedInput[]): Promise<Verdict> {
+  async #judge(): Promise<Verdict> {
     const { app } = this.#plan
-    const evidence = { ...(await this.#operator.readOutput(this.#outputs)), input }
+    const output = await this.#operator.readOutput(this.#outputs)
+    const blamed = this.#blamedInput ?? []
+    const blamedIds = new Set(blamed.map(({ id }) => id))
+    const input = timedInput(this.#plan, this.#stored, this.#writer.deliveries, this.#outages, blamedIds)
+    const evidence = withoutKeysOf(blamed, app, { ...output, input })
     const verdict = new Verdict()
+    verdict.isChecked = 2 * evidence.input.length >= input.length
     if (app.kind === 'keyed') judgeKeyed(app, evidence, verdict)
     else if (app.kind === 'join') judgeJoin(app, evidence, verdict)
     else judgeAggregate(app, evidence, verdict)
     return verdict
   }
 
-  #accept({ violations, missing }: Verdict): void {
+  #accept({ violations, missing, isChecked }: Verdict): void {
+    this.#verdict.isChecked = isChecked
     for (const [invariant, text] of violations) this.#verdict.violate(invariant, text)
     if (missing !== null && violations.size === 0) this.#verdict.violate(...missing)
   }
@@ -215,6 +237,21 @@ class StateDirector {
     const offsets = await admin.listGroupOffsets(GROUP)
     if (offsets.some((each) => each.topic === name && each.partition === 0 && each.offset > offset))
       this.#verdict.violate('grown-input', 'a run commits a record after partitions were added')
+  }
+}
+
+/** The results of a key depend on whether its blamed message has counted. */
+function withoutKeysOf(blamed: readonly StoredInput[], app: StatePlan['app'], evidence: Evidence): Evidence {
+  const { input, results, lateIds, deadIds } = evidence
+  const keyOf = ({ key, group }: StoredInput): string => (app.kind === 'aggregate' && app.hasBy ? group : key)
+  const keys = new Set(blamed.map(keyOf))
+  const ids = new Set(input.filter((record) => keys.has(keyOf(record))).map(({ id }) => id))
+  return {
+    ...evidence,
+    input: input.filter(({ id }) => !ids.has(id)),
+    results: results.filter(({ key }) => !keys.has(key)),
+    lateIds: lateIds.filter((id) => !ids.has(id)),
+    deadIds: deadIds?.filter((id) => !ids.has(id)) ?? null,
   }
 }
 

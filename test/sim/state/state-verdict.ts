@@ -33,6 +33,8 @@ export class Verdict {
   /** The first thing that is missing, and may still come. */
   missing: readonly [StateInvariant, string] | null = null
   handledCount = 0
+  /** False if most of the records were exempt. */
+  isChecked = true
   /** How many records are late. */
   lateCount = 0
 

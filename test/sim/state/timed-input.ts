@@ -8,6 +8,7 @@ import type { StatePlan } from './state-plan.ts'
 export interface StoredInput extends Input {
   readonly topic: string
   readonly partition: number
+  readonly offset: number
   readonly key: string
 }
 
@@ -27,12 +28,17 @@ const FRESH_MS = 2100
 const JUMP_MS = 500
 const CONTRADICTIONS_MIN = 3
 
-/** @param stored each partition's in order @param outages when no broker ran, in order */
+/**
+ * @param stored each partition's in order
+ * @param outages when no broker ran, in order
+ * @param blamedIds the records that crash-loop detection may have put aside
+ */
 export function timedInput(
   plan: StatePlan,
   stored: readonly StoredInput[],
   deliveries: readonly Delivery[],
   outages: readonly Span[],
+  blamedIds: ReadonlySet<number>,
 ): TimedInput[] {
   const { app, idleMs, graceMs, lagMs } = plan
   // With `by`, a record has advanced its source's watermark before the aggregate rejects it.
@@ -47,7 +53,8 @@ export function timedInput(
         highMs = Math.max(highMs, settledMs + FRESH_MS - idleMs - (lagMs ?? 0))
       busyMs = sentMs
       const advances = flaw === null || (flaw === 'poison' && rejectsDownstream)
-      if (advances && !mayBeDoubted(plan, records, at, lowMs)) lowMs = Math.max(lowMs, time)
+      if (advances && !blamedIds.has(id) && !mayBeDoubted(plan, records, at, lowMs))
+        lowMs = Math.max(lowMs, time)
       // A keyed handler may start on later messages before this one has failed.
       if (advances || (flaw !== 'future' && app.kind === 'keyed')) highMs = Math.max(highMs, time)
       const watermark = { lowMs: Math.max(lowMs, time) - graceMs, highMs: Math.max(highMs, time) - graceMs }

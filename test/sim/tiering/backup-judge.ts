@@ -2,7 +2,7 @@
 import { type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { RemoteHead, StalePartition } from '@millrace/protocol'
 import { WALL_START_MS } from '../cluster/cluster-target.ts'
-import { BatchList, tableDifference, tableOf } from './batch-list.ts'
+import { type Batch, BatchList, tableDifference, tableOf } from './batch-list.ts'
 import type { HeadContent } from './bucket-reader.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { Finding } from './head-judge.ts'
@@ -33,9 +33,10 @@ export function isStale(log: CommittedLog, stale: readonly StalePartition[]): bo
   return staleEntryOf(log, stale) !== undefined
 }
 
-/** A coordinator that is down may have written only some of a transaction's markers. */
-function mayLackMarkers(stale: readonly StalePartition[]): boolean {
-  return stale.some(({ topic }) => topic === TRANSACTIONS_TOPIC)
+/** A coordinator that is down may have written only some of the markers of its own transactions. */
+function mayLackMarkers(ledger: Ledger, { transaction }: Batch, stale: readonly StalePartition[]): boolean {
+  const coordinator = ledger.coordinators.get(transaction ?? '')
+  return stale.some(({ topic, partition }) => topic === TRANSACTIONS_TOPIC && partition === coordinator)
 }
 
 /** A restore must be told to rewind the groups of a stale partition. */
@@ -73,7 +74,8 @@ export function judgeCompleteness(
     const startOffset = startsIn(image)(log)
     if (startOffset < log.deletedAt(beforeMs))
       return lacks(`the deletion of ${log.name} from ${startOffset} to ${log.deletedAt(beforeMs)}`)
-    for (const batch of mayLackMarkers(stale) ? [] : log.batches) {
+    for (const batch of log.batches) {
+      if (mayLackMarkers(ledger, batch, stale)) continue
       const isDue = (ledger.commitsMs.get(batch.transaction ?? '') ?? Infinity) < beforeMs
       if (isDue && !log.isCommitted(batch, endOffset))
         return lacks(`the commit of ${batch.transaction} in ${log.name}`)
@@ -92,9 +94,10 @@ export function judgeCut(
 ): Finding | null {
   const seen = new Map<string, { readonly isCommitted: boolean; readonly place: string }>()
   for (const log of logs) {
-    if (isStale(log, stale) || mayLackMarkers(stale)) continue
+    if (isStale(log, stale)) continue
     const endOffset = endOf(log)
     for (const batch of log.batches) {
+      if (mayLackMarkers(ledger, batch, stale)) continue
       if (batch.transaction === undefined || batch.kind !== 'pending') continue
       // A deletion may have passed the cut, and has then moved the backup's end.
       if (batch.lastOffset < startOf(log)) continue

@@ -33,6 +33,8 @@ export class Ledger {
   readonly count: (what: string) => void
   /** When each transaction's commit was acknowledged, by the transaction's name. */
   readonly commitsMs = new Map<string, number>()
+  /** The partition of `__transaction_state` that decides each transaction, by the transaction's name. */
+  readonly coordinators = new Map<string, number>()
   /** Called with each newer image, when its partitions have their logs. */
   readonly onImage: ((image: MetadataImage) => void)[] = []
   readonly #options: LedgerOptions

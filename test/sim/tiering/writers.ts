@@ -4,6 +4,7 @@ import { MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer, type ProducerRecord, type Transaction } from '@millrace/producer-client'
 import { IMPATIENT, pause, unlessFailed } from '../../rig/transactions/transactor.ts'
+import { coordinatorOf, TRANSACTIONS_TOPIC } from '../transactions/topics.ts'
 import { transactionName } from './batch-list.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { Ledger } from './ledger.ts'
@@ -61,6 +62,7 @@ export async function transact(env: Env, transactionalId: string, options: Write
     const producer = new Producer({ ...clientOptions(env, ledger), ...settings, wire })
     for (let code: string | null = null; code !== 'PRODUCER_FENCED';) {
       const name = transactionName(nextNumber())
+      ledger.coordinators.set(name, coordinatorOf(TRANSACTIONS_TOPIC, transactionalId).partition)
       code = await producer.transaction((tx) => fill(env, tx, name, options)).then(() => null, codeOf)
       if (code === null) ledger.commitsMs.set(name, ledger.nowMs)
       await pause(env, rng.below(pauseMsMax))

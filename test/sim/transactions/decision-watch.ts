@@ -17,6 +17,8 @@ export class DecisionWatch {
   readonly #replicas: Partition[] = []
   /** Where each decision was first written. In the old protocol, the transactions of one epoch share an entry. */
   readonly #decisions = new Map<string, { readonly index: number; readonly endOffset: number }>()
+  /** By producer id: the partition of the coordinators' topic that has its records. */
+  readonly coordinators = new Map<number, number>()
 
   onStarted(partition: Partition): void {
     if (partition.topic === TRANSACTIONS_TOPIC) this.#replicas.push(partition)
@@ -31,6 +33,7 @@ export class DecisionWatch {
     for (const record of records) {
       endOffset += 1
       const state = decodeTransactionRecord(record.key!, record.value)?.value
+      if (state) this.coordinators.set(state.producerId, index)
       const type = PREPARED.get(state?.transactionStatus ?? -1)
       if (type === undefined) continue
       const name = nameOf({ ...state!, type })

@@ -5,12 +5,14 @@
  * Recovery stops at corruption, such as a torn write. The files may have intact batches from there on, and a repair adds
  * more. The log neither serves them nor has to know them until it is recovered again.
  */
+import type { TopicPartition } from '@millrace/client'
 import { EventKind, type Incarnation, SimulatedStop } from '@millrace/sim'
 import { Partition } from '../../../packages/partition/src/index.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { type LoggedTransaction, loggedTransactions } from '../invariant/logged-transactions.ts'
+import { firstLossMs } from '../invariant/lost-records.ts'
 import { batchesOf } from '../invariant/replica-files.ts'
 import { DecisionWatch } from './decision-watch.ts'
 import { TRANSACTIONS_TOPIC } from './topics.ts'
@@ -54,12 +56,18 @@ export class ReplicaWatch implements Disposable {
       .filter(({ isLed }) => isLed)
   }
 
+  /** The partition of the coordinators' topic that has the producer's records; undefined if none ever had any. */
+  coordinatorOf(producerId: number): TopicPartition | undefined {
+    const partition = this.#decisions.coordinators.get(producerId)
+    return partition === undefined ? undefined : { topic: TRANSACTIONS_TOPIC, partition }
+  }
+
   [Symbol.dispose](): void {
     Object.defineProperty(Partition.prototype, 'start', this.#start)
   }
 
   #watch(partition: Partition): void {
-    const { world, checks, brokers } = this.#cluster
+    const { world, checks } = this.#cluster
     const thread = world.scheduler.owner!
     const node = this.#cluster.nodeOn(thread.node)
     this.#watched.add({ partition, node, thread, seen: '' })
@@ -72,7 +80,8 @@ export class ReplicaWatch implements Disposable {
       return append(batch, onWritten)
     }
     own.appendMarker = (marker, onWritten) => {
-      const mayHaveLost = brokers.some((broker) => broker.mayHaveLost(TRANSACTIONS_TOPIC))
+      const coordinator = this.coordinatorOf(marker.producerId)
+      const mayHaveLost = coordinator !== undefined && firstLossMs(this.#cluster, coordinator) < Infinity
       const problem = mayHaveLost ? null : this.#decisions.problemOf(marker)
       if (problem !== null) checks.violate('marker-after-decision', `${nameOf(partition)}: ${problem}`)
       this.#onOwnAppend(node)
@@ -121,6 +130,8 @@ export class ReplicaWatch implements Disposable {
       if (problem === null) return
       this.#cluster.checks.violate(invariant, `node ${node.id}, ${nameOf(partition)}: ${problem}`)
     }
+    if (log.corruption !== null && !node.hasLostPower)
+      violate('last-stable-offset', `the log is corrupt at ${log.corruption.offset}, without a power cut`)
     violate('last-stable-offset', stableOffsetProblem(partition, logged))
     violate('aborted-list', abortedListProblem(partition, logged))
   }

@@ -1,5 +1,6 @@
 /** The topics of a transactional run. */
 import type { NewTopic, TopicPartition } from '@millrace/client'
+import { coordinatorPartitionFor } from '@millrace/protocol'
 import { leastInSync, MINIMUM_KEY, RETENTION_KEY } from '../workload/operation.ts'
 
 /** Keeps all records. The transform reads it. */
@@ -35,6 +36,11 @@ export function partitionsOf(...topics: readonly string[]): TopicPartition[] {
   return topics.flatMap((topic) =>
     Array.from({ length: PARTITIONS.get(topic)! }, (_, partition) => ({ topic, partition })),
   )
+}
+
+/** The partition of a coordinators' topic that has the records of this group or transactional id. */
+export function coordinatorOf(topic: string, key: string): TopicPartition {
+  return { topic, partition: coordinatorPartitionFor(key, PARTITIONS.get(topic)!) }
 }
 
 export function newTopics(brokers: number): NewTopic[] {

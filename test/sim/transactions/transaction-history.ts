@@ -10,9 +10,11 @@ import {
   type HistoryLine,
   type MicroOp,
   type RecordedLine,
+  type RecordValue,
 } from '@millrace/checker'
 import { partitionName } from '@millrace/client'
 import { recordKeyOf, TransactionBook } from '../../rig/transactions/transaction-book.ts'
+import { isMostlyChecked } from '../invariant/lost-records.ts'
 import { COMPACTED, COPIES, EXPIRING, LEDGER, partitionsOf, WRITTEN } from './topics.ts'
 
 type Polled = readonly (readonly [offset: number, value: number])[]
@@ -22,6 +24,19 @@ export interface FinalRead {
   readonly records: Polled
   readonly startOffset: number
   readonly endOffset: number
+}
+
+export interface Anomaly {
+  readonly kind: string
+  readonly details: string
+}
+
+/** The part of the history that lost data leaves to be checked. */
+export interface Scope {
+  /** @param key `topic-partition` */
+  hasPartition(key: string): boolean
+  hasWriter(transactionalId: string): boolean
+  hasGroup(group: string): boolean
 }
 
 const COMPACTED_KEY = `${COMPACTED}-0`
@@ -59,37 +74,73 @@ export class TransactionHistory {
     }
   }
 
-  /**
-   * @param mayForgetProducers a jump of the wall clock may have expired producers
-   * @returns the first illegal anomaly; null if there is none
-   */
-  judge(reads: ReadonlyMap<string, FinalRead>, mayForgetProducers: boolean) {
-    const checker = new HistoryChecker({ excuses: this.#excuses(reads, mayForgetProducers), examplesMax: 1 })
-    for (const line of this.#lines) checker.add(line)
+  /** Whether the bulk of the records that writers have sent is in scope. */
+  isMostlyIn(scope: Scope): boolean {
+    const sends = this.#lines.flatMap(({ type, mops }) =>
+      type === 'invoke' ? mops.filter((mop) => mop[0] === 's') : [],
+    )
+    return isMostlyChecked(sends.map(([, key, , value]) => this.#hasRecord(scope, key, value)))
+  }
+
+  /** Judges all that happened before this time, without a final read. @returns the first illegal anomaly, or null */
+  judgeBefore(endMs: number): Anomaly | null {
+    const lines = this.#lines.filter(({ t }) => t < endMs)
+    return this.#judge(lines, ({ key }) => key === COMPACTED_KEY || key === EXPIRING_KEY)
+  }
+
+  /** @param reads those of the partitions in scope. @returns the first illegal anomaly; null if there is none */
+  judge(reads: ReadonlyMap<string, FinalRead>, scope: Scope): Anomaly | null {
+    const lines = this.#lines.flatMap((line) => {
+      const mops = line.mops.flatMap((mop) => this.#within(scope, mop))
+      return mops.length === 0 && line.mops.length > 0 ? [] : { ...line, mops }
+    })
+    const lastOffsets = new Map(
+      reads.get(COMPACTED_KEY)?.records.map(([offset, value]) => [recordKeyOf(value), offset]),
+    )
+    return this.#judge(lines, ({ key, value, offset }) =>
+      key === COMPACTED_KEY
+        ? offset < (lastOffsets.get(recordKeyOf(Number(value))) ?? -1)
+        : key === EXPIRING_KEY && offset < reads.get(key)!.startOffset,
+    )
+  }
+
+  /** @returns what is in scope of the operation */
+  #within(scope: Scope, mop: MicroOp): MicroOp[] {
+    if (mop[0] === 's') return this.#hasRecord(scope, mop[1], mop[3]) ? [mop] : []
+    if (mop[0] === 'c' || mop[0] === 'g') return scope.hasGroup(mop[1]) ? [mop] : []
+    if (mop[0] !== 'p') return [mop]
+    const polled = Object.entries(mop[1])
+      .filter(([key]) => scope.hasPartition(key))
+      .map(
+        ([key, records]) => [key, records.filter(([, value]) => this.#hasRecord(scope, key, value))] as const,
+      )
+    return polled.length === 0 ? [] : [['p', Object.fromEntries(polled)]]
+  }
+
+  /** A record that nobody has drawn is never exempt. */
+  #hasRecord(scope: Scope, key: string, value: RecordValue): boolean {
+    const writer = this.book.writers.get(Number(value))
+    return scope.hasPartition(key) && (writer === undefined || scope.hasWriter(writer))
+  }
+
+  #judge(lines: readonly HistoryLine[], mayBeDeleted: Exemptions['mayBeDeleted']): Anomaly | null {
+    const excuses = { mayBeDeleted, mayBeDuplicated: this.#duplicates() }
+    const checker = new HistoryChecker({ excuses, examplesMax: 1 })
+    for (const line of lines) checker.add(line)
     const found = checker.finish().anomalies.find(({ legal }) => !legal)
     if (found === undefined) return null
     const { key, message, operations } = found.examples[0]!
-    const lines = operations.map(({ i }) => `\n    ${JSON.stringify(this.#lines[i]).slice(0, 300)}`)
-    return { kind: found.kind, details: `${key}: ${message}${lines.join('')}` }
+    const texts = operations.map(({ i }) => `\n    ${JSON.stringify(this.#lines[i]).slice(0, 300)}`)
+    return { kind: found.kind, details: `${key}: ${message}${texts.join('')}` }
   }
 
-  #excuses(reads: ReadonlyMap<string, FinalRead>, mayForgetProducers: boolean): Exemptions {
-    const lastOffsets = new Map(
-      reads.get(COMPACTED_KEY)!.records.map(([offset, value]) => [recordKeyOf(value), offset]),
-    )
+  /** In the old protocol, echoes can open a transaction again. Only the log's memory of the producer stops its batches. */
+  #duplicates(): Exemptions['mayBeDuplicated'] {
     const oldProtocolValues = new Set(
       this.#lines
         .filter(({ proc, f }) => f === 'send' || String(proc).startsWith('raw-old'))
         .flatMap(({ mops }) => mops.map((mop) => (mop[0] === 's' ? mop[3] : null))),
     )
-    return {
-      mayBeDeleted: ({ key, value, offset }) =>
-        key === COMPACTED_KEY
-          ? offset < (lastOffsets.get(recordKeyOf(Number(value))) ?? -1)
-          : key === EXPIRING_KEY && offset < reads.get(key)!.startOffset,
-      // In the old protocol, echoes can open a transaction again. Only the log's memory of the producer stops its batches.
-      mayBeDuplicated: ({ key, value }) =>
-        oldProtocolValues.has(value) && (mayForgetProducers || key === EXPIRING_KEY),
-    }
+    return ({ key, value }) => key === EXPIRING_KEY && oldProtocolValues.has(value)
   }
 }

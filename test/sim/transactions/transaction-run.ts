@@ -7,18 +7,29 @@ import { Admin, MillraceError, partitionName, type TopicPartition } from '@millr
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import type { SimNode } from '@millrace/sim'
+import { transactionalIdOf } from '../../rig/transactions/transaction-book.ts'
 import { pause } from '../../rig/transactions/transactor.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { ambush, planClientFaults } from '../fault/client-faults.ts'
 import { worldTarget } from '../fault/fault-target.ts'
 import { Nemesis } from '../fault/nemesis.ts'
-import { isReadableIn } from '../run/end-checks.ts'
+import { awaitRecovery, firstLossMs, isWhole, mustWork } from '../invariant/lost-records.ts'
 import type { SwarmConfig } from '../run/swarm-config.ts'
+import { GROUPS_TOPIC } from '../workload/group-history.ts'
 import { ReplicaWatch } from './replica-watch.ts'
-import { ALL, COPIES, LEDGER, partitionsOf, READ } from './topics.ts'
+import {
+  ALL,
+  COORDINATOR_TOPICS,
+  coordinatorOf,
+  COPIES,
+  LEDGER,
+  partitionsOf,
+  READ,
+  TRANSACTIONS_TOPIC,
+} from './topics.ts'
 import { TransactionClients } from './transaction-clients.ts'
-import { type FinalRead, TransactionHistory } from './transaction-history.ts'
+import { type Anomaly, type FinalRead, type Scope, TransactionHistory } from './transaction-history.ts'
 import type { TransactionLoad } from './transaction-load.ts'
 
 export interface TransactionRunOptions {
@@ -27,8 +38,6 @@ export interface TransactionRunOptions {
   readonly load: TransactionLoad
   /** The nemesis of the cluster's nodes. */
   readonly nemesis: Nemesis
-  /** False if faults may have lost acknowledged records of this partition. */
-  isKept(topic: string, partition: number): boolean
   /** Runs until the cluster is at rest. @throws Violation */
   awaitRest(): void
 }
@@ -43,6 +52,10 @@ const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 export class TransactionRun implements Disposable {
   readonly history: TransactionHistory
+  /** Whether the final reads have checked the bulk of the records. */
+  isChecked = false
+  /** The partitions in which a transaction hangs, because its coordinator has lost data. */
+  readonly #blocked = new Set<string>()
   readonly #options: TransactionRunOptions
   readonly #watch: ReplicaWatch
   readonly #clients: TransactionClients
@@ -50,7 +63,6 @@ export class TransactionRun implements Disposable {
   readonly #examiner: SimNode
   readonly #ambushRng: Rng
   #nextAmbushMs = 0
-  #isJudged = false
 
   /** Starts the clients. Call it before the cluster starts. */
   constructor(options: TransactionRunOptions) {
@@ -67,9 +79,9 @@ export class TransactionRun implements Disposable {
     if (load.clientFaultsEveryMs > 0) this.#planClientFaults()
   }
 
-  /** How the transactions ended. `judged` is 0 if lost data excused the run from the checks at its end. */
+  /** How the transactions ended. */
   get outcomes(): Readonly<Record<string, number>> {
-    return { ...this.history.book.outcomes, judged: Number(this.#isJudged) }
+    return this.history.book.outcomes
   }
 
   /** Ends the first phase. The writers die, whatever they are doing. */
@@ -84,26 +96,19 @@ export class TransactionRun implements Disposable {
 
   /** Call it when the cluster is at rest. @throws Violation */
   check(): void {
-    const { config, load } = this.#options
+    const { cluster } = this.#options
     const { transformers, reader, operator } = this.#clients
-    const canJudge = this.#hasTopics && this.#isWhole
     operator.kill()
-    if (canJudge) {
-      this.#requireEnded()
-      if (load.transformers > 0) this.#perform((env) => this.#awaitTransform(env))
-    }
+    awaitRecovery(cluster)
+    const hasRecords = this.#hasTopics && READ.some((place) => this.#isWhole(place))
+    if (hasRecords) this.#requireEnded()
+    const hasTransform = hasRecords && this.#isTransformWhole
+    if (hasTransform) this.#perform((env) => this.#awaitTransform(env))
     for (const machine of [...transformers, reader]) machine.kill()
-    if (!canJudge) return
-    if (load.transformers > 0) this.#requireEnded()
-    this.#perform((env) => this.#examineCoordinators(env))
-    this.#restartBrokers()
-    if (!this.#isWhole) return
-    const reads = this.#perform((env) => this.#readAll(env))
-    this.history.addFinalReads(reads, load.transformers > 0)
-    const anomaly = this.history.judge(reads, config.faults.kinds.includes('wall-jump'))
-    if (anomaly !== null)
-      this.#violate(anomaly.kind.toLowerCase().replace('g1a', 'aborted-read'), anomaly.details)
-    this.#isJudged = true
+    if (hasRecords) this.#checkRecords(hasTransform)
+    const lost = ALL.filter((place) => !this.#isWhole(place))
+    if (lost.length > 0)
+      this.#reject(this.history.judgeBefore(Math.min(...lost.map((place) => firstLossMs(cluster, place)))))
   }
 
   [Symbol.dispose](): void {
@@ -114,17 +119,52 @@ export class TransactionRun implements Disposable {
     return this.#options.cluster.checks.facts.named(COPIES).length > 0
   }
 
-  /** Whether all partitions have their records and work. Only lost data excuses one that does not. */
-  get #isWhole(): boolean {
+  /** A coordinators' topic is created at its first use. */
+  #isWhole(place: TopicPartition): boolean {
     const { cluster } = this.#options
-    const image = cluster.active!.quorum!.image
-    return ALL.filter(({ topic }) => image.topics.byName(topic) !== undefined).every((place) => {
-      const mayHaveLost = cluster.brokers.some((node) => node.mayHaveLost(place.topic))
-      return (
-        this.#options.isKept(place.topic, place.partition) &&
-        (!mayHaveLost || isReadableIn(cluster, image, place))
-      )
-    })
+    if (cluster.checks.facts.named(place.topic).length === 0) return true
+    return isWhole(cluster, place) && !this.#blocked.has(partitionName(place))
+  }
+
+  /** A member may have any transactional id. */
+  get #isTransformWhole(): boolean {
+    const needed = partitionsOf(LEDGER, COPIES, ...COORDINATOR_TOPICS)
+    return this.#options.load.transformers > 0 && needed.every((place) => this.#isWhole(place))
+  }
+
+  /** @param hasTransform whether the transform has had to catch up */
+  #scope(hasTransform: boolean): Scope {
+    const isExempt = ({ topic }: TopicPartition): boolean =>
+      topic === COPIES && this.#options.load.transformers > 0 && !hasTransform
+    const whole = new Set(ALL.filter((place) => this.#isWhole(place) && !isExempt(place)).map(partitionName))
+    const hasKey = (topic: string, key: string): boolean =>
+      whole.has(partitionName(coordinatorOf(topic, key)))
+    return {
+      hasPartition: (key) => whole.has(key),
+      hasWriter: (id) => hasKey(TRANSACTIONS_TOPIC, id),
+      hasGroup: (group) =>
+        hasKey(GROUPS_TOPIC, group) && hasKey(TRANSACTIONS_TOPIC, transactionalIdOf(group)),
+    }
+  }
+
+  #checkRecords(hasCaughtUp: boolean): void {
+    const { cluster, load } = this.#options
+    if (load.transformers > 0) this.#requireEnded()
+    // A transaction can't end while one of its partitions accepts no marker.
+    if (ALL.every((place) => mustWork(cluster, place)))
+      this.#perform((env) => this.#examineCoordinators(env, this.#scope(hasCaughtUp)))
+    this.#restartBrokers()
+    const hasTransform = hasCaughtUp && this.#isTransformWhole
+    const scope = this.#scope(hasTransform)
+    const reads = this.#perform((env) => this.#readAll(env, scope))
+    this.history.addFinalReads(reads, hasTransform)
+    this.#reject(this.history.judge(reads, scope))
+    this.isChecked = this.history.isMostlyIn(scope)
+  }
+
+  #reject(anomaly: Anomaly | null): void {
+    if (anomaly !== null)
+      this.#violate(anomaly.kind.toLowerCase().replace('g1a', 'aborted-read'), anomaly.details)
   }
 
   #maybeAmbush({ plan: { name: node } }: ClusterNode): void {
@@ -151,6 +191,9 @@ export class TransactionRun implements Disposable {
     for (const leader of this.#watch.leaders()) {
       const open = leader.log.oldestOpenTransaction
       if (open === null || open.firstOffset >= (ends.get(nameOf(leader)) ?? 0)) continue
+      const coordinator = this.#watch.coordinatorOf(open.producerId)
+      if (coordinator !== undefined && !this.#isWhole(coordinator)) this.#blocked.add(nameOf(leader))
+      if (!this.#isWhole({ topic: leader.topic, partition: leader.index })) continue
       const details = `producer ${open.producerId} still has a transaction open at ${open.firstOffset} of ${nameOf(leader)}`
       this.#violate('transaction-ends', details)
     }
@@ -177,19 +220,24 @@ export class TransactionRun implements Disposable {
   }
 
   /** No coordinator may have an unfinished transaction, and each id must work. */
-  async #examineCoordinators(env: Env): Promise<void> {
+  async #examineCoordinators(env: Env, scope: Scope): Promise<void> {
     const { bootstrap, checks } = this.#options.cluster
     await using admin = new Admin({ env, bootstrap })
-    let open = await admin.listTransactions({ states: OPEN_STATES })
+    const listOpen = async () =>
+      (await admin.listTransactions({ states: OPEN_STATES })).filter(({ transactionalId }) =>
+        scope.hasWriter(transactionalId),
+      )
+    let open = await listOpen()
     if (open.length > 0) {
       // TCP may have retransmitted a dead writer's request only now. The transaction that it began gets its time.
       await pause(env, this.#options.load.timeoutMs + GRACE_MS)
-      open = await admin.listTransactions({ states: OPEN_STATES })
+      open = await listOpen()
     }
     for (const { transactionalId, state } of open)
       checks.violate('transaction-ends', `${transactionalId} is still in the state ${state}`)
-    await this.history.book.lookUpOffsets(admin)
+    await this.history.book.lookUpOffsets(admin, (group) => scope.hasGroup(group))
     for (const transactionalId of this.#clients.transactionalIds) {
+      if (!scope.hasWriter(transactionalId)) continue
       await using producer = new Producer({ env, bootstrap, transactionalId })
       // Offsets need no history, and their markers roll the coordinators' segments for a last compaction.
       const offsets = [{ topic: LEDGER, partition: 0, offset: 0 }]
@@ -213,12 +261,17 @@ export class TransactionRun implements Disposable {
     cluster.world.runUntil(() => brokers.every(({ isUp }) => !isUp), CALL_MS, 'the end of all brokers')
     for (const node of brokers) node.start()
     this.#options.awaitRest()
+    awaitRecovery(cluster)
   }
 
-  async #readAll(env: Env): Promise<ReadonlyMap<string, FinalRead>> {
+  async #readAll(env: Env, scope: Scope): Promise<ReadonlyMap<string, FinalRead>> {
     await using admin = new Admin({ env, bootstrap: this.#options.cluster.bootstrap })
-    await this.history.book.lookUpOffsets(admin)
-    return await this.#read(env, admin, READ)
+    await this.history.book.lookUpOffsets(admin, (group) => scope.hasGroup(group))
+    return await this.#read(
+      env,
+      admin,
+      READ.filter((place) => scope.hasPartition(partitionName(place))),
+    )
   }
 
   async #read(

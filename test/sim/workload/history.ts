@@ -4,6 +4,7 @@
  *
  * Must not know: how the cluster works.
  */
+import { isMostlyChecked } from '../invariant/lost-records.ts'
 import type { MetadataFacts } from '../invariant/metadata-facts.ts'
 import { MINIMUM_KEY, type Operation, type Outcome, RETENTION_KEY } from './operation.ts'
 import { type OffsetAndValue, PartitionHistory } from './partition-history.ts'
@@ -35,6 +36,8 @@ export class History {
   readonly filled = new Map<string, Map<string, number>>()
   /** By partition: the first offset that could be read at the end. */
   readonly #starts = new Map<string, number>()
+  /** By partition that was read at the end: whether it had to have all of its records. */
+  readonly #finallyRead = new Map<string, boolean>()
   readonly acknowledged: Stored[] = []
   readonly outcomes = { ok: 0, fail: 0, info: 0 }
 
@@ -45,6 +48,19 @@ export class History {
   /** Operations without an outcome. */
   get pending(): Operation[] {
     return [...this.#pending.values()].map(({ operation }) => operation)
+  }
+
+  /** The partitions with acknowledged records that have had no final read yet. */
+  get unread(): Place[] {
+    const places = new Map(
+      this.acknowledged.map(({ topic, partition }) => [nameOf({ topic, partition }), { topic, partition }]),
+    )
+    return [...places.values()].filter((place) => !this.#finallyRead.has(nameOf(place)))
+  }
+
+  /** Whether the final reads have checked the bulk of the acknowledged records. */
+  get isChecked(): boolean {
+    return isMostlyChecked(this.acknowledged.map((stored) => this.#finallyRead.get(nameOf(stored)) === true))
   }
 
   invoke(operation: Operation): void {
@@ -106,6 +122,7 @@ export class History {
         .filter(([key]) => key.startsWith(prefix))
         .map(([key, value]): OffsetAndValue => [Number(key.slice(prefix.length)), value])
       if (records.length > 0) this.#starts.set(nameOf(place), records[0]![0])
+      this.#finallyRead.set(nameOf(place), this.isKept(place))
       this.of(place).readFinally(records)
     }
   }

@@ -76,7 +76,8 @@ export class SimDisk implements Disk {
   #usedBytes: number | null = null
   /** How many calls have changed something so far. `stopAfter` counts the same calls. */
   changes = 0
-  hasFlippedBits = false
+  /** The paths of the files in which a bit was flipped. */
+  readonly flippedPaths = new Set<string>()
   /** Called with the path of each file or directory when its sync begins. */
   onSync: ((path: string) => void) | null = null
 
@@ -210,7 +211,7 @@ export class SimDisk implements Disk {
 
   /** Flips one bit of a stored file, to simulate bit rot. */
   flipBit(path: string, byte: number, bit: number): void {
-    this.hasFlippedBits = true
+    this.flippedPaths.add(path)
     this.#requireFile(path, 'open').corrupt((bytes) => {
       const flipped = Buffer.from(bytes)
       if (byte < flipped.length) flipped[byte]! ^= 1 << bit
