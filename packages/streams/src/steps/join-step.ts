@@ -69,12 +69,12 @@ export class JoinStep extends Step {
     return this.#emit(context, key, pairs, -Infinity)
   }
 
-  #serialize({ task }: StepContext, record: Envelope): string {
+  #serialize(context: StepContext, record: Envelope): string {
     const { message } = record
     // An invalid value must fail its own record now, not a partner later.
     void record.value
-    const isBytesEnough = this.name === '' && !mayDecodeAsync(task.serdesOf(message.topic).value)
-    return isBytesEnough ? serializeBytes(message.raw.value) : serializeRecord(record, this.name)
+    const isBytesEnough = this.name === '' && !mayDecodeAsync(context.task.serdesOf(message.topic).value)
+    return isBytesEnough ? serializeBytes(message.raw.value) : serializeRecord(context, record, this.name)
   }
 
   #deserialize(

@@ -241,7 +241,8 @@ class KeyAttempt implements KeyState {
 
   set<Input>(store: Store<unknown, Input>, value: Input): void {
     const table = this.#tableOf(store)
-    const stored = encodeValue(storeSerdeOf(store), value, `value for the store ${store.name}`)
+    const { warnings } = this.#context.task.cluster
+    const stored = encodeValue(storeSerdeOf(store), value, `value for the store ${store.name}`, warnings)
     if (stored === null) this.delete(store)
     else
       this.#draft.set(

@@ -73,7 +73,7 @@ export class RepartitionStep extends Step {
         ? [partition, watermarkMs, timestamp, offset, timestamp, time, newKey, group]
         : [fieldsOf(record), group]
     const { key, value } =
-      option === 'by' ? message.raw : { key: newKey, value: valueBytesOf(record, this.name) }
+      option === 'by' ? message.raw : { key: newKey, value: valueBytesOf(context, record, this.name) }
     const headers = [
       ...record.headersFor(option === 'by', record.isUnchanged),
       { key: HEADER, value: JSON.stringify(header) },

@@ -31,7 +31,7 @@ export class SortStep extends Step {
     let id = toEntryPrefix(record.id.replaceAll(/\d+/g, (digits) => digits.length.toString(36) + digits))
     // Ids repeat if a topic is recreated.
     while (draft.get(table, `${id}:${key}`).value !== null) id += '~'
-    draft.set(table, `${id}:${key}`, serializeRecord(record, this.name), record.time + 1)
+    draft.set(table, `${id}:${key}`, serializeRecord(context, record, this.name), record.time + 1)
   }
 
   override onDue(context: StepContext, entryKey: string): unknown {

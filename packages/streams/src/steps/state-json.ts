@@ -1,9 +1,12 @@
 /**
  * JSON that also holds Date, Set, Map, bigint and bytes. Plain data is stored as ordinary JSON. Other values add one property that
  * lists their paths and types, so that other programs can still read a changelog topic.
+ *
+ * A value with a part of any other type, such as a class with methods, is stored as `JSON.stringify` writes it, which programs
+ * written for 0.4.0 rely on. It keeps only the types whose content JSON would lose: Set, Map, bigint and Uint8Array.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { isDate, isMap, isSet, isUint8Array } from 'node:util/types'
+import { isBoxedPrimitive, isDate, isMap, isSet, isUint8Array } from 'node:util/types'
 import { asBuffer } from '@millrace/base'
 import type { Serde } from '@millrace/client'
 
@@ -11,10 +14,18 @@ type Path = readonly (string | number)[]
 type TypeName = keyof typeof REVIVERS
 type Container = Record<string | number, unknown>
 
+/** Gets the first part of a value that will come back as something else. `kind` names the part's type. */
+export type OnChanged = (kind: string, problem: string) => void
+
 const TYPES = '$millrace.types'
 /** Holds a value that is not a plain object. */
 const ROOT = '$millrace.value'
 const DEPTH_MAX = 1000
+const UNSUPPORTED =
+  'is stored as JSON.stringify writes it. It comes back as plain data, and any Date in the same value as a string. ' +
+  'Convert it to plain data first, or use a serde of your own'
+const NOT_RESTORED =
+  'comes back changed. Convert it to plain data first, or use json() without a schema, or a schema that restores it'
 /** Counts and simple strings skip the JSON parser, whose fixed cost is high. */
 const WHOLE_NUMBER = /^[1-9]\d*$/
 const SIMPLE_STRING = /^"[^"\\]*"$/
@@ -29,19 +40,43 @@ const REVIVERS = {
   Uint8Array: (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64')),
 }
 
+const FLATTENERS: Record<
+  TypeName,
+  (value: never, convert: (item: unknown, index: number) => unknown) => unknown
+> = {
+  undefined: () => null,
+  bigint: String,
+  Date: (date: Date) => date.toISOString(),
+  Set: (items: Set<unknown>, convert) => Array.from(items, convert),
+  Map: (entries: Map<unknown, unknown>, convert) => Array.from(entries, convert),
+  Buffer: (bytes: Buffer) => bytes.toString('base64'),
+  Uint8Array: (bytes: Uint8Array) => asBuffer(bytes).toString('base64'),
+}
+
+/** Stands for this format among the serdes of stores. `encodeValue` bypasses `encode`, so that it can warn. */
 export const stateJson: Serde<unknown> = {
-  encode: formatStateJson,
+  encode: (value) => formatStateJson(value, () => undefined),
   decode: (stored) => parseStateJson(String(stored)),
 }
 
-/** @throws TypeError that names the field that can't be stored */
-export function formatStateJson(value: unknown): string {
+/** @throws TypeError for undefined, a cycle, or a number that is not finite */
+export function formatStateJson(value: unknown, onChanged: OnChanged): string {
   if (typeof value === 'number' && Number.isFinite(value)) return String(value)
   if (value === undefined) throw new TypeError('JSON has no undefined')
-  const isOwnRoot = isRecord(value) && !(TYPES in value || ROOT in value)
-  if (isPlainJson(value, 0) && (isOwnRoot || !isRecord(value))) return JSON.stringify(value)
-  const types: [TypeName, Path][] = []
-  const plain = toPlainJson(value, [], types)
+  if (isPlainJson(value, 0) && !(isRecord(value) && hasReservedName(value))) return JSON.stringify(value)
+  let conversion = new Conversion(true)
+  let plain = conversion.toPlainJson(value, [])
+  const { unsupported } = conversion
+  if (unsupported !== null) {
+    conversion = new Conversion(false)
+    plain = conversion.toPlainJson(value, [])
+    if (plain === undefined) throw new TypeError('JSON has no undefined')
+    reportChanged(onChanged, ...unsupported, UNSUPPORTED)
+  }
+  const { types } = conversion
+  const isObject = isRecord(plain)
+  const isOwnRoot = isObject && !hasReservedName(plain as Container)
+  if (unsupported !== null && types.length === 0 && isOwnRoot === isObject) return JSON.stringify(plain)
   return JSON.stringify({ ...(isOwnRoot ? (plain as object) : { [ROOT]: plain }), [TYPES]: types })
 }
 
@@ -77,18 +112,26 @@ export function isPlainJson(value: unknown, depth: number): boolean {
   return true
 }
 
-/** Checks that a JSON serde with a schema has restored all that JSON changes. @throws TypeError */
-export function requireRestored(value: unknown, decoded: unknown, path: Path = []): void {
+/** Checks that a JSON serde with a schema has restored all that JSON changes. @throws TypeError for a number that is not finite */
+export function checkRestored(value: unknown, decoded: unknown, onChanged: OnChanged, path: Path = []): void {
   if (value === undefined || isPlainJson(value, 0)) return
-  if (Array.isArray(value) || isRecord(value)) {
+  if (Array.isArray(value) || (isRecord(value) && !hasToJson(value))) {
     for (const [name, inner] of Object.entries(value))
-      requireRestored(inner, (decoded as Container | null | undefined)?.[name], [...path, name])
-  } else if (!isDeepStrictEqual(value, decoded))
-    throw createValueError(
-      path,
-      value,
-      'would come back changed. Use json() without a schema, or a schema that restores it',
-    )
+      checkRestored(inner, (decoded as Container | null | undefined)?.[name], onChanged, [...path, name])
+  } else if (isDeepStrictEqual(value, decoded)) return
+  else if (typeof value === 'number') throw createValueError(path, value, '')
+  else reportChanged(onChanged, path, value, NOT_RESTORED)
+}
+
+/** Accepts a value that comes back with all its data, even if without its methods. @throws TypeError */
+export function requireSameData(value: unknown): void {
+  const problems: string[] = []
+  const text = formatStateJson(value, (_kind, problem) => problems.push(problem))
+  if (
+    problems.length > 0 &&
+    !isDeepStrictEqual(structuredClone(parseStateJson(text)), structuredClone(value))
+  )
+    throw new TypeError(problems[0])
 }
 
 /** Rejects collections and non-finite numbers, of which ordinary JSON keeps nothing. @throws TypeError */
@@ -100,33 +143,68 @@ export function requireJsonKeeps(value: unknown, path: Path = []): void {
     for (const [name, inner] of Object.entries(value)) requireJsonKeeps(inner, [...path, name])
 }
 
-function toPlainJson(value: unknown, path: Path, types: [TypeName, Path][]): unknown {
-  const tag = (type: TypeName, plain: unknown): unknown => {
-    types.push([type, path])
-    return plain
+/** Converts one value to plain JSON, and lists the types that `parseStateJson` must restore. */
+class Conversion {
+  readonly types: [TypeName, Path][] = []
+  /** The first part that this format has no type for. If there is one, the result of an exact conversion is incomplete. */
+  unsupported: [path: Path, part: unknown] | null = null
+  /** If false, `toJSON` methods apply, also those of Date and Buffer, and other objects are reduced to their own fields. */
+  readonly #isExact: boolean
+
+  constructor(isExact: boolean) {
+    this.#isExact = isExact
   }
-  const convert = (inner: unknown, name: string | number): unknown =>
-    toPlainJson(inner, [...path, name], types)
-  if (path.length === DEPTH_MAX)
-    throw new TypeError(`it contains itself, or is nested more than ${DEPTH_MAX} levels deep`)
-  if (value === undefined) return tag('undefined', null)
-  if (typeof value === 'bigint') return tag('bigint', String(value))
-  if (Array.isArray(value)) return Array.from(value, convert)
-  if (isRecord(value))
-    return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, convert(inner, name)]))
-  if (isPlainJson(value, 0)) return value
-  const type = (value as object).constructor.name
-  if (type === 'Date' && isDate(value) && !Number.isNaN(value.getTime()))
-    return tag(type, value.toISOString())
-  if ((type === 'Set' && isSet(value)) || (type === 'Map' && isMap(value)))
-    return tag(type, Array.from(value as Iterable<unknown>, convert))
-  if ((type === 'Buffer' || type === 'Uint8Array') && isUint8Array(value))
-    return tag(type, asBuffer(value).toString('base64'))
-  throw createValueError(
-    path,
-    value,
-    "can't be stored. Use plain data, Date, Set, Map, bigint or bytes, or a serde of your own",
-  )
+
+  /** @param allowsNaN true inside the result of a `toJSON` method, whose class has chosen that form */
+  toPlainJson(given: unknown, path: Path, allowsNaN = false): unknown {
+    if (path.length === DEPTH_MAX)
+      throw new TypeError(`it contains itself, or is nested more than ${DEPTH_MAX} levels deep`)
+    const usesToJson = !this.#isExact && typeof given === 'object' && hasToJson(given)
+    const value = usesToJson ? given.toJSON(String(path.at(-1) ?? '')) : given
+    if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value
+    if (typeof value === 'number') {
+      if (Number.isFinite(value) || allowsNaN || usesToJson) return value
+      throw createValueError(path, value, '')
+    }
+    const convert = (inner: unknown, name: string | number): unknown =>
+      this.unsupported === null ? this.toPlainJson(inner, [...path, name], allowsNaN || usesToJson) : null
+    const convertFields = (): unknown =>
+      Object.fromEntries(Object.entries(value as object).map(([name, inner]) => [name, convert(inner, name)]))
+    if (Array.isArray(value)) return Array.from(value, convert)
+    if (isRecord(value) && !hasToJson(value)) return convertFields()
+    const type = typeNameOf(value)
+    if (type !== null && (this.#isExact || type !== 'undefined')) {
+      const plain = FLATTENERS[type](value as never, convert)
+      this.types.push([type, path])
+      return plain
+    }
+    if (this.#isExact) this.unsupported = [path, value]
+    else if (isBoxedPrimitive(value)) return value
+    else if (typeof value === 'object') return convertFields()
+    return undefined
+  }
+}
+
+/** Returns null for a subclass, which would come back without its own methods and fields. */
+function typeNameOf(value: unknown): TypeName | null {
+  if (value === undefined) return 'undefined'
+  if (typeof value === 'bigint') return 'bigint'
+  const type = kindOf(value)
+  if (type === 'Date' && isDate(value) && !Number.isNaN(value.getTime())) return type
+  if ((type === 'Set' && isSet(value)) || (type === 'Map' && isMap(value))) return type
+  return (type === 'Buffer' || type === 'Uint8Array') && isUint8Array(value) ? type : null
+}
+
+function kindOf(value: unknown): string {
+  return (Object.getPrototypeOf(value) as object | null)?.constructor?.name ?? 'Object'
+}
+
+function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
+  return typeof (value as { toJSON?: unknown } | null)?.toJSON === 'function'
+}
+
+function hasReservedName(value: Container): boolean {
+  return TYPES in value || ROOT in value
 }
 
 /** Whether the value is a plain object, or an instance of a class that has only fields. */
@@ -150,13 +228,18 @@ function ownField(container: Container, name: string | number): unknown {
   throw new TypeError(`its ${TYPES} names a field that it lacks`)
 }
 
+function reportChanged(onChanged: OnChanged, path: Path, value: unknown, problem: string): void {
+  onChanged(kindOf(value), describePart(path, value, problem))
+}
+
 function createValueError(path: Path, value: unknown, problem: string): TypeError {
+  return new TypeError(describePart(path, value, problem))
+}
+
+function describePart(path: Path, value: unknown, problem: string): string {
   const where = path.length === 0 ? 'it' : `its field ${path.join('.')}`
   if (typeof value === 'number')
-    return new TypeError(
-      `${where} holds ${value}, which JSON would turn into null. Is a field of the message missing?`,
-    )
+    return `${where} holds ${value}, which JSON would turn into null. Is a field of the message missing?`
   const isInvalid = isDate(value) && Number.isNaN(value.getTime())
-  const what = isInvalid ? 'an invalid Date' : `a value of type ${(value as object).constructor.name}`
-  return new TypeError(`${where} holds ${what}, which ${problem}`)
+  return `${where} holds ${isInvalid ? 'an invalid Date' : `a value of type ${kindOf(value)}`}, which ${problem}`
 }

@@ -1,6 +1,6 @@
 /** One operator of a stage. A record passes all steps of its stage in one attempt, unless a step buffers it. */
 import { raw } from '@millrace/client'
-import type { RawInput, Serde } from '@millrace/client'
+import type { RawInput, Serde, Warnings } from '@millrace/client'
 import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
 import type { ProducerRecord } from '@millrace/producer-client'
 import type { Message } from '@millrace/reader'
@@ -23,6 +23,7 @@ export interface StoreSpec {
 
 /** The part of a stream task that steps may use. */
 export interface TaskView extends Pick<Route, 'serdesOf'> {
+  readonly cluster: { readonly warnings: Warnings }
   /** One table and one floor per store of the stage. */
   readonly tables: readonly StateTable[]
   readonly floors: readonly number[]

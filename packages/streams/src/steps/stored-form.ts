@@ -1,10 +1,11 @@
 /** Converts to and from the stored form of state: Latin-1 strings, which take far less memory than `Buffer`s. */
 import { deserialize, serialize } from 'node:v8'
 import { asBuffer } from '@millrace/base'
-import { isPlainJsonSerde, registrationOf, SerdeError } from '@millrace/client'
-import type { Serde } from '@millrace/client'
+import { isPlainJsonSerde, registrationOf, SerdeError, warningsOf } from '@millrace/client'
+import type { Serde, Warnings } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
-import { isPlainJson, parseStateJson, requireRestored, stateJson } from './state-json.ts'
+import { checkRestored, formatStateJson, isPlainJson, parseStateJson, stateJson } from './state-json.ts'
+import type { OnChanged } from './state-json.ts'
 
 const NOT_ASCII = /[\u0080-\uffff]/
 
@@ -41,21 +42,28 @@ export function storeSerdeOf<Value, Input>({ serde }: Store<Value, Input>): Serd
   return isPlainJsonSerde(serde) ? (stateJson as Serde<Value, Input>) : serde
 }
 
-/** @param what names the value in an error @returns null if the serde stores null @throws SerdeError */
-export function encodeValue<Input>(serde: Serde<unknown, Input>, value: Input, what: string): string | null {
+/** @param what names the value in errors and warnings @returns null if the serde stores null @throws SerdeError */
+export function encodeValue<Input>(
+  serde: Serde<unknown, Input>,
+  value: Input,
+  what: string,
+  warnings: Warnings,
+): string | null {
   try {
+    if (serde === stateJson) return toStored(formatStateJson(value, warnOfChange(warnings, what)))
+    warningsOf(serde)?.reportTo(warnings)
     const encoded = serde.encode(value)
-    if (
-      serde !== stateJson &&
-      typeof encoded === 'string' &&
-      !isPlainJson(value, 0) &&
-      isJsonOf(value, encoded)
-    )
-      requireRestored(value, serde.decode(Buffer.from(encoded)))
+    if (typeof encoded === 'string' && !isPlainJson(value, 0) && isJsonOf(value, encoded))
+      checkRestored(value, decodeIfValid(serde, encoded), warnOfChange(warnings, what))
     return encoded === null ? null : toStored(encoded)
   } catch (error) {
     throw new SerdeError('encode', what, error)
   }
+}
+
+/** Warns once for each type, and not for each field, because field names may be data. */
+export function warnOfChange(warnings: Warnings, what: string): OnChanged {
+  return (kind, problem) => warnings.warn(`state:changed:${what}:${kind}`, `check the ${what}: ${problem}`)
 }
 
 /** Encodes a key as a producer would. @throws SerdeError */
@@ -103,6 +111,15 @@ function deserializeClone(stored: string, what: string): unknown {
     const remedy =
       'another runtime may have stored it. Run all members of this group on the runtime and version that did'
     throw new SerdeError('decode', what, new Error(remedy, { cause }))
+  }
+}
+
+function decodeIfValid(serde: Serde<unknown, never>, text: string): unknown {
+  try {
+    return serde.decode(Buffer.from(text))
+  } catch {
+    // The caller warns that the value is not restored. A store that only other programs read never needs to decode it.
+    return undefined
   }
 }
 

@@ -1,7 +1,7 @@
 /** The step of `Consumer.aggregate` and `Stream.aggregate`. */
 import { messageOf } from '@millrace/base'
 import { ConfigError, isPlainJsonSerde, requireBetween } from '@millrace/client'
-import type { Serde } from '@millrace/client'
+import type { Serde, Warnings } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { alignedWindows, FixedWindows } from '../core/fixed-windows.ts'
 import { SessionWindows } from '../core/session-windows.ts'
@@ -26,7 +26,7 @@ import {
   resolveChoice,
   resolveGrace,
 } from './option-checks.ts'
-import { requireJsonKeeps, stateJson } from './state-json.ts'
+import { requireJsonKeeps, requireSameData, stateJson } from './state-json.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { requireStoreSerde } from './store.ts'
@@ -57,7 +57,6 @@ export const WINDOW_OPTION_NAMES: readonly string[] = [
 ]
 
 const WINDOWS_PER_RECORD_MAX = 1000
-const AGGREGATE_LABEL = 'sum of a window'
 
 export class WindowStep extends Step {
   override readonly stores: readonly StoreSpec[]
@@ -72,7 +71,7 @@ export class WindowStep extends Step {
   /** @param writesJson whether the results go straight to a JSON topic @throws ConfigError */
   constructor(name: string, options: AnyAggregation, { hasBy = false, writesJson = false } = {}) {
     super(name)
-    this.#aggregates = new Aggregates(options, writesJson)
+    this.#aggregates = new Aggregates(name, options, writesJson)
     const window: GivenWindow = (options.window as GivenWindow | undefined) ?? {}
     const emitsUpdates = (this.#emitsUpdates =
       resolveChoice('emit', options.emit, ['final', 'updates']) === 'updates')
@@ -124,9 +123,14 @@ export class WindowStep extends Step {
     read: WindowQuery['read'],
     timeMs: number,
     taskWatermarkMs: number,
+    warnings: Warnings,
   ): WindowResult<unknown>[] {
     const aggregates = this.#aggregates
-    const query: WindowQuery = { key, read, merge: (earlier, later) => aggregates.merge(earlier, later) }
+    const query: WindowQuery = {
+      key,
+      read,
+      merge: (earlier, later) => aggregates.merge(earlier, later, warnings),
+    }
     return this.#windows
       .find(query, timeMs, taskWatermarkMs - this.lagMs)
       .map((window) => aggregates.resultOf(window))
@@ -190,47 +194,49 @@ function resolveWindows(
 class Aggregates {
   readonly #options: AnyAggregation
   readonly #serde: Serde<unknown>
+  readonly #label: string
 
-  constructor(options: AnyAggregation, writesJson: boolean) {
+  constructor(step: string, options: AnyAggregation, writesJson: boolean) {
     const { initial, add, serde = stateJson } = options
     requireFunction('initial', initial, '() => 0')
     requireFunction('add', add, '(count) => count + 1')
     requireStoreSerde('the option serde', serde)
     this.#options = { ...options }
+    this.#label = step === '' ? 'sum of a window' : `sum of a window of the step ${step}`
     this.#serde = isPlainJsonSerde(serde) ? stateJson : serde
     if (options.serde !== undefined) return
     const first = requireSync('initial', initial())
     try {
-      stateJson.encode(first)
+      requireSameData(first)
       if (writesJson) requireJsonKeeps(first)
     } catch (error) {
       throw new ConfigError(`JSON can't hold what initial returns: ${messageOf(error)}`)
     }
   }
 
-  add(sum: string | null, item: unknown): string {
+  add(sum: string | null, item: unknown, warnings: Warnings): string {
     const { initial, add } = this.#options
-    return this.#encode('add', add(sum === null ? initial() : this.#decode(sum), item as never))
+    return this.#encode('add', add(sum === null ? initial() : this.#decode(sum), item as never), warnings)
   }
 
-  merge(earlier: string, later: string): string {
+  merge(earlier: string, later: string, warnings: Warnings): string {
     const { merge } = this.#options
-    return this.#encode('merge', merge!(this.#decode(earlier), this.#decode(later)))
+    return this.#encode('merge', merge!(this.#decode(earlier), this.#decode(later)), warnings)
   }
 
   resultOf({ startMs, endMs, sum }: StoredWindow): WindowResult<unknown> {
     return { start: startMs, end: endMs, value: this.#decode(sum) }
   }
 
-  #encode(callback: string, sum: unknown): string {
+  #encode(callback: string, sum: unknown, warnings: Warnings): string {
     if (sum === undefined) throw new TypeError(`${callback} has returned nothing: return the new sum`)
-    const stored = encodeValue(this.#serde, requireSync(callback, sum), AGGREGATE_LABEL)
+    const stored = encodeValue(this.#serde, requireSync(callback, sum), this.#label, warnings)
     if (stored === null) throw new TypeError('the serde has turned a sum into null')
     return stored
   }
 
   #decode(stored: string): unknown {
-    return decodeValue(this.#serde, stored, AGGREGATE_LABEL)
+    return decodeValue(this.#serde, stored, this.#label)
   }
 }
 
@@ -241,27 +247,23 @@ class AggregateAttempt implements WindowAttempt {
   results: [result: WindowResult<unknown>, revision: number][] | null = null
   readonly #aggregates: Aggregates
   readonly #item: unknown
+  readonly #context: StepContext
 
-  constructor(
-    aggregates: Aggregates,
-    { draft, task }: StepContext,
-    tableIndex: number,
-    key: string,
-    item: unknown,
-  ) {
-    this.draft = draft
-    this.table = task.tables[tableIndex]!
+  constructor(aggregates: Aggregates, context: StepContext, tableIndex: number, key: string, item: unknown) {
+    this.#context = context
+    this.draft = context.draft
+    this.table = context.task.tables[tableIndex]!
     this.key = key
     this.#aggregates = aggregates
     this.#item = item
   }
 
   add(sum: string | null): string {
-    return this.#aggregates.add(sum, this.#item)
+    return this.#aggregates.add(sum, this.#item, this.#context.task.cluster.warnings)
   }
 
   merge(earlier: string, later: string): string {
-    return this.#aggregates.merge(earlier, later)
+    return this.#aggregates.merge(earlier, later, this.#context.task.cluster.warnings)
   }
 
   emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {

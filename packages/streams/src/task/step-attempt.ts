@@ -11,8 +11,8 @@ import type { Envelope } from '../steps/envelope.ts'
 import { isThenable } from '../steps/maybe-async.ts'
 import type { MaybeAsync } from '../steps/maybe-async.ts'
 import type { Stage } from '../steps/stage.ts'
+import { formatStateJson } from '../steps/state-json.ts'
 import type { StepContext, TaskView } from '../steps/step.ts'
-import { valueBytesOf } from '../steps/stored-record.ts'
 import { OutputTime } from '../time/stage-output.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import type { StatePlan } from './state-plan.ts'
@@ -122,7 +122,7 @@ export class StepAttempt implements StepContext, OutputStamper {
       return plan.onLate(item as never, this.outputAt(time, watermarkMs), attempt)
     }
     if (lateTopic === null) return undefined
-    const value = lateValueOf(record, step)
+    const value = lateValueOf(record)
     const headers = [
       ...record.headersFor(true, record.isUnchanged),
       { key: LATE_HEADER, value: JSON.stringify({ reason, step, id, error }) },
@@ -136,9 +136,12 @@ export class StepAttempt implements StepContext, OutputStamper {
   }
 }
 
-function lateValueOf(record: Envelope, step: string): Buffer | string | null {
+function lateValueOf(record: Envelope): Buffer | string | null {
+  if (record.isUnchanged) return record.message.raw.value
   try {
-    return valueBytesOf(record, step)
+    return formatStateJson(record.value, (_kind, problem) => {
+      throw new TypeError(problem)
+    })
   } catch {
     // A value that was never meant to be stored, such as a class instance, is kept as text. The id leads to its source.
     return JSON.stringify(inspect(record.value, { depth: null, breakLength: Infinity }))

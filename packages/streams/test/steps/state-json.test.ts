@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
 import { isPlainJsonSerde, json } from '@millrace/client'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import {
+  checkRestored,
   formatStateJson,
   parseStateJson,
   requireJsonKeeps,
-  requireRestored,
   stateJson,
 } from '../../src/steps/state-json.ts'
 import { forEachSeed } from '../core/core-rig.ts'
@@ -37,6 +37,14 @@ class Money {
 
 class Price extends Money {}
 class Tags extends Set {}
+
+class Account {
+  constructor(fields) {
+    Object.assign(this, fields)
+  }
+
+  close() {}
+}
 
 const reread = (value) => stateJson.decode(Buffer.from(stateJson.encode(value)))
 
@@ -76,7 +84,7 @@ it.each([
     new Map([[1, Buffer.of(255)]]),
   ],
 ])('keeps the stored form %s', (text, value) => {
-  expect(formatStateJson(value)).toBe(text)
+  expect(formatStateJson(value, assert.fail)).toBe(text)
   expect(parseStateJson(text)).toEqual(value)
 })
 
@@ -90,23 +98,50 @@ it.each([
   ['JSON has no undefined', undefined],
   ['it holds NaN', NaN],
   ['its field a.1 holds Infinity', { a: [0, Infinity] }],
+  ['its field cents holds NaN', new Account({ cents: NaN })],
+  ['JSON has no undefined', () => 1],
+  ['JSON has no undefined', { toJSON: () => undefined }],
+])('rejects a value of which JSON keeps nothing: %s', (message, value) => {
+  expect(() => stateJson.encode(value)).toThrow(message)
+})
+
+it.each([
   ['its field at holds an invalid Date', { at: new Date(NaN) }],
   ['type Function', { call: () => 1 }],
-  ['type Symbol', [Symbol('a')]],
+  ['type Object', { cached: NaN, toJSON: () => ({ ratio: NaN }) }],
+  ['type Symbol', [Symbol('a'), undefined]],
   ['type RegExp', /a/],
+  ['type Number', [Object(1), Object('a')]],
   ['type Float64Array', new Float64Array(1)],
   ['type Money', new Money()],
   ['type Price', new Price()],
-  ['type Tags', new Tags()],
-  ...[Date, Set, Map, Buffer].map(({ name, prototype }) => [`type ${name}`, [Object.create(prototype)]]),
-])('rejects a value that would come back changed: %s', (message, value) => {
-  expect(() => formatStateJson(value)).toThrow(message)
+  ['type Tags', Object.assign(new Tags(), { limit: 3 })],
+  ['type URL', { at: new Date(5), link: new URL('https://example.com'), bytes: Buffer.of(1) }],
+  ['its field 1 holds a value of type Account', [new Date(5), new Account({ a: undefined, b: new Price() })]],
+  ['type Object', Object.assign(Object.create({ inherited: 1 }), { own: 2 })],
+  ['its field named', { named: { toJSON: (key) => key }, list: [{ toJSON: (key) => key }] }],
+])('stores any other value as JSON.stringify does, and reports it once: %s', (message, value) => {
+  const onChanged = vi.fn()
+  expect(formatStateJson(value, onChanged)).toBe(JSON.stringify(value))
+  expect(onChanged.mock.calls).toEqual([[expect.any(String), expect.stringContaining(message)]])
+})
+
+it('keeps the content of collections and bigints in a class instance', () => {
+  const fields = { ids: new Set([7n]), prices: new Map([['a', new Price()]]), '$millrace.types': 1 }
+  expect(reread(new Account(fields))).toStrictEqual({ ...fields, prices: new Map([['a', '1 EUR']]) })
+  expect(reread(new Account({ '$millrace.value': 1 }))).toStrictEqual({ '$millrace.value': 1 })
+})
+
+it('follows toJSON out of a cycle, and rejects the cycle of a class without it', () => {
+  const [money, account] = [new Money(), new Account()]
+  expect(reread(Object.assign(money, { self: money }))).toBe('1 EUR')
+  expect(() => reread(Object.assign(account, { self: account }))).toThrow('contains itself')
 })
 
 it.each([[[]], [{}]])('rejects a %j that contains itself', (empty) => {
   const value = structuredClone(empty)
   value[0] = value
-  expect(() => formatStateJson(value)).toThrow('contains itself')
+  expect(() => stateJson.encode(value)).toThrow('contains itself')
 })
 
 it.each(['["missing"]', '["__proto__","x"]'])('rejects the stored path %s, which is no own field', (path) => {
@@ -118,11 +153,15 @@ it('recognizes json() only with both of its functions', () => {
   expect(serdes.map(isPlainJsonSerde)).toEqual([true, false, false])
 })
 
-it('lets a schema change plain data, but requires it to restore the rest', () => {
+it('lets a schema change plain data, and reports the rest unless it is restored', () => {
   const value = { count: 1, absent: undefined, at: [new Date(5)] }
-  expect(() => requireRestored(value, { count: 2, absent: 'default', at: [new Date(5)] })).not.toThrow()
-  for (const decoded of [null, {}, { at: [new Date(5).toISOString()] }])
-    expect(() => requireRestored(value, decoded)).toThrow('its field at.0 holds a value of type Date')
+  checkRestored(value, { count: 2, absent: 'default', at: [new Date(5)] }, assert.fail)
+  for (const decoded of [null, {}, { at: [new Date(5).toISOString()] }]) {
+    const onChanged = vi.fn()
+    checkRestored(value, decoded, onChanged)
+    expect(onChanged.mock.calls).toEqual([['Date', expect.stringContaining('its field at.0 holds')]])
+  }
+  expect(() => checkRestored({ mean: NaN }, { mean: null }, assert.fail)).toThrow('its field mean holds NaN')
 })
 
 it('rejects for a JSON topic only what JSON would lose entirely', () => {

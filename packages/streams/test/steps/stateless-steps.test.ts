@@ -106,7 +106,7 @@ it.each([
   [
     'value that reaches the step k',
     source()
-      .map(() => /a/)
+      .map(() => NaN)
       .keyBy('k', () => 'b'),
   ],
 ])('stops at the record, if %s', (text, steps) =>

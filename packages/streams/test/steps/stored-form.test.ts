@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict'
 import { json, SerdeError, string } from '@millrace/client'
 import { expect, it, vi } from 'vitest'
+import { Warnings } from '../../../client/src/observe/warnings.ts'
 import { stateJson } from '../../src/steps/state-json.ts'
 import {
   decodeValue,
@@ -61,10 +63,21 @@ it.each([
   expect([decodeValue(RAW, stored, 'sum'), deserializeField(field, RAW, 'key')]).toEqual([bytes, bytes])
 })
 
-it('stores a Date under a schema only if the schema restores it', () => {
-  const encode = (convert) => encodeValue(json(schema(convert)), new Date(0), 'sum')
-  expect(encode((value) => new Date(value))).toBe('"1970-01-01T00:00:00.000Z"')
-  expect(() => encode((value) => value)).toThrow('would come back changed')
+it('stores a Date under a schema, and warns once unless the schema restores it', () => {
+  const warn = vi.fn()
+  const warnings = new Warnings({ warn })
+  const encode = (convert, what) => encodeValue(json(schema(convert)), new Date(0), what, warnings)
+  const onlyDates = (value) => (value instanceof Date ? value : assert.fail('no Date'))
+  expect([
+    encode((value) => new Date(value), 'restored sum'),
+    encode((value) => value, 'changed sum'),
+    encode((value) => value, 'changed sum'),
+    encode(onlyDates, 'unreadable sum'),
+  ]).toEqual(Array(4).fill('"1970-01-01T00:00:00.000Z"'))
+  expect(warn.mock.calls.map(([, text]) => text)).toEqual([
+    expect.stringMatching(/changed sum: .* Date, which comes back changed/),
+    expect.stringContaining('unreadable sum'),
+  ])
 })
 
 it.each([7, 7n, new Set([7])])(
