@@ -1,14 +1,12 @@
 /**
- * Decides what happens to a number that a float or a double can't hold. Fractions are measurements, so they are rounded with a
- * warning. Integers are ids, counts and amounts, so they are rejected.
+ * Decides what happens to a number that a float or a double can't hold. The schema's author chose that precision, so the number is
+ * rounded with a warning. Only a number that would become an infinity is rejected.
  */
 import { isSameNumber } from '@millrace/base'
 
 export type FloatKind = 'float' | 'double'
 type Rounding = 'exact' | 'rounded' | 'rejected'
 
-/** An integer of up to 64 bits, written without an exponent. */
-const PLAIN_INTEGER = /^-?\d{1,20}(?:\.0*)?$/
 /** The limit of `toPrecision`. */
 const DIGITS_MAX = 100
 
@@ -18,24 +16,21 @@ export function roundingOfText(text: string, kind: FloatKind): Rounding {
   if (!Number.isFinite(stored)) return 'rejected'
   if (isSameNumber(String(stored), text)) return 'exact'
   const digits = /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/\.|e.*/gi, ''))?.[0].length ?? 1
-  if (isSameNumber(stored.toPrecision(Math.min(digits, DIGITS_MAX)), text)) return 'exact'
-  return PLAIN_INTEGER.test(text) ? 'rejected' : 'rounded'
+  return isSameNumber(stored.toPrecision(Math.min(digits, DIGITS_MAX)), text) ? 'exact' : 'rounded'
 }
 
 /** A program's number counts as exact only if the consumer gets the same double. */
 export function roundingToFloat(value: number): Rounding {
   const stored = Math.fround(value)
   if (stored === value || Number.isNaN(value)) return 'exact'
-  const isChangedInteger =
-    Number.isSafeInteger(value) && roundingOfText(String(value), 'float') === 'rejected'
-  return isChangedInteger || !Number.isFinite(stored) ? 'rejected' : 'rounded'
+  return Number.isFinite(stored) ? 'rounded' : 'rejected'
 }
 
 /** Says what a field accepts, for the error about a rejected number. */
 export function describeFloat(kind: FloatKind): string {
   return kind === 'float'
-    ? 'a number that a float can hold (7 digits, up to 3.4e38)'
-    : 'a number that a double can hold (15 digits, up to 1.7e308)'
+    ? 'a number that a float can hold (up to 3.4e38)'
+    : 'a number that a double can hold (up to 1.7e308)'
 }
 
 export function roundingWarning(field: string, kind: FloatKind): string {

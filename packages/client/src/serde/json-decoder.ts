@@ -108,8 +108,13 @@ export class JsonDecoder {
     try {
       return this.#read(text, hasInvalidText)
     } catch (error) {
-      // The text is valid, so it is only past the exact reader's limits. A sample must not fail for that.
-      if (isSuspect) throw new RangeError(`its numbers can't be checked: ${messageOf(error)}`)
+      // The text is valid, so it is only past the exact reader's limits. That fails only a serde that has asked for exact numbers.
+      if (!isSuspect) return value
+      if (this.#bigNumbers === 'bigint' || this.#bigNumbers === 'string')
+        throw new RangeError(`its numbers can't be checked: ${messageOf(error)}`)
+      this.#warn(
+        'a JSON record is too deep to check, or has too long a number, so it is read as JSON.parse reads it, and its numbers may be rounded',
+      )
       return value
     }
   }

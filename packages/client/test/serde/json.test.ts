@@ -35,6 +35,14 @@ function roundTrip<T>(serde: Serde<T>, value: T): T {
 }
 
 describe('reading', () => {
+  it('a record that is too deep to check only fails if the serde has asked for exact numbers', () => {
+    const text = `${'['.repeat(1001)}${ID}${']'.repeat(1001)}`
+    const { read, warnings } = rig()
+    expect(JSON.stringify(read(text))).toBe(JSON.stringify(JSON.parse(text)))
+    expect(warnings).toEqual([expect.stringContaining('may be rounded')])
+    expect(() => rig(undefined, { bigNumbers: 'bigint' }).read(text)).toThrow("can't be checked")
+  })
+
   it('an integer that a number would change is a bigint, with a warning that names its field', () => {
     const { read, warnings } = rig()
     expect(read(`{"items":[{"id": -${ID}}],"n":1}`)).toEqual({ items: [{ id: -ID }], n: 1 })

@@ -1,6 +1,6 @@
 import { ConfigError, type Warn, warnProcess } from '@millrace/client'
 import { ExactNumber, InvalidSchemaError, type JsonValue, printJson } from '@millrace/schema-formats'
-import { avroFormat, collectAvroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
+import { avroFormat, branchName, collectAvroNames, isNamed, parseAvro } from '@millrace/schema-formats/avro'
 import type { LocalSchema, PayloadCodec, PayloadDecoder } from '../payload-codec.ts'
 import { flattenImports } from '../flatten-imports.ts'
 import { payloadDecoder, payloadEncoder } from './avro-payload.ts'
@@ -27,7 +27,9 @@ export function avroCodec<const S extends AvroSchema, const R extends readonly A
         const isOwn = writer.text === local.text && writer.imports.length === 0
         const decoder = isOwn
           ? (own ??= payloadDecoder(root, root, 'program'))
-          : payloadDecoder(root, parseAvro(writer).root, 'program')
+          : payloadDecoder(root, parseAvro(writer).root, 'program', (problem) =>
+              warn(`in ${branchName(root)}, ${problem}`),
+            )
         return decoder as PayloadDecoder<never>
       },
     }

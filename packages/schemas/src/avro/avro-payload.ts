@@ -1,4 +1,5 @@
 /** Encodes payloads as Avro binary, except that Confluent's format omits the length prefix if the schema is just `bytes`. */
+import type { Warn } from '@millrace/client'
 import type { AvroType } from '@millrace/schema-formats/avro'
 import type { PayloadDecoder } from '../payload-codec.ts'
 import { avroDecoder } from './avro-decoder.ts'
@@ -17,8 +18,9 @@ export function payloadDecoder(
   reader: AvroType,
   writer: AvroType,
   style: ValueStyle,
+  warn?: Warn,
 ): PayloadDecoder<unknown> {
-  const decode = avroDecoder(reader, writer, style)
+  const decode = avroDecoder(reader, writer, style, warn)
   if (writer.kind !== 'bytes') return decode
   const withLength = avroEncoder(writer, 'raw')
   return (bytes, start) => decode(withLength(bytes.subarray(start)), 0)

@@ -13,8 +13,6 @@ import { integerTypeOf } from './message-shape.ts'
 type Check = (value: unknown) => void
 
 const DIGITS = /^-?\d{1,20}$/
-/** A double keeps this many decimal digits. */
-const EXACT_DIGITS = 15
 
 export function scalarCheck(field: DescField, scalar: ScalarType, warn: Warn): Check {
   if (scalar === ScalarType.STRING) return (value) => checkText(field, value)
@@ -75,14 +73,13 @@ function floatCheck(field: DescField, kind: FloatKind, warn: Warn): Check {
   }
 }
 
-/** A number beyond 2^53 has probably lost digits already. One with few digits, such as `Date.now() * 1e6`, may be meant. */
+/** A number beyond 2^53 may have lost digits already. That may not matter, as in `Date.now() * 1e6`. */
 function longCheck(field: DescField, warn: Warn): Check {
   let hasWarned = false
   return (value) => {
     checkNumeric(field, value)
     if (typeof value !== 'number' || Number.isSafeInteger(value)) return
-    if (!Number.isInteger(value) || Number(value.toPrecision(EXACT_DIGITS)) !== value)
-      throw wrongTypeError(field, 'a bigint or a safe integer')
+    if (!Number.isInteger(value)) throw wrongTypeError(field, 'a bigint or a safe integer')
     if (!hasWarned)
       warn(`${field.toString()} got a number beyond 2^53, whose last digits are inexact: use a bigint`)
     hasWarned = true

@@ -20,7 +20,7 @@ const withDefault = (type: unknown, fallback: unknown): object => ({
 
 function roundTrip(writer: unknown, value: unknown, reader = writer, warn = vi.fn()): unknown {
   const stored = avroCodec(JSON.stringify(writer), {}, warn).encode(value, Buffer.of())
-  return avroCodec(JSON.stringify(reader)).decoderFor(source(writer))(Buffer.from(stored), 0)
+  return avroCodec(JSON.stringify(reader), {}, warn).decoderFor(source(writer))(Buffer.from(stored), 0)
 }
 
 describe('the serde', () => {
@@ -77,8 +77,14 @@ describe('the serde', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]])
   })
 
-  test('rejects an integer that a float would change, unless the union has a long', () => {
-    expect(() => roundTrip(record({ a: 'float' }), { a: 2 ** 24 + 1 })).toThrow(/^a: .*float can hold/)
+  test('rejects a number that a float would turn into an infinity', () => {
+    expect(() => roundTrip(record({ a: 'float' }), { a: 1e39 })).toThrow(/^a: .*float can hold/)
+  })
+
+  test('rounds an integer to a float with a warning, unless the union has a long', () => {
+    const [warn, schema] = [vi.fn(), record({ a: 'float' })]
+    expect(roundTrip(schema, { a: 2 ** 24 + 1 }, schema, warn)).toEqual({ a: 2 ** 24 })
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('R.a is a float')]])
     expect(roundTrip(['float', 'long'], 2 ** 24 + 1)).toBe(2n ** 24n + 1n)
   })
 })
@@ -96,11 +102,18 @@ describe('a reader with another type', () => {
     [{ type: 'long', 'connect.name': 'io.debezium.time.MicroTimestamp' }, 5n, MILLIS],
     ['int', 20_241_231, DATE],
     ['long', 1_735_603_200, MILLIS],
-    ['long', 2n ** 53n + 1n, 'double'],
-    ['long', 2n ** 53n + 1n, 'float'],
     ['bytes', Buffer.of(0xff), 'string'],
   ])('fails with the field instead of misreading %j (%#)', (writer, value, reader) => {
     expect(() => read(writer, value, reader)).toThrow(/^a: /)
+  })
+
+  test.each(['float', 'double'])('warns only if it rounds a long to a %s', (type) => {
+    const warn = vi.fn()
+    const readLong = (a: bigint): unknown =>
+      roundTrip(record({ a: 'long' }), { a }, record({ a: type }), warn)
+    expect([readLong(2n ** 60n), warn.mock.calls]).toEqual([{ a: 2 ** 60 }, []])
+    expect(readLong(2n ** 53n + 1n)).toEqual({ a: 2 ** 53 })
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(/^in R, .* read it as a long/)]])
   })
 
   test.each([
@@ -152,12 +165,21 @@ describe('JSON input', () => {
     [['null', connect('int', 'io.debezium.time.Date')], '20241231'],
     [connect('int', 'org.apache.kafka.connect.data.Date'), '20241231'],
     [logical('int', 'time-millis'), '"24:30"'],
-    ['float', '16777217'],
-    ['double', '9007199254740993'],
+    ['float', '1e39'],
+    ['double', '1e309'],
     ['string', String.raw`"\ud83d"`],
     ['int', '1, "a": 2'],
   ])('for %j rejects %s', (type, json) => {
     expect(() => show(type, json)).toThrow(/^a: /)
+  })
+
+  test.each([
+    ['float', '16777217', '16777216'],
+    ['double', '9007199254740993', '9007199254740992'],
+  ])('for %j rounds %s with a warning', (type, json, rounded) => {
+    const warn = vi.fn()
+    expect(show(type, json, warn)).toContain(rounded)
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(`is a ${type}`)]])
   })
 
   test.each([

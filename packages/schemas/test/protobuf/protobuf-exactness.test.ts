@@ -28,10 +28,10 @@ describe('the serde', () => {
     ["M.card must be given as payment: { case: 'card', value }", { card: 'a' }],
     ['M.iban', { payment: { case: 'card', value: 'a' }, iban: 'b' }],
     ['M.payment', { payment: { case: 'card', value: 'a', iban: 'b' } }],
-    ['M.order_id', { orderId: 2 ** 53 + 2 }],
-    ['M.total', { total: 2 ** 53 + 2 }],
+    ['M.order_id', { orderId: 1.5 }],
+    ['M.total', { total: 1.5 }],
     ['M.note', { ...create(M), note: undefined }],
-    ['M.ratio', { ratio: 2 ** 24 + 1 }],
+    ['M.ratio', { ratio: 1e39 }],
     ['M.state', { state: 'PAID' }],
     ['M.lines', { lines: [null] }],
     ['M.by_id', { byId: { '1.5': {} } }],
@@ -49,6 +49,9 @@ describe('the serde', () => {
     ['M has no field "trace"', { trace: 1 }],
     ['M has no field "order_id"', { order_id: 1n, orderId: 1n }],
     ['M.ratio is a float', { ratio: 0.1 }],
+    ['M.ratio is a float', { ratio: 2 ** 24 + 1 }],
+    ['M.ratio is a float', { ratio: '123456789' }],
+    ['M.total got a number beyond 2^53', { total: 2 ** 53 + 2 }],
     ['M.order_id got a number beyond 2^53', { orderId: 1_735_603_200_123 * 1e6 }],
     ['M.extra contains undefined', { extra: { a: undefined } }],
     ['$unknown fields of M', { $unknown: [] }],
@@ -133,7 +136,7 @@ describe('JSON input', () => {
     ['M.order_id', '{"orderId":" "}'],
     ['M.order_id', '{"orderId":1.00000000000000001}'],
     ['M.total', '{"total":1.5}'],
-    ['M.ratio', '{"ratio":16777217}'],
+    ['M.ratio', '{"ratio":1e39}'],
     ['M.blob', '{"blob":"hello world"}'],
     ['M.state must be a value of State: NEW, PAID', '{"state":"paid"}'],
     ['M.by_id', '{"byId":{"1e3":{}}}'],
@@ -142,7 +145,6 @@ describe('JSON input', () => {
     ['M.at', '{"at":"2024-12-31T10:00:00"}'],
     ['M.at', '{"at":1735603200}'],
     ['M.ttl', '{"ttl":"1s500ms"}'],
-    ['M.extra', '{"extra":{"id":1234567890123456789}}'],
     ['M.free', '{"free":[1e400]}'],
     ['M.detail', '{"detail":{"@type":"x/google.protobuf.Duration","value":"1s","note":"a"}}'],
     ['note: the key occurs twice', '{"note":"a","note":"b"}'],
@@ -156,6 +158,15 @@ describe('JSON input', () => {
     '{"detail":{"detail":{"@type":"type.googleapis.com/google.protobuf.Duration","value":"1s"},"@type":"example.com/M"}}',
   ])('comes back: %s', (json) => {
     expect(JSON.parse(again(json))).toEqual(JSON.parse(json))
+  })
+
+  test.each([
+    ['M.ratio is a float', '{"ratio":16777217}'],
+    ['M.extra is a double', '{"extra":{"id":1234567890123456789}}'],
+  ])('rounds an integer with the warning %s', (warning, json) => {
+    const warn = vi.fn()
+    again(json, warn)
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]])
   })
 
   test('warns once of a float that has too many digits', () => {
