@@ -4167,6 +4167,7 @@ declare const apis: {
       readonly task: string;
     }[], true>;
     sourceIgnoresPins: Field$1<boolean, boolean, true>;
+    warnings: Field$1<string[], readonly string[], true>;
   }>, {
     readonly broker: "any-shard";
   }>;

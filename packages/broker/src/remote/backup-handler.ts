@@ -141,9 +141,9 @@ export class BackupHandler {
 
   async #restore(request: Request): Promise<Response> {
     if (this.#dependencies.context.cluster.image.remoteStore === null) await this.#maintenance.configure()
-    const { backup, retentions, expired } = await restoreCluster(this.#dependencies, request)
+    const { backup, retentions, expired, warnings = [] } = await restoreCluster(this.#dependencies, request)
     const sourceIgnoresPins = checkPinLevel(backup.image.features) !== null
-    return { ...this.#statusWithContents(backup, retentions, expired), sourceIgnoresPins }
+    return { ...this.#statusWithContents(backup, retentions, expired), sourceIgnoresPins, warnings }
   }
 
   #statusWithContents(

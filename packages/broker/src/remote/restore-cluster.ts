@@ -18,6 +18,7 @@ import {
 import type { BackupDependencies } from './backup-round.ts'
 import { BackupError, isPermanentError } from './remote-state.ts'
 import { commitRestore } from './restore-commit.ts'
+import { RestoreSafeguards } from './restore-safeguards.ts'
 import { infiniteRetentionRecord, restoredRetentions } from './restored-retention.ts'
 
 type Request = RequestOf<'Backup'>
@@ -28,6 +29,7 @@ interface RestoredCluster {
   readonly retentions: ReadonlyMap<string, number>
   /** For a dry run with retention on: the number of each topic's offsets that have expired. */
   readonly expired?: ReadonlyMap<string, number> | undefined
+  readonly warnings?: string[]
 }
 
 /** @throws BackupError, ObjectStoreError */
@@ -63,16 +65,19 @@ export async function restoreCluster(
     return { backup, retentions, expired }
   }
   const overrides = isRetentionOff ? [...retentions.keys()].map(infiniteRetentionRecord) : []
-  overrides.push(skippedSchemaIdsRecord(await reserveSchemaIds(store, [backup.image, image])))
+  const safeguards = new RestoreSafeguards(dependencies)
+  const skippedIds = await reserveSchemaIds(safeguards.storeForSchemaIds(), [backup.image, image])
+  overrides.push(skippedSchemaIdsRecord(skippedIds))
   const old = backup.image.remoteStore!
   const ancestors = [...old.ancestors, old.storeId]
   // Only the broker knows which bucket it really uses, so it doesn't rely on the client's word that the backup is a copy.
   const ownsCopy = request.copyKey !== '' && (await isExclusiveCopy(store, backup))
   const takenOver = ownsCopy ? ancestors : takesOver ? [...old.takenOver, old.storeId] : []
   const records = encodeMetadataRecords([...imageRecords(backup.image), ...overrides])
-  await commitRestore(dependencies, backup, { ancestors, takenOver }, records)
+  const pinStore = safeguards.storeForPin(backup.name.id)
+  await commitRestore({ ...dependencies, store: pinStore }, backup, { ancestors, takenOver }, records)
   context.env.log.info({ backup: backup.name.id, takenOver, isRetentionOff }, 'a backup is being restored')
-  return { backup, retentions }
+  return { backup, retentions, warnings: safeguards.warnings }
 }
 
 async function findBackup({ store }: BackupDependencies, request: Request): Promise<Checkpoint> {

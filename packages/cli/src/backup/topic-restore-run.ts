@@ -62,6 +62,7 @@ export async function runTopicRestore(run: Run): Promise<void> {
       const { undoBackupId } = await send(cluster, run, { ...request, step: RestoreTopicStep.prepare })
       if (undoBackupId !== null) output.info(`the present state is in the backup ${undoBackupId}`)
       const done = await send(cluster, run, { ...request, undoBackupId, step: RestoreTopicStep.execute })
+      for (const warning of done.warnings) output.warn(warning)
       // A retry finds nothing left to do if the first attempt has succeeded.
       const report = {
         ...(done.method === 'none' ? plan : done),

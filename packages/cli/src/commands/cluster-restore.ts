@@ -65,6 +65,7 @@ async function printSummary(
   )
   if (restored.sourceIgnoresPins && options.from === undefined && options.takeOver !== true)
     output.warn(IGNORED_PIN_WARNING)
+  for (const warning of restored.warnings) output.warn(warning)
   const expiry = options.retention === undefined ? formatExpiryWarning(plan) : null
   if (expiry === null) return
   // Put the backup id in the suggested command. Without an id, the restore would pick the newest backup. By then, this

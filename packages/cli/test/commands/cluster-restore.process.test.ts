@@ -197,6 +197,35 @@ test('a restore pins its backup, and deletes the pin of a failed attempt', async
   ])
 })
 
+test.for([false, true])(
+  'a cluster and a topic are restored from a read-only bucket, with warnings (backups on: %s)',
+  async (makesBackups) => {
+    const { bucket, backupId, server } = await startProduction()
+    await server.close()
+    const before = bucket.files()
+    for (const change of ['put', 'delete'] as const) {
+      const spy = vi.spyOn(DirectoryStore.prototype, change)
+      spy.mockRejectedValue(new ObjectStoreError('refused', 'the bucket is read-only'))
+      onTestFinished(() => spy.mockRestore())
+    }
+    const { cli, read } = await startOn(bucket, { 'remote.backup.enable': makesBackups })
+    expect(await cli('cluster restore')).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/warning: .*not reserved.*\nwarning: .*not pinned.*read-only/),
+    })
+    expect(await cli(`topic restore orders --backup=${backupId} --as copy`)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('not pinned'),
+    })
+    expect([await read('clicks'), await read('orders'), await read('copy')]).toEqual([
+      'click\n',
+      'order\n',
+      'order\n',
+    ])
+    expect(bucket.files()).toEqual(before)
+  },
+)
+
 test.for([
   ['--from file:///a --take-over', 'only reads its source'],
   ['--force', '--force needs --take-over'],

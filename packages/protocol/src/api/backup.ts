@@ -144,6 +144,8 @@ export const backup = defineApi({
     taskProblems: array(struct({ task: string(), message: string() }), { tag: 5, default: [] }),
     /** With `restore`: the backup's cluster was at a feature level whose brokers ignore pins. */
     sourceIgnoresPins: bool({ tag: 24, default: false }),
+    /** With `restore`: the protections that the cluster lacks, because the bucket has rejected their writes. */
+    warnings: array(string(), { tag: 25, default: [] }),
   },
   resources: ({ action }) => clusterActions(action === BackupAction.describe ? 'Describe' : 'Alter'),
   refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),

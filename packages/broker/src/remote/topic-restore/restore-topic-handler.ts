@@ -12,6 +12,7 @@ import {
   readCheckpoint,
 } from '@millrace/tiering'
 import { BackupError, isPermanentError } from '../remote-state.ts'
+import { RestoreSafeguards } from '../restore-safeguards.ts'
 import { compareKeys, prependRecords, restoreConfig } from './in-place-restore.ts'
 import { restoreNewTopic } from './new-topic-restore.ts'
 import { listWarnings, reportPlan } from './plan-report.ts'
@@ -42,7 +43,10 @@ export async function handleRestoreTopic(
     if (request.step === RestoreTopicStep.plan) return await describe(dependencies, plan)
     if (request.step !== RestoreTopicStep.prepare && request.step !== RestoreTopicStep.execute)
       throw new BackupError(`The step ${request.step} is unknown.`, true)
-    await pinSources(dependencies, plan)
+    const safeguards = new RestoreSafeguards(dependencies)
+    // A restore that changes an existing topic needs a writable bucket anyway, for its backups.
+    const store = plan.live === undefined ? safeguards.storeForPin(plan.backup.name.id) : dependencies.store
+    await pinSources({ ...dependencies, store }, plan)
     const undo = plan.needsUndo ? await obtainUndoBackup(dependencies, plan) : null
     const undoBackupId = undo?.name.id ?? null
     if (request.step === RestoreTopicStep.prepare) return { undoBackupId }
@@ -54,7 +58,7 @@ export async function handleRestoreTopic(
       { topic, method, backup: backup.name.id, undoBackupId },
       'a topic was restored',
     )
-    return { ...response, undoBackupId }
+    return { ...response, undoBackupId, warnings: safeguards.warnings }
   } catch (error) {
     if (!(error instanceof BackupError || error instanceof ObjectStoreError)) throw error
     const final = error instanceof BackupError ? ErrorCode.INVALID_REQUEST : ErrorCode.KAFKA_STORAGE_ERROR
