@@ -9,7 +9,7 @@
  * its deadline.
  */
 import { assert, NO_LEADER_EPOCH, partitionName, type TopicPartition } from '@millrace/base'
-import { ErrorCode, formatCommitMetadata, topicTag } from '@millrace/protocol'
+import { ErrorCode, formatCommitMetadata, parseCommitMetadata, topicTag } from '@millrace/protocol'
 import type { MemberIdentity, MemberFailure, StoredOffset } from './effect.ts'
 import type { CommitPoint, ExplicitOffset, MemberEvent } from './event.ts'
 import type { JoinProtocol } from './join-protocol.ts'
@@ -52,6 +52,8 @@ export class Commits {
   #callsAwaitingSeek: Omit<PendingCommit, 'needs'>[] = []
   #wasCommitCalled = false
   #isSending = false
+  /** True once the brokers have rejected metadata with the summary of `known-topics.ts` as too long. */
+  #omitsTopicSummary = false
   #nextAutoCommitAtMs: number | null = null
 
   constructor(
@@ -269,11 +271,15 @@ export class Commits {
     onFailed: (problem: MemberFailure) => void,
   ): void {
     assert(!this.#isSending, 'two commits are in flight')
-    const commit = { group: this.#outbox.config.group, ...this.#protocol.identity, offsets }
+    const sent = this.#omitsTopicSummary ? offsets.map(withoutTopicSummary) : offsets
+    const commit = { group: this.#outbox.config.group, ...this.#protocol.identity, offsets: sent }
     this.#isSending = true
     this.#outbox.commit(commit, {
       onResponse: (errorCodes) => {
         this.#isSending = false
+        // The offsets stay pending, so they are sent again.
+        if (errorCodes.includes(ErrorCode.OFFSET_METADATA_TOO_LARGE) && this.#maybeOmitTopicSummary(sent))
+          return
         onResponse(new Map(offsets.map((each, at) => [partitionName(each), errorCodes[at]!])), commit)
       },
       onFailure: (problem, isRetriable) => {
@@ -282,6 +288,15 @@ export class Commits {
         else onFailed(problem)
       },
     })
+  }
+
+  /** @returns whether these offsets have a summary, which later commits now leave out */
+  #maybeOmitTopicSummary(rejected: readonly StoredOffset[]): boolean {
+    if (rejected.every((each) => withoutTopicSummary(each) === each)) return false
+    const message = `group ${this.#outbox.config.group} can't store its list of topics in the commit metadata, so a member that starts later may skip the first records of a new topic or partition: raise the brokers' offset.metadata.max.bytes to its default of 4096`
+    this.#outbox.warn('summary-too-long', message)
+    this.#omitsTopicSummary = true
+    return true
   }
 
   #onExplicitOffsetsResponse(
@@ -423,4 +438,11 @@ export class Commits {
     if (cause !== null) this.#outbox.emitNotice({ name: 'commit-error', problem: cause })
     this.#outbox.emit({ kind: 'settle', commitId, problem })
   }
+}
+
+function withoutTopicSummary(offset: StoredOffset): StoredOffset {
+  const fields = parseCommitMetadata(offset.metadata)
+  return fields.known === undefined
+    ? offset
+    : { ...offset, metadata: formatCommitMetadata({ ...fields, known: undefined }) }
 }

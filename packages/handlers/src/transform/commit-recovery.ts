@@ -49,6 +49,13 @@ export function isSlowTransactionError(error: unknown): boolean {
   return error instanceof MillraceError && error.code === 'TRANSACTION_TIMED_OUT' && !isRetriable(error.cause)
 }
 
+export function isMetadataTooLong(error: unknown): boolean {
+  if (!(error instanceof MillraceError)) return false
+  return error.code === 'TRANSACTION_ABORTED'
+    ? isMetadataTooLong(error.cause)
+    : error.code === 'OFFSET_METADATA_TOO_LARGE'
+}
+
 /** @param isOutputError whether sending a record caused the error */
 export function chooseCommitRecovery(error: unknown, isOutputError: boolean): CommitRecovery {
   if (!(error instanceof MillraceError)) return { kind: 'stop' }

@@ -19,7 +19,12 @@ import type { OutcomeSinkHost } from '../run/outcomes.ts'
 import type { OutputRecord } from './attempt-output.ts'
 import type { PendingCommit, CommitUnit, OutputEntry } from './commit-unit.ts'
 import { TransactionLimits } from './transaction-limits.ts'
-import { isRecordError, isSlowTransactionError, chooseCommitRecovery } from './commit-recovery.ts'
+import {
+  isMetadataTooLong,
+  isRecordError,
+  isSlowTransactionError,
+  chooseCommitRecovery,
+} from './commit-recovery.ts'
 import { splitForTransaction, OutputBuffer } from './output-buffer.ts'
 import type { TransformSettings } from './transform-options.ts'
 
@@ -32,6 +37,8 @@ export interface CommitHooks {
   readonly onCommitted: (transactionalId: string, startMs: number) => Promise<void> | null
   /** The clock for the timestamps of output records. */
   readonly wallMs: () => number
+  /** Called when the broker rejects the commit metadata as too long. @returns whether the next attempt has less of it */
+  readonly shortenMetadata?: () => boolean
 }
 
 interface TransactionFailure {
@@ -235,9 +242,10 @@ export class TransformCommits implements CommitSink {
     entryCount: number,
   ): Promise<number> {
     const { cluster, group, reread } = this.#options
-    const recovery = this.#adaptLimits(error, entryCount)
-      ? ({ kind: 'renew' } as const)
-      : chooseCommitRecovery(error, isOutputError)
+    const hasAdapted =
+      this.#adaptLimits(error, entryCount) ||
+      (isMetadataTooLong(error) && this.#hooks.shortenMetadata?.() === true)
+    const recovery = hasAdapted ? ({ kind: 'renew' } as const) : chooseCommitRecovery(error, isOutputError)
     if (recovery.kind === 'stop') throw this.#stop(error)
     if (recovery.kind === 'reread') {
       const text = `a transform of group ${group} does not know whether its last transaction was committed. It reads again from the group's offsets, so its output stays exact: ${messageOf(error)}`
@@ -336,6 +344,7 @@ function createPartitionLostError(): Error {
 
 function remedyFor(error: unknown, group: string): string {
   if (isTooLarge(error)) return ". Send less, or raise the topic's max.message.bytes"
+  if (isMetadataTooLong(error)) return ". Raise the brokers' offset.metadata.max.bytes to its default of 4096"
   const isDenied = error instanceof MillraceError && error.code === 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
   return isDenied ? `. Allow this client to write with transactional ids that begin with ${group}-` : ''
 }

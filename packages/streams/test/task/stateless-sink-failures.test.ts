@@ -11,6 +11,20 @@ const withSmallTopics = (test, options) =>
     await test(rig)
   }, options)
 
+it('keeps running without its watermark if the brokers allow little commit metadata', () =>
+  withInvoices(
+    async ({ send, consumer, expectExact, committed, warnings }) => {
+      await send(3)
+      consumer().transform(orders, copy)
+      await expectExact(3)
+      await send(2, { from: 3 })
+      await expectExact(5)
+      expect(await committed()).toMatchObject({ offset: 5 })
+      expect(warnings).toEqual([expect.stringContaining('offset.metadata.max.bytes')])
+    },
+    { config: { 'offset.metadata.max.bytes': 64 } },
+  ))
+
 const REFUSED = {
   'too large': (isBad) => ['small', { value: 'x'.repeat(isBad ? 1000 : 1) }],
   'without a key': (isBad) => ['keyed', { key: isBad ? null : 'k', value: 'x' }],
