@@ -62,7 +62,10 @@ export function* requireValidDefaults(
   const { source, key } = resolveSource(image, content)
   const result = yield { key: `defaults ${key}`, task: { task: 'defaults', type: 'AVRO', source } }
   const problems = 'texts' in result ? result.texts.join(' ') : result.invalid
-  if (problems !== '') throw invalidSchemaError(problems)
+  if (problems !== '')
+    throw invalidSchemaError(
+      `${problems} To accept such defaults, set schema.providers.avro.validate.defaults=false on the brokers.`,
+    )
 }
 
 /** The stored schema with exactly this content, in any subject. */

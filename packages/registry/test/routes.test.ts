@@ -266,6 +266,9 @@ test('only a new schema is rejected for an invalid default', () => {
   expect(registry.register('old', 'bad-default')).toBe(1)
   registry.validatesDefaults = true
   expect(registry.register('new', 'x bad-default')).toBe(42201)
+  expect(JSON.stringify(registry.call('POST /subjects/new/versions', { schema: 'x bad-default' }))).toContain(
+    'validate.defaults=false',
+  )
   expect(registry.code('POST /compatibility/subjects/old/versions', { schema: 'x bad-default' })).toBe(42201)
   expect([registry.register('old', ' bad-default'), registry.register('other', 'bad-default')]).toEqual([
     1, 1,

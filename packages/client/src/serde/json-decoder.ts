@@ -32,7 +32,7 @@ export class FlaggedJson {
     const path = this.hasOverflow ? findPart(delivered, isInfinite) : undefined
     if (path !== undefined)
       throw new TypeError(
-        `${fieldName(path)}: the number is too large for a double. To read its text, give the serde { bigNumbers: 'string' }`,
+        `${fieldName(path)}: the number is too large for a double. Give the serde { bigNumbers: 'string' } to read its text, or { bigNumbers: 'round' } for an infinity`,
       )
   }
 
@@ -122,6 +122,10 @@ export class JsonDecoder {
   #read(text: string, hasInvalidText: boolean): FlaggedJson {
     const flagged = new FlaggedJson()
     flagged.hasInvalidText = hasInvalidText
+    if (text.startsWith('{"$millrace.value":'))
+      this.#warn(
+        "a JSON record is a state store's value that is wrapped with its types, such as a Date. Read value['$millrace.value']",
+      )
     flagged.value = readJson(text, {
       number: (source, path) => this.#numberOf(source, path, flagged),
       onDuplicateKey: (path) =>

@@ -177,7 +177,12 @@ export class JsonEncoder {
 
   #rejectNull(walk: Walk, part: unknown, what: string): void {
     if (this.#options.allowsNaN) this.#warn(walk, `is ${what}, and is stored as null`)
-    else this.#reject(walk, part, `JSON would turn ${what} into null. Send null or a string instead`)
+    else
+      this.#reject(
+        walk,
+        part,
+        `JSON would turn ${what} into null. Send null or a string, or give the serde { allowNaN: true }`,
+      )
   }
 
   #reject(walk: Walk, part: unknown, problem: string): void {

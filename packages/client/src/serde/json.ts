@@ -199,7 +199,10 @@ class JsonCodec implements SerdeValidation<unknown> {
     const invalid = flagged.findInvalidText(output)
     if (invalid !== undefined) {
       // Only a schema's types show that the consumer uses this field.
-      if (this.#hasTypes) throw new TypeError(`${fieldName(invalid)}: the text is not valid UTF-8`)
+      if (this.#hasTypes)
+        throw new TypeError(
+          `${fieldName(invalid)}: the text is not valid UTF-8. To read it with U+FFFD, use json() without a schema`,
+        )
       this.#warn(
         `${fieldPattern(invalid)} of a JSON record is not valid UTF-8, and is read with U+FFFD in place of the invalid bytes`,
       )
@@ -210,7 +213,7 @@ class JsonCodec implements SerdeValidation<unknown> {
         if (!isNumber)
           this.#warn(
             `${fieldPattern(path)} of a JSON record is an integer that a number can't hold, and is read as a bigint. ` +
-              "To choose, give the serde { bigNumbers: 'bigint' }, 'string' or 'round'",
+              "For a number, give the serde { bigNumbers: 'round' }. Or choose 'bigint' or 'string'",
           )
     return output
   }

@@ -112,7 +112,10 @@ const stringSerde: Serde<string> = {
   },
   decode(stored) {
     const text = requireBytes(stored).toString()
-    if (!isUtf8Of(text, stored!)) throw new TypeError('it is not valid UTF-8: read it with bytes()')
+    if (!isUtf8Of(text, stored!))
+      throw new TypeError(
+        'it is not valid UTF-8: read it with bytes(), whose toString() replaces the invalid bytes',
+      )
     return text
   },
 }

@@ -35,6 +35,14 @@ function roundTrip<T>(serde: Serde<T>, value: T): T {
 }
 
 describe('reading', () => {
+  it("a state store's wrapped value stays as it is, with a warning that says how to read it", () => {
+    const text = '{"$millrace.value":"1970-01-01T00:00:01.000Z","$millrace.types":[["Date",[]]]}'
+    const warnings: string[] = []
+    const serde = jsonSerde(undefined, {}, (warning) => warnings.push(warning))
+    expect(serde.decode(Buffer.from(text))).toEqual(JSON.parse(text))
+    expect(warnings).toEqual([expect.stringContaining("Read value['$millrace.value']")])
+  })
+
   it('a record that is too deep to check only fails if the serde has asked for exact numbers', () => {
     const text = `${'['.repeat(1001)}${ID}${']'.repeat(1001)}`
     const { read, warnings } = rig()

@@ -10,6 +10,7 @@ import { describeError } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
 import { attemptNumber } from './attempts.ts'
 import type { MessageTask, AttemptFailure, AttemptedJobs } from './attempts.ts'
+import { formatFailureHint } from './failure-hints.ts'
 import type { CopyPlan, MessageJob } from './message-job.ts'
 import type { RunThrottle } from './run-throttle.ts'
 
@@ -219,7 +220,7 @@ export class FailedAttempts {
   #warn(task: AttemptedJobs, what: string, error: unknown): void {
     const { cluster, group } = this.#options
     const { topic, partition, offset } = task.jobs[0]!.message
-    const text = `group ${group}: the message at offset ${offset} of ${partitionName({ topic, partition })} ${what}: ${describeError(error).message}. Only the first such message of a topic is logged; the event handler-error reports all`
+    const text = `group ${group}: the message at offset ${offset} of ${partitionName({ topic, partition })} ${what}: ${describeError(error).message}${formatFailureHint(task, error)}. Only the first such message of a topic is logged; the event handler-error reports all`
     cluster.warnings.warn(`run:${what}:${topic}`, text, { group, topic, partition, offset, error })
   }
 }
@@ -249,5 +250,5 @@ function describeFailure(task: AttemptedJobs, error: unknown): string {
     task.jobs[0]!.kind.problem === null
       ? `failed ${count === 1 ? 'once' : `${count} times`}`
       : "can't be handled"
-  return `${tried}: ${describeError(error).message}`
+  return `${tried}: ${describeError(error).message}${formatFailureHint(task, error)}`
 }

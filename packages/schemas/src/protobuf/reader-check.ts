@@ -110,7 +110,7 @@ function fieldChecks(writer: DescField, reader: DescField, warn: Warn): Check<Re
     (value) => {
       if (!fits(value))
         throw new Error(
-          `${reader.toString()} was written as ${from}, with a value that the reader's ${to} would change`,
+          `${reader.toString()} was written as ${from}, with a value that the reader's ${to} would change: give it the writer's type`,
         )
     }
   if (isRepeated(writer) && !isRepeated(reader)) {

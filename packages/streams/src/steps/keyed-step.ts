@@ -234,9 +234,9 @@ class KeyAttempt implements KeyState {
   get<Value>(store: Store<Value, never>): Value | undefined {
     const table = this.#tableOf(store)
     const { value, dueMs } = this.#withErrorReporting(() => this.#draft.get(table, this.#requireKey()))
-    return value === null || dueMs <= this.#nowMs
-      ? undefined
-      : decodeValue(storeSerdeOf(store), value, `value of the store ${store.name}`)
+    if (value === null || dueMs <= this.#nowMs) return undefined
+    this.#context.onRead(value)
+    return decodeValue(storeSerdeOf(store), value, `value of the store ${store.name}`)
   }
 
   set<Input>(store: Store<unknown, Input>, value: Input): void {

@@ -96,6 +96,11 @@ export function parseStateJson(text: string): unknown {
   return holder[ROOT]
 }
 
+/** Whether the text has a Date or a Buffer, which `JSON.parse` would give as a string or an object. */
+export function hasDateOrBuffer(text: string): boolean {
+  return text.endsWith(']]]}') && /\["(?:Date|Buffer)",\[/.test(text)
+}
+
 /** Whether `JSON.parse` would give this value back. A property that is undefined counts as absent. */
 export function isPlainJson(value: unknown, depth: number): boolean {
   if (typeof value === 'number') return Number.isFinite(value)

@@ -50,6 +50,8 @@ export interface StepContext {
   readonly groupWatermarkMs: number
   /** The timer that is firing, for error messages. */
   timerName: string | null
+  /** Notes a stored value that the application's code gets, for error messages. */
+  onRead(stored: string): void
   /** Returns the output, whose records get this event time from now on. */
   outputAt(timeMs: number, watermarkMs: number): Output
   /** Writes bytes that nobody changes any more to an internal topic. */

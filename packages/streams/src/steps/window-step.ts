@@ -259,6 +259,7 @@ class AggregateAttempt implements WindowAttempt {
   }
 
   add(sum: string | null): string {
+    if (sum !== null) this.#context.onRead(sum)
     return this.#aggregates.add(sum, this.#item, this.#context.task.cluster.warnings)
   }
 
@@ -267,6 +268,7 @@ class AggregateAttempt implements WindowAttempt {
   }
 
   emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {
+    this.#context.onRead(window.sum)
     const result = this.#aggregates.resultOf(window)
     const replaces = replaced?.map((each) => this.#aggregates.resultOf(each))
     ;(this.results ??= []).push([
