@@ -28,6 +28,24 @@ export function anchorsOf(page: string): Set<string> {
   return anchors
 }
 
+export interface CodeBlock {
+  readonly language: string
+  /** The line of the page on which the code begins, from 1. */
+  readonly line: number
+  readonly code: string
+}
+
+export function codeBlocksOf(page: string): CodeBlock[] {
+  return Array.from(page.matchAll(FENCED), ({ 0: text, 1: fence, index }) => {
+    const [opening, ...lines] = text.split('\n')
+    return {
+      language: opening!.trim().slice(fence!.length).split(' ')[0]!,
+      line: page.slice(0, index).split('\n').length + 1,
+      code: `${lines.slice(0, -1).join('\n')}\n`,
+    }
+  })
+}
+
 /** Replaces the target of every relative link and picture outside code. `file` is empty for a link within the page. */
 export function replaceLinks(
   page: string,

@@ -35,7 +35,8 @@ const WHOLE_PRODUCT = [
 const PAGE = /\.(md|svg|png)$/
 /** Most packages' tests import these. The rest of the rig would tie them to the whole product. */
 const OWN_PART = /^test\/rig\/(volume|time-limits|machine-features|as-platform|tsc)\.ts$/
-const SITE_TEST = 'test/integration/manual-site.test.ts'
+/** These read every page. */
+const MANUAL_TESTS = ['test/integration/manual-site.test.ts', 'test/integration/manual-types.test.ts']
 
 export function affectedBy(changed: readonly string[], imports: Imports): Affected {
   const code = changed.filter((path) => !PAGE.test(path) && !/\.test-d\.ts$|^test\/tidy\//.test(path))
@@ -70,7 +71,7 @@ export function withPageTests(root: string, changed: readonly string[]): string[
   const sources = [...sourcesOf(root)].filter(([path]) => /(^|\/)test\//.test(path))
   const naming = sources.filter(([, text]) => pages.some((page) => text.includes(page))).map(([path]) => path)
   const imports = new Map(sources.map(([path, text]) => [path, new Set(pathsIn(path, text))]))
-  return [...changed, SITE_TEST, ...[...withImporters(naming, imports)].filter(isTest)]
+  return [...changed, ...MANUAL_TESTS, ...[...withImporters(naming, imports)].filter(isTest)]
 }
 
 export function importsOf(root: string): Imports {

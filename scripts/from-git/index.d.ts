@@ -6148,7 +6148,7 @@ declare class ClientEvents {
  *
  * @returns a function that unsubscribes
  * @throws ConfigError for an unknown name
- * @example `onClientEvent('retry', ({ operation, error }) => console.warn(operation, error.message))`
+ * @example onClientEvent('retry', ({ operation, error }) => console.warn(operation, error.message))
  */
 export declare function onClientEvent<Name extends ClientEventName = ClientEventName>(name: Name | '*', listener: (event: ClientEvent<NoInfer<Name>>) => void): () => void;
 /** Reports a client's warnings, without repeating recent ones. */
@@ -8258,7 +8258,7 @@ declare class OpenBatch<Key, Value> {
   /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void>;
 }
-/** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
+/** @example for await (const batch of reader.batches()) for (const { value } of batch) console.log(value.delay) */
 export declare class MessageBatch<Key, Value, Name extends string = string> implements Iterable<Message<Key, Value, Name>> {
   #private;
   readonly topic: Name;
@@ -8351,7 +8351,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
    * Resolves when the reader has ended and the sink has finished. Rejects if the reader, `map` or a stream fails. The reader then
    * continues at the first message that was not written.
    *
-   * @example `await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })`
+   * @example await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })
    */
   pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /** Continues from another position, and drops the partition's prefetched records. */
@@ -8429,7 +8429,7 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
    * The offsets that `commit` would store, for a transaction to commit instead. Needs `commit: 'manual'`, and a single loop.
    *
    * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition of `upTo`, or of the current message
-   * @example `tx.addOffsets(reader.offsets(message))`
+   * @example tx.addOffsets(reader.offsets(message))
    */
   offsets(upTo?: MessageOrBatch<Key, Value>): GroupOffsets;
   /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
@@ -9136,7 +9136,7 @@ interface Transaction {
   }, id: string, options?: CallOptions): Promise<void>;
   /**
    * Commits a group's offsets if and only if the transaction commits.
-   * @example `tx.addOffsets(reader.offsets())`
+   * @example tx.addOffsets(reader.offsets())
    */
   addOffsets(offsets: GroupOffsets): void;
 }
@@ -9408,7 +9408,7 @@ export declare class Run implements AsyncDisposable {
    *
    * @param key the key in the form that you would pass to a producer of the first input topic, or its serialized bytes
    * @throws ConfigError; SerdeError; TimeoutError
-   * @example `const found = await run.query(balances, 'ada')`
+   * @example const found = await run.query(balances, 'ada')
    */
   query<Value>(store: Store<Value, never>, key: unknown, options?: QueryOptions): Promise<QueryResult<Value>>;
   /**
@@ -9416,7 +9416,7 @@ export declare class Run implements AsyncDisposable {
    * than one.
    *
    * @throws ConfigError; SerdeError; TimeoutError
-   * @example `const found = await run.queryWindows<number>('acme')`
+   * @example const found = await run.queryWindows<number>('acme')
    */
   queryWindows<Sum = unknown>(key: unknown, options?: WindowQueryOptions): Promise<QueryResult<WindowResult<Sum>[]>>;
   /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions.
@@ -9985,7 +9985,7 @@ export declare class Consumer {
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
    *
-   * @example `consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })`
+   * @example consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })
    */
   runBatches(topics: OneOrMore<string | RegExp>, handler: BatchHandler<Buffer | null, Buffer | null>, options?: RunBatchesOptions<Buffer | null, Buffer | null>): Run;
   runBatches<const Topics extends SeveralTopics>(topics: Topics, handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
@@ -10013,7 +10013,7 @@ export declare class Consumer {
    * exactly once.
    *
    * @throws ConfigError for invalid options
-   * @example `consumer.aggregate(clicks, { window: { sizeMs: 60_000 }, initial: () => 0, add: (count) => count + 1, to: counts })`
+   * @example consumer.aggregate(clicks, { window: { sizeMs: 60_000 }, initial: () => 0, add: (count) => count + 1, to: counts })
    */
   aggregate<Sum, Key = Buffer | null, Value = Buffer | null>(topic: string | ConsumedTopic<Key, Value>, options: AggregateOptions<NoInfer<Key>, NoInfer<Value>, Sum>): Run;
   /**
@@ -10021,14 +10021,14 @@ export declare class Consumer {
    * and writes each result exactly once. The topics need the same number of partitions, and the same partitioner.
    *
    * @throws ConfigError for invalid options
-   * @example `consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })`
+   * @example consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })
    */
   join<Left extends JoinedTopic, Right extends JoinedTopic, Result, Kind extends 'inner' | 'left' = 'inner'>(left: Left, right: Right, options: JoinOptions<JoinedMessage<Left>, JoinedMessage<Right>, Result, Kind>): Run;
   /**
    * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once.
    *
    * @throws ConfigError for invalid steps or options
-   * @example `consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))`
+   * @example consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))
    */
   pipeline<Key, Value>(steps: Stream<Key, Value>, options?: PipelineOptions): Run;
   /**
@@ -10036,7 +10036,7 @@ export declare class Consumer {
    * that is read by loops or by other clients. It needs no `group`, and any number of processes may call it.
    *
    * @throws ConfigError for invalid options
-   * @example `await consumer.runScheduler('reminders').done`
+   * @example await consumer.runScheduler('reminders').done
    */
   runScheduler(topic: string | {
     readonly name: string;
@@ -10049,7 +10049,7 @@ export declare class Consumer {
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
    *
-   * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
+   * @example for await (const message of reader) await consumer.traced(message, () => bill(message.value))
    */
   traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
   /** A group's dead-letter queue, to count, list, read and redrive. Default: `dlq.<group>` of the consumer's `group`. */

@@ -1,4 +1,4 @@
-/** The TypeScript on the pages that a newcomer reads first compiles and does what the pages say. */
+/** The TypeScript on the pages that a newcomer reads first does what the pages say. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -31,7 +31,6 @@ function save(name: string, text: string): string {
   return path
 }
 
-const readme = blocks('README.md', 'ts')
 const concepts = blocks('docs/start/concepts.md', 'ts')
 const application = blocks('docs/start/getting-started.md', 'ts')
 const guides = [
@@ -40,31 +39,7 @@ const guides = [
 ]
 const simulations = blockList('docs/build/testing.md', 'ts').filter((code) => code.includes('simulate('))
 
-it('the samples compile under strict settings', async () => {
-  const files = [
-    save('readme.ts', readme),
-    save('concepts.ts', concepts),
-    save('application.ts', application),
-    ...guides.map(({ name, sample }) => save(`${name}.ts`, sample)),
-    ...simulations.map((code, index) => save(`testing-${index}.ts`, code)),
-  ]
-  const compilerOptions = {
-    target: 'es2024',
-    lib: ['es2024', 'esnext.disposable'],
-    module: 'nodenext',
-    strict: true,
-    noUncheckedIndexedAccess: true,
-    skipLibCheck: true,
-    noEmit: true,
-    types: ['node'],
-    paths: { millrace: [join(root, 'packages/cli/dist/index.d.ts')] },
-  }
-  const project = save('tsconfig.json', JSON.stringify({ compilerOptions, files }))
-  const { code, stdout } = await runTool(join(root, 'node_modules/.bin/tsc'), ['-p', project])
-  expect(code, stdout.toString()).toBe(0)
-})
-
-it("README's example gets its order, ends by itself and leaves no files", async () => {
+it('the order arrives, the program ends and no files are left, in the example of README.md', async () => {
   const temporary = mkdtempSync(join(folder, 'tmp-'))
   const example = [process.execPath, '--conditions=source', join(root, 'scripts/example.ts'), 'readme']
   const { code, stdout, stderr } = await runTool('env', [`TMPDIR=${temporary}`, ...example])

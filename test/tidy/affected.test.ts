@@ -14,6 +14,7 @@ it('a page needs only the site, unless its examples run', () => {
   expect(affected('docs/internals/non-obvious.md')).toEqual({
     ...ALWAYS,
     browser: ['test/integration/manual-site.test.ts'],
+    integration: ['test/integration/manual-types.test.ts'],
   })
 })
 

@@ -294,7 +294,7 @@ export class Consumer {
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
    *
-   * @example `consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })`
+   * @example consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })
    */
   runBatches(
     topics: OneOrMore<string | RegExp>,
@@ -354,7 +354,7 @@ export class Consumer {
    * exactly once.
    *
    * @throws ConfigError for invalid options
-   * @example `consumer.aggregate(clicks, { window: { sizeMs: 60_000 }, initial: () => 0, add: (count) => count + 1, to: counts })`
+   * @example consumer.aggregate(clicks, { window: { sizeMs: 60_000 }, initial: () => 0, add: (count) => count + 1, to: counts })
    */
   aggregate<Sum, Key = Buffer | null, Value = Buffer | null>(
     topic: string | ConsumedTopic<Key, Value>,
@@ -368,7 +368,7 @@ export class Consumer {
    * and writes each result exactly once. The topics need the same number of partitions, and the same partitioner.
    *
    * @throws ConfigError for invalid options
-   * @example `consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })`
+   * @example consumer.join(orders, payments, { withinMs: 900_000, combine: (order, payment) => ({ order, payment }), to: paid })
    */
   join<Left extends JoinedTopic, Right extends JoinedTopic, Result, Kind extends 'inner' | 'left' = 'inner'>(
     left: Left,
@@ -382,7 +382,7 @@ export class Consumer {
    * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once.
    *
    * @throws ConfigError for invalid steps or options
-   * @example `consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))`
+   * @example consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))
    */
   pipeline<Key, Value>(steps: Stream<Key, Value>, options: PipelineOptions = {}): Run {
     return this.#core.startRun('pipeline', steps, null, options)
@@ -393,7 +393,7 @@ export class Consumer {
    * that is read by loops or by other clients. It needs no `group`, and any number of processes may call it.
    *
    * @throws ConfigError for invalid options
-   * @example `await consumer.runScheduler('reminders').done`
+   * @example await consumer.runScheduler('reminders').done
    */
   runScheduler(topic: string | { readonly name: string }, options: RunSchedulerOptions = {}): Run {
     if (this.#core.closing.signal.aborted) throw new ClosedError('consumer')
@@ -409,7 +409,7 @@ export class Consumer {
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
    *
-   * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
+   * @example for await (const message of reader) await consumer.traced(message, () => bill(message.value))
    */
   async traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>> {
     return await (this.#core.spans === null ? work() : this.#core.spans.runInSpan(message, work))

@@ -7,7 +7,7 @@ import type { OpenBatch } from './delivery/open-batch.ts'
 import { NEVER_ABORTED_SIGNAL } from './message.ts'
 import type { Message } from './message.ts'
 
-/** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
+/** @example for await (const batch of reader.batches()) for (const { value } of batch) console.log(value.delay) */
 export class MessageBatch<Key, Value, Name extends string = string> implements Iterable<
   Message<Key, Value, Name>
 > {

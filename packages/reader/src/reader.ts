@@ -230,7 +230,7 @@ export class Reader<
    * Resolves when the reader has ended and the sink has finished. Rejects if the reader, `map` or a stream fails. The reader then
    * continues at the first message that was not written.
    *
-   * @example `await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })`
+   * @example await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })
    */
   async pipeTo(sink: Sink | SinkFactory, options: PipeOptions<Item> = {}): Promise<void> {
     warnOfUnknownOptions(this.#cluster.warnings, 'pipeTo', options, PIPE_OPTION_NAMES)

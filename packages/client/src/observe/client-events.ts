@@ -76,7 +76,7 @@ export class ClientEvents {
  *
  * @returns a function that unsubscribes
  * @throws ConfigError for an unknown name
- * @example `onClientEvent('retry', ({ operation, error }) => console.warn(operation, error.message))`
+ * @example onClientEvent('retry', ({ operation, error }) => console.warn(operation, error.message))
  */
 export function onClientEvent<Name extends ClientEventName = ClientEventName>(
   name: Name | '*',

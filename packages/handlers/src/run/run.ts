@@ -153,7 +153,7 @@ export class Run implements AsyncDisposable {
    *
    * @param key the key in the form that you would pass to a producer of the first input topic, or its serialized bytes
    * @throws ConfigError; SerdeError; TimeoutError
-   * @example `const found = await run.query(balances, 'ada')`
+   * @example const found = await run.query(balances, 'ada')
    */
   async query<Value>(
     store: Store<Value, never>,
@@ -170,7 +170,7 @@ export class Run implements AsyncDisposable {
    * than one.
    *
    * @throws ConfigError; SerdeError; TimeoutError
-   * @example `const found = await run.queryWindows<number>('acme')`
+   * @example const found = await run.queryWindows<number>('acme')
    */
   async queryWindows<Sum = unknown>(
     key: unknown,

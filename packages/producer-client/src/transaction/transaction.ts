@@ -47,7 +47,7 @@ export interface Transaction {
   cancelScheduled(topic: string | { readonly name: string }, id: string, options?: CallOptions): Promise<void>
   /**
    * Commits a group's offsets if and only if the transaction commits.
-   * @example `tx.addOffsets(reader.offsets())`
+   * @example tx.addOffsets(reader.offsets())
    */
   addOffsets(offsets: GroupOffsets): void
 }

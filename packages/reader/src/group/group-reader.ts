@@ -102,7 +102,7 @@ export class GroupReader<
    * The offsets that `commit` would store, for a transaction to commit instead. Needs `commit: 'manual'`, and a single loop.
    *
    * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition of `upTo`, or of the current message
-   * @example `tx.addOffsets(reader.offsets(message))`
+   * @example tx.addOffsets(reader.offsets(message))
    */
   offsets(upTo?: MessageOrBatch<Key, Value>): GroupOffsets {
     const target = upTo === undefined ? null : toCommitTarget('offsets', upTo)

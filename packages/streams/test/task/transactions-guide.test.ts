@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import { compileFunction } from 'node:vm'
-import { Admin } from '@millrace/client'
+import { Admin, MillraceError } from '@millrace/client'
 import { Consumer, json, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
@@ -20,7 +20,17 @@ function withBank(test) {
     const { sim, producer } = rig
     await Promise.all(['transfers', 'entries'].map((name) => sim.createTopic(name)))
     const play = (code, names = {}) => {
-      const scope = { Admin, Consumer, Producer, json, string, topic, bootstrap: sim.bootstrap, ...names }
+      const scope = {
+        Admin,
+        Consumer,
+        MillraceError,
+        Producer,
+        json,
+        string,
+        topic,
+        bootstrap: sim.bootstrap,
+        ...names,
+      }
       const program = stripTypeScriptTypes(`(async () => {${PREAMBLE}\n${code}\n})()`)
       return compileFunction(`return ${program}`, Object.keys(scope))(...Object.values(scope))
     }
