@@ -72,7 +72,7 @@ for (const file of globSync('millrace-*.tgz', { cwd: destination })) rmSync(join
 rmSync(stage, { recursive: true, force: true })
 
 console.error('Compiling')
-run(process.execPath, ['node_modules/typescript/bin/tsc', '-b'])
+run(process.execPath, ['node_modules/typescript/bin/tsc', '-b', '--checkers', '1'])
 console.error('Bundling')
 run(process.execPath, ['scripts/stage.ts', stage])
 console.error('Packing')

@@ -41,8 +41,9 @@ if (values.provenance && repository === undefined)
   refuseArguments(import.meta.filename, '--provenance needs --repository')
 
 function build(): Tarball[] {
-  // The compiler leaves the output of deleted sources behind, and git does not report changes to its output.
-  for (const output of globSync('packages/*/dist', { cwd: root }))
+  // The compiler leaves the output of deleted sources behind, and git does not report changes to its output. Without
+  // its state in .cache/tsc, it compiles every package again.
+  for (const output of globSync(['packages/*/dist', '.cache/tsc'], { cwd: root }))
     rmSync(join(root, output), { recursive: true })
   const pack = ['scripts/pack.ts', '.cache/release', '--for-registry']
   if (repository !== undefined) pack.push('--repository', repository)

@@ -56,6 +56,15 @@ it('skips a version with the same content, and publishes nothing if one has othe
   expect(await local.packument('@millrace/assignor')).toBeUndefined()
 })
 
+it('stops at the first package that the registry rejects, and a second run publishes the rest', async () => {
+  const tarballs = [tarball('millrace', '1.0.0'), tarball('@millrace/base', '1.0.0')]
+  configureNpm('contributor')
+  expect(() => publish(...tarballs)).toThrow('Publishing millrace@1.0.0 failed, after 1 of 2 packages')
+  configureNpm('owner')
+  expect(publish(...tarballs)).toContain('Published 1 of 2')
+  expect(await local.packument('millrace')).toBeDefined()
+})
+
 it('neither a pre-release nor a fix for an older version moves `latest`', async () => {
   for (const version of ['1.1.0', '1.2.0-rc.1', '1.0.1']) publish(tarball('millrace', version))
   expect((await local.packument('millrace'))!['dist-tags']).toEqual({

@@ -22,11 +22,13 @@ const NAMES = globSync('packages/*/', { cwd: root })
   .map(publishedName)
 const work = mkdtempSync(join(tmpdir(), 'millrace-release-'))
 const clone = join(work, 'clone')
+const tag = (...flags: string[]) => run('git', ['tag', ...flags, `v${VERSION}`], { cwd: clone })
 let registry: LocalRegistry
 
 beforeAll(async () => {
   registry = await LocalRegistry.start(work)
   commitWorkingTree(clone)
+  await tag()
   await run('npx', [...PNPM, 'install', '--frozen-lockfile'], { cwd: clone, env: npmEnv })
 })
 
@@ -38,7 +40,9 @@ afterAll(async () => {
 /** Runs the command with the variables that GitHub Actions sets. */
 async function release(user, ...flags: string[]): Promise<{ code: number; output: string }> {
   const github = { GITHUB_SERVER_URL: 'https://git.example', GITHUB_REPOSITORY: 'acme/millrace' }
-  const env = { ...npmEnv, ...registry.npmVariables(user), ...github }
+  // The machine's cache already has pnpm.
+  const cache = { npm_config_cache: npmEnv['npm_config_cache'] }
+  const env = { ...npmEnv, ...registry.npmVariables(user), ...cache, ...github }
   const args = [...PNPM, 'release', '--registry', registry.url, ...flags]
   // A failure's error has the exit code and the output.
   const { code = 0, stdout, stderr } = await run('npx', args, { cwd: clone, env }).catch((error) => error)
@@ -59,7 +63,9 @@ function newUser(): { cwd: string; env: NodeJS.ProcessEnv } {
 
 it('reports a dirty tree, a missing tag and missing authentication together, before it builds', async () => {
   writeFileSync(join(clone, 'notes.txt'), '')
+  await tag('--delete')
   const { code, output } = await release('anonymous')
+  await tag()
   rmSync(join(clone, 'notes.txt'))
   expect(output.match(/^Problem: .*/gm), output).toEqual([
     'Problem: The working tree has uncommitted changes:',
@@ -71,28 +77,16 @@ it('reports a dirty tree, a missing tag and missing authentication together, bef
 })
 
 it('a dry run lists every package, and publishes none', async () => {
-  await run('git', ['tag', `v${VERSION}`], { cwd: clone })
   const { code, output } = await release('owner', '--dry-run')
   expect(code, output).toBe(0)
   expect(output.match(/(?<=would publish +)\S+(?=@)/g)?.toSorted()).toEqual(NAMES.toSorted())
   expect(await publishedNames()).toEqual([])
 })
 
-it('stops at the first package that the registry rejects', async () => {
-  const { code, output } = await release('contributor')
-  expect(output).toContain(
-    `Publishing millrace@${VERSION} failed, after ${NAMES.length - 1} of ${NAMES.length}`,
-  )
-  expect(code).toBe(1)
-  expect(await publishedNames()).toEqual(NAMES.filter((name) => name !== 'millrace'))
-})
-
-it('a second run builds the same bytes despite stale compiler output, and publishes the rest', async () => {
-  mkdirSync(join(clone, 'packages/base/dist'), { recursive: true })
-  writeFileSync(join(clone, 'packages/base/dist/deleted.d.ts'), 'export {}')
+it('a release publishes every package', async () => {
   const { code, output } = await release('owner')
-  expect(output).toContain(`Published 1 of ${NAMES.length} packages`)
   expect(code, output).toBe(0)
+  expect(output).toContain(`Published ${NAMES.length} of ${NAMES.length} packages`)
   expect(await publishedNames()).toEqual(NAMES)
 })
 
@@ -154,4 +148,11 @@ it('all packages install together, and the one for kafkajs satisfies a peer depe
   await run('npm', ['ls', '--all', '--install-links'], user)
   const script = "`${require('kafkajs/package.json').name} ${typeof require('kafkajs').Kafka}`"
   expect((await run(process.execPath, ['--print', script], user)).stdout).toBe('@millrace/kafkajs function\n')
+})
+
+it('a second run builds the same bytes despite stale compiler output, and so has nothing to publish', async () => {
+  writeFileSync(join(clone, 'packages/base/dist/deleted.d.ts'), 'export {}')
+  const { code, output } = await release('owner')
+  expect(code, output).toBe(0)
+  expect(output).toContain(`Published 0 of ${NAMES.length} packages`)
 })
