@@ -76,7 +76,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'snapshot-claims-less',
     trap: 10,
-    foundBy: 'seed 5',
+    foundBy: 'seed 2',
     title: 'A snapshot says that it ends one record before it does',
     edits: [
       {
@@ -115,7 +115,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'epochs-saved-before-names',
     trap: 30,
-    foundBy: 'tiering seed 728377141',
+    foundBy: 'scenario power-cut-in-first-flush',
     title: "The leader epoch checkpoint may be durable before the first segment's name",
     edits: [
       {

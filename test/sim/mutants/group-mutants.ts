@@ -33,7 +33,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'deletion-brings-group-back',
     trap: 52,
-    foundBy: 'core seed 2',
+    foundBy: 'core seed 3',
     title: 'A deletion that compaction left without the commit that it deletes makes an empty group',
     edits: [
       {
@@ -47,7 +47,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'deletion-needs-its-group',
     trap: 0,
-    foundBy: 'core seed 1',
+    foundBy: 'core seed 3',
     title: 'A coordinator can not load a log in which compaction left a deletion without what it deletes',
     edits: [
       {
@@ -87,7 +87,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'assignment-of-another-generation',
     trap: 53,
-    foundBy: 'core seed 14',
+    foundBy: 'scenario late-sync',
     title: 'A late member gets the assignment of the next generation',
     edits: [
       {
@@ -100,7 +100,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'offsets-expire-in-use',
     trap: 51,
-    foundBy: 'core seed 102',
+    foundBy: 'core seed 21',
     title: 'Committed offsets expire whatever their group does, by the wall clock alone',
     edits: [
       {

@@ -279,7 +279,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'lost-proposal-waited-for',
     trap: 25,
-    foundBy: 'core seed 21',
+    foundBy: 'core scenario maximal-isr',
     title: 'A leader goes on waiting for the answer to a change of its ISR that was lost',
     edits: [
       {

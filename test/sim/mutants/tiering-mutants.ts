@@ -313,6 +313,11 @@ export const tieringMutants: readonly Mutant[] = [
         find: 'topicPrefixes.filter(',
         replace: '(await store.folders(topicsPrefix(storeId))).filter(',
       },
+      {
+        file: 'packages/tiering/src/sweep-plan.ts',
+        find: 'goneTopics.filter((topicId) => !hasTopic(topicId))',
+        replace: 'goneTopics',
+      },
     ],
   },
   {

@@ -159,7 +159,11 @@ const topicAfterCut: ScriptedScenario = {
     rig.awaitUpload('data')
     assert((rig.head('slow')?.endOffset ?? 0) === 0, 'the backup has ended too early')
     awaitBackup()
-    world.runFor(3 * BUCKET.deleteDelayMs)
+    // The sweep then meets an upload whose head the controller has not yet stored.
+    cluster.controllers[0]!.machine.disk.setExtraLatency(400, 300)
+    for (const endMs = world.nowMs + 4 * BUCKET.deleteDelayMs; world.nowMs < endMs; world.runFor(50))
+      client.produce('data', ['more'])
+    rig.awaitUpload('data')
   },
 }
 

@@ -4,7 +4,7 @@ import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { batchesOf } from '../invariant/replica-files.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
-import type { ScriptedScenario } from './scripted-cluster.ts'
+import { type ScriptedScenario, WITHOUT_DEMOTION } from './scripted-cluster.ts'
 
 const MIB = 1024 * 1024
 /** Three times `replica.lag.time.max.ms`. */
@@ -20,7 +20,7 @@ const hangingDisk: ScriptedScenario = {
   id: 'follower-disk-hangs',
   title:
     'a follower with a hanging disk fetches on within a limit, leaves the ISR, and returns with its disk',
-  shape: { controllers: 1, brokers: 3 },
+  shape: { controllers: 1, brokers: 3, ...WITHOUT_DEMOTION },
   script(cluster) {
     const client = new ScriptedClient(cluster)
     client.createTopic('data', 1, 3, { 'min.insync.replicas': '2' })

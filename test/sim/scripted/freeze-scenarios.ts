@@ -66,7 +66,7 @@ interface OldLeader {
 type Choice = (coordinatorId: number) => ClusterNode
 
 /** Makes the chosen broker the leader of a partition with one record, which the group has committed. */
-function prepare(cluster: SimCluster, choose: Choice): OldLeader {
+function prepare(cluster: SimCluster, choose: Choice, configs: Record<string, string> = {}): OldLeader {
   const { world } = cluster
   const client = new ScriptedClient(cluster)
   const raw = new RawClient(cluster, 'asker')
@@ -76,7 +76,9 @@ function prepare(cluster: SimCluster, choose: Choice): OldLeader {
   )
   const node = choose(coordinators[0]!.nodeId)
   const others = cluster.brokers.filter((broker) => broker !== node).map(({ id }) => id)
-  raw.perform(({ admin }) => admin.createTopics([{ name: 'data', assignments: [[node.id, ...others]] }]))
+  raw.perform(({ admin }) =>
+    admin.createTopics([{ name: 'data', assignments: [[node.id, ...others]], configs }]),
+  )
   client.produce('data', ['before'])
   client.commit(GROUP, 'data', 1)
   world.runFor(3000)
@@ -102,14 +104,21 @@ function requireNoOldEnd({ world, checks }: SimCluster, { node, ask }: OldLeader
   }
 }
 
-/** @param clogMs delays what the other brokers send just before the freeze, so that it waits in the sockets */
-function freeze(cluster: SimCluster, choose: Choice, clogMs = 1): void {
+/** @param hasWaitingFetches delays what the other brokers send just before the freeze, so that it waits in the sockets */
+function freeze(cluster: SimCluster, choose: Choice, hasWaitingFetches = false): void {
   const { world } = cluster
-  const old = prepare(cluster, choose)
+  const clogMs = hasWaitingFetches ? CLOG_MS : 1
+  // With this minimum, one live follower is enough to rule out a successor.
+  const old = prepare(cluster, choose, hasWaitingFetches ? { 'min.insync.replicas': '2' } : {})
   const { node: frozen, others, ask } = old
   for (const { plan } of others) world.network.clog(plan.name, frozen.plan.name, clogMs)
   world.runFor(clogMs - 1)
   frozen.machine.pause()
+  if (hasWaitingFetches) {
+    world.runFor(ASK_PAUSE_MS)
+    // Otherwise the broker would also find in its sockets that the followers have closed their connections.
+    for (const { plan } of others) world.network.cut(plan.name, frozen.plan.name)
+  }
   world.runFor(FREEZE_MS)
   // The first client would send to the frozen broker, which would append that record when it wakes.
   const later = new ScriptedClient(cluster, 'later')
@@ -158,7 +167,7 @@ const waitingFetches: ScriptedScenario = {
   id: 'frozen-with-waiting-fetches',
   title: 'a leader that wakes from a freeze does not take the fetches in its sockets for live followers',
   shape: { brokers: 3, isCombined: true },
-  script: (cluster) => freeze(cluster, () => requireActive(cluster, 1000), CLOG_MS),
+  script: (cluster) => freeze(cluster, () => requireActive(cluster, 1000), true),
 }
 
 const withoutControllers: ScriptedScenario = {

@@ -1,7 +1,9 @@
 /** Traps of consumer groups. */
 import { assert } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
 import { attempt, ScriptedClient } from './scripted-client.ts'
 import { requireServing, type ScriptedScenario } from './scripted-cluster.ts'
+import { ThirdPartyClient } from './third-party-client.ts'
 
 /** Long enough for a broker that came back to be in sync again. */
 const SETTLED_MS = 10_000
@@ -32,4 +34,45 @@ const lonelyCommit: ScriptedScenario = {
   },
 }
 
-export const groupScenarios: readonly ScriptedScenario[] = [lonelyCommit]
+const lateSync: ScriptedScenario = {
+  id: 'late-sync',
+  title: 'a SyncGroup that arrives a generation late gets no assignment (trap 53)',
+  shape: { controllers: 1 },
+  script(cluster) {
+    const groupId = 'readers'
+    // This creates the coordinator's topic.
+    new ScriptedClient(cluster).committed(groupId)
+    const client = new ThirdPartyClient(cluster, 'member', {
+      clientSoftwareName: 'raw',
+      clientSoftwareVersion: '1',
+    })
+    const join = (memberId: string) =>
+      client.ask(1, 'JoinGroup', {
+        groupId,
+        memberId,
+        sessionTimeoutMs: SETTLED_MS,
+        rebalanceTimeoutMs: SETTLED_MS,
+        protocolType: 'other',
+        protocols: [{ name: 'any', metadata: Buffer.alloc(0) }],
+      })
+    const { memberId } = join('')
+    const sync = (generationId: number): number =>
+      client.ask(1, 'SyncGroup', {
+        groupId,
+        memberId,
+        generationId,
+        protocolType: 'other',
+        protocolName: 'any',
+        assignments: [],
+      }).errorCode
+    const [first] = [0, 1].map(() => {
+      const { generationId } = join(memberId)
+      assert(sync(generationId) === ErrorCode.NONE, `generation ${generationId} has no assignment`)
+      return generationId
+    })
+    const errorCode = sync(first!)
+    assert(errorCode === ErrorCode.ILLEGAL_GENERATION, `the late request got the code ${errorCode}`)
+  },
+}
+
+export const groupScenarios: readonly ScriptedScenario[] = [lonelyCommit, lateSync]

@@ -1,5 +1,6 @@
 /** Traps of logs that are created, rolled or truncated while something else happens to them. */
 import { assert } from '@millrace/base'
+import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import {
@@ -139,6 +140,8 @@ const rolledInCut: ScriptedScenario = {
       world.network.healAll()
       answers().forEach((offset) => kept.set(offset, `${round} cut`))
       keep(kept, other, [`${round}.1`])
+      const report = world.log.lines().find(({ level }) => level === 'error')
+      assert(report === undefined, `the cut has left an error: ${report?.message}`)
       // Kill the other replica, so that it can't supply lost records.
       next.kill()
       // A preferred election may have made the former lead already, so wait for the ISR.
@@ -267,7 +270,34 @@ const flushedInTime: ScriptedScenario = {
   },
 }
 
+const firstFlush: ScriptedScenario = {
+  id: 'power-cut-in-first-flush',
+  title: 'no power cut keeps the leader epoch checkpoint of a new log, and loses its first segment',
+  shape: { controllers: 1, syncMs: 30 },
+  script(cluster) {
+    const client = new ScriptedClient(cluster)
+    const broker = cluster.brokers[0]!
+    for (let round = 0; round < 40; round += 1) {
+      const has = (name: string): boolean =>
+        broker.machine.disk.files().includes(`${DATA_FOLDER}/new${round}-0/${name}`)
+      client.createTopic(`new${round}`)
+      const written = client.produceSoon(`new${round}`, ['first'])
+      cluster.world.runUntil(() => has('leader-epoch-checkpoint'), CHANGE_MS, 'the checkpoint')
+      broker.powerCut('subset')
+      // Recovery takes the checkpoint as proof that the first segment was durable.
+      assert(
+        !has('leader-epoch-checkpoint') || has('00000000000000000000.log'),
+        'only the checkpoint is left',
+      )
+      broker.start()
+      requireServing(cluster)
+      written()
+    }
+  },
+}
+
 export const logScenarios: readonly ScriptedScenario[] = [
+  firstFlush,
   flushedInTime,
   startsInBatch,
   partedInBatch,

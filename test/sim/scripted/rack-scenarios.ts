@@ -8,7 +8,7 @@ import { FollowerReads } from '../invariant/follower-reads.ts'
 import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { ScriptedClient } from './scripted-client.ts'
-import { reconnect, type ScriptedScenario, separate } from './scripted-cluster.ts'
+import { reconnect, type ScriptedScenario, WITHOUT_DEMOTION, separate } from './scripted-cluster.ts'
 import { OLD_FRANZ_GO, ThirdPartyClient } from './third-party-client.ts'
 
 type Answer = ResponseOf<'Fetch'>['responses'][number]['partitions'][number]
@@ -312,7 +312,7 @@ export const rackScenarios: readonly ScriptedScenario[] = [
   scenario('rack-uncommitted', 'a follower neither serves uncommitted records nor denies them', uncommitted),
   scenario('rack-transactions', 'a follower hides open and aborted transactions', transactions),
   scenario('rack-no-reset', 'only the leader says that an offset is out of range', noReset),
-  scenario('rack-lagging', 'readers leave a follower with a hanging disk', lagging),
+  scenario('rack-lagging', 'readers leave a follower with a hanging disk', lagging, WITHOUT_DEMOTION),
   scenario('rack-full-disk', 'readers leave a follower with a full disk, and return', fullDisk),
   scenario('rack-clock-jumps', 'wall clocks do not affect the choice of a replica', clockJumps),
   scenario('rack-cut-off', 'a follower without its leader or a controller serves nobody', cutOffFollower),

@@ -266,7 +266,7 @@ function fencedLeader(stage: Stage, cluster: SimCluster): void {
   const [reader, writer] = [stage.connect(1), stage.connect(2)]
   separate(cluster, 'n1', ['n101'])
   // The followers can't cancel their fetches, which are still recent at the election.
-  world.runFor(1500)
+  world.runFor(1800)
   separate(cluster, 'n1', ['n2', 'n3'])
   world.runUntil(
     () => cluster.active!.quorum!.image.partition(SCHEMAS_TOPIC, 0)!.leader !== 1,

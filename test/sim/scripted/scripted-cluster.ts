@@ -22,6 +22,11 @@ export const CALM: ClusterShape = {
   shortOneIn: 0,
 }
 
+/** For a scenario about what a replica does by itself, before the controller would demote its broker. */
+export const WITHOUT_DEMOTION: Pick<ClusterShape, 'ownSettings'> = {
+  ownSettings: new Map([1, 2, 3, 101].map((id) => [id, { 'broker.fault.timeout.ms': 3_600_000 }])),
+}
+
 const START_MS = 30_000
 const RESTART_MS = 100
 const SEED = 1

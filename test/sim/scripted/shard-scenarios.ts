@@ -59,7 +59,11 @@ const moves: ScriptedScenario = {
   id: 'shards-move-under-writes',
   title: 'writers notice nothing when partitions move between shards',
   shape: { controllers: 1, brokers: 2, shards: [-4] },
-  script: (cluster) => probeMoves(cluster, 10_000),
+  script(cluster) {
+    // Appends then still wait for the follower when their partition is due to move.
+    cluster.brokers[1]!.machine.disk.setExtraLatency(30, 10)
+    probeMoves(cluster, 10_000)
+  },
 }
 
 const firewall: ScriptedScenario = {
