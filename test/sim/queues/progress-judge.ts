@@ -18,7 +18,6 @@ export class ProgressJudge {
   readonly #rules: ProgressRules
   readonly #violate: Violate
   readonly #resets: readonly Reset[]
-  readonly #descriptions: readonly Description[]
   readonly #acknowledgements: ReadonlyMap<number, readonly Acknowledgement[]>
   readonly #deliveries: ReadonlyMap<number, readonly Delivery[]>
 
@@ -27,14 +26,12 @@ export class ProgressJudge {
     this.#rules = rules
     this.#violate = violate
     this.#resets = [...history.resets]
-    this.#descriptions = history.descriptions.filter(({ mayBeStale }) => !mayBeStale)
     this.#acknowledgements = acknowledgementsByOffset(history)
     this.#deliveries = Map.groupBy(history.deliveries, ({ offset }) => offset)
   }
 
   judge(): void {
-    const { deliveries } = this.#history
-    const descriptions = this.#descriptions
+    const { deliveries, descriptions } = this.#history
     for (const delivery of deliveries) this.#judgeValue(delivery)
     this.judgeOrderBefore(Infinity)
     for (const [index, description] of descriptions.entries()) {
@@ -45,9 +42,8 @@ export class ProgressJudge {
 
   /** The checks that need no log, for the responses that arrived before this time. */
   judgeOrderBefore(endMs: number): void {
-    const descriptions = this.#descriptions
-    for (const delivery of this.#history.deliveries)
-      if (delivery.fetch.receivedMs < endMs) this.#judgeRedelivery(delivery)
+    const { deliveries, descriptions } = this.#history
+    for (const delivery of deliveries) if (delivery.fetch.receivedMs < endMs) this.#judgeRedelivery(delivery)
     for (const [index, description] of descriptions.entries())
       if (description.receivedMs < endMs) this.#judgeRise(descriptions.slice(0, index), description)
   }
@@ -71,7 +67,7 @@ export class ProgressJudge {
       const confirmed = `${session.broker} has confirmed its acknowledgement at ${receivedMs.toFixed(1)} ms`
       this.#violate('acknowledged-stays', `${describe(delivery)}, but ${confirmed}`)
     }
-    const passed = this.#descriptions.findLast(({ receivedMs }) => receivedMs < fetch.sentMs)
+    const passed = this.#history.descriptions.findLast(({ receivedMs }) => receivedMs < fetch.sentMs)
     if (passed === undefined || passed.startOffset <= offset) return
     // A leader learns of a reset only some time later, so it may still deliver what the reset has skipped.
     if (this.#resets.some(({ sentMs, startOffset }) => sentMs < passed.receivedMs && startOffset > offset))

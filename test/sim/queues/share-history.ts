@@ -56,8 +56,6 @@ export interface Reset extends Span {
 
 export interface Description extends Span {
   readonly startOffset: number
-  /** A restored broker has reported it, perhaps from its snapshot. */
-  readonly mayBeStale: boolean
 }
 
 export class SharePartitionHistory {

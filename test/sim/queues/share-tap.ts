@@ -286,13 +286,8 @@ export class ShareTap implements Disposable {
         for (const { topicName, partitions } of topics)
           for (const { partitionIndex, startOffset, errorCode } of partitions) {
             const { descriptions } = this.history.of(groupId, topicName, partitionIndex)
-            if (errorCode === ErrorCode.NONE)
-              descriptions.push({
-                sentMs,
-                receivedMs: this.#nowMs,
-                startOffset,
-                mayBeStale: this.#mayBeStale(broker, groupId, sentMs),
-              })
+            if (errorCode === ErrorCode.NONE && !this.#mayBeStale(broker, groupId, sentMs))
+              descriptions.push({ sentMs, receivedMs: this.#nowMs, startOffset })
           }
     }
   }
