@@ -5,7 +5,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'commit-passes-unfinished',
     trap: 0,
-    foundBy: 'rude seed 92',
+    foundBy: 'rude seed 114',
     title: 'C1: A commit passes a message that a loop has not finished',
     edits: [
       {

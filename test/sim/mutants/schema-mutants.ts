@@ -157,7 +157,7 @@ export const schemaMutants: readonly Mutant[] = [
   {
     id: 'registry-deletes-referenced',
     trap: 0,
-    foundBy: 'schemas seed 1',
+    foundBy: 'schemas seed 2',
     title: 'a version is deleted although another refers to it',
     edits: [{ file: DELETING, find: 'if (referrer === undefined) continue', replace: 'continue' }],
   },
@@ -184,7 +184,7 @@ export const schemaMutants: readonly Mutant[] = [
   {
     id: 'insisting-trusts-last-look-up',
     trap: 0,
-    foundBy: 'schemas seed 2',
+    foundBy: 'schemas seed 4',
     title: 'a look-up from just before a batch decides about it',
     edits: [
       {

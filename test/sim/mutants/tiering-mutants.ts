@@ -440,7 +440,7 @@ export const tieringMutants: readonly Mutant[] = [
   {
     id: 'backup-of-newest-heads',
     trap: 0,
-    foundBy: 'tiering seed 2',
+    foundBy: 'tiering seed 4',
     title: 'A backup has the newest heads instead of those at its cut',
     edits: [{ file: UPLOADER, find: 'this.backupPoints.nextEndOffset ?? Infinity', replace: 'Infinity' }],
   },
