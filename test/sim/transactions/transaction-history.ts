@@ -84,24 +84,34 @@ export class TransactionHistory {
 
   /** Judges all that happened before this time, without a final read. @returns the first illegal anomaly, or null */
   judgeBefore(endMs: number): Anomaly | null {
-    const lines = this.#lines.filter(({ t }) => t < endMs)
+    // The transform's writes are derived from the final reads, so its output has no sends before them.
+    const copies = partitionsOf(COPIES).map(partitionName)
+    const scope: Scope = {
+      hasPartition: (key) => !copies.includes(key),
+      hasWriter: () => true,
+      hasGroup: () => true,
+    }
+    const lines = this.#linesIn(scope).filter(({ t }) => t < endMs)
     return this.#judge(lines, ({ key }) => key === COMPACTED_KEY || key === EXPIRING_KEY)
   }
 
   /** @param reads those of the partitions in scope. @returns the first illegal anomaly; null if there is none */
   judge(reads: ReadonlyMap<string, FinalRead>, scope: Scope): Anomaly | null {
-    const lines = this.#lines.flatMap((line) => {
-      const mops = line.mops.flatMap((mop) => this.#within(scope, mop))
-      return mops.length === 0 && line.mops.length > 0 ? [] : { ...line, mops }
-    })
     const lastOffsets = new Map(
       reads.get(COMPACTED_KEY)?.records.map(([offset, value]) => [recordKeyOf(value), offset]),
     )
-    return this.#judge(lines, ({ key, value, offset }) =>
+    return this.#judge(this.#linesIn(scope), ({ key, value, offset }) =>
       key === COMPACTED_KEY
         ? offset < (lastOffsets.get(recordKeyOf(Number(value))) ?? -1)
         : key === EXPIRING_KEY && offset < reads.get(key)!.startOffset,
     )
+  }
+
+  #linesIn(scope: Scope): HistoryLine[] {
+    return this.#lines.flatMap((line) => {
+      const mops = line.mops.flatMap((mop) => this.#within(scope, mop))
+      return mops.length === 0 && line.mops.length > 0 ? [] : { ...line, mops }
+    })
   }
 
   /** @returns what is in scope of the operation */
