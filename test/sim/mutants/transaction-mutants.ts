@@ -44,7 +44,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'complete-before-markers',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 11',
     title: 'The Complete record is written while a marker is still missing',
     edits: [
       {
@@ -105,7 +105,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'txnindex-not-cut',
     trap: 0,
-    foundBy: 'transactions seed 12',
+    foundBy: 'transactions seed 36',
     title: 'A truncation leaves its aborted transactions in the `.txnindex`',
     edits: [
       {
@@ -132,7 +132,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'wait-at-committed-end',
     trap: 0,
-    foundBy: 'transactions seed 18',
+    foundBy: 'transactions seed 15',
     title: 'A wait for a log that is committed already never ends, so markers are not sent',
     edits: [
       {
