@@ -59,7 +59,7 @@ export function pack(): Map<string, string> {
 
 /** millrace-base-0.1.0.tgz → @millrace/base */
 function packageOf(tarball: string): string {
-  const name = tarball.replace(/-\d+\.\d+\.\d+\.tgz$/, '')
+  const name = tarball.replace(/-\d+\.\d+\.\d+(-.+)?\.tgz$/, '')
   return name === 'millrace' ? name : name.replace('millrace-', '@millrace/')
 }
 
