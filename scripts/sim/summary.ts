@@ -15,8 +15,12 @@ export interface Summary {
 
 export function summarize(outcomes: readonly Outcome[]): Summary {
   const groups = [...Map.groupBy(outcomes, ({ run }) => labelOf(run))]
+  // Saved scenarios are no sample of a workload: many were kept because they lose data.
   const unchecked = groups.filter(
-    ([, group]) => group.length >= SHARE_RUNS_MIN && checkedPercent(group) < CHECKED_PERCENT_MIN,
+    ([, group]) =>
+      group[0]!.run.type === 'seed' &&
+      group.length >= SHARE_RUNS_MIN &&
+      checkedPercent(group) < CHECKED_PERCENT_MIN,
   )
   return {
     lines: [
@@ -70,5 +74,5 @@ function totals(counts: readonly Readonly<Record<string, number>>[]): [name: str
   const all = new Map<string, number>()
   for (const [name, count] of counts.flatMap(Object.entries<number>))
     all.set(name, (all.get(name) ?? 0) + count)
-  return [...all]
+  return [...all].filter(([, total]) => total > 0)
 }
