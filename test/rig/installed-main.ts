@@ -70,7 +70,8 @@ export function hashOf(commit: string): string {
   )
 }
 
-function cloneOf(commit: string): string {
+/** @returns the folder of a commit's clone, with its dependencies installed */
+export function cloneOf(commit: string): string {
   const hash = hashOf(commit)
   const clone = join(CLONES, hash)
   exclusively(clone, () => existsSync(join(clone, 'node_modules')) || makeClone(hash, clone))

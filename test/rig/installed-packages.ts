@@ -40,15 +40,16 @@ export const managers = Object.keys(MANAGERS) as Manager[]
 
 /**
  * Packs if the sources have changed. All tests share the tarballs, and only read them.
+ * @param checkout default: this one
  * @returns path of each tarball by the name of its package
  */
-export function pack(): Map<string, string> {
-  const folder = join(root, '.cache/tarballs')
-  buildOnce(folder, root, () => {
+export function pack(checkout: string = root): Map<string, string> {
+  const folder = join(checkout, '.cache/tarballs')
+  buildOnce(folder, checkout, () => {
     const work = mkdtempSync(join(tmpdir(), 'millrace-pack-'))
     try {
       // Through a symbolic link, which must make no difference.
-      symlinkSync(root, join(work, 'checkout'))
+      symlinkSync(checkout, join(work, 'checkout'))
       execFileSync(join(work, 'checkout/scripts/pack'), [folder], { stdio: 'pipe' })
     } finally {
       rmSync(work, { recursive: true })

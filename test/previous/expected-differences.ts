@@ -1,0 +1,106 @@
+/** Where the programs of a release get another result today, and which sentence of the changelog tells their users. */
+import type { Result } from './result-reporter.ts'
+
+/** Tests by the end of their file's path and a part of their title, or by how they fail. */
+type Tests = { readonly file: string; readonly title: string } | { readonly failure: RegExp }
+
+interface Difference {
+  /** It must be in a section on a later version. */
+  readonly sentence: string
+  readonly tests?: readonly Tests[]
+  /** The manual's examples that no longer compile, as `PAGE:LINE`. */
+  readonly examples?: readonly string[]
+}
+
+/** These are messages of JavaScript, not ours. */
+const CRASH = /Cannot read properties|is not a function/
+
+export function matches(tests: Tests, { file, title, failure }: Result): boolean {
+  if ('failure' in tests) return tests.failure.test(failure ?? '') && !CRASH.test(failure!)
+  return file.endsWith(`/${tests.file}.test.ts`) && title.includes(tests.title)
+}
+
+const of = (file: string, ...titles: string[]): Tests[] => titles.map((title) => ({ file, title }))
+
+/** By release. The entries of a release that is no longer tested have no effect, and can be deleted. */
+export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
+  '0.4.0': [
+    {
+      sentence: "Messages and log lines use Kafka's terms",
+      // There is a message, but with other words. The same tests of 0.5.0 have the new words, and no such entry.
+      tests: [
+        { failure: /to throw error (matching|including) .* but got|expected ['"].+ to (contain|match) / },
+        { failure: /^(?!.*expected \[\] to)[^]*\n-.* String(Containing|Matching) / },
+      ],
+    },
+    {
+      sentence: 'Many exports of the internal packages have new names',
+      examples: ['packages/sim/README.md:14'],
+      // It replaces a method of the unpublished interface of state files.
+      tests: of('state/restore', 'if its disk damages every file'),
+    },
+    {
+      sentence:
+        'Output gets the header `millrace.time`, unless you set `timeHeader: false`. So do redrives to the source.',
+      tests: of('failures/redrive', 'the source gets the original record'),
+    },
+    {
+      sentence: 'A redrive sends a message once, even if crashes wrote its dead letter several times.',
+      // These tests write one message's dead letter several times, or expect that no earlier letter is read.
+      tests: [
+        ...of('failures/redrive', 'it ends where the topic ended at its start'),
+        ...of('failures/letter-call', 'a marker is no letter'),
+        ...of('failures/letter-edit', 'only the group gets the edit'),
+        ...of('failures/dead-letters', 'without a fetch of the earlier ones'),
+      ],
+    },
+    {
+      sentence:
+        'the member ids of the consumer protocol include a summary of the topics that existed at startup',
+      // The consumer reads them with ConsumerGroupDescribe, which the fake broker of 0.4.0 lacks.
+      tests: of(
+        'group/consumer-protocol',
+        "starts from: 'end' at the time",
+        'only for a start at the end: end',
+      ),
+    },
+    {
+      sentence: 'A consumer [waits 15 seconds for the repair]',
+      tests: of(
+        'delivery/odd-batches',
+        'an old message with a wrong checksum',
+        'what lies before a broken batch',
+      ),
+    },
+    {
+      sentence: 'warn where the change may be deliberate',
+      tests: of('read-back-check', 'a schema for the key alone', 'a schema for the value alone'),
+    },
+    {
+      sentence: 'Stateless transforms commit a watermark, also when idle.',
+      // They call DescribeTransactions for it, which the scripted coordinator of this file lacks.
+      tests: of('transform/transform-commits', ''),
+    },
+    {
+      sentence: 'A record beyond `futureMaxMs` fails only if you set that option or `onFailure`.',
+      tests: of('state/aggregate-stage', 'stops at a message that it cannot count: 2'),
+    },
+    {
+      sentence: 'Wrong clocks and failed records advance no watermark.',
+      tests: of('state/aggregate-stage', 'names a record from the future'),
+    },
+    {
+      sentence: 'Give upstream transforms `outputs`, and your `time` and `idleMs`.',
+      tests: of('state/plan-state', 'refuses arguments that cannot work: 8'),
+    },
+    {
+      sentence:
+        "`from: 'end'` reads awaited topics, added partitions and recreated topics from their beginning",
+      tests: of('reader-status', 'a topic that one broker does not know yet'),
+    },
+    {
+      sentence: 'while the controllers and one follower are down',
+      tests: of('simulation/cut-off-leader', 'a leader without controllers names its end'),
+    },
+  ],
+}
