@@ -7,6 +7,8 @@ import { isSameNumber } from '@millrace/base'
 export type FloatKind = 'float' | 'double'
 type Rounding = 'exact' | 'rounded' | 'rejected'
 
+/** An integer of up to 64 bits, written without an exponent. */
+const PLAIN_INTEGER = /^-?\d{1,20}(?:\.0*)?$/
 /** The limit of `toPrecision`. */
 const DIGITS_MAX = 100
 
@@ -17,6 +19,11 @@ export function roundingOfText(text: string, kind: FloatKind): Rounding {
   if (isSameNumber(String(stored), text)) return 'exact'
   const digits = /[1-9](?:\d*[1-9])?/.exec(text.replaceAll(/\.|e.*/gi, ''))?.[0].length ?? 1
   return isSameNumber(stored.toPrecision(Math.min(digits, DIGITS_MAX)), text) ? 'exact' : 'rounded'
+}
+
+/** Integers are often ids, counts or amounts, so a union rounds one only if it has no other branch for it. */
+export function isPlainInteger(text: string): boolean {
+  return PLAIN_INTEGER.test(text)
 }
 
 /** A program's number counts as exact only if the consumer gets the same double. */

@@ -19,7 +19,13 @@ import {
   doubtAboutTime,
   formatShortList,
 } from '@millrace/schema-formats/avro'
-import { describeFloat, type FloatKind, roundingOfText, roundingWarning } from '../float-rounding.ts'
+import {
+  describeFloat,
+  type FloatKind,
+  isPlainInteger,
+  roundingOfText,
+  roundingWarning,
+} from '../float-rounding.ts'
 import { parseJsonInput } from '../json-input-text.ts'
 import { parseScaledInteger } from './decimal.ts'
 import {
@@ -65,6 +71,8 @@ class JsonToAvro {
    * ignored, as in Java.
    */
   #isInDefault = false
+  /** Grows when the conversion rounds an integer. Discarding a union's branch takes that back. */
+  #roundedIntegers = 0
 
   constructor(textLength: number) {
     this.#stepsLeft = BASE_STEPS + STEPS_PER_CHARACTER * textLength
@@ -133,18 +141,26 @@ class JsonToAvro {
     throw ValueError.prependPath(unknown, new ValueError(`${name} has no such field`))
   }
 
-  /** Takes the branch that the JSON names, or else the first one that fits well, or else the first one that fits. */
+  /**
+   * Takes the branch that the JSON names, or else the first one that fits well, or else the first one that fits. A branch that
+   * rounds an integer is the last choice.
+   */
   #convertUnion(union: AvroUnion, json: JsonValue, at: string): RawBranch {
     const { warnings } = this
     const warningCount = warnings.length
+    const roundedIntegers = this.#roundedIntegers
     const errors: ValueError[] = []
+    const discard = (): void => {
+      warnings.length = warningCount
+      this.#roundedIntegers = roundedIntegers
+    }
     const attempt = (index: number, value: JsonValue): RawBranch | undefined => {
       try {
         return { index, value: this.convert(union.branches[index]!, value, at) }
       } catch (error) {
         if (!(error instanceof ValueError)) throw error
         this.#spendSteps(STEPS_PER_FAILED_BRANCH)
-        warnings.length = warningCount
+        discard()
         errors.push(error)
         return undefined
       }
@@ -157,15 +173,27 @@ class JsonToAvro {
     if (branch) return branch
     const candidates = candidateBranches(union, json)
     let poorFit: number | undefined
+    let rounding: { branch: RawBranch; warnings: string[] } | undefined
     for (const index of candidates) {
       if (!(branch = attempt(index, json))) continue
       if (this.#isInDefault || candidates.length === 1) return branch
+      if (this.#roundedIntegers > roundedIntegers) {
+        // The result is kept, because converting it again would double the work at each level of nested unions.
+        rounding ??= { branch, warnings: warnings.slice(warningCount) }
+        discard()
+        continue
+      }
       if (isJsonObject(json)) return this.#warnOfRivalRecord(union, branch, json, at)
       if (warnings.length === warningCount && !isPoorFit(union.branches[index]!, json)) return branch
-      warnings.length = warningCount
+      discard()
       poorFit ??= index
     }
     if (poorFit !== undefined) return attempt(poorFit, json)!
+    if (rounding !== undefined) {
+      for (const warning of rounding.warnings) warnings.push(warning)
+      this.#roundedIntegers++
+      return isJsonObject(json) ? this.#warnOfRivalRecord(union, rounding.branch, json, at) : rounding.branch
+    }
     if (typeof json === 'string')
       for (const index of timeOfDayBranches(union)) branch ??= attempt(index, json)
     if (branch) return branch
@@ -233,7 +261,9 @@ class JsonToAvro {
     if (!isNumber(json) || (kind === 'double' && typeof json === 'number')) return
     const rounding = roundingOfText(String(json), kind)
     if (rounding === 'rejected') throw ValueError.mismatch(describeFloat(kind), json)
-    if (rounding === 'rounded') this.warnings.push(roundingWarning(at, kind))
+    if (rounding !== 'rounded') return
+    this.warnings.push(roundingWarning(at, kind))
+    if (isPlainInteger(String(json))) this.#roundedIntegers++
   }
 
   #keysOf(json: JsonObject): string[] {

@@ -182,6 +182,30 @@ describe('JSON input', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining(`is a ${type}`)]])
   })
 
+  const [FLOAT, LONG] = [record({ v: 'float' }, 'A'), record({ v: 'long' }, 'B')]
+  const NESTED = record({ v: ['null', 'float', 'double'] }, 'A')
+
+  test.each([
+    [['float', 'double'], '9007199254740994', '{"double":9007199254740994}'],
+    [[FLOAT, LONG], '{"v":16777217}', '{"B":{"v":16777217}}'],
+    [[NESTED, LONG], '{"v":9007199254740993}', '{"B":{"v":9007199254740993}}'],
+    [[{ type: 'map', values: 'float' }, LONG], '{"v":16777217}', '{"B":{"v":16777217}}'],
+  ])('for %j takes the branch that keeps the integer in %s', (type, json, shown) => {
+    const warn = vi.fn()
+    expect([show(type, json, warn), warn.mock.calls]).toEqual([shown, []])
+  })
+
+  test.each([
+    [['null', 'float'], '16777217', '16777216'],
+    [['float', 'double'], '9007199254740993', '{"float":'],
+    [[FLOAT, record({ w: 'long' }, 'B')], '{"v":16777217}', '16777216'],
+    [[FLOAT, record({ v: 'double' }, 'B')], '{"v":0.123456789}', '{"A":'],
+  ])('for %j rounds %s in the first branch that fits', (type, json, rounded) => {
+    const warn = vi.fn()
+    expect(show(type, json, warn)).toContain(rounded)
+    expect(warn.mock.calls.filter(([text]) => text.includes('rounds numbers'))).toHaveLength(1)
+  })
+
   test.each([
     [DATE, '2932896', '"9999-12-31"'],
     [connect('int', 'io.debezium.time.Date'), '20088', '20088'],
