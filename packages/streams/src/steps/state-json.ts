@@ -6,7 +6,7 @@
  * written for 0.4.0 rely on. It keeps only the types whose content JSON would lose: Set, Map, bigint and Uint8Array.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { isBoxedPrimitive, isDate, isMap, isSet, isUint8Array } from 'node:util/types'
+import { isBoxedPrimitive, isDate, isMap, isNativeError, isSet, isUint8Array } from 'node:util/types'
 import { asBuffer } from '@millrace/base'
 import type { Serde } from '@millrace/client'
 
@@ -14,7 +14,10 @@ type Path = readonly (string | number)[]
 type TypeName = keyof typeof REVIVERS
 type Container = Record<string | number, unknown>
 
-/** Gets the first part of a value that will come back as something else. `kind` names the part's type. */
+/**
+ * Gets the first part of a value that will come back as something else, and the first of each type that loses its content. `kind`
+ * tells these reports apart.
+ */
 export type OnChanged = (kind: string, problem: string) => void
 
 const TYPES = '$millrace.types'
@@ -22,8 +25,11 @@ const TYPES = '$millrace.types'
 const ROOT = '$millrace.value'
 const DEPTH_MAX = 1000
 const UNSUPPORTED =
-  'is stored as JSON.stringify writes it. It comes back as plain data, and any Date in the same value as a string. ' +
+  'is stored as its public fields or its toJSON(). It comes back as plain data, and any Date in the same value as a string. ' +
   'Convert it to plain data first, or use a serde of your own'
+const LOST =
+  'loses its content, because only its public fields are stored. Convert it to plain data first, or give its class a toJSON method'
+const NOT_SAME = 'would come back changed. Return its JSON form instead, or give the option serde'
 const NOT_RESTORED =
   'comes back changed. Convert it to plain data first, or use json() without a schema, or a schema that restores it'
 /** Counts and simple strings skip the JSON parser, whose fixed cost is high. */
@@ -71,7 +77,9 @@ export function formatStateJson(value: unknown, onChanged: OnChanged): string {
     conversion = new Conversion(false)
     plain = conversion.toPlainJson(value, [])
     if (plain === undefined) throw new TypeError('JSON has no undefined')
-    reportChanged(onChanged, ...unsupported, UNSUPPORTED)
+    const { lost } = conversion
+    if (!lost.has(kindOf(unsupported[1]))) reportChanged(onChanged, ...unsupported, UNSUPPORTED)
+    for (const [kind, [path, part]] of lost) onChanged(`${kind}:lost`, describePart(path, part, LOST))
   }
   const { types } = conversion
   const isObject = isRecord(plain)
@@ -130,13 +138,11 @@ export function checkRestored(value: unknown, decoded: unknown, onChanged: OnCha
 
 /** Accepts a value that comes back with all its data, even if without its methods. @throws TypeError */
 export function requireSameData(value: unknown): void {
-  const problems: string[] = []
-  const text = formatStateJson(value, (_kind, problem) => problems.push(problem))
-  if (
-    problems.length > 0 &&
-    !isDeepStrictEqual(structuredClone(parseStateJson(text)), structuredClone(value))
-  )
-    throw new TypeError(problems[0])
+  const restored = parseStateJson(formatStateJson(value, () => undefined))
+  const conversion = new Conversion(true)
+  conversion.toPlainJson(value, [])
+  if (conversion.unsupported !== null && !hasSameData(restored, value))
+    throw createValueError(...conversion.unsupported, NOT_SAME)
 }
 
 /** Rejects collections and non-finite numbers, of which ordinary JSON keeps nothing. @throws TypeError */
@@ -153,6 +159,8 @@ class Conversion {
   readonly types: [TypeName, Path][] = []
   /** The first part that this format has no type for. If there is one, the result of an exact conversion is incomplete. */
   unsupported: [path: Path, part: unknown] | null = null
+  /** The first part of each type that was reduced to its own fields, and whose content is not in them. */
+  readonly lost = new Map<string, [path: Path, part: unknown]>()
   /** If false, `toJSON` methods apply, also those of Date and Buffer, and other objects are reduced to their own fields. */
   readonly #isExact: boolean
 
@@ -164,7 +172,7 @@ class Conversion {
   toPlainJson(given: unknown, path: Path, allowsNaN = false): unknown {
     if (path.length === DEPTH_MAX)
       throw new TypeError(`it contains itself, or is nested more than ${DEPTH_MAX} levels deep`)
-    const usesToJson = !this.#isExact && typeof given === 'object' && hasToJson(given)
+    const usesToJson = !this.#isExact && typeof given !== 'bigint' && hasToJson(given)
     const value = usesToJson ? given.toJSON(String(path.at(-1) ?? '')) : given
     if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value
     if (typeof value === 'number') {
@@ -185,7 +193,11 @@ class Conversion {
     }
     if (this.#isExact) this.unsupported = [path, value]
     else if (isBoxedPrimitive(value)) return value
-    else if (typeof value === 'object') return convertFields()
+    else if (typeof value === 'object') {
+      if (hasHiddenContent(value) && !this.lost.has(kindOf(value)))
+        this.lost.set(kindOf(value), [path, value])
+      return convertFields()
+    }
     return undefined
   }
 }
@@ -198,6 +210,21 @@ function typeNameOf(value: unknown): TypeName | null {
   if (type === 'Date' && isDate(value) && !Number.isNaN(value.getTime())) return type
   if ((type === 'Set' && isSet(value)) || (type === 'Map' && isMap(value))) return type
   return (type === 'Buffer' || type === 'Uint8Array') && isUint8Array(value) ? type : null
+}
+
+/** An instance without public fields is taken to have private ones. */
+function hasHiddenContent(value: object): boolean {
+  if (isSet(value) || isMap(value)) return value.size > 0
+  return isNativeError(value) || Object.keys(value).length === 0
+}
+
+function hasSameData(one: unknown, other: unknown): boolean {
+  try {
+    return isDeepStrictEqual(structuredClone(one), structuredClone(other))
+  } catch {
+    // A field holds a function or a symbol, as in the instances of decimal.js.
+    return false
+  }
 }
 
 function kindOf(value: unknown): string {

@@ -7,6 +7,7 @@ import {
   formatStateJson,
   parseStateJson,
   requireJsonKeeps,
+  requireSameData,
   stateJson,
 } from '../../src/steps/state-json.ts'
 import { forEachSeed } from '../core/core-rig.ts'
@@ -109,6 +110,7 @@ it.each([
   ['its field at holds an invalid Date', { at: new Date(NaN) }],
   ['type Function', { call: () => 1 }],
   ['type Object', { cached: NaN, toJSON: () => ({ ratio: NaN }) }],
+  ['type Function', { kind: Object.assign(() => 1, { toJSON: () => 'one' }) }],
   ['type Symbol', [Symbol('a'), undefined]],
   ['type RegExp', /a/],
   ['type Number', [Object(1), Object('a')]],
@@ -124,6 +126,37 @@ it.each([
   const onChanged = vi.fn()
   expect(formatStateJson(value, onChanged)).toBe(JSON.stringify(value))
   expect(onChanged.mock.calls).toEqual([[expect.any(String), expect.stringContaining(message)]])
+})
+
+class Secret {
+  #cents = 5
+
+  get cents() {
+    return this.#cents
+  }
+}
+
+it.each([
+  ['Secret', new Secret()],
+  ['Tags', Object.assign(new Tags(['a']), { limit: 3 })],
+  ['Error', Object.assign(new Error('declined'), { code: 7 })],
+  ['RegExp', /a/],
+])('says that a %s loses its content, also behind a harmless part', (kind, lost) => {
+  const onChanged = vi.fn()
+  const value = { price: new Money(), account: new Account({ lost }) }
+  expect(formatStateJson(value, onChanged)).toBe(JSON.stringify(value))
+  expect(onChanged.mock.calls).toEqual([
+    ['Money', expect.not.stringContaining('loses its content')],
+    [`${kind}:lost`, expect.stringMatching(`account.lost holds .* ${kind}, which loses its content`)],
+  ])
+})
+
+it('names the part of an initial value that would change, even if it has functions', () => {
+  const sum = Object.assign(new Money(), { constructor: Money })
+  expect(() => requireSameData({ sum })).toThrow(
+    /^its field sum holds .* Money, which would come back changed/,
+  )
+  expect(() => requireSameData(new Account({ cents: 0 }))).not.toThrow()
 })
 
 it('keeps the content of collections and bigints in a class instance', () => {
