@@ -14,6 +14,8 @@ export function commitWorkingTree(repository: string): string {
     })
   mkdirSync(repository)
   git('init', '--quiet')
+  // The repository is short-lived, and never crosses a network.
+  git('config', 'core.compression', '0')
   const files = git(
     '-C',
     root,
@@ -28,5 +30,7 @@ export function commitWorkingTree(repository: string): string {
     cpSync(join(root, file), join(repository, file), { recursive: true })
   git('add', '--all')
   git('commit', '--quiet', '--message', 'all')
+  // Otherwise git would pack the objects anew for each clone, and package managers clone several times.
+  git('repack', '--quiet', '-a', '-d', '--window=0')
   return repository
 }
