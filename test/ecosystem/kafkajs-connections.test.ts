@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { Authority } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
-import { install } from '../rig/installed-packages.ts'
+import { install, LIKE_NPM } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { TlsProxy } from '../rig/tls-proxy.ts'
@@ -34,7 +34,7 @@ beforeAll(async () => {
   port = await freePort()
   const config = { ...QUICK_COORDINATORS, shards: 1, 'advertised.listeners': `PLAINTEXT://${host}:${port}` }
   broker = await BrokerProcess.start({ flush: 'os', config })
-  await install(work, 'npm', [`${MSK}@4.0.0`, '--prefer-offline', '--ignore-scripts'])
+  await install(work, 'pnpm', [`${MSK}@4.0.0`, ...LIKE_NPM])
 })
 afterAll(async () => {
   vi.unstubAllEnvs()

@@ -10,7 +10,16 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { accepts, BrokerProcess } from '../rig/broker-process.ts'
 import { commitWorkingTree } from '../rig/commit-working-tree.ts'
 import { freePort } from '../rig/free-port.ts'
-import { compile, install, type Manager, managers, npmEnv, pack, run } from '../rig/installed-packages.ts'
+import {
+  compile,
+  install,
+  LIKE_NPM,
+  type Manager,
+  managers,
+  npmEnv,
+  pack,
+  run,
+} from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { TEST_MS, WAIT_MS } from '../rig/time-limits.ts'
 
@@ -114,7 +123,7 @@ describe('with other tools', () => {
 
   beforeAll(async () => {
     folder = join(work, 'tools')
-    await install(folder, 'npm', [tarball('millrace'), ...TOOLS, '--ignore-scripts'])
+    await install(folder, 'pnpm', [tarball('millrace'), ...TOOLS, ...LIKE_NPM])
   })
 
   /** In a folder without `node_modules`, as applications are deployed. */
@@ -134,12 +143,15 @@ describe('with other tools', () => {
   })
 
   it('OpenTelemetry is installed only on request, and then traces, also in a bundle', async () => {
-    expect(readdirSync(join(folder, 'node_modules'))).not.toContain('@opentelemetry')
+    expect(readdirSync(join(await application('npm', 'tarball'), 'node_modules'))).not.toContain(
+      '@opentelemetry',
+    )
     const cwd = join(work, 'traced')
-    await install(cwd, 'npm', [
+    await install(cwd, 'pnpm', [
       tarball('millrace'),
       '@opentelemetry/api@1.9.1',
       '@opentelemetry/sdk-trace-node@2.12.2',
+      ...LIKE_NPM,
     ])
     const bundle = join(work, 'bundles/traced.cjs')
     await run(
@@ -220,7 +232,7 @@ describe('on another Node', () => {
   it('zstd works from the version on that the clients promise', async () => {
     const folder = join(work, 'oldest')
     const node = `node-${process.platform}-${process.arch}`
-    await install(folder, 'npm', [tarball('@millrace/producer-client'), `${node}@${ZSTD_NODE}`])
+    await install(folder, 'pnpm', [tarball('@millrace/producer-client'), `${node}@${ZSTD_NODE}`, ...LIKE_NPM])
     await using broker = await BrokerProcess.start({ config: QUICK_COORDINATORS })
     const oldest = join(folder, 'node_modules', node, 'bin/node')
     const { stdout } = await run(oldest, ['producer.cjs', broker.bootstrap], { cwd: folder })

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
 import { Authority } from '../rig/certificates.ts'
 import { freePort } from '../rig/free-port.ts'
-import { install, pack, run } from '../rig/installed-packages.ts'
+import { install, LIKE_NPM, pack, run } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
@@ -29,13 +29,13 @@ const oldest = join(cwd, 'node_modules', NODE, 'bin/node')
 const tarballs = pack()
 
 beforeAll(async () => {
-  await install(cwd, 'npm', [
+  await install(cwd, 'pnpm', [
     ...CLIENTS.map((name) => `file:${tarballs.get(name)}`),
     `kafkajs@file:${tarballs.get('@millrace/kafkajs')}`,
     `${NODE}@${OLDEST}`,
     '@bufbuild/protobuf@2.17.0',
-    '--legacy-peer-deps',
-    '--prefer-offline',
+    '--config.auto-install-peers=false',
+    ...LIKE_NPM,
   ])
 })
 afterAll(() => rmSync(cwd, { recursive: true }))

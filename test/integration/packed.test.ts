@@ -20,7 +20,7 @@ import { startCluster } from '@millrace/testkit'
 import { typeProgram } from '../kafkajs/type-program.ts'
 import { root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
-import { compile, install, npmEnv, pack, run } from '../rig/installed-packages.ts'
+import { compile, install, LIKE_NPM, npmEnv, pack, run } from '../rig/installed-packages.ts'
 import { FORMATS, registerEachFormat } from '../rig/registry-call.ts'
 import type { Findings } from './lint-tarballs.ts'
 
@@ -218,11 +218,13 @@ describe('schemas', () => {
     (await run(process.execPath, args, { cwd: folder })).stdout
 
   beforeAll(async () => {
-    folder = await installed(
-      'schemas',
-      [...CLIENTS, 'millrace', '@millrace/schemas', '@millrace/testkit'],
+    folder = join(work, 'schemas')
+    const ours = [...CLIENTS, 'millrace', '@millrace/schemas', '@millrace/testkit']
+    await install(folder, 'pnpm', [
+      ...ours.map((each) => `file:${tarballs.get(each)}`),
       'zod@4.6.7',
-    )
+      ...LIKE_NPM,
+    ])
   })
 
   it('a simulation replays from the first run on', async () => {

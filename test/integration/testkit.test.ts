@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { root } from '../rig/broker-process.ts'
-import { compile, npmEnv, pack, run } from '../rig/installed-packages.ts'
+import { add, compile, LIKE_NPM, npmEnv, pack, run } from '../rig/installed-packages.ts'
 
 let work: string
 const tarballs = pack()
@@ -22,7 +22,7 @@ async function project(name: string, ...packages: readonly string[]): Promise<st
   const files = packages.map(
     (each) => `${each === '@millrace/kafkajs' ? 'kafkajs@' : ''}file:${tarballs.get(each)}`,
   )
-  await run('npm', ['install', '--prefer-offline', ...files], { cwd: folder, env: npmEnv })
+  await add(folder, 'pnpm', [...files, ...LIKE_NPM])
   return folder
 }
 

@@ -64,6 +64,15 @@ function packageOf(tarball: string): string {
   return name === 'millrace' ? name : name.replace('millrace-', '@millrace/')
 }
 
+/** With these flags, pnpm lays out `node_modules` as npm does, in a fraction of the CPU time. For tests that are not about npm. */
+export const LIKE_NPM = ['--config.node-linker=hoisted', '--prefer-offline', '--ignore-scripts']
+
+/** Adds packages to the project in `folder`, and installs its other dependencies. @param what tarballs or URLs, and flags */
+export async function add(folder: string, manager: Manager, what: readonly string[]): Promise<void> {
+  const [command, ...args] = MANAGERS[manager]
+  await run(command, [...args, ...what], { cwd: folder, env: npmEnv })
+}
+
 /**
  * Runs one command in a folder that has nothing but the sources of applications.
  * @param what tarballs or URLs, and flags
@@ -77,8 +86,7 @@ export async function install(
   mkdirSync(folder, { recursive: true })
   cpSync(join(root, 'test/integration/packed-app'), folder, { recursive: true })
   writeFileSync(join(folder, 'package.json'), '{ "type": "module", "private": true }')
-  const [command, ...args] = MANAGERS[manager]
-  await run(command, [...args, ...what], { cwd: folder, env: npmEnv })
+  await add(folder, manager, what)
   const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
     dependencies: Record<string, string>
   }
