@@ -1,8 +1,9 @@
 /** Programs that Debian lacks, from conda-forge. Each is installed once, into .cache. */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { exclusively } from './shared-folder.ts'
+import { onPath } from './tool.ts'
 
 /**
  * The program on PATH, or else that of the package.
@@ -23,8 +24,4 @@ export function condaProgram(program: string, packageName: string, version: stri
     renameSync(unfinished, cache)
   })
   return join(cache, 'bin', file)
-}
-
-function onPath(program: string): string | null {
-  return spawnSync('sh', ['-c', `command -v ${program}`], { encoding: 'utf8' }).stdout.trim() || null
 }

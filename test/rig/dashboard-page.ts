@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { createDashboard, type DashboardOptions } from '@millrace/dashboard'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { WAIT_MS } from './time-limits.ts'
-import { findTool } from './tool.ts'
+import { findTool, onPath } from './tool.ts'
 
 const FLAGS = [
   '--no-sandbox',
@@ -27,7 +27,8 @@ const KEEP_NOTICES = `{
 
 /** Null, with a loud line, where there is none. */
 export async function openBrowser(): Promise<Browser | null> {
-  const executablePath = findTool('chromium', 'chromium')
+  // The headless shell is the same engine without the browser's own user interface, which costs CPU time for each page.
+  const executablePath = onPath('chromium-headless-shell') ?? findTool('chromium', 'chromium-headless-shell')
   return executablePath === null
     ? null
     : await chromium.launch({ executablePath, args: FLAGS, timeout: WAIT_MS })

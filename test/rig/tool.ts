@@ -27,10 +27,15 @@ export function runTool(program: string, args: readonly string[], input?: Uint8A
   })
 }
 
+/** @returns the program's path, or null if it is not on PATH */
+export function onPath(program: string): string | null {
+  return spawnSync('sh', ['-c', `command -v ${program}`], { encoding: 'utf8' }).stdout.trim() || null
+}
+
 /** The tool's path. If the tool is missing, warns about what goes untested and returns null. */
 export function findTool(program: string, debianPackage: string): string | null {
-  const path = spawnSync('sh', ['-c', `command -v ${program}`], { encoding: 'utf8' }).stdout.trim()
-  if (path !== '') return path
+  const path = onPath(program)
+  if (path !== null) return path
   console.warn(`NOT TESTED: ${program} is missing (Debian: apt-get install ${debianPackage})`)
   return null
 }
