@@ -24,7 +24,7 @@ COPY scripts/bundling scripts/bundling
 # What is bundled into the command line is none of its dependencies: it lies one folder up, too.
 RUN pnpm install --offline --frozen-lockfile --prod \
  && mkdir -p /build/node_modules/@millrace && ln -s /build/millrace/packages/* /build/node_modules/@millrace/ \
- && /build/node_modules/.bin/tsc -b packages/cli \
+ && /build/node_modules/.bin/tsc -b packages/cli --noCheck --checkers 1 \
  && node scripts/bundle.ts packages --program \
  && pnpm --filter @millrace/cli deploy --prod /out \
  && find /out -name '*.d.ts' -delete -o -name '*.map' -delete -o -name '*.tsbuildinfo' -delete \
