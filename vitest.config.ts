@@ -36,6 +36,7 @@ const shared = {
 }
 const withProcesses = {
   ...native,
+  execArgv: [...FROM_SOURCES],
   globalSetup: ['test/rig/compile-first.ts'],
 }
 

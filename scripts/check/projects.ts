@@ -26,7 +26,7 @@ const PATTERNS = {
   tidy: ['test/tidy/**/*.test.ts'],
   /** A fresh process: for `vi.mock`, to search the heap, or to count work that a cache of the empty image saves. */
   isolated: [
-    'packages/base/test/node/{descriptors,listen}.test.ts',
+    'packages/base/test/node/{descriptors,descriptor-cache,listen}.test.ts',
     'packages/dashboard/test/watch/unanswered.test.ts',
     'packages/controller/test/{create-topics,fence-broker}.test.ts',
   ],

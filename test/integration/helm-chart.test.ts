@@ -7,8 +7,8 @@ import { parse } from 'yaml'
 import { readClusterFile } from '../../packages/cli/src/apply/cluster-file.ts'
 import { root } from '../rig/broker-process.ts'
 import { Authority } from '../rig/certificates.ts'
-import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { renderChart } from '../rig/helm.ts'
+import { installedMain } from '../rig/installed-main.ts'
 import { runTool, type ToolResult } from '../rig/tool.ts'
 
 const OPEN = { insecure: true }
@@ -22,7 +22,7 @@ const CONTENT = {
   users: [{ name: 'ann"#é', passwordSecret: { name: 'login' }, acls: [{ producer: true, topics: ['*'] }] }],
 }
 
-const MAIN = [process.execPath, ...FROM_SOURCES, join(root, 'packages/cli/src/main.ts')].join("' '")
+const MAIN = [process.execPath, installedMain()].join("' '")
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-chart-'))
 afterAll(() => rmSync(folder, { recursive: true }))
