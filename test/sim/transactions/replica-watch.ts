@@ -31,7 +31,8 @@ const IN_FLUX = /\.(swap|renamed)$/
 
 export class ReplicaWatch implements Disposable {
   readonly #cluster: SimCluster
-  readonly #watched = new Set<Watched>()
+  /** By broker and partition. A replica that has moved away is closed, so a newer one replaces it, even if that one dies. */
+  readonly #watched = new Map<string, Watched>()
   readonly #decisions = new DecisionWatch()
   readonly #onOwnAppend: (node: ClusterNode) => void
   readonly #start = Object.getOwnPropertyDescriptor(Partition.prototype, 'start')!
@@ -70,7 +71,7 @@ export class ReplicaWatch implements Disposable {
     const { world, checks } = this.#cluster
     const thread = world.scheduler.owner!
     const node = this.#cluster.nodeOn(thread.node)
-    this.#watched.add({ partition, node, thread, seen: '' })
+    this.#watched.set(`${node.id} ${nameOf(partition)}`, { partition, node, thread, seen: '' })
     this.#decisions.onStarted(partition)
     const { own } = partition
     const [append, appendMarker] = [own.append.bind(own), own.appendMarker.bind(own)]
@@ -89,15 +90,9 @@ export class ReplicaWatch implements Disposable {
     }
   }
 
-  /** A replica that has moved away is closed, and its broker may get the partition again. */
   #live(): Watched[] {
-    const newest = new Map<string, Watched>()
-    for (const watched of this.#watched) {
-      const { partition, node, thread } = watched
-      if (!thread.alive) this.#watched.delete(watched)
-      else newest.set(`${node.id} ${nameOf(partition)}`, watched)
-    }
-    return [...newest.values()].filter(({ partition, node }) => {
+    return [...this.#watched.values()].filter(({ partition, node, thread }) => {
+      if (!thread.alive) return false
       const replicas = node.quorum?.image.partition(partition.topic, partition.index)?.replicas ?? []
       return node.running !== null && !node.isStopping && replicas.some((id) => id === node.id)
     })
