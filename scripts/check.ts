@@ -3,10 +3,9 @@
  * its last line `N passed, N failed`. Each step's whole output is in .cache/check.
  *
  *   pnpm test                  every package's behaviour, once: unit
- *   pnpm test --long           types, format, lint, tidy; all cases and seeds: volume, simulation, hunt; simulated disks: windows-disk,
+ *   pnpm test --long           types, format, lint, tidy; all cases and seeds: volume, simulation, hunt, mutant-sample; simulated disks: windows-disk,
  *                              windows-sim, macos-disk, macos-sim; processes: integration, compose, chaos, browser
- *   pnpm test --ci             both of these in one pass: unit runs all cases, in place of volume
- *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes
+ *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes; all planted bugs: mutants
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF (by default, HEAD) can reach in the first two tiers
  *   pnpm test --verbose        with the output of the steps, which then run one after another
@@ -22,14 +21,13 @@ import type { Affected } from './check/affected.ts'
 import { Progress } from './check/progress.ts'
 import { logOf, root } from './check/step.ts'
 import type { Step, StepResult } from './check/step.ts'
-import { CI_STAGES, type Stage, stepsOf, TIERS } from './check/tiers.ts'
+import { type Stage, stepsOf, TIERS } from './check/tiers.ts'
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
   allowPositionals: true,
   options: {
     only: { type: 'string' },
     long: { type: 'boolean', default: false },
-    ci: { type: 'boolean', default: false },
     systems: { type: 'boolean', default: false },
     changed: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
@@ -68,10 +66,7 @@ async function main(): Promise<void> {
 }
 
 function stages(): readonly Stage[] {
-  const { long, ci, systems, changed, only } = values
-  if (ci && (long || systems || changed || only !== undefined))
-    refuse('--ci runs all of the first two tiers, so no other option can choose steps')
-  if (ci) return CI_STAGES
+  const { long, systems, changed, only } = values
   if (!changed && only === undefined)
     return long || systems
       ? [...new Set([...(long ? TIERS.long : []), ...(systems ? TIERS.systems : [])])]
@@ -113,7 +108,7 @@ async function run(step: Step, progress: Progress, paths: readonly string[]): Pr
   const mark =
     failed > 0 ? styleText('red', '✗') : passed === 0 ? styleText('yellow', '–') : styleText('green', '✓')
   const counts = `${String(passed).padStart(5)} passed ${failed} failed${skipped > 0 ? ` ${skipped} skipped` : ''}`
-  progress.print(`${mark} ${step.name.padEnd(12)} ${counts}  ${timesOf(startedMs, cpuSeconds)}`)
+  progress.print(`${mark} ${step.name.padEnd(13)} ${counts}  ${timesOf(startedMs, cpuSeconds)}`)
   const whole = failed > 0 ? [`The whole output: ${relative(root, logOf(step.name))}`] : []
   for (const detail of [...details, ...whole]) progress.print(detail.replaceAll(/^/gm, '    '))
   return result

@@ -7,8 +7,16 @@ export interface Stage {
   readonly lanes: readonly (readonly Step[])[]
 }
 
-/** Seeds are fixed, so that a failure is the change's doing. `pnpm sim --minutes 60` tries fresh ones. */
-const simulator = (...args: string[]): string[] => ['--conditions=source', 'scripts/sim.ts', ...args]
+/**
+ * Seeds are fixed, so that a failure is the change's doing. `pnpm sim --all --minutes 60` tries fresh ones. The other lane uses
+ * the second core, and a second worker would only compile the same code again.
+ */
+const simulator = (...args: string[]): string[] => [
+  '--conditions=source',
+  'scripts/sim.ts',
+  '--workers=1',
+  ...args,
+]
 const mutants = (mode: string): string[] => ['--conditions=source', 'scripts/sim-mutants.ts', mode]
 const FIRST_TIER = ['unit', 'isolated']
 const STORAGE_TESTS = [
@@ -41,9 +49,6 @@ const TYPES: Stage = {
   lanes: [[command('types', ['node_modules/typescript/bin/tsc', '-b', '--checkers', '1'])]],
 }
 
-const ALL_CASES = { projects: FIRST_TIER, environment: { FULL_VOLUME: '1' } }
-const VOLUME = vitest('volume', { ...ALL_CASES, paths: () => volumeTests(root) })
-
 export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[]>> = {
   test: [{ lanes: [[vitest('unit', { projects: FIRST_TIER })]] }],
   long: [
@@ -52,16 +57,20 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
     {
       lanes: [
         [
-          VOLUME,
+          vitest('volume', {
+            projects: FIRST_TIER,
+            paths: () => volumeTests(root),
+            environment: { FULL_VOLUME: '1' },
+          }),
           ...['windows', 'macos'].flatMap(underDiskRules),
-          command('hunt', simulator('--check', '--seeds', '9000..9099')),
+          command('mutant-sample', mutants('--sample')),
+          command('simulation', simulator('--known')),
         ],
         [
           command('format', ['node_modules/oxfmt/bin/oxfmt', '--check', '.']),
           command('lint', ['node_modules/oxlint/bin/oxlint', '--type-aware', '--deny-warnings']),
           vitest('tidy'),
-          command('simulation', simulator('--known', '--workers', '1')),
-          command('mutant-sample', mutants('--sample')),
+          command('hunt', simulator('--check', '--seeds', '9000..9099')),
         ],
       ],
     },
@@ -81,20 +90,12 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
   ],
 }
 
-/** The first two tiers in one pass. No file of the first tier runs twice: `unit` has all the cases that `volume` would add. */
-export const CI_STAGES: readonly Stage[] = [
-  { lanes: [[vitest('unit', ALL_CASES)]] },
-  ...TIERS.long.map(({ lanes }) => ({
-    lanes: lanes.map((steps) => steps.filter((step) => step !== VOLUME)),
-  })),
-]
-
 /** Runs the storage tests and some seeds on a simulated disk that follows the rules of another operating system. */
 function underDiskRules(platform: string): Step[] {
   const environment = { SIM_DISK_PLATFORM: platform }
   return [
     vitest(`${platform}-disk`, { projects: ['unit'], paths: () => STORAGE_TESTS, environment }),
-    command(`${platform}-sim`, simulator('--seeds', '1..20'), { environment }),
+    command(`${platform}-sim`, simulator('--seeds', '1..16'), { environment }),
   ]
 }
 

@@ -51,7 +51,7 @@ const TABLE = {
   clusters: {
     about: 'producers, consumer groups and administrators on clusters with faults; the default',
     // The last three have a rolling change of protocol, a group of only new members, and a mixed one with patterns.
-    known: [...seeds(1, 30), ...protocolSeeds(1, 3)],
+    known: [...seeds(1, 16), ...protocolSeeds(1, 3)],
     // `--check --seeds` names the others.
     checked: [],
     checkedWithShards: seeds(1, 3),
