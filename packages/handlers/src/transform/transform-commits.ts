@@ -37,8 +37,8 @@ export interface CommitHooks {
   readonly onCommitted: (transactionalId: string, startMs: number) => Promise<void> | null
   /** The clock for the timestamps of output records. */
   readonly wallMs: () => number
-  /** Called when the broker rejects the commit metadata as too long. @returns whether the next attempt has less of it */
-  readonly shortenMetadata?: () => boolean
+  /** Called when the commit metadata has no room for the watermark. Null if the run's own stages read it, so that it must stop. */
+  readonly onShortMetadata: (() => void) | null
 }
 
 interface TransactionFailure {
@@ -60,6 +60,8 @@ const SEND_TIMEOUT_MS_MIN = 120_000
 export class TransformCommits implements CommitSink {
   readonly ledger: OutputBuffer<OutputEntry>
   readonly transactionalId: string
+  /** True once a broker has rejected the commit metadata as too long. It then lacks the watermark and the summary of topics. */
+  hasShortMetadata = false
   readonly #options: OutcomeSinkHost & { readonly settings: TransformSettings }
   readonly #hooks: CommitHooks
   readonly #commitUnits = new Map<string, CommitUnit>()
@@ -243,8 +245,7 @@ export class TransformCommits implements CommitSink {
   ): Promise<number> {
     const { cluster, group, reread } = this.#options
     const hasAdapted =
-      this.#adaptLimits(error, entryCount) ||
-      (isMetadataTooLong(error) && this.#hooks.shortenMetadata?.() === true)
+      this.#adaptLimits(error, entryCount) || (isMetadataTooLong(error) && this.#maybeShortenMetadata())
     const recovery = hasAdapted ? ({ kind: 'renew' } as const) : chooseCommitRecovery(error, isOutputError)
     if (recovery.kind === 'stop') throw this.#stop(error)
     if (recovery.kind === 'reread') {
@@ -263,6 +264,17 @@ export class TransformCommits implements CommitSink {
       true,
       error,
     )
+  }
+
+  /** @returns whether the next attempt has less commit metadata */
+  #maybeShortenMetadata(): boolean {
+    if (this.hasShortMetadata || this.#hooks.onShortMetadata === null) return false
+    const { cluster, group } = this.#options
+    const text = `group ${group} can't store its watermark and its list of topics in the commit metadata, so downstream runs don't wait for it, and from: 'end' may skip the first records of a new topic: raise the brokers' offset.metadata.max.bytes to its default of 4096`
+    cluster.warnings.warn(`transform:metadata:${group}`, text)
+    this.hasShortMetadata = true
+    this.#hooks.onShortMetadata()
+    return true
   }
 
   /** @returns whether the transactions' timeout has changed */

@@ -86,6 +86,7 @@ export class RunState implements OutcomeSink {
           other.inputs === inputs ? [] : other.inputs.map(({ topic }) => topic),
         ),
       )
+    const stageOutputs = new Map(plan.stages.map((stage) => [stage, outputOf(stage)]))
     this.#host = host
     this.#plan = plan
     this.commits = new TransformCommits(host, settings, {
@@ -93,6 +94,8 @@ export class RunState implements OutcomeSink {
       check: () => stateTopics.requireUnchanged(this.#closing.signal),
       onCommitted: time.onCommitted,
       wallMs: time.wallMs,
+      onShortMetadata:
+        plan.stages.length > 1 ? null : () => stageOutputs.get(plan.stages[0]!)!.omitTimeHeader(),
     })
     const cache = new StateCache({
       env: { clock, stateFiles: stateFiles === 'sqlite' ? nodeStateFiles : stateFiles },
@@ -109,7 +112,7 @@ export class RunState implements OutcomeSink {
       commits: this.commits,
       plan,
       time,
-      stageOutputs: new Map(plan.stages.map((stage) => [stage, outputOf(stage)])),
+      stageOutputs,
       outputBytesMax: settings.outputBytesMax,
       turn: () => this.#acquireRestoreSlot(),
       rejectionOf: (job) => (this.#rejected.size === 0 ? undefined : this.#takeRejection(job.identity)),

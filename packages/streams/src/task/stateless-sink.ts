@@ -50,8 +50,6 @@ export class StatelessSink implements OutcomeSink {
   readonly time: EventTime
   readonly stage: StageOutput
   readonly partitions = new Set<TransformPartition>()
-  /** True once a broker has rejected the commit metadata as too long. It then lacks the watermark and the summary of topics. */
-  hasShortMetadata = false
 
   constructor(host: OutcomeSinkHost, route: Route, settings: TransformSettings & TimeSettings) {
     const topics = [
@@ -69,7 +67,7 @@ export class StatelessSink implements OutcomeSink {
       check: null,
       onCommitted: this.time.onCommitted,
       wallMs: this.time.wallMs,
-      shortenMetadata: () => this.#shortenMetadata(),
+      onShortMetadata: () => this.stage.omitTimeHeader(),
     })
   }
 
@@ -106,15 +104,6 @@ export class StatelessSink implements OutcomeSink {
   close(): Promise<void> {
     this.time.close()
     return this.commits.close()
-  }
-
-  #shortenMetadata(): boolean {
-    if (this.hasShortMetadata) return false
-    const { cluster, group } = this.host
-    const text = `group ${group} can't store its watermark and its list of topics in the commit metadata, so downstream runs don't wait for it, and from: 'end' may skip the first records of a new topic: raise the brokers' offset.metadata.max.bytes to its default of 4096`
-    cluster.warnings.warn(`transform:metadata:${group}`, text)
-    this.hasShortMetadata = true
-    return true
   }
 }
 
@@ -187,7 +176,7 @@ class TransformPartition extends CommitUnit {
   /** A capped offset loses the leader epoch, the crash guard's metadata and the watermark of the requested one. */
   begin(requested: Parameters<CommitUnit['begin']>[0]): PendingCommit {
     const fields = { ...parseCommitMetadata(requested.metadata), step: undefined }
-    if (this.#sink.hasShortMetadata) fields.watermark = fields.known = undefined
+    if (this.#sink.commits.hasShortMetadata) fields.watermark = fields.known = undefined
     const whole = { ...requested, signal: this.feed.lost, metadata: formatCommitMetadata(fields) }
     const part: PendingCommit['part'] = (_entries, endOffset) => {
       if (requested.offset <= endOffset) return { offsets: [whole] }

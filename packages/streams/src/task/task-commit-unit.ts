@@ -43,7 +43,9 @@ export interface CommittableTask {
   onCommitted(): void
 }
 
-type TaskCommitUnitOptions = Pick<OutcomeSinkHost, 'group' | 'offsetDetailsOf'>
+type TaskCommitUnitOptions = Pick<OutcomeSinkHost, 'group' | 'offsetDetailsOf'> & {
+  readonly commits: { readonly hasShortMetadata: boolean }
+}
 
 interface InputOffset extends OffsetDetails {
   readonly input: TaskPartition
@@ -205,6 +207,8 @@ export class TaskCommitUnit extends CommitUnit {
           checkpoint: sequence,
           statistics: at === 0 && hasStatistics ? statistics : undefined,
           due: this.log === null ? stored.due : finiteOrUndefined(checkpoint?.nextDueMs),
+          // The next owner then takes its event time from the checkpoint.
+          ...(this.#options.commits.hasShortMetadata && { watermark: undefined, known: undefined }),
         })
         const { topic, partition, lost: signal } = feed
         return { topic, partition, offset, leaderEpoch, signal, metadata }

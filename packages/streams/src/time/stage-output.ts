@@ -13,7 +13,7 @@ const HEADER_BYTES = 150
 
 export class StageOutput {
   readonly group: string
-  readonly settings: TimeSettings
+  settings: TimeSettings
   /** The topics whose partitions make up the stage's watermark; null for a pattern. */
   readonly inputTopics: readonly string[] | null
   /** The inputs of the run's other stages. */
@@ -44,6 +44,11 @@ export class StageOutput {
     const all = [...new Set([...this.outputs, ...hashes])]
     if (all.length > this.outputs.length)
       this.outputs = all.length > LISTED_TOPICS_MAX ? [...all.slice(0, LISTED_TOPICS_MAX), ANY_TOPIC] : all
+  }
+
+  /** For a stage that can't commit its watermark. Readers would wait for that as long as its records name it as their writer. */
+  omitTimeHeader(): void {
+    this.settings = { ...this.settings, timeHeader: false }
   }
 
   hashOf(topic: string): string {
