@@ -36,11 +36,10 @@ export function inDependencyOrder<T extends Pick<Tarball, 'name' | 'dependencies
  * A pre-release gets `next`, and any other version `latest`. Neither tag moves back, so a fix for an older minor version
  * gets a tag of its own, such as `latest-0.5`.
  *
- * @param current the version that each dist-tag has in the registry
+ * @param current for some packages, the version that each dist-tag has in the registry
  */
-export function distTagOf(version: string, current: Readonly<Record<string, string>>): string {
+export function distTagOf(version: string, ...current: Readonly<Record<string, string>>[]): string {
   const tag = semver.prerelease(version) === null ? 'latest' : 'next'
-  const tagged = current[tag]
-  if (tagged === undefined || semver.gte(version, tagged)) return tag
+  if (current.every((tags) => semver.gte(version, tags[tag] ?? version))) return tag
   return `${tag}-${semver.major(version)}.${semver.minor(version)}`
 }

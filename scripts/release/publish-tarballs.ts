@@ -25,7 +25,9 @@ export function publishTarballs(
   const ordered = inDependencyOrder(tarballs)
   report(`Comparing ${ordered.length} packages with the registry`)
   const missing = missingOf(ordered, registry)
-  const distTag = distTagOf(version, registry.view(MAIN_PACKAGE)?.['dist-tags'] ?? {})
+  // A higher release that failed halfway has moved the first package's dist-tag, but not that of the main package.
+  const witnesses = [ordered[0]!.name, MAIN_PACKAGE].map((name) => registry.view(name)?.['dist-tags'] ?? {})
+  const distTag = distTagOf(version, ...witnesses)
 
   for (const tarball of ordered) {
     const action = isDryRun ? 'would publish' : 'to publish'

@@ -74,6 +74,15 @@ it('neither a pre-release nor a fix for an older version moves `latest`', async 
   })
 })
 
+it('a fix for an older version leaves `latest` with a release that failed halfway', async () => {
+  publish(tarball('@millrace/base', '1.1.0'))
+  publish(tarball('@millrace/base', '1.0.1'), tarball('millrace', '1.0.1'))
+  expect((await local.packument('@millrace/base'))!['dist-tags']).toEqual({
+    latest: '1.1.0',
+    'latest-1.0': '1.0.1',
+  })
+})
+
 it("npm's configuration neither redirects a package nor makes the release a dry run", async () => {
   await using other = await LocalRegistry.start(work)
   configureNpm('owner', `@millrace:registry=${other.url}`, 'dry-run=true')
