@@ -176,8 +176,8 @@ export class BucketWatch {
     this.#chart(() => `${node} ${content === null ? 'deletes' : 'stores'} ${key}`)
     const ledger = this.#ledgers.find(({ cluster }) => cluster.nodes.some(({ plan }) => plan.name === node))!
     const storeId = key.split('/')[0]!
-    // Every restore adds an object here, outside all stores.
-    if (storeId === 'restores' && content !== null && previous === null) return
+    // Every restore adds an object here, outside all stores. The PUT of a failed try can arrive late, with the same key and content.
+    if (storeId === 'restores' && content?.equals(previous ?? content) === true) return
     const isHeir = content === null && this.#heirs.get(storeId)?.has(ledger) === true
     if (this.#owners.get(storeId) !== ledger && !isHeir)
       return ledger.violate('own-store', `${node} has changed ${key}, in the store of another cluster`)
