@@ -15,7 +15,7 @@ import type { CommitPoint, ExplicitOffset, MemberEvent } from './event.ts'
 import type { JoinProtocol } from './join-protocol.ts'
 import { isRetriableCode, RetryBackoff } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
-import { SEEK_POLL_MS } from './owned-partition.ts'
+import { hasProgress, SEEK_POLL_MS } from './owned-partition.ts'
 import type { OffsetToCommit, OwnedPartition } from './owned-partition.ts'
 import { toTopicPartition } from './partitions-by-topic.ts'
 import type { TopicWatch } from './topic-watch.ts'
@@ -277,9 +277,9 @@ export class Commits {
     this.#outbox.commit(commit, {
       onResponse: (errorCodes) => {
         this.#isSending = false
+        const tooLong = sent.filter((_, at) => errorCodes[at] === ErrorCode.OFFSET_METADATA_TOO_LARGE)
         // The offsets stay pending, so they are sent again.
-        if (errorCodes.includes(ErrorCode.OFFSET_METADATA_TOO_LARGE) && this.#maybeOmitTopicSummary(sent))
-          return
+        if (this.#maybeOmitTopicSummary(tooLong)) return
         onResponse(new Map(offsets.map((each, at) => [partitionName(each), errorCodes[at]!])), commit)
       },
       onFailure: (problem, isRetriable) => {
@@ -290,9 +290,14 @@ export class Commits {
     })
   }
 
-  /** @returns whether these offsets have a summary, which later commits now leave out */
+  /**
+   * The summary is given up only if a commit is too long even without its progress. Losing the progress repeats messages, but
+   * losing the summary can skip them.
+   * @returns whether later commits now leave it out
+   */
   #maybeOmitTopicSummary(rejected: readonly StoredOffset[]): boolean {
-    if (rejected.every((each) => withoutTopicSummary(each) === each)) return false
+    const metadata = rejected.map((each) => parseCommitMetadata(each.metadata))
+    if (metadata.every((fields) => fields.known === undefined || hasProgress(fields))) return false
     const message = `group ${this.#outbox.config.group} can't store its list of topics in the commit metadata, so a member that starts later may skip the first records of a new topic or partition: raise the brokers' offset.metadata.max.bytes to its default of 4096`
     this.#outbox.warn('summary-too-long', message)
     this.#omitsTopicSummary = true

@@ -161,8 +161,7 @@ export class OwnedPartition implements TopicPartition {
 
   /** Strips per-message progress from the pending commit after OFFSET_METADATA_TOO_LARGE. @returns whether a retry can help */
   shortenMetadata(rejected: OffsetToCommit): boolean {
-    if (this.due === null || isSameMetadata(withoutProgress(rejected.metadata), rejected.metadata))
-      return false
+    if (this.due === null || !hasProgress(rejected.metadata)) return false
     this.#mayCommitProgress = false
     this.due = { ...this.due, metadata: withoutProgress(this.due.metadata) }
     return true
@@ -182,6 +181,11 @@ export class OwnedPartition implements TopicPartition {
     for (const offset of this.#progress?.unfinished ?? []) first = Math.min(first, offset)
     return first
   }
+}
+
+/** Whether the metadata says anything about single messages. */
+export function hasProgress(metadata: CommitMetadata): boolean {
+  return !isSameMetadata(withoutProgress(metadata), metadata)
 }
 
 function withoutProgress(metadata: CommitMetadata): CommitMetadata {

@@ -30,3 +30,17 @@ it('a commit of explicit offsets leaves the summary out too', () =>
     expect(await committed()).toMatchObject(ONLY_TAG)
     await consumer.disconnect()
   }, OPTIONS))
+
+it('the progress of single messages goes before the summary, because its loss only repeats messages', () =>
+  inSimulation(
+    async ({ sim, send, consumer, committed, warnings }) => {
+      const handler = ({ offset }) => (offset % 2 === 1 ? sim.sleep(600_000) : undefined)
+      consumer().run(orders, handler, { from: 'end', concurrency: 500, order: 'none' })
+      await sim.sleep(5000)
+      await send(800)
+      await sim.sleep(20_000)
+      expect(warnings).toEqual([expect.stringContaining("can't store its finished messages")])
+      expect((await committed()).metadata).toContain(';known:')
+    },
+    { config: { 'offset.metadata.max.bytes': 100 } },
+  ))
