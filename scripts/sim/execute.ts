@@ -23,7 +23,7 @@ export async function execute(run: Run): Promise<Outcome> {
 }
 
 export function findingsOf(result: RunResult): Omit<Outcome, 'run'> {
-  const { hash, events, virtualMs, faults, violation, isChecked = true, outcomes, groups } = result
+  const { hash, events, virtualMs, faults, violation, isChecked, outcomes, groups } = result
   return {
     violation,
     isChecked,

@@ -3,7 +3,7 @@ import { workloadOf } from '../../test/sim/mutants/catalogue.ts'
 import type { Mutant, RunName } from '../../test/sim/mutants/mutant.ts'
 import { seeds as range, WORKLOADS } from '../../test/sim/workloads.ts'
 import { scriptedIds } from './checked-runs.ts'
-import { coreScenarios } from './core-run.ts'
+import { type CoreName, coreScenarios } from './core-run.ts'
 import { coreOf, nameOf, type Outcome, pinnedRun, type Run, seedRuns } from './run.ts'
 import { WorkerProcess } from './worker-process.ts'
 
@@ -18,8 +18,11 @@ export interface Finding {
 }
 
 export interface Search {
-  /** `pinned` tries only the bug's `foundBy` run, and `quick` tries it first. `count` begins with all the first seeds. */
-  readonly mode: 'pinned' | 'quick' | 'count'
+  /**
+   * `pinned` tries only the bug's `foundBy` run, and `quick` tries it first. `count` begins with all the first seeds.
+   * `sample` tries no scenario, so that it notices when random faults no longer find the bug.
+   */
+  readonly mode: 'pinned' | 'quick' | 'count' | 'sample'
   /** How many seeds are the first ones. */
   readonly counted: number
   /** The last seed to try. */
@@ -68,20 +71,26 @@ async function hunt(mutant: Mutant, search: Search, clean: CleanRuns): Promise<F
 /** The likeliest come first. A change of the code usually only moves a bug to a nearby seed. */
 async function* runsFor(mutant: Mutant, { mode, counted, seeds }: Search): AsyncGenerator<Run> {
   const pinned = pinnedRun(mutant)
-  if (mode !== 'count') yield pinned
+  if (mode !== 'count' && (mode !== 'sample' || 'seed' in pinned)) yield pinned
   if (mode === 'pinned') return
   const workload = pinned.type === 'seed' ? pinned.workload : workloadOf(mutant)
   const firstSeeds = Math.min(counted, seeds)
-  yield* seedRuns(workload, range(1, firstSeeds))
   const core = coreOf(mutant)
+  if (mode === 'sample' && core !== undefined) yield* coreSeeds(core, firstSeeds)
+  yield* seedRuns(workload, range(1, firstSeeds))
+  if (mode === 'sample') return
   if (core !== undefined) {
     yield* coreScenarios(core).map((id): Run => ({ type: 'core scenario', core, id }))
-    yield* range(1, seeds).map((seed): Run => ({ type: 'core seed', core, seed }))
+    yield* coreSeeds(core, seeds)
   }
   // Scripted scenarios have whole clusters, but few applications.
   if (pinned.type === 'scenario' || 'drawScenario' in (await WORKLOADS[workload].load()))
     yield* (await scriptedIds()).map((id): Run => ({ type: 'scenario', id }))
   yield* seedRuns(workload, range(firstSeeds + 1, seeds))
+}
+
+function coreSeeds(core: CoreName, lastSeed: number): Run[] {
+  return range(1, lastSeed).map((seed) => ({ type: 'core seed', core, seed }))
 }
 
 /** Runs without any bug. They are remembered, because the same few find many bugs. */

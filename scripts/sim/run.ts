@@ -21,8 +21,8 @@ export type Run =
 export interface Outcome {
   readonly run: Run
   readonly violation: { readonly invariant: string; readonly message: string } | null
-  /** False if exemptions kept the main check from most records. */
-  readonly isChecked: boolean
+  /** False if exemptions kept the main check from most records; null if the run has no records. */
+  readonly isChecked: boolean | null
   /** What the clients did, and the states that the run reached. */
   readonly counts: Readonly<Record<string, number>>
   /** Only for runs that are drawn as scenarios. */

@@ -6,10 +6,15 @@ const outcomes = (run, count, checked) =>
 const seeds = (workload, count, checked) => outcomes({ type: 'seed', workload, seed: 1 }, count, checked)
 
 it('a batch fails if one workload has checked less than 80 % of its runs, however well the others do', () => {
-  const { lines, hasPassed } = summarize([...seeds('state', 100, 100), ...seeds('queues', 20, 15)])
+  const withoutRecords = seeds('queues', 30, 0).map((outcome) => ({ ...outcome, isChecked: null }))
+  const { lines, hasPassed } = summarize([
+    ...seeds('state', 100, 100),
+    ...seeds('queues', 20, 15),
+    ...withoutRecords,
+  ])
   expect(lines).toEqual([
-    'state: 100 runs, 100 % checked; 0 violations',
-    'queues: 20 runs, 75 % checked; 0 violations',
+    'state: 100 runs, 100 % of 100 with records checked; 0 violations',
+    'queues: 50 runs, 75 % of 20 with records checked; 0 violations',
     expect.stringMatching(/^FAILED: .* of queues\./),
   ])
   expect(hasPassed).toBe(false)
@@ -25,7 +30,7 @@ it('one violation fails a batch', () => {
   const [first, second] = seeds('queues', 2, 2)
   const violation = { invariant: 'one-holder', message: '' }
   expect(summarize([first, { ...second, violation }])).toEqual({
-    lines: ['queues: 2 runs, 100 % checked; 1 violations'],
+    lines: ['queues: 2 runs, 100 % of 2 with records checked; 1 violations'],
     hasPassed: false,
   })
 })

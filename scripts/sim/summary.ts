@@ -16,12 +16,14 @@ export interface Summary {
 export function summarize(outcomes: readonly Outcome[]): Summary {
   const groups = [...Map.groupBy(outcomes, ({ run }) => labelOf(run))]
   // Saved scenarios are no sample of a workload: many were kept because they lose data.
-  const unchecked = groups.filter(
-    ([, group]) =>
+  const unchecked = groups.filter(([, group]) => {
+    const counted = withRecords(group)
+    return (
       group[0]!.run.type === 'seed' &&
-      group.length >= SHARE_RUNS_MIN &&
-      checkedPercent(group) < CHECKED_PERCENT_MIN,
-  )
+      counted.length >= SHARE_RUNS_MIN &&
+      checkedPercent(counted) < CHECKED_PERCENT_MIN
+    )
+  })
   return {
     lines: [
       ...(outcomes.some(({ trace }) => trace !== undefined) ? [`trace ${combinedHash(outcomes)}`] : []),
@@ -37,6 +39,11 @@ export function summarize(outcomes: readonly Outcome[]): Summary {
 
 function labelOf(run: Run): string {
   return run.type === 'seed' ? run.workload : run.type === 'replay' ? 'saved scenarios' : 'scripted scenarios'
+}
+
+/** A run without records would raise the share, although the main check had nothing to do. */
+function withRecords(outcomes: readonly Outcome[]): Outcome[] {
+  return outcomes.filter(({ isChecked }) => isChecked !== null)
 }
 
 function checkedPercent(outcomes: readonly Outcome[]): number {
@@ -56,9 +63,12 @@ function lineOf(outcomes: readonly Outcome[]): string {
   const traces = outcomes.flatMap(({ trace }) => trace ?? [])
   const sum = (field: 'events' | 'virtualMs'): number => traces.reduce((all, trace) => all + trace[field], 0)
   const faults = totals(traces.map((trace) => trace.faults)).toSorted(([a], [b]) => a.localeCompare(b))
+  const counted = withRecords(outcomes)
   const parts = [
     `${outcomes.length} runs`,
-    `${checkedPercent(outcomes)} % checked`,
+    counted.length === 0
+      ? 'none with records'
+      : `${checkedPercent(counted)} % of ${counted.length} with records checked`,
     ...(traces.length === 0
       ? []
       : [`${sum('events')} events`, `${(sum('virtualMs') / 3_600_000).toFixed(2)} virtual hours`]),

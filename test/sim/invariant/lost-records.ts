@@ -72,7 +72,10 @@ export function awaitRecovery(cluster: SimCluster): void {
   for (const endMs = world.nowMs + RECOVERY_MS; world.nowMs < endMs && isRecovering();) world.runFor(LOOK_MS)
 }
 
-/** A run counts as checked unless most of its records are exempt. @param checked for each record, whether it was checked */
-export function isMostlyChecked(checked: readonly boolean[]): boolean {
-  return 2 * checked.filter(Boolean).length >= checked.length
+/**
+ * A run counts as checked unless most of its records are exempt.
+ * @param checked for each record, whether it was checked. @returns null if the run has no records
+ */
+export function isMostlyChecked(checked: readonly boolean[]): boolean | null {
+  return checked.length === 0 ? null : 2 * checked.filter(Boolean).length >= checked.length
 }

@@ -40,7 +40,7 @@ const OF_WORKERS: GroupRules = {
 
 export class QueueRun implements Disposable {
   /** Whether the bulk of the delivered records was checked against the logs. */
-  isChecked = false
+  isChecked: boolean | null = false
   readonly #options: QueueRunOptions
   readonly #tap: ShareTap
   readonly #clients: QueueClients

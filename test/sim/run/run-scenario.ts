@@ -60,8 +60,8 @@ export interface RunResult {
   /** What the coordinators did; only for runs with the consumer protocol. */
   readonly groups: Readonly<Record<string, number>> | undefined
   readonly elections: number
-  /** False if most of its records were exempt from the main check, or the run ended before it. */
-  readonly isChecked: boolean
+  /** False if most of its records were exempt from the main check, or the run ended before it. Null if it has no records. */
+  readonly isChecked: boolean | null
   readonly violation: ViolationReport | null
   /** The last log lines; empty unless the run failed. */
   readonly log: string
@@ -209,7 +209,7 @@ class Run {
     return [this.cluster]
   }
 
-  get isChecked(): boolean {
+  get isChecked(): boolean | null {
     return (this.transactions ?? this.queues ?? this.schemas ?? this.history).isChecked
   }
 
@@ -322,12 +322,12 @@ class Run {
 
   /** Takes the first seconds of the run. The times of operations and faults count from its end. */
   #secure(): void {
-    const { security, load, faults } = this.#scenario.config
+    const { security, load, faults, grayFault } = this.#scenario.config
     if (security === undefined) return
     const users = [...this.#clients.keys(), ...this.#consumers.keys(), ...memberNames(load.groupMembers ?? 0)]
     this.security = new SecurityRun(this.cluster, security)
     this.security.setUp(neededAcls(this.#scenario), users)
-    this.security.start(faults.kinds.length === 0)
+    this.security.start(faults.kinds.length === 0 && grayFault === undefined)
   }
 
   #perform(operation: Operation): void {

@@ -2,7 +2,7 @@
  * Follows the bucket and the heads through all clusters of a run. It judges each new head and each backup, and checks
  * that no object goes while one of them needs it.
  */
-import { ObjectStoreError } from '@millrace/base'
+import { getOrInsert, ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteHead, RemoteStore } from '@millrace/protocol'
 import { type BucketChange, EventKind, type World } from '@millrace/sim'
@@ -45,6 +45,8 @@ export class BucketWatch {
   /** The cluster that writes to each store. */
   readonly #owners = new Map<string, Ledger>()
   /** The clusters that may delete in each store besides its owner. */
+  /** The cluster that has written each reservation of schema ids. */
+  readonly #reservers = new Map<string, Ledger>()
   readonly #heirs = new Map<string, Set<Ledger>>()
   readonly #ledgers: Ledger[] = []
   readonly #checkpoints: CheckpointName[] = []
@@ -176,8 +178,13 @@ export class BucketWatch {
     this.#chart(() => `${node} ${content === null ? 'deletes' : 'stores'} ${key}`)
     const ledger = this.#ledgers.find(({ cluster }) => cluster.nodes.some(({ plan }) => plan.name === node))!
     const storeId = key.split('/')[0]!
-    // Every restore adds an object here, outside all stores. The PUT of a failed try can arrive late, with the same key and content.
-    if (storeId === 'restores' && content?.equals(previous ?? content) === true) return
+    // Every restore adds an object here, outside all stores. The PUT of its own failed try can arrive late, with the same key.
+    if (
+      storeId === 'restores' &&
+      content !== null &&
+      getOrInsert(this.#reservers, key, () => ledger) === ledger
+    )
+      return
     const isHeir = content === null && this.#heirs.get(storeId)?.has(ledger) === true
     if (this.#owners.get(storeId) !== ledger && !isHeir)
       return ledger.violate('own-store', `${node} has changed ${key}, in the store of another cluster`)

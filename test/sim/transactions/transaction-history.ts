@@ -75,7 +75,7 @@ export class TransactionHistory {
   }
 
   /** Whether the bulk of the records that writers have sent is in scope. */
-  isMostlyIn(scope: Scope): boolean {
+  isMostlyIn(scope: Scope): boolean | null {
     const sends = this.#lines.flatMap(({ type, mops }) =>
       type === 'invoke' ? mops.filter((mop) => mop[0] === 's') : [],
     )

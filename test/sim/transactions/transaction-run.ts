@@ -53,7 +53,7 @@ const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 export class TransactionRun implements Disposable {
   readonly history: TransactionHistory
   /** Whether the final reads have checked the bulk of the records. */
-  isChecked = false
+  isChecked: boolean | null = false
   /** The partitions in which a transaction hangs, because its coordinator has lost data. */
   readonly #blocked = new Set<string>()
   readonly #options: TransactionRunOptions

@@ -59,7 +59,7 @@ export class History {
   }
 
   /** Whether the final reads have checked the bulk of the acknowledged records. */
-  get isChecked(): boolean {
+  get isChecked(): boolean | null {
     return isMostlyChecked(this.acknowledged.map((stored) => this.#finallyRead.get(nameOf(stored)) === true))
   }
 
