@@ -79,7 +79,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'move-fails-waits',
     trap: 0,
-    foundBy: 'scenario shards-move-under-writes',
+    foundBy: 'scenario shards-move-with-slow-follower',
     title: 'A partition moves while appends wait for its followers',
     edits: [
       {

@@ -59,8 +59,14 @@ const moves: ScriptedScenario = {
   id: 'shards-move-under-writes',
   title: 'writers notice nothing when partitions move between shards',
   shape: { controllers: 1, brokers: 2, shards: [-4] },
+  script: (cluster) => probeMoves(cluster, 10_000),
+}
+
+const movesWithSlowFollower: ScriptedScenario = {
+  id: 'shards-move-with-slow-follower',
+  title: 'writers notice no move, although their appends still wait for a follower when it is due',
+  shape: moves.shape,
   script(cluster) {
-    // Appends then still wait for the follower when their partition is due to move.
     cluster.brokers[1]!.machine.disk.setExtraLatency(30, 10)
     probeMoves(cluster, 10_000)
   },
@@ -85,6 +91,7 @@ export const shardScenarios: readonly ScriptedScenario[] = [
   wakeUps,
   deaths,
   moves,
+  movesWithSlowFollower,
   firewall,
   deathsBehindFirewall,
   ...sendfileScenarios.map((scenario) => ({
