@@ -1,7 +1,7 @@
 /** Where the programs of a release get another result today, and which sentence of the changelog tells their users. */
 import type { Result } from './result-reporter.ts'
 
-/** Tests by the end of their file's path and a part of their title, or by how they fail. */
+/** Tests by the end of their file's path and a part of their title, or the clients' tests by how they fail. */
 type Tests = { readonly file: string; readonly title: string } | { readonly failure: RegExp }
 
 interface Difference {
@@ -15,8 +15,9 @@ interface Difference {
 /** These are messages of JavaScript, not ours. */
 const CRASH = /Cannot read properties|is not a function/
 
-export function matches(tests: Tests, { file, title, failure }: Result): boolean {
-  if ('failure' in tests) return tests.failure.test(failure ?? '') && !CRASH.test(failure!)
+/** @param isOfClient false for an example or a program of the manual, whose output is its result */
+export function matches(tests: Tests, { file, title, failure }: Result, isOfClient: boolean): boolean {
+  if ('failure' in tests) return isOfClient && tests.failure.test(failure ?? '') && !CRASH.test(failure!)
   return file.endsWith(`/${tests.file}.test.ts`) && title.includes(tests.title)
 }
 
@@ -24,6 +25,13 @@ const of = (file: string, ...titles: string[]): Tests[] => titles.map((title) =>
 
 /** By release. The entries of a release that is no longer tested have no effect, and can be deleted. */
 export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
+  '0.5.0': [
+    {
+      sentence: 'aggregates and pipelines take class instances and values with `toJSON`',
+      // It expects a pipeline to stop at a RegExp.
+      tests: of('steps/stateless-steps', 'stops at the record, if value that reaches the step k'),
+    },
+  ],
   '0.4.0': [
     {
       sentence: "Messages and log lines use Kafka's terms",
@@ -31,6 +39,7 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
       tests: [
         { failure: /to throw error (matching|including) .* but got|expected ['"].+ to (contain|match) / },
         { failure: /^(?!.*expected \[\] to)[^]*\n-.* String(Containing|Matching) / },
+        ...of('secure-dev', 'lets nobody in without a login'),
       ],
     },
     {

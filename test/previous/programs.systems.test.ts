@@ -60,6 +60,8 @@ describe.each(previous)('$version', ({ version, changesSince, checkout, ownTarba
     /** They fail with any tarballs, for example because they spy on a class that the bundles don't export. */
     let needSources: Result[]
 
+    const isOfClient = (file: string): boolean => selection.files.get(file) === 'clients'
+
     beforeAll(async () => {
       selection = await selectTests(checkout)
       const { files, leftOut, redirects, ownRedirects } = selection
@@ -67,7 +69,7 @@ describe.each(previous)('$version', ({ version, changesSince, checkout, ownTarba
       results = await runTests({ checkout, redirects, tarballs, files: chosen })
 
       const unexpected = results.filter(
-        (each) => hasFailed(each) && !expected.some((one) => matches(one, each)),
+        (each) => hasFailed(each) && !expected.some((one) => matches(one, each, isOfClient(each.file))),
       )
       const control = await runTests({
         checkout,
@@ -101,7 +103,9 @@ describe.each(previous)('$version', ({ version, changesSince, checkout, ownTarba
       const failed = results.filter(hasFailed)
       expect(
         expected.filter(
-          (one) => ONLY.test('file' in one ? one.file : '') && !failed.some((each) => matches(one, each)),
+          (one) =>
+            ONLY.test('file' in one ? one.file : '') &&
+            !failed.some((each) => matches(one, each, isOfClient(each.file))),
         ),
       ).toEqual([])
     })
@@ -112,8 +116,10 @@ describe.each(previous)('$version', ({ version, changesSince, checkout, ownTarba
         expect(chosen[kind], kind).toBeGreaterThanOrEqual(min)
       // A broken rig fails with both sets of tarballs.
       expect(needSources.length).toBeLessThan(results.length / 10)
+      const hasPassed = (file: string): boolean =>
+        results.some((each) => each.file === file && each.title !== '' && !hasFailed(each))
       const lostFiles = needSources.filter(
-        ({ file, title }) => title === '' && selection.files.get(file) !== 'clients',
+        ({ file, title }) => !isOfClient(file) && (title === '' || !hasPassed(file)),
       )
       expect(lostFiles).toEqual([])
     })
