@@ -1,0 +1,19 @@
+/** Names the topics and groups that belong to the workers of a share group. */
+
+/** The consumer group in which workers read the retry topics that are named after a delay. */
+export function retryGroup(group: string): string {
+  return `${group}.retry`
+}
+
+/**
+ * The topic from which a share group gets the later attempts of one topic's jobs. A retry that is not due yet is a scheduled
+ * message for it. With an empty `topic`, the result is the prefix of all such topics of the group.
+ */
+export function jobRetryTopic(group: string, topic: string): string {
+  return `retry.${group}.jobs.${topic}`
+}
+
+/** The compacted topic that tells a share group's workers which topics are paused, and which locks a worker has outlived. */
+export function queueControlTopic(group: string): string {
+  return `retry.${group}.control`
+}
