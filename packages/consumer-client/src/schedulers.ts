@@ -9,6 +9,7 @@ import {
   backoffMs,
   belongsToScheduler,
   changelogTopicOf,
+  jobRetryTopic,
   messageOf,
   SCHEDULE_STORES,
   scheduleTopicOf,
@@ -54,7 +55,10 @@ export class Schedulers {
   /** Each controller stops the automatic scheduler of a target. */
   readonly #automatic = new Map<string, AbortController>()
   readonly #supervisions = new Set<Promise<void>>()
+  /** The routes whose topics get a scheduler. */
   #routes: readonly Route[] = []
+  /** The topics from which the consumer's workers get their retries. They get a scheduler even with `scheduler: false`. */
+  #retryTopics: readonly string[] = []
   #watch: AbortController | null = null
   #isClusterLarge = false
   #isLookupDenied = false
@@ -86,12 +90,20 @@ export class Schedulers {
 
   /** @param routes those of all the consumer's runs */
   onRunsChanged(routes: readonly Route[]): void {
-    if (this.#options.scheduler === false) return
-    this.#routes = routes
+    const { scheduler, group } = this.#options
+    this.#routes = scheduler === false ? [] : routes
+    this.#retryTopics = routes.flatMap(({ isShared, topics }) =>
+      isShared ? topics.map((topic) => jobRetryTopic(group!, topic)) : [],
+    )
     this.#stopAutomatic((target) => !this.#isRead(target))
     this.#watch?.abort()
-    this.#watch = routes.length === 0 ? null : new AbortController()
+    this.#watch = this.#routes.length + this.#retryTopics.length === 0 ? null : new AbortController()
     if (this.#watch !== null) void this.#watchTopics(this.#watch.signal)
+  }
+
+  /** Tells that this process has scheduled a message for `target`, so that it need not discover the schedule topic first. */
+  onScheduled(target: string): void {
+    this.#maybeStart(target)
   }
 
   async close(): Promise<void> {
@@ -100,7 +112,12 @@ export class Schedulers {
   }
 
   #isRead(target: string): boolean {
+    if (this.#retryTopics.includes(target)) return true
     return !belongsToScheduler(target) && this.#routes.some((route) => handlesTopic(route, target))
+  }
+
+  #namedTargets(): string[] {
+    return [...new Set([...this.#routes.flatMap(({ topics }) => topics), ...this.#retryTopics])]
   }
 
   async #watchTopics(signal: AbortSignal): Promise<void> {
@@ -133,8 +150,10 @@ export class Schedulers {
   #topicsToLookUp(): { name: string }[] | null {
     const hasPattern = this.#routes.some(({ pattern }) => pattern !== null)
     if (!this.#isClusterLarge || this.#isLookupDenied || hasPattern) return null
-    const targets = new Set(this.#routes.flatMap(({ topics }) => topics))
-    const names = [...[...targets].map(scheduleTopicOf), ...[...this.#automatic.keys()].map(timersTopicOf)]
+    const names = [
+      ...this.#namedTargets().map(scheduleTopicOf),
+      ...[...this.#automatic.keys()].map(timersTopicOf),
+    ]
     return names.map((name) => ({ name }))
   }
 
@@ -143,20 +162,22 @@ export class Schedulers {
     const targets = names.flatMap((name) => targetOfScheduleTopic(name) ?? [])
     this.#stopAutomatic((target) => !targets.includes(target))
     // Stored messages outlive their schedule topic. A scheduler that starts creates that topic again.
-    const orphans = [...new Set([...this.#routes.flatMap(({ topics }) => topics), ...names])].filter(
+    const orphans = [...new Set([...this.#namedTargets(), ...names])].filter(
       (target) =>
         listed.has(timersTopicOf(target)) && !listed.has(scheduleTopicOf(target)) && this.#isRead(target),
     )
     for (const target of orphans) this.#warnOfDeletion(scheduleTopicOf(target))
-    for (const target of [...targets, ...orphans]) {
-      if (this.#automatic.has(target) || !this.#isRead(target)) continue
-      const stopping = new AbortController()
-      const supervision = this.#supervise(target, stopping.signal).finally(() =>
-        this.#supervisions.delete(supervision),
-      )
-      this.#automatic.set(target, stopping)
-      this.#supervisions.add(supervision)
-    }
+    for (const target of [...targets, ...orphans]) this.#maybeStart(target)
+  }
+
+  #maybeStart(target: string): void {
+    if (this.#automatic.has(target) || !this.#isRead(target)) return
+    const stopping = new AbortController()
+    const supervision = this.#supervise(target, stopping.signal).finally(() =>
+      this.#supervisions.delete(supervision),
+    )
+    this.#automatic.set(target, stopping)
+    this.#supervisions.add(supervision)
   }
 
   #warnOfDeletion(name: string): void {
