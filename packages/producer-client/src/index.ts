@@ -1,4 +1,5 @@
 export { SendManyError } from './delivery/bulk-delivery.ts'
+export type { JobRetryOptions } from './job-retry.ts'
 export { hashPartition } from './partitioner/partitioner.ts'
 export type {
   EncodedField,

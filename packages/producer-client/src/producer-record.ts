@@ -1,5 +1,6 @@
 /** The public types of produced records and their results. */
 import type { Offset, TimestampMs } from '@millrace/base'
+import type { JobRetryOptions } from './job-retry.ts'
 
 /** An object, a `Map`, fetch's `Headers`, or a consumed message's headers. Pass a list to repeat a header name. */
 export type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>
@@ -26,6 +27,8 @@ interface RecordFields<Value> {
    * always read again after an `await`.
    */
   readonly timestamp?: number | Date | undefined
+  /** Overrides the `retry` options of `consumer.work` for this job. Stored in the header `millrace.retry`, which other readers ignore. */
+  readonly retry?: JobRetryOptions | undefined
 }
 
 /** One record to send. The key is optional if the topic accepts null keys. */

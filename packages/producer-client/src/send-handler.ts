@@ -24,6 +24,7 @@ import type { PendingRecord } from './admission-queue.ts'
 import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { SendPromises } from './delivery/send-promises.ts'
 import { encodeField, encodeHeaders, copyRecordBytes } from './encode-record.ts'
+import { withJobRetry } from './job-retry.ts'
 import type { SendPipeline } from './send-pipeline.ts'
 import type { ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
@@ -209,6 +210,7 @@ export class SendHandler {
     this.#roundTripCheck.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
+    if (record.retry !== undefined) headers = withJobRetry(headers, record.retry)
     if (ids !== undefined) {
       headers &&= ids.stripSchemaHeaders(headers)
       const fields = { key, value }
@@ -333,10 +335,11 @@ export function encodeForLater(
   const { name } = typed
   const givenKey = record.key ?? null
   const check = validateRecord(typed, givenKey, record.value)
+  const ownHeaders = record.headers ? encodeHeaders(record.headers, name) : undefined
   const { key, value, headers } = copyRecordBytes({
     key: encodeField(typed.key, givenKey, 'key', name),
     value: encodeField(typed.value, record.value, 'value', name),
-    headers: record.headers ? encodeHeaders(record.headers, name) : undefined,
+    headers: record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry),
   })
   const partition = record.partition === undefined ? undefined : validatePartition(record.partition)
   const encoded = {

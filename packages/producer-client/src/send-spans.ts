@@ -64,10 +64,10 @@ function replaceTraceContext(
 
 /** Copies field by field, because the record may be a consumed message, whose getters a spread would miss. */
 function withHeaders<Key, Value>(
-  { key, value, partition, timestamp }: ProducerRecord<Key, Value>,
+  { key, value, partition, timestamp, retry }: ProducerRecord<Key, Value>,
   headers: readonly RecordHeaderInput[],
 ): ProducerRecord<Key, Value> {
-  return { key, value, partition, timestamp, headers } as ProducerRecord<Key, Value>
+  return { key, value, partition, timestamp, retry, headers } as ProducerRecord<Key, Value>
 }
 
 function* mapSync<Item>(items: Iterable<Item>, map: (item: Item) => Item): Iterable<Item> {
