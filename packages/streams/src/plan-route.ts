@@ -25,6 +25,7 @@ import { Stream } from './stream.ts'
 import { RunState } from './task/run-state.ts'
 import { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
 import type { StatePlan } from './task/state-plan.ts'
+import { PIPELINE_POLICY } from './task/task-policy.ts'
 import { StatelessSink } from './task/stateless-sink.ts'
 import { resolveTimeSettings, TIME_OPTION_NAMES } from './time/time-settings.ts'
 
@@ -182,7 +183,7 @@ function createStatePlan(
     hasLateRecords,
     failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,
     onLate,
-    scheduler: null,
+    policy: PIPELINE_POLICY,
   }
 }
 

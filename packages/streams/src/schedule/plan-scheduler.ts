@@ -10,10 +10,13 @@ import { Producer } from '@millrace/producer-client'
 import { ensureScheduleTopic } from '@millrace/producer-client/scheduling'
 import { Message, parseSubscription } from '@millrace/reader'
 import type { ResolvedGroupOptions, SchedulerOptions } from '@millrace/reader'
+import { advanceToCheckpoint } from '../core/checkpoint.ts'
 import { StagePlanner } from '../stage-planner.ts'
 import { RunState } from '../task/run-state.ts'
 import { resolveStateSettings } from '../task/state-plan.ts'
 import type { StatePlan } from '../task/state-plan.ts'
+import { TaskGate } from '../task/task-gate.ts'
+import type { TaskPolicy } from '../task/task-policy.ts'
 import { resolveTimeSettings } from '../time/time-settings.ts'
 import { SchedulerStep } from './scheduler-step.ts'
 import type { Delivery, FailedCall } from './scheduler-step.ts'
@@ -54,19 +57,7 @@ export function planScheduler(
     hasLateRecords: false,
     failsFutureRecords: false,
     onLate: undefined,
-    scheduler: {
-      partitionCount: SCHEDULE_PARTITIONS,
-      prepare: (host, signal) => prepare(host, target, signal),
-      replaceRejected: async (host, { topic, record }, partition, error, signal) =>
-        topic === target
-          ? await encodeDeadLetter(
-              host,
-              step.toFailedCall(record as Delivery, partition, error),
-              error,
-              signal,
-            )
-          : null,
-    },
+    policy: createPolicy(target, step),
   }
   return {
     route: {
@@ -76,6 +67,33 @@ export function planScheduler(
       outcomes: (host) => new RunState(host, plan, settings),
     },
     group: { ...group, commitIntervalMs: settings.commitIntervalMs },
+  }
+}
+
+/**
+ * A scheduler has no event time, and a `DueGate` holds its timers back. Its input is deleted once it is read, so its state can't be
+ * computed again. It therefore continues where another run would stop and need a reset.
+ */
+function createPolicy(target: string, step: SchedulerStep): TaskPolicy {
+  return {
+    partitionCount: SCHEDULE_PARTITIONS,
+    hasEventTime: false,
+    trimsSources: true,
+    prepare: (host, signal) => prepare(host, target, signal),
+    // A scheduler runs none of the application's code, so the crashes of its process must not turn a call into a dead letter.
+    startOf: (assigned) => ({
+      ...assigned,
+      metadata: { ...assigned.metadata, tries: undefined, alone: undefined, suspects: undefined },
+    }),
+    // The group's offsets may have expired in an outage.
+    resumeAt: advanceToCheckpoint,
+    createGate: (options) => new TaskGate(options),
+    // The state does not depend on whether the output is accepted, so the task need not restart.
+    async replaceRejected(host, { output, partition, error }, signal) {
+      if (output.topic !== target) return null
+      const call = step.toFailedCall(output.record as Delivery, partition, error)
+      return await encodeDeadLetter(host, call, error, signal)
+    },
   }
 }
 

@@ -8,12 +8,7 @@ import { changelogTopicOf } from '@millrace/base'
 import { listOffsets } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import { Message } from '@millrace/reader'
-import {
-  advanceToCheckpoint,
-  findLayoutMismatch,
-  findStoreMismatch,
-  parseCheckpoint,
-} from '../core/checkpoint.ts'
+import { findLayoutMismatch, findStoreMismatch, parseCheckpoint } from '../core/checkpoint.ts'
 import type { Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
 import type { PartitionState } from '../core/partition-state.ts'
 import type { StateTable } from '../core/state-table.ts'
@@ -79,8 +74,7 @@ export class StateRestorer {
       ...stage.stores.map(({ changelog }) => changelog),
     ])
     const checkpoint = await this.#readLastCheckpoint(checkpointEnd!)
-    // A scheduler must survive an outage in which its group's offsets expire.
-    const layout = plan.scheduler === null ? committed : advanceToCheckpoint(committed, checkpoint)
+    const layout = plan.policy.resumeAt(committed, checkpoint)
     const startMismatch = findLayoutMismatch(checkpoint, layout)
     if (startMismatch !== null || ends.length === 0)
       return { layout, checkpoint, tables: [], mismatch: startMismatch }

@@ -75,7 +75,7 @@ export class RunState implements OutcomeSink {
     const sources = plan.stages.flatMap(({ inputs }) =>
       inputs.flatMap(({ topic, upstream }) => (upstream ? [] : topic)),
     )
-    const time = new EventTime(host, settings, sources, plan.scheduler !== null)
+    const time = new EventTime(host, settings, sources, !plan.policy.hasEventTime)
     const outputOf = ({ inputs, outputs }: Stage): StageOutput =>
       new StageOutput(
         group,
@@ -138,7 +138,7 @@ export class RunState implements OutcomeSink {
 
   async prepare(signal: AbortSignal): Promise<void> {
     const { topics } = this.#host
-    await this.#plan.scheduler?.prepare(this.#host, signal)
+    await this.#plan.policy.prepare?.(this.#host, signal)
     await this.#taskHost.stateTopics.prepare(signal)
     this.#prepared.resolve()
     // Fence any transaction that this static member left open. Otherwise the offsets and stores would be blocked until it
@@ -169,10 +169,7 @@ export class RunState implements OutcomeSink {
     this.#tasks.set(name, known)
     const partitionsAddedError = this.#taskHost.stateTopics.checkPartitionCount(topic, partition)
     if (partitionsAddedError !== null) this.#host.stop(partitionsAddedError)
-    if (this.#plan.scheduler === null) return known.task.addInput(start)
-    // A scheduler runs none of the application's code, so the crashes of its process must not turn a call into a dead letter.
-    const metadata = { ...start.metadata, tries: undefined, alone: undefined, suspects: undefined }
-    return known.task.addInput({ ...start, metadata })
+    return known.task.addInput(this.#plan.policy.startOf(start))
   }
 
   /** The whole assignment is needed, because the member drops and restarts partitions whose state doesn't match their offsets. */
@@ -295,15 +292,16 @@ export class RunState implements OutcomeSink {
           )
         : createJobError(job, what, cause)
     const onRejected: OutputSource['onRejected'] = (error) => {
-      const { scheduler } = this.#plan
-      // A scheduler's state does not depend on whether its output is accepted, so the task need not restart.
-      if (scheduler !== null && job !== null)
-        return scheduler
-          .replaceRejected(this.#host, job.records[0]!, task.partition, error, this.#closing.signal)
-          .then(
-            (copy) => copy ?? createStopError(`has failed: ${messageOf(error)}`, error),
-            (cause: unknown) => createStopError(`can't become a dead letter: ${messageOf(cause)}`, cause),
-          )
+      const { replaceRejected } = this.#plan.policy
+      if (replaceRejected !== null && job !== null)
+        return replaceRejected(
+          this.#host,
+          { output: job.records[0]!, partition: task.partition, error },
+          this.#closing.signal,
+        ).then(
+          (copy) => copy ?? createStopError(`has failed: ${messageOf(error)}`, error),
+          (cause: unknown) => createStopError(`can't become a dead letter: ${messageOf(cause)}`, cause),
+        )
       if (
         job === null ||
         (job.input < 0 && (!job.canReportFailure || job.kind.route.settings.onFailure === 'stop'))
@@ -351,8 +349,8 @@ export class RunState implements OutcomeSink {
 
   #onRunning(task: StreamTask): void {
     this.#mismatches.delete(taskName(task.stage, task.partition))
-    // The last owner may have ended before it deleted the calls that it had read.
-    if (this.#plan.scheduler !== null) this.#planTrim(task)
+    // The last owner may have ended before it deleted the records that it had read.
+    if (this.#plan.policy.trimsSources) this.#planTrim(task)
   }
 
   #onCommitted(task: StreamTask): void {
@@ -363,7 +361,7 @@ export class RunState implements OutcomeSink {
   #planTrim({ stage, partition, account }: StreamTask): void {
     for (const [at, { topic, upstream }] of stage.inputs.entries()) {
       const target = { topic, partition, before: account.committed!.offsets[at]! }
-      const isInternal = upstream !== null || this.#plan.scheduler !== null
+      const isInternal = upstream !== null || this.#plan.policy.trimsSources
       if (isInternal && target.before > 0) this.#trimOffsets.set(partitionName(target), target)
     }
   }

@@ -1,9 +1,9 @@
 /** Everything that a stateful run does, as `planRun` has derived it from the application's arguments. */
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
-import type { AnyMessage, Attempt, FailureRecord, OutcomeSinkHost } from '@millrace/handlers'
-import type { Output, OutputRecord, Route } from '@millrace/handlers'
+import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
 import type { StateOptions } from '../state-options.ts'
 import type { Stage } from '../steps/stage.ts'
+import type { TaskPolicy } from './task-policy.ts'
 
 export type StateSettings = typeof DEFAULTS & Pick<StateOptions<AnyMessage>, 'stateDirectory'>
 
@@ -18,25 +18,7 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
   /** Whether a message beyond `futureMaxMs` fails, instead of being reported as late. */
   readonly failsFutureRecords: boolean
   readonly onLate: ((item: never, output: Output, attempt: Attempt) => unknown) | undefined
-  readonly scheduler: SchedulerPlan | null
-}
-
-/**
- * Marks the run that sends scheduled messages. It has no event time, and a `DueGate` holds its timers back. Its input is deleted
- * once it is read, so its state can't be computed again. It therefore continues where another run would stop and need a reset.
- */
-interface SchedulerPlan {
-  /** Only this many partitions of the input are used, however many it has. */
-  readonly partitionCount: number
-  readonly prepare: (host: OutcomeSinkHost, signal: AbortSignal) => Promise<void>
-  /** Resolves to the dead letter that replaces a due entry's rejected output, or to null if the run must stop. */
-  readonly replaceRejected: (
-    host: OutcomeSinkHost,
-    output: OutputRecord,
-    partition: number,
-    error: Error,
-    signal: AbortSignal,
-  ) => Promise<FailureRecord | null>
+  readonly policy: TaskPolicy
 }
 
 /** `stateBytesMax` is small by default, because V8 lets its heap grow to four times the live data. */

@@ -89,7 +89,7 @@ export class StateTopics {
             ? requireCoPartitioned(sources)
             : this.partitionCountOf(inputs[0]!.upstream!.inputs[0]!.topic)
         for (const { topic } of inputs)
-          this.#partitionCounts.set(topic, this.#plan.scheduler?.partitionCount ?? count)
+          this.#partitionCounts.set(topic, this.#plan.policy.partitionCount ?? count)
       }
     })
     await topics.withRetries('find the topics of its state', signal, async () => {
@@ -151,7 +151,7 @@ export class StateTopics {
    * @param partition a partition that is known to exist, even if the cached metadata lacks it
    */
   checkPartitionCount(topic: string, partition = 0): MillraceError | null {
-    if (this.#plan.scheduler !== null) return null
+    if (this.#plan.policy.partitionCount !== null) return null
     const count = Math.max(partition + 1, this.#cluster.metadata.topic(topic)?.partitions.length ?? 0)
     return count > this.partitionCountOf(topic)
       ? createPartitionsAddedError(this.#group, topic, count, this.partitionCountOf(topic))

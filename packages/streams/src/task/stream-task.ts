@@ -34,7 +34,7 @@ import {
 import { StateJob } from './state-job.ts'
 import type { StatePlan } from './state-plan.ts'
 import { TaskCommitUnit } from './task-commit-unit.ts'
-import { TaskGate } from './task-gate.ts'
+import type { TaskGate } from './task-gate.ts'
 import type { TaskHost } from './task-host.ts'
 import { TaskInputs } from './task-inputs.ts'
 import { TaskPartition } from './task-partition.ts'
@@ -68,7 +68,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly #feedHost: FeedHost
   readonly #closing = new AbortController()
   #input: TaskInputs | null = null
-  /** Set while a scheduler's task is running. */
+  /** Set while the task is running, if its policy has a gate. */
   #gate: TaskGate | null = null
   /** The last watermark that was known, because a watermark can be withdrawn for a moment. */
   #eventTimeMs = -Infinity
@@ -114,9 +114,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     return this.#gate?.core.outageEndMs ?? -Infinity
   }
 
-  /** Whether the partition was added to a schedule topic. Such a task never starts. */
+  /** Whether the partition is beyond those that the policy uses. Such a task never starts. */
   get isUnused(): boolean {
-    return this.partition >= (this.plan.scheduler?.partitionCount ?? Infinity)
+    return this.partition >= (this.plan.policy.partitionCount ?? Infinity)
   }
 
   get lateTopic(): string | null {
@@ -177,7 +177,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     })
   }
 
-  /** The earliest due time in a scheduler's first store, as of the jobs in the output buffer. Undefined in other runs. */
+  /** The earliest due time in the first store, as of the jobs in the output buffer. Undefined without a gate. */
   describeNextDue(): number | undefined {
     if (this.#gate === null || this.isClosed) return undefined
     let dueMs = Infinity
@@ -308,12 +308,15 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         stop(createStateMismatchError(group, problem))
       },
     })
-    if (plan.scheduler !== null) {
-      const onCleared = (): void => this.#feedHost.wake(partitions[0]!.feed)
-      const own = { input: clocks[0]!, tables, reference: time.reference, signal: this.#closing.signal }
-      this.#gate = new TaskGate({ ...this.#host, ...own, onCleared })
-      partitions[0]!.resumeOffset = layout.inputs[0]!.offset
-    }
+    this.#gate = plan.policy.createGate({
+      ...this.#host,
+      input: clocks[0]!,
+      tables,
+      reference: time.reference,
+      signal: this.#closing.signal,
+      onCleared: () => this.#feedHost.wake(partitions[0]!.feed),
+    })
+    for (const [at, partition] of partitions.entries()) partition.resumeOffset = layout.inputs[at]!.offset
     warnOfSkippedWork(this.#host, stage, this.partition, layout, checkpoint)
     warnOfChangedTtls(this.#host, tables, layout, checkpoint)
     this.started.resolve()

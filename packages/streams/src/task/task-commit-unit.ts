@@ -203,7 +203,7 @@ export class TaskCommitUnit extends CommitUnit {
         const metadata = formatCommitMetadata({
           ...fields,
           step: undefined,
-          watermark: this.#task.plan.scheduler === null ? watermark : undefined,
+          watermark: this.#task.plan.policy.hasEventTime ? watermark : undefined,
           checkpoint: sequence,
           statistics: at === 0 && hasStatistics ? statistics : undefined,
           due: this.log === null ? stored.due : finiteOrUndefined(checkpoint?.nextDueMs),

@@ -123,7 +123,7 @@ export class TaskInputs {
     }
     partition.readOffset = job.offset + 1
     job.source = clocks[input]!
-    if (task.plan.scheduler === null) job.source.read(job)
+    if (task.plan.policy.hasEventTime) job.source.read(job)
     try {
       if (task.stage.inputs[input]!.upstream === null) this.#readSource(job, partition)
       else this.#readForwarded(job)
@@ -151,7 +151,7 @@ export class TaskInputs {
     job.isMessage = plan.isPipeline || plan.stages.length === 1
     if (partition.isPlacedByDefault && stage.stores.length > 0) this.#checkKeyPartition(partition, job)
     // Don't call the application's `time` for a message that crashes the process, because that function may be the cause.
-    if (job.kind.problem === null && plan.scheduler === null) job.source!.extractTime(job, plan.needsTime)
+    if (job.kind.problem === null && plan.policy.hasEventTime) job.source!.extractTime(job, plan.needsTime)
     if (job.trust === 'future' && plan.needsTime && plan.failsFutureRecords)
       throw createFutureError(job, stageOutput.settings.futureMaxMs)
   }

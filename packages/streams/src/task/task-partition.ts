@@ -24,7 +24,7 @@ export class TaskPartition implements FeedJobs<StateJob> {
   head: StateJob | null = null
   /** The offset after the last message that was read. Starts at the committed offset, or −1 if there is none. */
   readOffset: number
-  /** The state already includes the messages below this offset. It is above the committed offset only in a scheduler. */
+  /** The state already includes the messages below this offset. See `TaskPolicy.resumeAt`. */
   resumeOffset = -1
   /** Whether the default partitioner would have put all keys so far into this partition. */
   isPlacedByDefault = true
