@@ -40,6 +40,8 @@ export type { BrakeStatus } from './run/run-throttle.ts'
 export { RunTopics } from './run/run-topics.ts'
 export { Run, type RunPlan, type RunStatus } from './run/run.ts'
 export type * from './run/state-access.ts'
+export { readRetriedJob } from './work/job-record.ts'
+export { isQueuePaused, setQueuePaused } from './work/queue-control.ts'
 export type { Output, OutputOptions } from './transform/output.ts'
 
 // The parts that `@millrace/streams` builds on.

@@ -1,17 +1,29 @@
 /** Creates the retry, dead-letter and state topics that don't exist yet. They are as durable as the topics that they serve. */
 import { messageOf } from '@millrace/base'
 import { BrokerError, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
-import type { Admin, CallOptions, ConfigDescription, ConfigEntry, NewTopic } from '@millrace/client'
+import type {
+  Admin,
+  CallOptions,
+  ConfigDescription,
+  ConfigEntry,
+  NewTopic,
+  TopicDescription,
+} from '@millrace/client'
 
 export interface FailureTopic {
   readonly name: string
   /** The delay of a retry topic; null for a dead-letter topic. */
   readonly delayMs: number | null
+  /** These replace the values that are derived from the sources. */
+  readonly partitions?: number
+  readonly configs?: Readonly<Record<string, string>>
 }
 
 const PARTITIONS_MAX = 16
+const OFFSETS_TOPIC = '__consumer_offsets'
+const USUAL_REPLICATION_FACTOR = 3
 /** A retry topic keeps a message for this long after it is due. */
-const RETRY_RETENTION_MS = 7 * 24 * 3_600_000
+export const RETRY_RETENTION_MS = 7 * 24 * 3_600_000
 /** Kafka's default for `max.message.bytes`. */
 const MESSAGE_BYTES_DEFAULT = 1_048_588
 /** Added to the source topic's `max.message.bytes`, to fit the headers that describe the failure. */
@@ -30,10 +42,10 @@ export async function createFailureTopics(
 ): Promise<void> {
   if (missing.length === 0) return
   const { configs, ...shape } = await deriveTopicSettings(admin, sources, options)
-  for (const { name, delayMs } of missing) {
+  for (const { delayMs, configs: given, ...topic } of missing) {
     const own = retentionConfigs(delayMs === null ? -1 : delayMs + RETRY_RETENTION_MS)
     const kind = delayMs === null ? 'dead-letter' : 'retry'
-    await createTopic(admin, kind, { name, ...shape, configs: { ...configs, ...own } }, options)
+    await createTopic(admin, kind, { ...shape, ...topic, configs: { ...configs, ...own, ...given } }, options)
   }
 }
 
@@ -146,20 +158,38 @@ async function deriveTopicSettings(
   const ownMinimums = named('min.insync.replicas').filter(({ source }) => source === 'dynamic-topic')
   const inSync = maxPositiveInteger(ownMinimums.map(({ value }) => Number(value)))
   const bytesMax = Math.min(2 ** 31 - 1, (messageBytes ?? MESSAGE_BYTES_DEFAULT) + FAILURE_HEADERS_BYTES)
-  // Take the smallest replica count as the replication factor, because a reassignment adds replicas temporarily.
-  const factors = topics.map(({ partitions }) =>
-    partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity),
-  )
+  const factors = topics.map(smallestReplicaCount)
   return {
     partitions: maxPositiveInteger(
       topics.map(({ partitions }) => Math.min(PARTITIONS_MAX, partitions.length)),
     ),
-    replicationFactor: maxPositiveInteger(factors),
+    replicationFactor: maxPositiveInteger(factors) ?? (await findClusterReplicationFactor(admin, options)),
     configs: {
       'max.message.bytes': String(bytesMax),
       ...(inSync === undefined ? {} : { 'min.insync.replicas': String(inSync) }),
     },
   }
+}
+
+/**
+ * For a topic whose sources don't exist yet. `default.replication.factor` is 1 unless somebody has set it, even in a large cluster. So this
+ * takes the factor of the topic that holds the group's own state.
+ * @returns undefined to leave it to the cluster's default
+ */
+async function findClusterReplicationFactor(admin: Admin, options: CallOptions): Promise<number | undefined> {
+  // A lookup by name would make a broker with ACLs log a denial.
+  const isVisible = (await admin.listTopics(options)).some(({ name }) => name === OFFSETS_TOPIC)
+  const [offsets] = isVisible ? await emptyIfRejected(admin.describeTopics([OFFSETS_TOPIC], options)) : []
+  const factor =
+    offsets === undefined
+      ? Math.min(USUAL_REPLICATION_FACTOR, (await admin.describeCluster(options)).brokers.length)
+      : smallestReplicaCount(offsets)
+  return factor > 1 ? factor : undefined
+}
+
+/** A reassignment adds replicas temporarily. */
+function smallestReplicaCount({ partitions }: TopicDescription): number {
+  return partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity)
 }
 
 /** Returns an empty list if the broker rejects the request, as it does for a missing ACL or a just-deleted topic. */
