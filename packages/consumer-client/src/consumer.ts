@@ -400,7 +400,7 @@ export class Consumer {
     return this.#core.schedulers.run(requireTarget(topic), options)
   }
 
-  /** A topic's scheduled messages, to count and list. */
+  /** A topic's scheduled messages, to count, list, cancel and send early. */
   scheduled(topic: string | { readonly name: string }): ScheduledMessages {
     return new ScheduledMessages(this.#core.deadLetterHost, topic)
   }

@@ -165,8 +165,8 @@ export class Producer {
   }
 
   /**
-   * Sends a record later: after `delayMs`, `at` a time, or on a `cron` schedule. The record is serialized now. Any consumer that
-   * has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
+   * Sends a record later: after `delayMs`, `at` a time, on a `cron` schedule, or `everyMs`. The record is serialized now. Any consumer
+   * that has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
    *
    * @returns the message's id and due time, once the call is stored
    * @throws ConfigError for an invalid time, cron expression or time zone; BrokerError `MESSAGE_TOO_LARGE`; the errors of `send`
@@ -174,6 +174,7 @@ export class Producer {
    * ```ts
    * await producer.schedule(reminders, { key: 'ada', value }, { delayMs: 3 * 86_400_000, id: 'trial-ada' })
    * await producer.schedule(reports, { value }, { cron: '0 9 * * MON', timeZone: 'Europe/Berlin', id: 'weekly' })
+   * await producer.schedule(invoices, { value }, { id: 'order-7', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
   schedule(
@@ -192,7 +193,7 @@ export class Producer {
   }
 
   /**
-   * Cancels the scheduled message or cron schedule with this id, if there is one. If this call resolves before the due time, the
+   * Cancels the scheduled message or recurring schedule with this id, if there is one. If this call resolves before the due time, the
    * message is never sent, even if no worker is running.
    *
    * @throws ConfigError; the errors of `send`

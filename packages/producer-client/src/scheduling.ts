@@ -1,12 +1,23 @@
 /** What the scheduler and the job workers share with the producer. Not published. */
 export { decodeJobRetry } from './job-retry.ts'
 export type { JobRetryOptions } from './job-retry.ts'
-export { CronSchedule } from './schedule/cron-schedule.ts'
+export { IntervalSchedule } from './schedule/interval-schedule.ts'
 export { requireId, requireTarget } from './schedule/schedule-options.ts'
-export { decodeCall, DUE_HEADER, encodeCall, firstDueMs, ID_HEADER } from './schedule/schedule-record.ts'
+export {
+  CANCEL_FIELDS,
+  decodeCall,
+  DUE_HEADER,
+  encodeCall,
+  encodeSendNow,
+  extendTiming,
+  firstDueMs,
+  ID_HEADER,
+  occurrencesOf,
+  withoutScheduleHeaders,
+} from './schedule/schedule-record.ts'
 export type {
   CallFields,
-  CronTiming,
+  RecurringTiming,
   ScheduleCall,
   ScheduledRecord,
   ScheduleTiming,

@@ -18,6 +18,7 @@ interface Options extends EncodingOptions {
   readonly in?: number
   readonly at?: number
   readonly cron?: string
+  readonly every?: number
   readonly timeZone?: string
   readonly missed?: 'latest' | 'all' | 'skip'
 }
@@ -38,11 +39,16 @@ export default defineCommand<Options>({
       .option('--in <duration>', 'send it after this time, such as 90s, 15m or 3d', parseDurationOption)
       .option('--at <time>', 'send it at this time, such as 2026-11-23T08:00Z', parseDueTime)
       .option('--cron <expression>', 'send it at each time that matches; needs --id')
+      .option(
+        '--every <duration>',
+        'send it at this interval, such as 90s or 6h; needs --id',
+        parseDurationOption,
+      )
       .option('--time-zone <name>', 'time zone of --cron, such as Europe/Berlin (default: UTC)')
       .addOption(
         new Option(
           '--missed <which>',
-          'which times of --cron to make up for after an outage (default: latest)',
+          'which times of --cron or --every to make up for after an outage (default: latest)',
         ).choices(['latest', 'all', 'skip']),
       )
     addRegistryOptions(addEncodingOptions(command))
@@ -80,16 +86,20 @@ export default defineCommand<Options>({
 })
 
 /** @throws CliError */
-function timingOf({ id, in: delayMs, at, cron, timeZone, missed }: Options) {
-  if ([delayMs, at, cron].filter((each) => each !== undefined).length !== 1)
-    throw usageError('the due time is missing or given twice', 'Give one of --in, --at and --cron.')
-  if (cron === undefined) {
-    if ((timeZone ?? missed) !== undefined) throw usageError('--time-zone and --missed are for --cron')
+function timingOf({ id, in: delayMs, at, cron, every: everyMs, timeZone, missed }: Options) {
+  if ([delayMs, at, cron, everyMs].filter((each) => each !== undefined).length !== 1)
+    throw usageError('the due time is missing or given twice', 'Give one of --in, --at, --cron and --every.')
+  if (cron === undefined && timeZone !== undefined) throw usageError('--time-zone is for --cron')
+  if ((cron ?? everyMs) === undefined) {
+    if (missed !== undefined) throw usageError('--missed is for --cron and --every')
     return at === undefined ? { id, delayMs: delayMs! } : { id, at }
   }
   if (id === undefined)
-    throw usageError('--cron needs --id', 'With an id, repeating the command adds no second schedule.')
-  return { id, cron, timeZone, missed }
+    throw usageError(
+      `${cron === undefined ? '--every' : '--cron'} needs --id`,
+      'With an id, repeating the command adds no second schedule.',
+    )
+  return { id, cron, everyMs, timeZone, missed }
 }
 
 function parseDueTime(text: string): number {

@@ -1,4 +1,4 @@
-import { plural } from '@millrace/base'
+import { formatInterval, plural } from '@millrace/base'
 import type { ScheduledMessage } from '@millrace/consumer-client'
 import { truncateText } from '../dead-letters/dead-letter-text.ts'
 import { integerParser } from '../options/options.ts'
@@ -85,18 +85,22 @@ function printedRecordOf({
 }
 
 function toJson(message: ScheduledMessage, decoded: DecodedRecord): string {
-  const { id, dueAt, cron, timeZone } = message
+  const { id, dueAt, cron, timeZone, everyMs } = message
   const { key, value, headers } = printedRecordOf(message)
-  return appendDecodedField(toEscapedJson({ id, dueAt, cron, timeZone, key, value, headers }), decoded)
+  return appendDecodedField(
+    toEscapedJson({ id, dueAt, cron, timeZone, everyMs, key, value, headers }),
+    decoded,
+  )
 }
 
 function toRow(message: ScheduledMessage, decoded: DecodedRecord): string[] {
-  const { id, dueAt, cron, timeZone } = message
+  const { id, dueAt, cron, timeZone, everyMs } = message
+  const interval = everyMs === null ? '-' : `every ${formatInterval(everyMs)}`
   const { key, value } = toReadableRecord(printedRecordOf(message), decoded)
   return [
     id,
     formatTimestamp(dueAt).replace(/\.\d+Z$/, 'Z'),
-    cron === null ? '-' : `${cron} (${timeZone ?? 'UTC'})`,
+    cron === null ? interval : `${cron} (${timeZone ?? 'UTC'})`,
     truncateText(toPrintableText(key), KEY_CHARACTERS_MAX),
     truncateText(toPrintableText(value), VALUE_CHARACTERS_MAX),
   ]

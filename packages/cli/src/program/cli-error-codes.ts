@@ -126,6 +126,10 @@ export const CLI_ERROR_CODES = {
     "The ACLs would overlap with those for another group's retry topics. Nothing was changed.",
     'Follow the hint, and repeat the command.',
   ],
+  SCHEDULED_MESSAGE_NOT_FOUND: [
+    'No scheduled message has this id. It may have been sent.',
+    'See `millrace schedule list`.',
+  ],
   SCHEMA_NOT_FOUND: ['There is no such subject, version or id.', 'See `millrace schema list --deleted`.'],
   SCRUB_INCOMPLETE: [
     'A node did not respond, or could not read a log.',

@@ -368,7 +368,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
   },
   {
     name: 'schedule',
-    summary: 'list, add and cancel scheduled messages',
+    summary: 'list, add, cancel and send scheduled messages',
     examples: ['millrace schedule list mails', 'millrace schedule add mails --value hello --in 15m'],
     commands: [
       {
@@ -385,6 +385,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         name: 'cancel',
         summary: 'cancel scheduled messages',
         load: () => import('../commands/schedule-cancel.ts'),
+      },
+      {
+        name: 'send-now',
+        summary: 'send a scheduled message before it is due',
+        load: () => import('../commands/schedule-send-now.ts'),
       },
     ],
   },

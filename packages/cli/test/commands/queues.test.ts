@@ -171,7 +171,7 @@ test('the configs that outlive a deleted share group can be found and removed', 
   expect(await listing()).not.toContain('configs for group trial are')
 })
 
-test('messages can be scheduled, replaced, listed and cancelled', async () => {
+test('messages can be scheduled, replaced, listed, cancelled and sent early', async () => {
   await createTopic('reports', [])
   const add = (...args: string[]) => cli('schedule', 'add', 'reports', '--value', 'daily\u001b', ...args)
   await add('--id', 'once', '--in', '1h')
@@ -188,7 +188,21 @@ test('messages can be scheduled, replaced, listed and cancelled', async () => {
     key: 'k',
     headers: [{ key: 'a', value: 'b' }],
   })
+  await add('--id', 'tick', '--every', '90s', '--missed', 'skip')
+  expect((await cli('schedule', 'list', 'reports')).stdout).toMatch(/^tick .* every 90 s /m)
+  expect(await json('schedule', 'list', 'reports', '--id', 'tick')).toMatchObject({
+    everyMs: 90_000,
+    cron: null,
+  })
+  await cli('schedule', 'cancel', 'reports', 'tick')
+  await cli('schedule', 'send-now', 'reports', 'once')
+  expect((await json('schedule', 'list', 'reports')).dueAt).toBeLessThanOrEqual(Date.now())
+  await cli('schedule', 'cancel', 'reports', 'once')
+  expect((await cli('schedule', 'send-now', 'reports', 'once')).stderr).toContain(
+    'no message with the id once',
+  )
   for (const [args, reason] of [
+    [['--every', '1h'], '--every needs --id'],
     [[], 'the due time is missing'],
     [['--at', '2027-02-30'], 'Give a date and time'],
     [['--cron', '61 * * * *', '--id', 'x'], '61'],

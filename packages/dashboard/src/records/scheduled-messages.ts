@@ -1,4 +1,5 @@
 /** Lists a topic's earliest scheduled messages. This reads all of them, so it is done only on request. */
+import { formatInterval } from '@millrace/base'
 import type { RequestFields } from '@millrace/http'
 import { decodeRawRecord } from '@millrace/operations/search'
 import type { Clients } from '../clients.ts'
@@ -16,7 +17,7 @@ export async function listScheduledMessages(
   const topic = fields.text('topic')
   const listed = await consumer.scheduled(topic).list({ limit: PAGE_SIZE + 1, timeoutMs: TIMEOUT_MS, signal })
   const messages: ScheduledMessageView[] = []
-  for (const { id, dueAt, cron, timeZone, key, value, headers } of listed.slice(0, PAGE_SIZE)) {
+  for (const { id, dueAt, cron, timeZone, everyMs, key, value, headers } of listed.slice(0, PAGE_SIZE)) {
     const record = { key, value, headers, partition: -1, offset: -1, timestamp: dueAt }
     const preview = toRecordPreview(await decodeRawRecord(schemas, topic, record))
     const { decoded } = preview
@@ -25,6 +26,7 @@ export async function listScheduledMessages(
       dueAt,
       cron,
       timeZone,
+      interval: everyMs === null ? null : formatInterval(everyMs),
       key: preview.key,
       value: preview.value,
       ...(decoded && { decoded }),

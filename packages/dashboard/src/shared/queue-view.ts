@@ -39,4 +39,6 @@ export interface ScheduledMessageView extends Pick<RecordPreview, 'key' | 'value
   readonly dueAt: number
   readonly cron: string | null
   readonly timeZone: string | null
+  /** The interval of a schedule with `everyMs`, such as `90 s`. */
+  readonly interval: string | null
 }

@@ -4,10 +4,17 @@ import { belongsToScheduler, changelogTopicOf, nearestName, scheduleTopicOf } fr
 import { ConfigError, requireBetween } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import { CronSchedule } from './cron-schedule.ts'
-import { DEDUPLICATE_MS_MAX, MISSED_POLICIES, TIME_MS_MAX } from './schedule-record.ts'
-import type { ScheduleTiming } from './schedule-record.ts'
+import { IntervalSchedule } from './interval-schedule.ts'
+import {
+  DEDUPLICATE_MS_MAX,
+  EVERY_MS_MAX,
+  EVERY_MS_MIN,
+  MISSED_POLICIES,
+  TIME_MS_MAX,
+} from './schedule-record.ts'
+import type { RecurringTiming, ScheduleTiming } from './schedule-record.ts'
 
-/** Options of `producer.schedule`. Give one of `delayMs`, `at` and `cron`. */
+/** Options of `producer.schedule`. Give one of `delayMs`, `at`, `cron` and `everyMs`. With `deduplicateBy: 'id'`, the default is now. */
 export interface ScheduleOptions extends CallOptions {
   /** Sends the message after this long. */
   readonly delayMs?: number | undefined
@@ -15,19 +22,26 @@ export interface ScheduleOptions extends CallOptions {
   readonly at?: Date | number | string | undefined
   /** Sends the message at each occurrence of this cron expression. It has five fields, or six with seconds first. Needs `id`. */
   readonly cron?: string | undefined
+  /** Sends the message at each multiple of this interval since 1970, so 3,600,000 means every full hour in UTC. From 100 ms to 366 days. Needs `id`. */
+  readonly everyMs?: number | undefined
   /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string | undefined
   /**
-   * Which occurrences of `cron` are sent after an outage of more than a minute: only the `latest` (default), `all` up to a limit of
-   * 1,000, or none with `skip`.
+   * Which occurrences of `cron` or `everyMs` are sent after an outage of more than a minute: only the `latest` (default), `all` up to a
+   * limit of 1,000, or none with `skip`.
    */
   readonly missed?: 'latest' | 'all' | 'skip' | undefined
-  /** Names the message within its topic, in up to 200 bytes. It replaces an unsent message with this id. Default: a new unique id. */
+  /** Names the message within its topic, in up to 200 bytes. It replaces an unsent message with this id, but see `deduplicateBy`. Default: a new unique id. */
   readonly id?: string | undefined
   /**
-   * For this long after a message with an `id` was sent, a call with the same id, key, value and `delayMs` or `at` is a duplicate,
-   * and is ignored. With 0, this call is never a duplicate. Default: one day with `at`, and 0 with `delayMs`, because a polling loop or
-   * an inactivity timer repeats its call on purpose.
+   * Which calls are duplicates, and are ignored. With `content` (default): those that repeat the id, key, value and `delayMs` or `at` of
+   * a sent message. With `id`: all whose id is unsent or was sent, so the first call wins.
+   */
+  readonly deduplicateBy?: 'content' | 'id' | undefined
+  /**
+   * How long a sent message with an `id` is remembered, to find duplicates. With 0, this call is never the duplicate of a sent message.
+   * Default: one day with `at` or `deduplicateBy: 'id'`, and otherwise 0, because a polling loop or an inactivity timer repeats its
+   * call on purpose.
    */
   readonly deduplicateMs?: number | undefined
 }
@@ -36,7 +50,7 @@ export interface ScheduleOptions extends CallOptions {
 export interface ScheduleResult {
   /** Pass it to `cancelScheduled`. */
   readonly id: string
-  /** When the message or the next occurrence is due, in milliseconds since 1970. */
+  /** When the message or the next occurrence is due, in milliseconds since 1970. A duplicate gets its own time, although it is ignored. */
   readonly dueAt: number
 }
 
@@ -44,9 +58,11 @@ const OPTION_NAMES: readonly string[] = Object.keys({
   delayMs: true,
   at: true,
   cron: true,
+  everyMs: true,
   timeZone: true,
   missed: true,
   id: true,
+  deduplicateBy: true,
   deduplicateMs: true,
   signal: true,
   timeoutMs: true,
@@ -64,20 +80,20 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d\
 /** @throws ConfigError with the reason */
 export function resolveTiming(options: ScheduleOptions, nowMs: number): ScheduleTiming {
   requireKnownOptions(options)
-  const { delayMs, at, cron, id } = options
-  const { deduplicateMs = id === undefined || at === undefined ? 0 : DEDUPLICATE_MS_DEFAULT } = options
-  if ([delayMs, at, cron].filter((given) => given !== undefined).length !== 1)
+  const { at, cron, everyMs, id } = options
+  const givenCount = [options.delayMs, at, cron, everyMs].filter((given) => given !== undefined).length
+  if (givenCount > 1 || (givenCount === 0 && options.deduplicateBy !== 'id'))
     throw new ConfigError(
-      'schedule takes exactly one of delayMs, at and cron: schedule(topic, record, { delayMs })',
+      'schedule takes exactly one of delayMs, at, cron and everyMs: schedule(topic, record, { delayMs })',
     )
   if (id !== undefined) requireId(id)
   if (cron !== undefined) return resolveCron(cron, options, nowMs)
-  const misplaced = (['timeZone', 'missed'] as const).find((name) => options[name] !== undefined)
-  if (misplaced !== undefined) throw new ConfigError(`${misplaced} goes only with cron`)
-  requireBetween('deduplicateMs', deduplicateMs, 0, DEDUPLICATE_MS_MAX)
-  if (id === undefined && deduplicateMs > 0) throw new ConfigError('deduplicateMs needs an id')
-  const deduplication = deduplicateMs > 0 && { deduplicateMs }
-  if (delayMs === undefined) return { at: toTimeMs(at), ...deduplication }
+  if (options.timeZone !== undefined) throw new ConfigError('timeZone goes only with cron')
+  if (everyMs !== undefined) return resolveInterval(everyMs, options)
+  if (options.missed !== undefined) throw new ConfigError('missed goes only with cron or everyMs')
+  const deduplication = resolveDeduplication(options)
+  if (at !== undefined) return { at: toTimeMs(at), ...deduplication }
+  const { delayMs = 0 } = options
   if (typeof delayMs !== 'number' || !(delayMs >= 0 && delayMs <= DELAY_MS_MAX))
     throw new ConfigError(
       `delayMs must be a number of milliseconds from 0 to 31 years, not ${describe(delayMs)}. For a point in time, use at`,
@@ -118,16 +134,45 @@ function requireKnownOptions(options: ScheduleOptions): void {
   throw new ConfigError(`schedule has no option ${unknown}: ${hint}`)
 }
 
+function resolveDeduplication(options: ScheduleOptions): { deduplicateMs?: number; deduplicateBy?: 'id' } {
+  const { id, at, deduplicateBy = 'content' } = options
+  if (!['content', 'id'].includes(deduplicateBy))
+    throw new ConfigError(`deduplicateBy must be 'content' or 'id', not ${describe(deduplicateBy)}`)
+  const isById = deduplicateBy === 'id'
+  if (id === undefined && isById) throw new ConfigError("deduplicateBy: 'id' needs an id")
+  const { deduplicateMs = isById || (id !== undefined && at !== undefined) ? DEDUPLICATE_MS_DEFAULT : 0 } =
+    options
+  requireBetween('deduplicateMs', deduplicateMs, 0, DEDUPLICATE_MS_MAX)
+  if (id === undefined && deduplicateMs > 0) throw new ConfigError('deduplicateMs needs an id')
+  return { ...(deduplicateMs > 0 && { deduplicateMs }), ...(isById && { deduplicateBy }) }
+}
+
 function resolveCron(cron: string, options: ScheduleOptions, nowMs: number): ScheduleTiming {
-  const { timeZone = 'UTC', missed = 'latest' } = options
+  const { timeZone = 'UTC' } = options
   if (CronSchedule.parse(cron, timeZone).next(nowMs) === Infinity)
     throw new ConfigError(`cron ${JSON.stringify(cron)} never matches a future date`)
+  return { cron, timeZone, ...resolveRecurrence('cron', options) }
+}
+
+function resolveInterval(everyMs: number, options: ScheduleOptions): ScheduleTiming {
+  requireBetween('everyMs', everyMs, EVERY_MS_MIN, EVERY_MS_MAX)
+  const cron = new IntervalSchedule(everyMs).fallbackCron
+  return { cron, timeZone: 'UTC', ...resolveRecurrence('everyMs', options), everyMs }
+}
+
+/** Checks the options that `cron` and `everyMs` share. */
+function resolveRecurrence(
+  kind: 'cron' | 'everyMs',
+  options: ScheduleOptions,
+): Pick<RecurringTiming, 'missed'> {
+  const { missed = 'latest' } = options
   if (options.id === undefined)
-    throw new ConfigError('cron needs an id, or each start of the application would add another schedule')
-  if (options.deduplicateMs !== undefined) throw new ConfigError('deduplicateMs goes only with delayMs or at')
+    throw new ConfigError(`${kind} needs an id, or each start of the application would add another schedule`)
+  const misplaced = (['deduplicateMs', 'deduplicateBy'] as const).find((name) => options[name] !== undefined)
+  if (misplaced !== undefined) throw new ConfigError(`${misplaced} goes only with delayMs or at`)
   if (!MISSED_POLICIES.includes(missed))
     throw new ConfigError(`missed must be 'latest', 'all' or 'skip', not ${describe(missed)}`)
-  return { cron, timeZone, missed }
+  return { missed }
 }
 
 function toTimeMs(at: unknown): number {

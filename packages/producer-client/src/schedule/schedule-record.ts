@@ -1,20 +1,31 @@
 /**
- * The records of a schedule topic, each of which is one `schedule` or `cancelScheduled` call. docs/internals/record-layouts.md
- * has the layout. A record never names its destination.
+ * The records of a schedule topic, each of which is one `schedule`, `cancelScheduled` or `sendNow` call.
+ * docs/internals/record-layouts.md has the layout. A record never names its destination.
  */
 import { ConfigError } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 import { CronSchedule } from './cron-schedule.ts'
+import { IntervalSchedule } from './interval-schedule.ts'
 
 const CALL_HEADER = 'millrace.schedule'
 const KEY_HEADER = 'millrace.schedule.key'
+/** Has the options for which a 0.5.0 scheduler would reject the call. That scheduler keeps this header with the message. */
+const EXTENSION_HEADER = 'millrace.schedule.extension'
 /** The headers that a delivered message gets. */
 export const ID_HEADER = 'millrace.schedule.id'
 export const DUE_HEADER = 'millrace.schedule.due'
-const OWN_HEADERS: ReadonlySet<string> = new Set([CALL_HEADER, KEY_HEADER, ID_HEADER, DUE_HEADER])
+const OWN_HEADERS: ReadonlySet<string> = new Set([
+  CALL_HEADER,
+  KEY_HEADER,
+  EXTENSION_HEADER,
+  ID_HEADER,
+  DUE_HEADER,
+])
 
 export const MISSED_POLICIES = ['latest', 'all', 'skip'] as const
 export const DEDUPLICATE_MS_MAX = 366 * 24 * 3_600_000
+export const EVERY_MS_MIN = 100
+export const EVERY_MS_MAX = 366 * 24 * 3_600_000
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999
 /** Longer than the ids of applications, because a dead letter's id also has the due time. */
@@ -26,15 +37,18 @@ interface OnceTiming {
   readonly at: number
   readonly delayMs?: number
   readonly deduplicateMs?: number
+  readonly deduplicateBy?: 'id'
 }
 
-export interface CronTiming {
+export interface RecurringTiming {
   readonly cron: string
   readonly timeZone: string
   readonly missed: (typeof MISSED_POLICIES)[number]
+  /** If set, `cron` is only the interval's `fallbackCron`. */
+  readonly everyMs?: number
 }
 
-export type ScheduleTiming = OnceTiming | CronTiming
+export type ScheduleTiming = OnceTiming | RecurringTiming
 
 /** A serialized message, as it will be sent. */
 export interface ScheduledRecord<Data extends RecordData = RecordData> {
@@ -47,6 +61,8 @@ export interface ScheduledRecord<Data extends RecordData = RecordData> {
 
 export type ScheduleCall =
   | { readonly timing: ScheduleTiming; readonly record: ScheduledRecord<Buffer | null> }
+  /** Sends the message that the call at this offset has scheduled, if it is still pending. */
+  | { readonly sendNow: number }
   | 'cancel'
 
 export interface CallFields {
@@ -66,6 +82,7 @@ const isIntegerUpTo =
 
 const FIELD_CHECKS: ReadonlyMap<string, (value: unknown) => boolean> = new Map([
   ['cancel', (value: unknown) => value === true],
+  ['sendNow', isIntegerUpTo(Number.MAX_SAFE_INTEGER)],
   ['at', isIntegerUpTo(TIME_MS_MAX)],
   ['delayMs', isIntegerUpTo(TIME_MS_MAX)],
   ['deduplicateMs', isIntegerUpTo(DEDUPLICATE_MS_MAX)],
@@ -79,30 +96,68 @@ const FIELD_CHECKS: ReadonlyMap<string, (value: unknown) => boolean> = new Map([
 /** Drops the scheduler's own headers from the message, which has them if a handler passes its headers on. */
 export function encodeCall(timing: ScheduleTiming, record: ScheduledRecord): CallFields {
   const { key, value, partition, timestamp } = record
+  const { everyMs, deduplicateBy, ...fields }: HeaderFields & Extension = timing
   const headers = [
-    ...record.headers.filter((header) => !OWN_HEADERS.has(header.key)),
-    { key: CALL_HEADER, value: JSON.stringify({ ...timing, partition, timestamp }) },
+    ...withoutScheduleHeaders(record.headers),
+    { key: CALL_HEADER, value: JSON.stringify({ ...fields, partition, timestamp }) },
     { key: KEY_HEADER, value: key },
   ]
+  if ((everyMs ?? deduplicateBy) !== undefined) {
+    const extension: Extension = { at: fields.at, cron: fields.cron, everyMs, deduplicateBy }
+    headers.push({ key: EXTENSION_HEADER, value: JSON.stringify(extension) })
+  }
   return { value, headers }
+}
+
+/** @param offset of the call that has scheduled the message */
+export function encodeSendNow(offset: number): CallFields {
+  return { value: null, headers: [{ key: CALL_HEADER, value: JSON.stringify({ sendNow: offset }) }] }
 }
 
 /** @throws ConfigError for a record that is no valid call, or that has a field of a newer release */
 export function decodeCall({ key: id, value, headers }: ScheduledRecord<Buffer | null>): ScheduleCall {
   if (id === null || id.length === 0 || id.length > ID_BYTES_MAX)
     throw createBadCallError(`its key must be an id of 1 to ${ID_BYTES_MAX} bytes`)
-  const lastOf = (name: string): Buffer | null => headers.findLast(({ key }) => key === name)?.value ?? null
-  const { cancel, partition, timestamp, ...fields } = parseFields(lastOf(CALL_HEADER))
+  const { cancel, sendNow, partition, timestamp, ...fields } = parseFields(lastOf(headers, CALL_HEADER))
   const { at, cron, timeZone = 'UTC', missed = 'latest' } = fields
-  if ([cancel, at, cron].filter((field) => field !== undefined).length !== 1)
-    throw createBadCallError(`its header ${CALL_HEADER} must have one of at, cron and cancel`)
+  if ([cancel, sendNow, at, cron].filter((field) => field !== undefined).length !== 1)
+    throw createBadCallError(`its header ${CALL_HEADER} must have one of at, cron, cancel and sendNow`)
   if (cancel !== undefined) return 'cancel'
+  if (sendNow !== undefined) return { sendNow }
   if (cron !== undefined) CronSchedule.parse(cron, timeZone)
-  const own = headers.filter(({ key }) => !OWN_HEADERS.has(key))
+  const own = withoutScheduleHeaders(headers)
   return {
-    timing: cron === undefined ? (fields as OnceTiming) : { cron, timeZone, missed },
-    record: { key: lastOf(KEY_HEADER), value, headers: own, partition, timestamp },
+    timing: extendTiming(cron === undefined ? (fields as OnceTiming) : { cron, timeZone, missed }, headers),
+    record: { key: lastOf(headers, KEY_HEADER), value, headers: own, partition, timestamp },
   }
+}
+
+/**
+ * Adds the options of the extension header. That header names its call's `at` or `cron`, and counts only for that call, because a
+ * 0.5.0 scheduler delivers it, and a 0.5.0 handler may pass it on to another call.
+ */
+export function extendTiming<Timing extends ScheduleTiming>(timing: Timing, headers: StoredHeaders): Timing {
+  const {
+    at,
+    cron,
+    everyMs = 0,
+    deduplicateBy,
+  }: Extension = parseObject(lastOf(headers, EXTENSION_HEADER)) ?? {}
+  if ('at' in timing)
+    return at === timing.at && deduplicateBy === 'id' ? { ...timing, deduplicateBy } : timing
+  const isInterval = isIntegerUpTo(EVERY_MS_MAX)(everyMs) && everyMs >= EVERY_MS_MIN
+  return cron === timing.cron && isInterval ? { ...timing, everyMs } : timing
+}
+
+export function withoutScheduleHeaders<Header extends { readonly key: string }>(
+  headers: readonly Header[],
+): Header[] {
+  return headers.filter(({ key }) => !OWN_HEADERS.has(key))
+}
+
+/** @throws ConfigError if this runtime lacks the time zone */
+export function occurrencesOf({ cron, timeZone, everyMs }: RecurringTiming): CronSchedule | IntervalSchedule {
+  return everyMs === undefined ? CronSchedule.parse(cron, timeZone) : new IntervalSchedule(everyMs)
 }
 
 /**
@@ -111,22 +166,47 @@ export function decodeCall({ key: id, value, headers }: ScheduledRecord<Buffer |
  * @param storedMs the record's timestamp, which the broker has set
  */
 export function firstDueMs(timing: ScheduleTiming, storedMs: number): number {
-  if ('cron' in timing) return CronSchedule.parse(timing.cron, timing.timeZone).next(storedMs)
+  if ('cron' in timing) return occurrencesOf(timing).next(storedMs)
   const { at, delayMs } = timing
   return delayMs === undefined ? at : Math.max(at, Math.min(TIME_MS_MAX, storedMs + delayMs))
 }
 
-type HeaderFields = Partial<OnceTiming & CronTiming & { cancel: true; partition: number; timestamp: number }>
+type StoredHeaders = ScheduledRecord<Buffer | null>['headers']
+
+type HeaderFields = Partial<
+  Omit<OnceTiming & RecurringTiming, 'everyMs' | 'deduplicateBy'> & {
+    cancel: true
+    sendNow: number
+    partition: number
+    timestamp: number
+  }
+>
+
+interface Extension {
+  readonly at?: number | undefined
+  readonly cron?: string | undefined
+  readonly everyMs?: number | undefined
+  readonly deduplicateBy?: 'id' | undefined
+}
+
+function lastOf(headers: StoredHeaders, name: string): Buffer | null {
+  return headers.findLast(({ key }) => key === name)?.value ?? null
+}
+
+function parseObject(header: Buffer | null): object | null {
+  if (header === null || header.length > CALL_BYTES_MAX) return null
+  try {
+    const parsed: unknown = JSON.parse(header.toString())
+    return typeof parsed === 'object' ? parsed : null
+  } catch {
+    // Invalid JSON counts as a missing header.
+    return null
+  }
+}
 
 function parseFields(header: Buffer | null): HeaderFields {
-  let fields: unknown = null
-  try {
-    if (header !== null && header.length <= CALL_BYTES_MAX) fields = JSON.parse(header.toString())
-  } catch {
-    // The check below reports it.
-  }
-  if (typeof fields !== 'object' || fields === null)
-    throw createBadCallError(`it needs the header ${CALL_HEADER} with a JSON object`)
+  const fields = parseObject(header)
+  if (fields === null) throw createBadCallError(`it needs the header ${CALL_HEADER} with a JSON object`)
   for (const [name, value] of Object.entries(fields))
     if (FIELD_CHECKS.get(name)?.(value) !== true)
       throw createBadCallError(`the field ${JSON.stringify(name)} of ${CALL_HEADER} is unknown or invalid`)

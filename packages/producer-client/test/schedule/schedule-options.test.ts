@@ -8,7 +8,7 @@ const id = 'a'
 it.each([
   [undefined, /takes a topic, a record and a time/],
   [new Date(NOW), /takes a topic, a record and a time/],
-  [{}, /exactly one of delayMs, at and cron/],
+  [{}, /exactly one of delayMs, at, cron and everyMs/],
   [{ delayMs: 1, at: NOW }, /exactly one of/],
   [{ delayMs: NaN }, /delayMs must be .* not NaN/],
   [{ delayMs: -1 }, /delayMs must be/],
@@ -38,6 +38,13 @@ it.each([
   [{ id: 7, delayMs: 1 }, /must be a string of 1 to 200 bytes, not 7/],
   [{ id: 'é'.repeat(101), delayMs: 1 }, /1 to 200 bytes/],
   [{ delayMs: 1, deduplicateMs: 1 }, /needs an id/],
+  [{ deduplicateBy: 'id' }, /needs an id/],
+  [{ id, delayMs: 1, deduplicateBy: true }, /deduplicateBy must be 'content' or 'id', not true/],
+  [{ id, everyMs: 1000, deduplicateBy: 'id' }, /deduplicateBy goes only with delayMs or at/],
+  [{ everyMs: 1000 }, /everyMs needs an id/],
+  [{ id, everyMs: 60 }, /everyMs must be a whole number from 100/],
+  [{ id, everyMs: 1000, delayMs: 1 }, /exactly one of/],
+  [{ id, everyMs: 1000, timeZone: 'UTC' }, /timeZone goes only with cron/],
 ])('rejects %j with the reason', (options, reason) => {
   expect(() => resolveTiming(options, NOW)).toThrow(ConfigError)
   expect(() => resolveTiming(options, NOW)).toThrow(reason)

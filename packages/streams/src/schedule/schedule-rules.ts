@@ -1,34 +1,36 @@
 /** What a call or a due time does to the state of one id. Pure. */
 import { createHash } from 'node:crypto'
-import { CronSchedule, firstDueMs } from '@millrace/producer-client/scheduling'
-import type { CronTiming, ScheduleCall, ScheduleTiming } from '@millrace/producer-client/scheduling'
+import { firstDueMs, IntervalSchedule, occurrencesOf } from '@millrace/producer-client/scheduling'
+import type { RecurringTiming, ScheduleCall, ScheduleTiming } from '@millrace/producer-client/scheduling'
 import { MISSED_AFTER_MS } from '../core/due-gate.ts'
 
 /** A call without its message. */
 export interface Call {
   readonly offset: number
   readonly storedMs: number
-  /** Null for a cancellation. */
+  /** Null for a cancellation, and with `sendNow`. */
   readonly timing: ScheduleTiming | null
+  /** The `Pending.offset` of the message to send now. */
+  readonly sendNow?: number | undefined
   /** Set if the call can be a duplicate. */
   readonly fingerprint?: string | undefined
 }
 
-/** The timer of a message that is not sent yet, or of a cron schedule. */
+/** The timer of a message that is not sent yet, or of a recurring schedule. */
 export interface Pending {
   readonly dueMs: number
   /** The offset of the call that the message comes from. */
   readonly offset: number
   readonly fingerprint?: string | undefined
   readonly deduplicateMs?: number | undefined
-  readonly repeats?: CronTiming | undefined
+  readonly repeats?: RecurringTiming | undefined
   /** The last occurrence that was sent or skipped. */
   readonly lastMs?: number | undefined
   /** How many occurrences in a row were sent when the next one was already due. */
   readonly catchUpCount?: number | undefined
 }
 
-/** What is remembered of an id until `dueMs`: a sent message, or the last occurrence of a cancelled cron schedule. */
+/** What is remembered of an id until `dueMs`: a sent message, or the last occurrence of a cancelled recurring schedule. */
 export type Sent = { readonly dueMs: number } & Pick<Pending, 'fingerprint' | 'lastMs'>
 
 export interface IdState {
@@ -55,6 +57,7 @@ const FINGERPRINT_LENGTH = 22
 /** The fingerprint leaves the headers out, because a repeated call has another trace context. */
 export function summarizeCall(call: ScheduleCall, offset: number, storedMs: number): Call {
   if (call === 'cancel') return { offset, storedMs, timing: null }
+  if ('sendNow' in call) return { offset, storedMs, timing: null, sendNow: call.sendNow }
   const { timing, record } = call
   if ('cron' in timing || !timing.deduplicateMs) return { offset, storedMs, timing }
   const { key, value, partition } = record
@@ -66,7 +69,12 @@ export function summarizeCall(call: ScheduleCall, offset: number, storedMs: numb
 
 /** @param readMs the reader's own wall time */
 export function applyCall({ pending, sent }: IdState, call: Call, readMs: number): IdState | 'duplicate' {
-  const { offset, storedMs, timing, fingerprint } = call
+  const { offset, storedMs, timing, fingerprint, sendNow } = call
+  if (sendNow !== undefined) {
+    // Moving the only timer can't send the message twice.
+    const isMoved = pending?.offset === sendNow && pending.repeats === undefined && storedMs < pending.dueMs
+    return { pending: isMoved ? { ...pending, dueMs: storedMs } : pending, sent }
+  }
   const lastMs = [pending?.lastMs, sent?.lastMs].find(
     (timeMs) => timeMs !== undefined && timeMs <= Math.max(storedMs, readMs) + CLOCK_CORRECTION_MS,
   )
@@ -79,24 +87,34 @@ export function applyCall({ pending, sent }: IdState, call: Call, readMs: number
     const dueMs = firstOccurrenceMs(timing, pending, Math.max(storedMs, lastMs ?? -Infinity), readMs)
     return { pending: dueMs === Infinity ? null : { dueMs, offset, repeats: timing, lastMs }, sent }
   }
-  if (fingerprint !== undefined && fingerprint === sent?.fingerprint && storedMs < sent.dueMs)
+  const wasSent = fingerprint !== undefined && sent?.fingerprint !== undefined && storedMs < sent.dueMs
+  if (
+    timing.deduplicateBy === 'id' ? wasSent || pending !== null : wasSent && fingerprint === sent?.fingerprint
+  )
     return 'duplicate'
   const { deduplicateMs } = timing
   return { pending: { dueMs: firstDueMs(timing, storedMs), offset, fingerprint, deduplicateMs }, sent }
 }
 
-/** A schedule that is registered again keeps an unsent occurrence, provided that the new expression matches it too. */
+/** Whether the call asks for an extra occurrence of this schedule, which leaves its timer as it is. */
+export function isExtraOccurrence(pending: Pending, { sendNow }: Call): boolean {
+  return pending.repeats !== undefined && pending.offset === sendNow
+}
+
+/** A schedule that is registered again keeps an unsent occurrence, provided that the new timing matches it too. */
 function firstOccurrenceMs(
-  timing: CronTiming,
+  timing: RecurringTiming,
   earlier: Pending | null,
   afterMs: number,
   readMs: number,
 ): number {
-  const schedule = CronSchedule.parse(timing.cron, timing.timeZone)
+  const schedule = occurrencesOf(timing)
   if (earlier?.repeats === undefined) return schedule.next(afterMs)
   const { dueMs, repeats } = earlier
+  // The timer lacks the interval if a 0.5.0 scheduler has read the earlier call.
+  const { everyMs = timing.everyMs } = repeats
   // A due time beyond the next occurrence comes from a fast clock, and would stop the schedule until then.
-  if (repeats.cron === timing.cron && repeats.timeZone === timing.timeZone)
+  if (repeats.cron === timing.cron && repeats.timeZone === timing.timeZone && everyMs === timing.everyMs)
     return Math.min(dueMs, schedule.next(Math.max(afterMs, readMs)))
   return Math.min(schedule.next(afterMs), schedule.next(dueMs - 1) === dueMs ? dueMs : Infinity)
 }
@@ -108,7 +126,10 @@ export function fire(pending: Pending, nowMs: number, outageEndMs: number): Firi
     const sent = fingerprint === undefined ? null : { fingerprint, dueMs: nowMs + deduplicateMs }
     return { sendMs: dueMs, hasSkipped: false, pending: null, sent }
   }
-  const schedule = CronSchedule.parse(repeats.cron, repeats.timeZone)
+  const schedule = occurrencesOf(repeats)
+  const alignedMs = schedule instanceof IntervalSchedule ? schedule.align(dueMs, pending.lastMs) : dueMs
+  if (alignedMs !== dueMs)
+    return { sendMs: null, hasSkipped: false, pending: { ...pending, dueMs: alignedMs }, sent: null }
   const missedUntilMs = outageEndMs - MISSED_AFTER_MS
   const policy = dueMs <= missedUntilMs ? repeats.missed : 'all'
   const skipUntilMs = { skip: missedUntilMs, latest: outageEndMs, all: dueMs }[policy]

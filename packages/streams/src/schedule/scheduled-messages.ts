@@ -2,14 +2,24 @@
 import { getOrInsert, SCHEDULE_PARTITIONS, SCHEDULE_STORES, sumField } from '@millrace/base'
 import { requireBetween, TimeoutError, withinScope } from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
-import { hashPartition } from '@millrace/producer-client'
-import { firstDueMs, requireId, requireTarget } from '@millrace/producer-client/scheduling'
+import { pickClientOptions } from '@millrace/handlers'
+import type { DeadLetterHost } from '@millrace/handlers'
+import { hashPartition, Producer } from '@millrace/producer-client'
+import {
+  CANCEL_FIELDS,
+  encodeSendNow,
+  extendTiming,
+  firstDueMs,
+  requireId,
+  requireTarget,
+  withoutScheduleHeaders,
+} from '@millrace/producer-client/scheduling'
+import type { CallFields } from '@millrace/producer-client/scheduling'
 import { Message } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import type { Checkpoint } from '../core/checkpoint.ts'
 import { toStored, toText } from '../steps/stored-form.ts'
 import { ScheduleReader } from './schedule-reader.ts'
-import type { ScheduleHost } from './schedule-reader.ts'
 import { applyCall, summarizeCall } from './schedule-rules.ts'
 import type { Call, IdState, Pending, Sent } from './schedule-rules.ts'
 import { messageKeyOf, parseEntry, parseMessage } from './stored-entries.ts'
@@ -17,9 +27,9 @@ import type { StoredMessage } from './stored-entries.ts'
 
 /** How many messages are scheduled for a topic, and whether they are sent in time. */
 export interface ScheduleStatus {
-  /** The scheduled messages. A cron schedule counts once. It is an estimate while `unread` is above 0. */
+  /** The scheduled messages. A recurring schedule counts once. It is an estimate while `unread` is above 0. */
   readonly count: number
-  /** The `schedule` and `cancelScheduled` calls that no worker has read yet. */
+  /** The calls, such as `schedule` and `cancelScheduled`, that no worker has read yet. */
   readonly unread: number
   /** The earliest due time, in milliseconds since 1970; null if nothing is scheduled. */
   readonly nextDueAt: number | null
@@ -27,13 +37,14 @@ export interface ScheduleStatus {
   readonly overdueMs: number
 }
 
-/** A message that is not sent yet, or a cron schedule. */
+/** A message that is not sent yet, or a recurring schedule. */
 export interface ScheduledMessage {
   readonly id: string
   /** When the message or the next occurrence is due, in milliseconds since 1970. */
   readonly dueAt: number
   readonly cron: string | null
   readonly timeZone: string | null
+  readonly everyMs: number | null
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly MessageHeader[]
@@ -65,14 +76,14 @@ const SCANNED_BYTES_MAX = 2 * 1024 * 1024
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 10_000
 
-/** A topic's scheduled messages, to count and list. Get it from `consumer.scheduled`. */
+/** A topic's scheduled messages, to count, list, cancel and send early. Get it from `consumer.scheduled`. */
 export class ScheduledMessages {
   /** The topic that the messages are for. */
   readonly topic: string
-  readonly #host: ScheduleHost
+  readonly #host: DeadLetterHost
 
   /** @internal Use `Consumer.scheduled`. @unpublished */
-  constructor(host: ScheduleHost, topic: string | { readonly name: string }) {
+  constructor(host: DeadLetterHost, topic: string | { readonly name: string }) {
     this.topic = requireTarget(topic)
     this.#host = host
   }
@@ -124,16 +135,61 @@ export class ScheduledMessages {
     })
   }
 
+  /**
+   * Makes a message due now, or adds one occurrence to a recurring schedule. It has no effect on a message that is sent, replaced or
+   * cancelled meanwhile. Resolves when the request is stored; a scheduler then sends the message.
+   *
+   * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
+   */
+  sendNow(id: string, options: CallOptions = {}): Promise<boolean> {
+    return this.#callIfFound(id, options, ({ offset }) => encodeSendNow(offset))
+  }
+
+  /**
+   * Like `producer.cancelScheduled`, but looks the id up first. A message that is already due may still be sent.
+   *
+   * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
+   */
+  cancel(id: string, options: CallOptions = {}): Promise<boolean> {
+    return this.#callIfFound(id, options, () => CANCEL_FIELDS)
+  }
+
+  async #callIfFound(
+    id: string,
+    options: CallOptions,
+    encode: (found: Pending) => CallFields,
+  ): Promise<boolean> {
+    requireId(id)
+    const partition = hashPartition(id, SCHEDULE_PARTITIONS)
+    return await this.#withReader(options, async (reader, topic, signal) => {
+      if (topic === undefined || partition >= topic.partitions.length) return false
+      const nowMs = this.#host.cluster.env.clock.wallMs()
+      const [found] = await listPartition(reader, topic, partition, toStored(id), nowMs)
+      if (found === undefined) return false
+      // An auto-created topic would lack the configs of a schedule topic.
+      const producer = new Producer({
+        ...pickClientOptions(this.#host.options),
+        allowAutoTopicCreation: false,
+      })
+      try {
+        await producer.send(reader.name, { key: id, partition, ...encode(found) }, { signal })
+      } finally {
+        await producer.close({ signal })
+      }
+      return true
+    })
+  }
+
   #withReader<Result>(
     options: CallOptions,
-    read: (reader: ScheduleReader, topic: TopicMetadata | undefined) => Promise<Result>,
+    read: (reader: ScheduleReader, topic: TopicMetadata | undefined, signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const { cluster } = this.#host
     const createError = (): Error =>
-      new TimeoutError(`the scheduled messages of topic ${this.topic} were not read in time`)
+      new TimeoutError(`the scheduled messages of topic ${this.topic} were not read or changed in time`)
     return withinScope(cluster.env, cluster.scope(options), createError, async (signal) => {
       const reader = new ScheduleReader(this.#host, this.topic, signal)
-      return await read(reader, await reader.describe(reader.name))
+      return await read(reader, await reader.describe(reader.name), signal)
     })
   }
 }
@@ -165,8 +221,9 @@ async function statusOf(
       scan.bytes += message.value?.length ?? 0
       scan.firstMs = Math.min(scan.firstMs, storedMs)
       if (call === 'cancel' && !lastCalls.has(id)) scan.cancelledCount++
-      if (call !== null)
-        lastCalls.set(id, call === 'cancel' ? null : { dueMs: firstDueMs(call.timing, storedMs), storedMs })
+      if (call === 'cancel') lastCalls.set(id, null)
+      else if (call !== null && 'timing' in call && !('deduplicateBy' in call.timing && lastCalls.get(id)))
+        lastCalls.set(id, { dueMs: firstDueMs(call.timing, storedMs), storedMs })
       return undefined
     })
   const added = [...lastCalls.values()].filter((call) => call !== null)
@@ -213,7 +270,9 @@ async function listPartition(
       if (after !== 'duplicate') state = after
     }
     const { pending } = state
-    return pending === null ? [] : { ...pending, id, partition, isUnread: pending !== stored }
+    return pending === null
+      ? []
+      : { ...pending, id, partition, isUnread: pending.offset >= unreadOffset && pending !== stored }
   })
 }
 
@@ -228,7 +287,7 @@ async function loadMessages(
   )
   if (unread.size > 0)
     await reader.calls(partition, Math.min(...unread.keys()), ({ offset }, call) => {
-      if (unread.has(offset) && call !== null && call !== 'cancel')
+      if (unread.has(offset) && call !== null && call !== 'cancel' && 'record' in call)
         messages.set(unread.get(offset)!, call.record)
       unread.delete(offset)
       return unread.size === 0 ? 'stop' : undefined
@@ -247,7 +306,10 @@ function toScheduledMessage(
   message: StoredMessage | undefined,
 ): ScheduledMessage[] {
   if (message === undefined) return []
-  const { key, value, headers } = message
-  const [cron, timeZone] = [repeats?.cron ?? null, repeats?.timeZone ?? null]
-  return [{ id: toText(id), dueAt: dueMs, cron, timeZone, key, value, headers }]
+  const { key, value } = message
+  const timing = repeats && extendTiming(repeats, message.headers)
+  const everyMs = timing?.everyMs ?? null
+  const { cron = null, timeZone = null } = (everyMs === null ? timing : undefined) ?? {}
+  const headers = withoutScheduleHeaders(message.headers)
+  return [{ id: toText(id), dueAt: dueMs, cron, timeZone, everyMs, key, value, headers }]
 }

@@ -9,7 +9,14 @@ import type { Clock } from '@millrace/base'
 import type { Warnings } from '@millrace/client'
 import { deadLetterTopic, describeError, failureHeaders } from '@millrace/handlers'
 import type { Failure } from '@millrace/handlers'
-import { decodeCall, DUE_HEADER, encodeCall, ID_HEADER } from '@millrace/producer-client/scheduling'
+import {
+  decodeCall,
+  DUE_HEADER,
+  encodeCall,
+  extendTiming,
+  ID_HEADER,
+  withoutScheduleHeaders,
+} from '@millrace/producer-client/scheduling'
 import type { CallFields, ScheduledRecord } from '@millrace/producer-client/scheduling'
 import type { StateTable } from '../core/state-table.ts'
 import { SCHEDULER_SHAPE } from '../core/stored-shape.ts'
@@ -17,8 +24,8 @@ import type { Envelope } from '../steps/envelope.ts'
 import { Step } from '../steps/step.ts'
 import type { StepContext, StoreSpec } from '../steps/step.ts'
 import { toRecordBytes, toText } from '../steps/stored-form.ts'
-import { applyCall, fire, summarizeCall } from './schedule-rules.ts'
-import type { Pending, Sent } from './schedule-rules.ts'
+import { applyCall, fire, isExtraOccurrence, summarizeCall } from './schedule-rules.ts'
+import type { Call, Pending, Sent } from './schedule-rules.ts'
 import { formatEntry, formatMessage, messageKeyOf, parseEntry, parseMessage } from './stored-entries.ts'
 
 /** A record for the target, with what its dead letter would need. */
@@ -63,19 +70,13 @@ export class SchedulerStep extends Step {
       pending: parseEntry<Pending>(draft.get(timers, id)),
       sent: parseEntry<Sent>(draft.get(sent, id)),
     }
-    const after = applyCall(
-      before,
-      summarizeCall(call, message.offset, message.timestamp),
-      this.#clock.wallMs(),
-    )
-    if (after === 'duplicate')
-      return this.#warn(
-        'duplicate',
-        id,
-        'was sent already, so a repeated call is ignored. To send the same message again, pass deduplicateMs: 0',
-      )
+    const summary = summarizeCall(call, message.offset, message.timestamp)
+    if (before.pending !== null && isExtraOccurrence(before.pending, summary))
+      return this.#send(context, id, before.pending, summary.storedMs)
+    const after = applyCall(before, summary, this.#clock.wallMs())
+    if (after === 'duplicate') return this.#onDuplicate(id, summary)
     this.#setTimer(context, id, before.pending, after.pending)
-    if (after.pending !== null && call !== 'cancel')
+    if (after.pending !== null && call !== 'cancel' && 'record' in call)
       draft.set(messages, messageKeyOf(id, after.pending), formatMessage(call.record), Infinity)
     if (after.sent === null) draft.delete(sent, id)
     else if (after.sent !== before.sent) draft.set(sent, id, formatEntry(after.sent), after.sent.dueMs)
@@ -83,24 +84,14 @@ export class SchedulerStep extends Step {
 
   override onDue(context: StepContext, id: string, tableIndex: number): void {
     const { draft, task } = context
-    const [timers, messages, sent] = task.tables as Tables
+    const [timers, , sent] = task.tables as Tables
     const entry = draft.get(task.tables[tableIndex]!, id)
     // A call that was queued before this job may have changed the entry.
     if (entry.dueMs > task.wallMs) return
     if (task.tables[tableIndex] !== timers) return draft.delete(sent, id)
-    const pending = parseEntry<Pending>(entry)!
+    const pending = this.#withInterval(context, id, parseEntry<Pending>(entry)!)
     const firing = fire(pending, task.wallMs, task.outageEndMs)
-    if (firing.sendMs !== null) {
-      const stored = draft.get(messages, messageKeyOf(id, pending)).value!
-      const message = parseMessage(stored)
-      const own = [
-        { key: ID_HEADER, value: toRecordBytes(id) },
-        { key: DUE_HEADER, value: String(firing.sendMs) },
-      ]
-      const source = { id, dueMs: firing.sendMs, offset: pending.offset }
-      const delivery: Delivery = { ...message, headers: [...message.headers, ...own], source }
-      context.write(this.#target, delivery, stored.length)
-    }
+    if (firing.sendMs !== null) this.#send(context, id, pending, firing.sendMs)
     if (firing.hasSkipped)
       this.#warn(
         'missed',
@@ -114,10 +105,10 @@ export class SchedulerStep extends Step {
   /** Moves a schedule that this runtime can't evaluate to the dead letters, from where a redrive registers it again. */
   override onFailed(context: StepContext, id: string, error: unknown): void {
     const { draft, task } = context
-    const [timers, messages] = task.tables as Tables
+    const [timers] = task.tables as Tables
     const pending = parseEntry<Pending>(draft.get(timers, id))!
     const { dueMs, offset, repeats } = pending
-    const stored = draft.get(messages, messageKeyOf(id, pending)).value!
+    const stored = storedMessageOf(context, id, pending)
     const { value, headers } = encodeCall(repeats ?? { at: dueMs }, parseMessage(stored))
     const failure = this.#describeFailure(task.partition, offset, error)
     const topic = deadLetterTopic(failure.group)
@@ -141,6 +132,35 @@ export class SchedulerStep extends Step {
     }
   }
 
+  #onDuplicate(id: string, { timing }: Call): void {
+    if (timing !== null && 'deduplicateBy' in timing) return
+    this.#warn(
+      'duplicate',
+      id,
+      'was sent already, so a repeated call is ignored. To send the same message again, pass deduplicateMs: 0',
+    )
+  }
+
+  /** If a 0.5.0 scheduler has read the call, an interval is only in the message's headers. */
+  #withInterval(context: StepContext, id: string, pending: Pending): Pending {
+    const { repeats } = pending
+    if (repeats === undefined || repeats.everyMs !== undefined) return pending
+    const { headers } = parseMessage(storedMessageOf(context, id, pending))
+    return { ...pending, repeats: extendTiming(repeats, headers) }
+  }
+
+  #send(context: StepContext, id: string, pending: Pending, dueMs: number): void {
+    const stored = storedMessageOf(context, id, pending)
+    const message = parseMessage(stored)
+    const headers = [
+      ...withoutScheduleHeaders(message.headers),
+      { key: ID_HEADER, value: toRecordBytes(id) },
+      { key: DUE_HEADER, value: String(dueMs) },
+    ]
+    const delivery: Delivery = { ...message, headers, source: { id, dueMs, offset: pending.offset } }
+    context.write(this.#target, delivery, stored.length)
+  }
+
   /** Also deletes the earlier timer's message, unless the new one has the same. */
   #setTimer({ draft, task }: StepContext, id: string, before: Pending | null, after: Pending | null): void {
     const [timers, messages] = task.tables as Tables
@@ -159,4 +179,9 @@ export class SchedulerStep extends Step {
     const text = `the scheduled message ${JSON.stringify(toText(id))} for topic ${this.#target} ${what}. Only the first such message is logged`
     this.#warnings.warn(`schedule:${cause}:${this.#target}`, text)
   }
+}
+
+function storedMessageOf({ draft, task }: StepContext, id: string, pending: Pending): string {
+  const [, messages] = task.tables as Tables
+  return draft.get(messages, messageKeyOf(id, pending)).value!
 }

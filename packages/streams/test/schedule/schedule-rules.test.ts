@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { resolveTiming } from '../../../producer-client/src/schedule/schedule-options.ts'
 import { applyCall, CATCH_UP_MAX, fire } from '../../src/schedule/schedule-rules.ts'
 
 const MINUTE = 60_000
@@ -53,4 +54,35 @@ it('registering again repeats no occurrence if only the broker clock is days beh
     expect(register(state, '0 9 * * *', NINE - 5000 * MINUTE, 'latest', NINE - 1).pending.dueMs).toBe(
       state.pending.dueMs,
     )
+})
+
+const every = (state, everyMs, storedMs) =>
+  applyCall(state, { offset: 0, storedMs, timing: resolveTiming({ id: 'a', everyMs }, storedMs) }, storedMs)
+
+it('a changed interval takes effect at once, even if both have the same fallback', () => {
+  const daily = every(NONE, 1440 * MINUTE, NINE)
+  expect(every(daily, MINUTE, NINE).pending.dueMs).toBe(NINE + MINUTE)
+  const { dueMs } = every(daily, 100 * 1440 * MINUTE, NINE).pending
+  expect([dueMs > daily.pending.dueMs, dueMs % (100 * 1440 * MINUTE)]).toEqual([true, 0])
+})
+
+it('an interval returns to its own times after a 0.5.0 scheduler has followed its fallback', () => {
+  const { pending } = every(NONE, 7 * MINUTE, NINE)
+  const firstMs = pending.dueMs
+  const after = (minutes) => {
+    const lastMs = firstMs + minutes * MINUTE
+    return fire({ ...pending, lastMs, dueMs: lastMs + 6 * MINUTE }, lastMs + 6 * MINUTE, -Infinity)
+  }
+  expect(after(-2)).toMatchObject({ sendMs: null, pending: { dueMs: firstMs } })
+  expect(after(0)).toMatchObject({ sendMs: null, pending: { dueMs: firstMs + 7 * MINUTE } })
+})
+
+it('sending now moves only the message that it names, and never postpones it', () => {
+  const pending = { dueMs: NINE, offset: 5 }
+  const sendNow = (state, offset, storedMs) =>
+    applyCall(state, { offset: 9, storedMs, timing: null, sendNow: offset }, storedMs).pending
+  expect(sendNow({ ...NONE, pending }, 5, NINE - MINUTE)).toEqual({ dueMs: NINE - MINUTE, offset: 5 })
+  expect(sendNow({ ...NONE, pending }, 5, NINE + MINUTE)).toBe(pending)
+  expect(sendNow({ ...NONE, pending }, 4, NINE - MINUTE)).toBe(pending)
+  expect(sendNow(NONE, 5, NINE - MINUTE)).toBeNull()
 })

@@ -59,3 +59,24 @@ it('reads only the start of a long backlog, and counts its age as overdue', () =
     const { unread, overdueMs } = await scheduled.status()
     expect([unread, overdueMs >= 5000]).toEqual([8, true])
   }))
+
+it('sends a message now or cancels it, and reports whether it was scheduled', () =>
+  withSchedules(async ({ sim, admin, schedule, startScheduler, scheduled, values }) => {
+    expect([await scheduled.sendNow('a'), await scheduled.cancel('a')]).toEqual([false, false])
+    expect((await admin.listTopics()).map(({ name }) => name)).not.toContain(SCHEDULE_TOPIC)
+    for (const id of ['unread', 'stored', 'cancelled']) await schedule(id, { id, delayMs: DAY })
+    const { dueAt } = await schedule('extra', { id: 'yearly', everyMs: 365 * DAY })
+    expect([await scheduled.sendNow('unread'), await scheduled.sendNow('unread')]).toEqual([true, true])
+    expect((await scheduled.list({ id: 'unread' }))[0].dueAt).toBeLessThanOrEqual(Date.now())
+    await startScheduler()
+    await sim.sleep(1000)
+    expect([await scheduled.cancel('cancelled'), await scheduled.cancel('cancelled')]).toEqual([true, false])
+    const found = []
+    for (const id of ['unread', 'stored', 'cancelled', 'yearly']) found.push(await scheduled.sendNow(id))
+    expect(found).toEqual([false, true, false, true])
+    await sim.sleep(1000)
+    expect((await values()).toSorted()).toEqual(['extra', 'stored', 'unread'])
+    expect(await scheduled.list()).toMatchObject([
+      { id: 'yearly', dueAt, everyMs: 365 * DAY, cron: null, timeZone: null },
+    ])
+  }))

@@ -1,7 +1,10 @@
 import { Consumer, json, string, topic } from '@millrace/consumer-client'
 import { hashPartition, Producer } from '@millrace/producer-client'
-import { expect, it } from 'vitest'
+import { firstDueMs } from '@millrace/producer-client/scheduling'
+import { expect, it, vi } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
+import { SchedulerStep } from '../../src/schedule/scheduler-step.ts'
+import { formatEntry, formatMessage, messageKeyOf } from '../../src/schedule/stored-entries.ts'
 import { HOUR, MINUTE, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
 
 const DEAD_LETTERS = `dlq.${SCHEDULE_TOPIC}`
@@ -94,6 +97,35 @@ it('by default, a call that is repeated after its message is a duplicate with at
     expect((await values()).toSorted()).toEqual(['appointment', 'timer', 'timer'])
   }))
 
+it('with deduplicateBy id the first call wins, while its message is unsent and for deduplicateMs afterwards', () =>
+  withSchedules(async ({ sim, producer, schedule, startScheduler, scheduled, values, warnings }) => {
+    const once = { id: 'a', deduplicateBy: 'id', deduplicateMs: 3000 }
+    await schedule('first', { ...once, delayMs: 2000 })
+    await schedule('while unsent', once)
+    expect((await scheduled.list()).map(({ value }) => String(value))).toEqual(['first'])
+    expect(await scheduled.status()).toMatchObject({
+      count: 1,
+      nextDueAt: expect.toSatisfy((ms) => ms > Date.now()),
+    })
+    await startScheduler()
+    await sim.waitForRecords(orders, 1)
+    await schedule('just sent', once)
+    await sim.sleep(3000)
+    for (const [value, more] of [
+      ['expired', { deduplicateMs: undefined }],
+      ['within the default of a day', { deduplicateMs: undefined }],
+      ['only unsent ones count', { deduplicateMs: 0 }],
+    ]) {
+      await schedule(value, { ...once, ...more })
+      await sim.sleep(1000)
+    }
+    await producer.cancelScheduled(orders, 'a')
+    await schedule('forgotten', once)
+    await sim.sleep(1000)
+    expect(await values()).toEqual(['first', 'expired', 'only unsent ones count', 'forgotten'])
+    expect(warnings).toEqual([])
+  }))
+
 it('a cancellation before the due time wins, although no worker ran and it lies behind a backlog', () =>
   withSchedules(async ({ sim, producer, schedule, startScheduler, values }) => {
     const first = await startScheduler()
@@ -154,9 +186,12 @@ it.each([
   }),
 )
 
-it('a cron schedule that is registered at every start neither skips nor repeats an occurrence', () =>
+it.each([
+  [{ cron: '*/2 * * * * *' }, 2000],
+  [{ everyMs: 1700 }, 1700],
+])('registering %j at every start neither skips, repeats nor shifts an occurrence', (timing, periodMs) =>
   withSchedules(async ({ sim, schedule, startScheduler }) => {
-    const when = { id: 'tick', cron: '*/2 * * * * *' }
+    const when = { id: 'tick', ...timing }
     const { dueAt } = await schedule('0', when)
     for (const start of range(5, 1)) {
       const run = await startScheduler()
@@ -168,24 +203,58 @@ it('a cron schedule that is registered at every start neither skips nor repeats 
     }
     const times = (await sim.records(orders)).map(({ headers }) => Number(headers['millrace.schedule.due']))
     expect(times.length).toBeGreaterThan(4)
-    expect(times).toEqual(times.map((_, index) => dueAt + 2000 * index))
+    expect(times).toEqual(times.map((_, index) => dueAt + periodMs * index))
+  }),
+)
+
+it('an interval goes on as registered, after a 0.5.0 scheduler has stored its call', () =>
+  withSchedules(async ({ sim, schedule, startScheduler, scheduled }) => {
+    const { dueAt } = await schedule('tick', { id: 'tick', everyMs: 7000 })
+    const asReleased = vi.spyOn(SchedulerStep.prototype, 'onRecord')
+    asReleased.mockImplementationOnce(({ draft, task: { tables } }, { message }) => {
+      const repeats = JSON.parse(message.header('millrace.schedule'))
+      const pending = { dueMs: firstDueMs(repeats, message.timestamp), offset: message.offset, repeats }
+      // 0.5.0 takes the extension for a header of the message.
+      const headers = message.headers.filter(({ key }) => key === 'millrace.schedule.extension')
+      const stored = formatMessage({ key: Buffer.from('k'), value: message.raw.value, headers })
+      draft.set(tables[0], 'tick', formatEntry(pending), pending.dueMs)
+      draft.set(tables[1], messageKeyOf('tick', pending), stored, Infinity)
+    })
+    await startScheduler()
+    await sim.waitFor(() => asReleased.mock.calls.length > 0)
+    asReleased.mockRestore()
+    await sim.sleep(500)
+    expect(await scheduled.list()).toMatchObject([{ everyMs: 7000, cron: null, headers: [] }])
+    await sim.sleep(22_000)
+    const sent = (await sim.records(orders)).filter(
+      (record) => record.headers['millrace.schedule.due'] >= dueAt,
+    )
+    expect(sent.slice(0, 3).map((record) => record.headers)).toEqual(
+      range(3).map((index) => ({
+        'millrace.schedule.id': 'tick',
+        'millrace.schedule.due': String(dueAt + 7000 * index),
+      })),
+    )
   }))
 
-it('after an outage, a cron schedule sends the latest, all or none of its missed occurrences', () =>
-  withSchedules(async ({ sim, schedule, startScheduler, warnings }) => {
-    const policies = { latest: undefined, all: 'all', skip: 'skip' }
-    let firstMs
-    for (const [id, missed] of Object.entries(policies))
-      firstMs = (await schedule(id, { id, cron: '*/5 * * * *', missed })).dueAt
-    await sim.fastForward(firstMs + 12 * MINUTE - Date.now())
-    await startScheduler()
-    await sim.fastForward(4 * MINUTE)
-    const sent = Object.groupBy(await sim.records(orders), ({ value }) => value)
-    const minutesOf = (id) =>
-      sent[id].map(({ headers }) => (headers['millrace.schedule.due'] - firstMs) / MINUTE)
-    expect(Object.keys(policies).map(minutesOf)).toEqual([[10, 15], [0, 5, 10, 15], [15]])
-    expect(warnings).toEqual([expect.stringContaining('has missed occurrences')])
-  }))
+it.each([{ cron: '*/5 * * * *' }, { everyMs: 5 * MINUTE }])(
+  'after an outage, %j sends the latest, all or none of its missed occurrences',
+  (timing) =>
+    withSchedules(async ({ sim, schedule, startScheduler, warnings }) => {
+      const policies = { latest: undefined, all: 'all', skip: 'skip' }
+      let firstMs
+      for (const [id, missed] of Object.entries(policies))
+        firstMs = (await schedule(id, { id, ...timing, missed })).dueAt
+      await sim.fastForward(firstMs + 12 * MINUTE - Date.now())
+      await startScheduler()
+      await sim.fastForward(4 * MINUTE)
+      const sent = Object.groupBy(await sim.records(orders), ({ value }) => value)
+      const minutesOf = (id) =>
+        sent[id].map(({ headers }) => (headers['millrace.schedule.due'] - firstMs) / MINUTE)
+      expect(Object.keys(policies).map(minutesOf)).toEqual([[10, 15], [0, 5, 10, 15], [15]])
+      expect(warnings).toEqual([expect.stringContaining('has missed occurrences')])
+    }),
+)
 
 it('bad records and rejected messages become dead letters that can be redriven, and hold up no others', () =>
   withSchedules(async ({ sim, admin, producer, consumer, schedule, startScheduler, values, letters }) => {

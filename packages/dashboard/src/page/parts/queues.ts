@@ -156,7 +156,7 @@ export function renderScheduledMessages(
 }
 
 function renderScheduledRow(context: PageContext, topic: string, message: ScheduledMessageView): Child[] {
-  const { id, dueAt, cron, timeZone, key, value, decoded } = message
+  const { id, dueAt, cron, timeZone, interval, key, value, decoded } = message
   const { now, addresses } = context.store
   const distance = dueAt < now ? `${formatDuration(now - dueAt)} ago` : `in ${formatDuration(dueAt - now)}`
   return [
@@ -164,6 +164,7 @@ function renderScheduledRow(context: PageContext, topic: string, message: Schedu
       formatClockTime(dueAt, now),
       h('small', { class: dueAt < now ? 'due' : '' }, distance),
       cron !== null && h('small', null, escapeControls(`${cron} (${timeZone ?? 'UTC'})`)),
+      interval !== null && h('small', null, `every ${interval}`),
     ],
     renderName(id),
     h('code', null, renderFieldPreview(decoded?.key?.json ?? key)),
