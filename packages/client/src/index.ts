@@ -38,6 +38,7 @@ export type { CorruptRange, NodeScrub, ScrubDescription } from './admin/scrub-op
 export type { CommittedOffset, GroupListing } from './admin/group-operations.ts'
 export { listOffsetsOfGroup, type GroupOffsetOptions } from './admin/group-offsets.ts'
 export type { GroupDescription, GroupMemberDescription } from './admin/group-description.ts'
+export { describeShareProgress, type ShareProgress, type ShareProgressQuery } from './admin/share-progress.ts'
 export { describeConfigs } from './admin/config-operations.ts'
 export { createTopics } from './admin/topic-operations.ts'
 export { describeGroups } from './admin/describe-groups.ts'

@@ -1,10 +1,19 @@
 /**
  * Adds `lag` and `acquiredCount` to the coordinator's DescribeShareGroupOffsets response, by asking the partitions' leaders. Both
  * stay −1 for a partition whose leader fails to respond. Records that the log has deleted don't count as lag.
+ *
+ * If the request asks for the in-flight records, the leader's description replaces the coordinator's, which lacks the locks and
+ * the latest acknowledgements.
  */
-import { type Logger, NO_NODE, type NodeId, type Uuid } from '@millrace/base'
+import { type Logger, NO_NODE, NO_OFFSET, type NodeId, type Offset, type Uuid } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
-import { ErrorCode, type Handler, type ResponseInputOf } from '@millrace/protocol'
+import {
+  ErrorCode,
+  type Handler,
+  type RequestOf,
+  type ResponseInputOf,
+  selectInFlight,
+} from '@millrace/protocol'
 import { toResponsePromise } from '../forwarding/shard-peers.ts'
 import type { BrokerRequests } from '../transactions/broker-requests.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
@@ -13,6 +22,10 @@ import type { SharePartitions } from './share-partitions.ts'
 
 type Response = ResponseInputOf<'DescribeShareGroupOffsets'>
 type Described = NonNullable<Response['groups'][number]['topics']>[number]['partitions'][number]
+type InFlightQuery = Pick<
+  RequestOf<'DescribeShareGroupOffsets'>['groups'][number],
+  'rangesMax' | 'rangesFrom'
+>
 type LeaderReport = ResponseInputOf<'DescribeSharePartitions'>['partitions'][number]
 
 export interface ShareLagDependencies {
@@ -27,8 +40,11 @@ interface AskedPartition {
   readonly topicId: Uuid
   readonly leader: NodeId
   readonly described: Described
+  readonly query: InFlightQuery
 }
 
+const NO_QUERY: InFlightQuery = { rangesMax: -1, rangesFrom: 0 }
+const UNKNOWN_IN_FLIGHT = { inFlightEndOffset: NO_OFFSET, availableCount: 0, ranges: [] }
 const TIMEOUT_MS = 2000
 /** Keeps a request below its receiver's limits on list entries and on text. */
 const PARTITIONS_MAX = 2000
@@ -45,14 +61,22 @@ export function describeSharePartitionsHandler({
 }): Handler<'DescribeSharePartitions', RequestContext> {
   return (request) => ({
     partitions: request.topics.flatMap(({ topicId, partitions }) =>
-      partitions.map(({ id, partitionIndex, groupId }) => {
+      partitions.map(({ id, partitionIndex, groupId, rangesMax, rangesFrom }) => {
         const partition = leaderPartitionOrError(topics.byId(topicId), partitionIndex)
         if (typeof partition === 'number') return { id, errorCode: partition }
         if (!partition.isHighWatermarkCurrent || cluster.mayHaveNewLeader(partition))
           return { id, errorCode: ErrorCode.OFFSET_NOT_AVAILABLE }
         const { logStartOffset, highWatermark } = partition
         const driver = sharePartitions.find(groupId, { topicId, partition: partitionIndex })
-        return { id, logStartOffset, highWatermark, acquiredCount: driver?.acquiredCount ?? 0 }
+        const report = { id, logStartOffset, highWatermark, acquiredCount: driver?.acquiredCount ?? 0 }
+        const records = driver?.inFlight ?? null
+        if (rangesMax < 0 || records === null) return report
+        const query = { rangesMax, rangesFrom: Math.max(rangesFrom, logStartOffset) }
+        return {
+          ...report,
+          inFlightEndOffset: records.endOffset as Offset,
+          ...selectInFlight(records.unfinished(), query),
+        }
       }),
     ),
   })
@@ -65,7 +89,10 @@ export function withShareLag(
   return async (request, context) => {
     const response = await toResponsePromise<'DescribeShareGroupOffsets'>(describe(request, context))
     const reports = new Map<Described, LeaderReport>()
-    const byLeader = Map.groupBy(listStarted(response, dependencies), ({ leader }) => leader)
+    const queries = new Map(
+      request.groups.map(({ groupId, rangesMax, rangesFrom }) => [groupId, { rangesMax, rangesFrom }]),
+    )
+    const byLeader = Map.groupBy(listStarted(response, queries, dependencies), ({ leader }) => leader)
     await Promise.all([...byLeader.values()].map((asked) => askLeader(asked, reports, dependencies)))
     const groups = response.groups.map((group) => ({
       ...group,
@@ -78,14 +105,19 @@ export function withShareLag(
   }
 }
 
-function listStarted({ groups }: Response, { cluster }: ShareLagDependencies): AskedPartition[] {
+function listStarted(
+  { groups }: Response,
+  queries: ReadonlyMap<string, InFlightQuery>,
+  { cluster }: ShareLagDependencies,
+): AskedPartition[] {
   return groups.flatMap(({ groupId, topics = [] }) =>
     topics.flatMap(({ topicName: name, topicId, partitions }) =>
       partitions.flatMap((described) => {
         const leader =
           cluster.image.topics.byId(topicId)?.partitions[described.partitionIndex]?.leader ?? NO_NODE
         const isStarted = (described.startOffset ?? -1) >= 0
-        return isStarted && leader !== NO_NODE ? { groupId, name, topicId, leader, described } : []
+        const query = queries.get(groupId) ?? NO_QUERY
+        return isStarted && leader !== NO_NODE ? { groupId, name, topicId, leader, described, query } : []
       }),
     ),
   )
@@ -111,7 +143,8 @@ async function askLeader(
       const topics = [...Map.groupBy(entries, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
         name: ofTopic[0]!.name,
         topicId,
-        partitions: ofTopic.map(({ id, groupId, described }) => ({
+        partitions: ofTopic.map(({ id, groupId, described, query }) => ({
+          ...query,
           id,
           groupId,
           partitionIndex: described.partitionIndex,
@@ -127,10 +160,18 @@ async function askLeader(
 }
 
 function addLag(described: Described, report: LeaderReport | undefined): Described {
-  if (report === undefined) return described
+  if (report === undefined)
+    return (described.startOffset ?? -1) < 0 ? described : { ...described, ...UNKNOWN_IN_FLIGHT }
   const { logStartOffset = 0, highWatermark = 0, acquiredCount = 0 } = report
   const unfinished =
     highWatermark - described.startOffset! - Math.max(0, described.deliveryCompleteCount ?? 0)
   const lag = Math.max(0, Math.min(unfinished, highWatermark - logStartOffset))
-  return { ...described, lag, acquiredCount: Math.min(acquiredCount, lag) }
+  return { ...described, lag, acquiredCount: Math.min(acquiredCount, lag), ...inFlightOf(report) }
+}
+
+function inFlightOf(report: LeaderReport): Partial<Described> {
+  const { inFlightEndOffset = NO_OFFSET, availableCount = 0, ranges = [], acquiredCount = 0 } = report
+  if (inFlightEndOffset >= 0) return { inFlightEndOffset, availableCount, ranges }
+  // Without locks, the coordinator's description is whole. A leader of version 0.5.0 does not tell which records it has locked.
+  return acquiredCount === 0 ? {} : UNKNOWN_IN_FLIGHT
 }

@@ -107,6 +107,11 @@ export class SharePartitionDriver {
     return this.#core.records?.acquiredCount ?? 0
   }
 
+  /** Null while the state is not loaded. */
+  get inFlight(): Pick<InFlightRecords, 'endOffset' | 'unfinished'> | null {
+    return this.#core.records
+  }
+
   get isStored(): boolean {
     return this.#core.isStored
   }

@@ -44,6 +44,26 @@ describe.each([0, 1])('a member whose connection is on shard 0, with partition %
     expect(await rig.describe(partition)).toMatchObject({ startOffset: 5, lag: 2, acquiredCount: 2 })
   })
 
+  it('has its in-flight records described on request, with a limit for each state', async () => {
+    await using rig = await ShareRig.open()
+    await rig.produce([8, 2], partition)
+    const a = rig.member('a', [partition])
+    await a.fetch({ maxRecords: 8 })
+    await a.acknowledge([[1, 5, ACCEPT, RELEASE, ACCEPT, RELEASE, REJECT]])
+    const describeRanges = async (query: object): Promise<string> => {
+      const { inFlightEndOffset, availableCount, ranges } = await rig.describe(partition, query)
+      const listed = ranges.map(
+        (each) => `${each.firstOffset}-${each.endOffset}${each.isAcquired ? '!' : ''}`,
+      )
+      return [`end ${inFlightEndOffset}, ${availableCount} available:`, ...listed].join(' ')
+    }
+    expect(await describeRanges({})).toBe('end -1, 0 available:')
+    expect(await describeRanges({ rangesMax: 0 })).toBe('end 8, 2 available:')
+    expect(await describeRanges({ rangesMax: 1 })).toBe('end 8, 2 available: 0-1! 2-3')
+    expect(await describeRanges({ rangesMax: 2 ** 31 - 1 })).toBe('end 8, 2 available: 0-1! 2-3 4-5 6-8!')
+    expect(await describeRanges({ rangesMax: 1, rangesFrom: 7 })).toBe('end 8, 0 available: 7-8!')
+  })
+
   it('is woken by an append, by a release and by an expired lock', async () => {
     await using rig = await ShareRig.open()
     const [a, b] = [rig.member('a', [partition]), rig.member('b', [partition])]

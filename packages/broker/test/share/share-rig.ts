@@ -70,8 +70,8 @@ export class ShareRig implements AsyncDisposable {
       await this.shards.first.produce('t', partition, batchOf(Array.from({ length: size }, () => 'v')))
   }
 
-  async describe(partition = 0) {
-    const groups = [{ groupId: 'g', topics: [{ topicName: 't', partitions: [partition] }] }]
+  async describe(partition = 0, query = {}) {
+    const groups = [{ groupId: 'g', topics: [{ topicName: 't', partitions: [partition] }], ...query }]
     const response = await this.shards.second.send('DescribeShareGroupOffsets', { groups })
     return response.groups[0]!.topics[0]!.partitions[0]!
   }

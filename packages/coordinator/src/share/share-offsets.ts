@@ -1,6 +1,7 @@
 /** DescribeShareGroupOffsets v0–1, and AlterShareGroupOffsets and DeleteShareGroupOffsets v0, which need an empty group. */
 import { type Offset, ZERO_UUID } from '@millrace/base'
 import { type CoordinatorRecord, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { selectInFlight } from '@millrace/protocol'
 import type { GroupContext } from '../consumer/group-change.ts'
 import type { Rejection } from '../consumer/validate-heartbeat.ts'
 import { NO_COMMIT_WAIT } from '../coordinator-step.ts'
@@ -9,7 +10,7 @@ import type { GroupResponse } from '../message.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import { newGroupRecord, newStateRecord, topicRecord } from './new-partitions.ts'
 import { checkGroupId, checkWriteSize, NO_MEMORY, notShareGroup, writeRejection } from './share-rejections.ts'
-import { countDeliveryComplete, type PartitionState } from './state-batches.ts'
+import { countDeliveryComplete, listUnfinished, type PartitionState } from './state-batches.ts'
 
 type DescribedGroup = ResponseInputOf<'DescribeShareGroupOffsets'>['groups'][number]
 type ChangingApi = 'AlterShareGroupOffsets' | 'DeleteShareGroupOffsets'
@@ -25,7 +26,7 @@ const UNKNOWN_PARTITION: Rejection = {
 
 /**
  * A group or partition without state gets the start offset −1 and no error, as with OffsetFetch. If the request repeats a whole
- * group, or a partition that has state, the response has it only once. The lag is left to the caller.
+ * group, or a partition that has state, the response has it only once. The lag and the locks are left to the caller.
  */
 export function handleDescribeShareGroupOffsets(
   context: GroupContext,
@@ -36,7 +37,7 @@ export function handleDescribeShareGroupOffsets(
   const describedStates = new Set<PartitionState>()
   const describedGroups = new Set<string>()
   let endOffset = 0
-  const groups = request.groups.flatMap(({ groupId, topics: requested }): DescribedGroup[] => {
+  const groups = request.groups.flatMap(({ groupId, topics: requested, ...query }): DescribedGroup[] => {
     if (requested === null && describedGroups.has(groupId)) return []
     if (requested === null) describedGroups.add(groupId)
     const group = live.store.get(groupId)
@@ -45,18 +46,32 @@ export function handleDescribeShareGroupOffsets(
       const topicId = topics.byName(topicName)?.id ?? ZERO_UUID
       const results = partitions.flatMap((partitionIndex) => {
         const state = group?.share?.state(topicId, partitionIndex)
-        if (state === undefined) return { partitionIndex }
+        if (state === undefined) return { partitionIndex, ...describeInFlight(state, query) }
         if (describedStates.has(state)) return []
         describedStates.add(state)
         const { startOffset, leaderEpoch, discardedCount } = state
         const deliveryCompleteCount = countDeliveryComplete(state)
-        return { partitionIndex, startOffset, leaderEpoch, deliveryCompleteCount, discardedCount }
+        return {
+          partitionIndex,
+          startOffset,
+          leaderEpoch,
+          deliveryCompleteCount,
+          discardedCount,
+          ...describeInFlight(state, query),
+        }
       })
       return { topicName, topicId, partitions: results }
     })
     return [{ groupId, topics: described }]
   })
   turn.respond(requestId, { groups }, endOffset as Offset)
+}
+
+function describeInFlight(state: PartitionState | undefined, query: Parameters<typeof selectInFlight>[1]) {
+  if (query.rangesMax < 0) return {}
+  if (state === undefined) return { inFlightEndOffset: 0 as Offset }
+  const { endOffset, unfinished } = listUnfinished(state)
+  return { inFlightEndOffset: endOffset, ...selectInFlight(unfinished, query) }
 }
 
 function listTopics({ live, topics }: GroupContext, groupId: string) {

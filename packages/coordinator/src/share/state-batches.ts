@@ -61,6 +61,22 @@ export function countDeliveryComplete(state: PackedBatches): number {
   return count
 }
 
+/** The offsets from the start offset to the end of the last batch that are not complete. Locks are not stored. */
+export function listUnfinished(state: PackedBatches): {
+  endOffset: Offset
+  unfinished: { firstOffset: number; endOffset: number; isAcquired: false }[]
+} {
+  const unfinished = []
+  let endOffset = Math.max(0, state.startOffset)
+  for (const { firstOffset, lastOffset, deliveryState } of unpackBatches(state)) {
+    const availableEnd = deliveryState === DeliveryState.AVAILABLE ? lastOffset + 1 : firstOffset
+    if (endOffset < availableEnd)
+      unfinished.push({ firstOffset: endOffset, endOffset: availableEnd, isAcquired: false as const })
+    endOffset = lastOffset + 1
+  }
+  return { endOffset: endOffset as Offset, unfinished }
+}
+
 /** Forgets what the state says about offsets from `endOffset` on. @returns the same object if it says nothing about them */
 export function truncateState(state: PartitionState, endOffset: Offset): PartitionState {
   const batches = unpackBatches(state)

@@ -5,6 +5,7 @@ import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, int64, leaderEpoch, offset, string, struct, uuid } from '../schema/field.ts'
 import { groupActions, topicAction, topicActions } from '../schema/resource.ts'
 import { splitRequestList } from '../schema/route.ts'
+import { inFlightFields, inFlightQueryFields } from './in-flight-fields.ts'
 
 export const describeShareGroupOffsets = defineApi({
   key: 90,
@@ -19,6 +20,7 @@ export const describeShareGroupOffsets = defineApi({
         groupId: string(),
         /** Null stands for all topics of the group. */
         topics: array(struct({ topicName: string(), partitions: array(int32()) }), { nullable: '0+' }),
+        ...inFlightQueryFields,
       }),
     ),
   },
@@ -47,6 +49,7 @@ export const describeShareGroupOffsets = defineApi({
                 deliveryCompleteCount: int64({ tag: 10_001, default: -1, ignorable: true }),
                 /** As `discardedCount` of WriteShareState; −1 if unknown. Not part of Kafka's schema. */
                 discardedCount: int64({ tag: 10_002, default: -1, ignorable: true }),
+                ...inFlightFields,
               }),
             ),
           }),

@@ -6,6 +6,7 @@ import { NO_OFFSET } from '@millrace/base'
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
+import { inFlightFields, inFlightQueryFields } from './in-flight-fields.ts'
 
 export const describeSharePartitions = defineApi({
   key: 1010,
@@ -20,7 +21,9 @@ export const describeSharePartitions = defineApi({
         name: string(),
         topicId: uuid(),
         /** `id` is the caller's number for the share-partition. */
-        partitions: array(struct({ id: int32(), partitionIndex: int32(), groupId: string() })),
+        partitions: array(
+          struct({ id: int32(), partitionIndex: int32(), groupId: string(), ...inFlightQueryFields }),
+        ),
       }),
     ),
   },
@@ -33,6 +36,7 @@ export const describeSharePartitions = defineApi({
         logStartOffset: offset({ default: NO_OFFSET }),
         highWatermark: offset({ default: NO_OFFSET }),
         acquiredCount: int32({ default: 0 }),
+        ...inFlightFields,
       }),
     ),
   },

@@ -243,6 +243,12 @@ export class InFlightRecords {
     return { startOffset: this.#startOffset, stateBatches, discardedCount: this.#discardedCount }
   }
 
+  /** The available and the acquired ranges, in ascending order. */
+  *unfinished(): Generator<{ firstOffset: number; endOffset: number; isAcquired: boolean }> {
+    for (const { firstOffset, endOffset, isComplete, lock } of this.#ranges)
+      if (!isComplete) yield { firstOffset, endOffset, isAcquired: lock !== null }
+  }
+
   toSnapshot(): RecordsSnapshot {
     return { startOffset: this.#startOffset, ranges: this.#ranges, discardedCount: this.#discardedCount }
   }
