@@ -46,6 +46,7 @@ import type { AggregateOptions, JoinedMessage, JoinedTopic, JoinOptions } from '
 import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@millrace/streams'
 import { requireTarget, ScheduledMessages } from '@millrace/streams'
 import { ConsumerCore } from './consumer-core.ts'
+import { Jobs, type JobsOptions } from './jobs.ts'
 import type { RunSchedulerOptions } from './schedulers.ts'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
@@ -403,6 +404,19 @@ export class Consumer {
   /** A topic's scheduled messages, to count, list, cancel and send early. */
   scheduled(topic: string | { readonly name: string }): ScheduledMessages {
     return new ScheduledMessages(this.#core.deadLetterHost, topic)
+  }
+
+  /**
+   * The jobs of a queue, to count, list and pause. It needs no worker.
+   *
+   * @throws ConfigError if neither the options nor the consumer name a group
+   * @example const { waiting, active } = await consumer.jobs(emails, { group: 'mailer' }).counts()
+   */
+  jobs<Key = Buffer | null, Value = Buffer | null>(
+    topic: string | ConsumedTopic<Key, Value>,
+    options: JobsOptions = {},
+  ): Jobs<Key, Value> {
+    return new Jobs(this.#core.deadLetterHost, topic, options)
   }
 
   /**

@@ -87,6 +87,9 @@ export {
   Run,
 } from '@millrace/handlers'
 export { retryGroup } from '@millrace/base'
+export type { Job, JobState } from './job.ts'
+export { Jobs } from './jobs.ts'
+export type { JobCounts, JobsOptions, ListJobsOptions } from './jobs.ts'
 export type { RunSchedulerOptions } from './schedulers.ts'
 export { ScheduledMessages, store, stream } from '@millrace/streams'
 export type {

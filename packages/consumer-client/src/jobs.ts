@@ -1,0 +1,337 @@
+/** What `Consumer.jobs` returns. It joins no group and acquires no record, so it needs no worker and disturbs none. */
+import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
+import { ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
+import { warnOfUnknownOptions, withinScope } from '@millrace/client'
+import type { CallOptions } from '@millrace/client'
+import { DeadLetters, originId, readFailure } from '@millrace/handlers'
+import type { DeadLetterHost, Origin } from '@millrace/handlers'
+import { type ConsumedTopic, parseSubscription } from '@millrace/reader'
+import { type ScheduledMessage, ScheduledMessages } from '@millrace/streams'
+import { decodeJob, type Job, type JobState, type StoredJob } from './job.ts'
+import { type RawRecord, selectRanges, UnfinishedRecords } from './unfinished-records.ts'
+
+/** Options of `consumer.jobs`. */
+export interface JobsOptions {
+  /** The workers' share group. Default: the consumer's `group`. */
+  readonly group?: string | undefined
+}
+
+/** How many jobs a queue has in each state. */
+export interface JobCounts {
+  /**
+   * The jobs and retries that are due, and that no worker has. It can be too high by the transaction markers and aborted records
+   * in a partition's backlog: Millrace leaves out those in the first 256 KiB, and Apache Kafka none.
+   */
+  readonly waiting: number
+  /** The jobs that workers hold. It is null on Apache Kafka, where they count as waiting. */
+  readonly active: number | null
+  /** Scheduled jobs, and retries that are not due yet. While no worker runs, it is an estimate like `ScheduleStatus.count`. */
+  readonly delayed: number
+  /** The dead letters that wait for a redrive. If the group has over 1,000, this includes those of its other topics. */
+  readonly failed: number
+}
+
+/** Options of `Jobs.list`. */
+export interface ListJobsOptions extends CallOptions {
+  readonly state: 'waiting' | 'active' | 'delayed'
+  /** The most jobs to return, up to 10,000. Default: 100. */
+  readonly limit?: number | undefined
+}
+
+const LIMIT_DEFAULT = 100
+const LIMIT_MAX = 10_000
+const READ_DEAD_LETTERS_MAX = 1000
+const CONCURRENT_READS_MAX = 4
+const CALL_OPTION_NAMES = ['timeoutMs', 'signal']
+
+/**
+ * The jobs of one topic and share group, to count, list and pause. Get it from `consumer.jobs`. A result is no atomic snapshot: a
+ * job that changes its state during a call can be missed, or counted twice.
+ *
+ * @example
+ * ```ts
+ * const jobs = consumer.jobs(emails)
+ * const { waiting, active, delayed, failed } = await jobs.counts()
+ * for (const { id, value } of await jobs.list({ state: 'active' })) console.log(id, value.to)
+ * ```
+ */
+export class Jobs<Key = Buffer | null, Value = Buffer | null> {
+  readonly topic: string
+  readonly group: string
+  readonly #host: DeadLetterHost
+  readonly #serdes: ConsumedTopic<Key, Value>
+  readonly #retryTopic: string
+
+  /** @internal Use `Consumer.jobs`. @unpublished */
+  constructor(host: DeadLetterHost, topic: string | ConsumedTopic<Key, Value>, options: JobsOptions) {
+    const { group = host.options.group } = options
+    if (typeof group !== 'string' || group === '')
+      throw new ConfigError("jobs belong to a group: consumer.jobs('emails', { group: 'mailer' })")
+    const { serdes, pattern } = parseSubscription('jobs', topic)
+    if (serdes.size !== 1 || pattern !== null)
+      throw new ConfigError("jobs takes one topic: a name such as 'emails', or one from topic()")
+    warnOfUnknownOptions(host.cluster.warnings, 'jobs', options, ['group'])
+    this.#host = host
+    this.#serdes = [...serdes.values()][0]!
+    this.topic = this.#serdes.name
+    this.group = group
+    this.#retryTopic = jobRetryTopic(group, this.topic)
+  }
+
+  /** Takes a few small requests, however long the queue is. In a group that has never run, all of the topic's records wait. */
+  counts(options: CallOptions = {}): Promise<JobCounts> {
+    return this.#call(options, async (records, signal) => {
+      const [described, schedules, failed] = await Promise.all([
+        this.#forBothTopics((topic) => records.describe(topic, { rangesMax: 0 })),
+        this.#forBothTopics((topic) => this.#scheduled(topic).status({ signal })),
+        this.#countFailed(signal),
+      ])
+      const partitions = described.flat()
+      return {
+        waiting: sumField(partitions, 'waiting'),
+        active: partitions.reduce<number | null>(
+          (sum, { active }) => (sum === null || active === null ? null : sum + active),
+          0,
+        ),
+        delayed: sumField(schedules, 'count'),
+        failed,
+      }
+    })
+  }
+
+  /**
+   * Lists waiting and active jobs in the order in which they, or their retries, entered the queue. That reads about `limit`
+   * records of each partition. Lists delayed jobs by due time, which reads all of them.
+   *
+   * Apache Kafka and Millrace 0.5.0 tell only where a partition's first unfinished job is. There, `waiting` lists the jobs from
+   * that one on, with the state `unknown`.
+   *
+   * @throws MillraceError `UNSUPPORTED_VERSION` if those brokers may have active jobs to list
+   * @throws ConfigError for invalid options
+   */
+  async list(options: ListJobsOptions): Promise<Job<Key, Value>[]> {
+    const { state, limit = LIMIT_DEFAULT } = (options as ListJobsOptions | undefined) ?? {}
+    if (state !== 'waiting' && state !== 'active' && state !== 'delayed')
+      throw new ConfigError(
+        "list needs the state 'waiting', 'active' or 'delayed'. consumer.deadLetters() lists failed jobs",
+      )
+    requireBetween('limit', limit, 1, LIMIT_MAX)
+    warnOfUnknownOptions(this.#host.cluster.warnings, 'list', options, [
+      ...CALL_OPTION_NAMES,
+      'state',
+      'limit',
+    ])
+    return await this.#call(options, async (records, signal) => {
+      const stored = await (state === 'delayed'
+        ? this.#listDelayed(limit, signal)
+        : this.#listDue(records, state, limit))
+      const jobs: Job<Key, Value>[] = []
+      for (const job of stored) jobs.push(await decodeJob(this.#host.cluster, this.#serdes, job, signal))
+      return jobs
+    })
+  }
+
+  /**
+   * Finds a job by its `attempt.id`, which is `TOPIC/PARTITION/OFFSET`, or a scheduled job that was not sent yet by its schedule id.
+   * Unless the job is still in its first delivery, this reads the queue's unfinished retries and its dead letters.
+   *
+   * @returns null if there is no such job, or it is finished
+   */
+  async get(id: string, options: CallOptions = {}): Promise<Job<Key, Value> | null> {
+    if (typeof id !== 'string' || id === '')
+      throw new ConfigError("get needs a job's id, such as 'emails/0/42'")
+    return await this.#call(options, async (records, signal) => {
+      const origin = this.#parseId(id)
+      const sent = origin === null ? null : await this.#findSent(records, origin, signal)
+      const job = sent ?? (await this.#findScheduled(this.topic, id, signal))
+      return job && (await decodeJob(this.#host.cluster, this.#serdes, job, signal))
+    })
+  }
+
+  #call<Result>(
+    options: CallOptions,
+    work: (records: UnfinishedRecords, signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const { cluster } = this.#host
+    const createError = (): Error =>
+      new TimeoutError(`the queue ${this.topic} of group ${this.group} did not respond in time`)
+    return withinScope(cluster.env, cluster.scope(options), createError, (signal) =>
+      work(new UnfinishedRecords(this.#host, this.group, signal), signal),
+    )
+  }
+
+  #forBothTopics<Result>(work: (topic: string) => Promise<Result>): Promise<Result[]> {
+    return Promise.all([work(this.topic), work(this.#retryTopic)])
+  }
+
+  #scheduled(topic: string): ScheduledMessages {
+    return new ScheduledMessages(this.#host, topic)
+  }
+
+  async #countFailed(signal: AbortSignal): Promise<number> {
+    const deadLetters = new DeadLetters(this.#host, { group: this.group })
+    const { waiting = 0 } = (await deadLetters.count({ signal })) ?? {}
+    if (waiting === 0 || waiting > READ_DEAD_LETTERS_MAX) return waiting
+    const offsets = await listOffsetsOfGroup(this.#host.cluster, this.group, {
+      type: 'share',
+      includeNegative: true,
+      signal,
+    })
+    if (offsets.every(({ topic }) => topic === this.topic || topic === this.#retryTopic)) return waiting
+    let count = 0
+    for await (const { failure } of deadLetters.list({ signal }))
+      if (failure.origin.topic === this.topic) count++
+    return count
+  }
+
+  async #listDelayed(limit: number, signal: AbortSignal): Promise<StoredJob[]> {
+    const listed = await this.#forBothTopics(async (topic) =>
+      (await this.#scheduled(topic).list({ limit, signal })).map((each) => this.#fromScheduled(topic, each)),
+    )
+    return listed
+      .flat()
+      .sort((one, other) => one.dueAt! - other.dueAt!)
+      .slice(0, limit)
+  }
+
+  async #listDue(
+    records: UnfinishedRecords,
+    state: 'waiting' | 'active',
+    limit: number,
+  ): Promise<StoredJob[]> {
+    const described = await this.#forBothTopics((topic) => records.describe(topic, { rangesMax: limit }))
+    const partitions = described
+      .flat()
+      .map((partition, rank) => ({ ...selectRanges(partition, state), rank }))
+    let oldest: { job: StoredJob; queuedAt: number; rank: number }[] = []
+    await mapConcurrent(partitions, CONCURRENT_READS_MAX, async (partition) => {
+      const found: typeof oldest = []
+      // Producers choose the timestamps. Taking the greatest so far keeps a partition's jobs in the order of their delivery.
+      let queuedAt = -Infinity
+      for await (const [record, recordState] of records.read(partition)) {
+        queuedAt = Math.max(queuedAt, record.timestamp)
+        if (queuedAt > (oldest[limit - 1]?.queuedAt ?? Infinity)) break
+        if (
+          found.push({ job: this.#fromRecord(record, recordState), queuedAt, rank: partition.rank }) === limit
+        )
+          break
+      }
+      oldest = [...oldest, ...found]
+        .sort((one, other) => one.queuedAt - other.queuedAt || one.rank - other.rank)
+        .slice(0, limit)
+    })
+    return oldest.map(({ job }) => job)
+  }
+
+  #parseId(id: string): Origin | null {
+    const [, topic, partition, offset] = /^(.+)\/(0|[1-9]\d{0,8})\/(0|[1-9]\d{0,14})$/.exec(id) ?? []
+    return topic === this.topic ? { topic, partition: Number(partition), offset: Number(offset) } : null
+  }
+
+  /**
+   * Searches in the order in which a job moves, because it is stored in its next place before it leaves the last one. A retry moves
+   * both to and from the scheduler, so the retry topic is searched before and after it.
+   */
+  async #findSent(
+    records: UnfinishedRecords,
+    origin: Origin,
+    signal: AbortSignal,
+  ): Promise<StoredJob | null> {
+    const id = originId(origin)
+    const searches = [
+      () => this.#findFirstDelivery(records, origin),
+      () => this.#findDueRetry(records, id),
+      () => this.#findStoredRetry(id, signal),
+      () => this.#findDueRetry(records, id),
+      () => this.#findDeadLetter(id, signal),
+    ]
+    let unknown: StoredJob | null = null
+    for (const search of searches) {
+      const job = await search()
+      if (job !== null && job.state !== 'unknown') return job
+      unknown = job ?? unknown
+    }
+    return unknown
+  }
+
+  async #findFirstDelivery(
+    records: UnfinishedRecords,
+    { partition: only, offset }: Origin,
+  ): Promise<StoredJob | null> {
+    const [partition] = await records.describe(this.topic, { rangesMax: 1, rangesFrom: offset, only })
+    const range = partition?.ranges[0]
+    if (partition === undefined || range?.firstOffset !== offset) return null
+    for await (const [record, state] of records.read({
+      ...partition,
+      ranges: [{ ...range, endOffset: offset + 1 }],
+    }))
+      return this.#fromRecord(record, state)
+    return null
+  }
+
+  async #findDueRetry(records: UnfinishedRecords, id: string): Promise<StoredJob | null> {
+    let latest: StoredJob | null = null
+    for (const partition of await records.describe(this.#retryTopic, { rangesMax: LIMIT_MAX })) {
+      for await (const [record, state] of records.read(partition)) {
+        const job = this.#fromRecord(record, state)
+        if (job.id === id && (job.failure?.deliveryCount ?? 0) >= (latest?.failure?.deliveryCount ?? 0))
+          latest = job
+      }
+    }
+    return latest
+  }
+
+  async #findStoredRetry(id: string, signal: AbortSignal): Promise<StoredJob | null> {
+    const listed = await this.#scheduled(this.#retryTopic).list({ limit: LIMIT_MAX, signal })
+    return (
+      listed.map((each) => this.#fromScheduled(this.#retryTopic, each)).find((job) => job.id === id) ?? null
+    )
+  }
+
+  async #findScheduled(topic: string, id: string, signal: AbortSignal): Promise<StoredJob | null> {
+    const [message] = await this.#scheduled(topic).list({ id, signal })
+    return message === undefined ? null : this.#fromScheduled(topic, message)
+  }
+
+  async #findDeadLetter(id: string, signal: AbortSignal): Promise<StoredJob | null> {
+    const deadLetters = new DeadLetters(this.#host, { group: this.group })
+    if (!(await deadLetters.count({ signal }))?.waiting) return null
+    for await (const record of deadLetters.list({ signal }))
+      if (originId(record.failure.origin) === id) return this.#fromRecord(record, 'failed')
+    return null
+  }
+
+  /** Copies the bytes, because a view would keep a whole fetch response in memory. */
+  #fromRecord(record: RawRecord, state: JobState): StoredJob {
+    const { topic, partition, offset, raw } = record
+    const copy = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
+    const { failure, headers } = this.#splitHeaders(topic, record.headers)
+    const origin = failure?.origin ?? { topic, partition, offset }
+    return {
+      ...{ id: originId(origin), state, origin, failure },
+      raw: { key: copy(raw.key), value: copy(raw.value) },
+      headers: headers.map(({ key, value }) => ({ key, value: copy(value) })),
+      timestamp: failure?.timestamp ?? record.timestamp,
+      dueAt: null,
+      schedule: null,
+    }
+  }
+
+  #fromScheduled(topic: string, { id, dueAt, cron, key, value, headers: all }: ScheduledMessage): StoredJob {
+    const { failure, headers } = this.#splitHeaders(topic, all)
+    const origin = failure?.origin ?? null
+    return {
+      ...{ id: origin === null ? id : originId(origin), state: 'delayed', origin, failure },
+      raw: { key, value },
+      headers,
+      timestamp: failure?.timestamp ?? dueAt,
+      dueAt,
+      schedule: { topic, id, cron },
+    }
+  }
+
+  /** Failure headers in the queue's own topic belong to the job, which may be another group's dead letter. */
+  #splitHeaders(topic: string, headers: StoredJob['headers']): Pick<StoredJob, 'failure' | 'headers'> {
+    return topic === this.topic ? { failure: null, headers } : readFailure(headers)
+  }
+}
