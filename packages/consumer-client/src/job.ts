@@ -32,7 +32,7 @@ export interface Job<Key = Buffer | null, Value = Buffer | null> {
   /** When a delayed job is due, in milliseconds since 1970; otherwise null. */
   readonly dueAt: number | null
   /** Where a delayed job waits: the arguments for `consumer.scheduled(topic)` and its `sendNow(id)` or `cancel(id)`. */
-  readonly schedule: { readonly topic: string; readonly id: string; readonly cron: string | null } | null
+  readonly schedule: { readonly topic: string; readonly id: string; readonly isRecurring: boolean } | null
 }
 
 /** A job before its key and value are decoded. */

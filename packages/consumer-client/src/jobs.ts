@@ -3,7 +3,7 @@ import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
 import { ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
 import { warnOfUnknownOptions, withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
-import { DeadLetters, originId, readFailure } from '@millrace/handlers'
+import { DeadLetters, isQueuePaused, originId, readRetriedJob, setQueuePaused } from '@millrace/handlers'
 import type { DeadLetterHost, Origin } from '@millrace/handlers'
 import { type ConsumedTopic, parseSubscription } from '@millrace/reader'
 import { type ScheduledMessage, ScheduledMessages } from '@millrace/streams'
@@ -146,6 +146,28 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       const job = sent ?? (await this.#findScheduled(this.topic, id, signal))
       return job && (await decodeJob(this.#host.cluster, this.#serdes, job, signal))
     })
+  }
+
+  /**
+   * Stops all workers of the group from taking this topic's jobs and retries, until `resume`. Active jobs finish, and producers
+   * can still add jobs. The pause is stored in the cluster, so it outlasts restarts. Workers of 0.5.0 ignore it.
+   */
+  pause(options: CallOptions = {}): Promise<void> {
+    return this.#call(options, (_, signal) =>
+      setQueuePaused(this.#host, this.group, this.topic, true, signal),
+    )
+  }
+
+  /** Ends a pause. It does nothing if the queue is not paused. */
+  resume(options: CallOptions = {}): Promise<void> {
+    return this.#call(options, (_, signal) =>
+      setQueuePaused(this.#host, this.group, this.topic, false, signal),
+    )
+  }
+
+  /** Whether the whole queue is paused. A single worker's own `pause()` does not count. */
+  isPaused(options: CallOptions = {}): Promise<boolean> {
+    return this.#call(options, (_, signal) => isQueuePaused(this.#host, this.group, this.topic, signal))
   }
 
   #call<Result>(
@@ -297,15 +319,23 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     const deadLetters = new DeadLetters(this.#host, { group: this.group })
     if (!(await deadLetters.count({ signal }))?.waiting) return null
     for await (const record of deadLetters.list({ signal }))
-      if (originId(record.failure.origin) === id) return this.#fromRecord(record, 'failed')
+      if (originId(record.failure.origin) === id)
+        return this.#fromRecord(record, 'failed', {
+          failure: record.failure,
+          headers: record.originalHeaders,
+        })
     return null
   }
 
   /** Copies the bytes, because a view would keep a whole fetch response in memory. */
-  #fromRecord(record: RawRecord, state: JobState): StoredJob {
+  #fromRecord(
+    record: RawRecord,
+    state: JobState,
+    split = this.#splitHeaders(record.topic, record.headers),
+  ): StoredJob {
     const { topic, partition, offset, raw } = record
     const copy = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
-    const { failure, headers } = this.#splitHeaders(topic, record.headers)
+    const { failure, headers } = split
     const origin = failure?.origin ?? { topic, partition, offset }
     return {
       ...{ id: originId(origin), state, origin, failure },
@@ -317,7 +347,10 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     }
   }
 
-  #fromScheduled(topic: string, { id, dueAt, cron, key, value, headers: all }: ScheduledMessage): StoredJob {
+  #fromScheduled(
+    topic: string,
+    { id, dueAt, cron, everyMs, key, value, headers: all }: ScheduledMessage,
+  ): StoredJob {
     const { failure, headers } = this.#splitHeaders(topic, all)
     const origin = failure?.origin ?? null
     return {
@@ -326,12 +359,12 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       headers,
       timestamp: failure?.timestamp ?? dueAt,
       dueAt,
-      schedule: { topic, id, cron },
+      schedule: { topic, id, isRecurring: cron !== null || everyMs !== null },
     }
   }
 
   /** Failure headers in the queue's own topic belong to the job, which may be another group's dead letter. */
   #splitHeaders(topic: string, headers: StoredJob['headers']): Pick<StoredJob, 'failure' | 'headers'> {
-    return topic === this.topic ? { failure: null, headers } : readFailure(headers)
+    return (topic === this.topic ? null : readRetriedJob(headers)) ?? { failure: null, headers }
   }
 }

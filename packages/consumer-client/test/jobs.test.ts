@@ -77,6 +77,20 @@ describe('a queue whose group has never run', () => {
       ])
     }))
 
+  it('stays paused for its group and topic alone, until it is resumed', () =>
+    inSimulation(async (rig) => {
+      const consumer = rig.consumer()
+      const queues = [
+        consumer.jobs(orders),
+        consumer.jobs('refunds'),
+        consumer.jobs(orders, { group: 'other' }),
+      ]
+      await rig.consumer().jobs(orders).pause()
+      expect(await Promise.all(queues.map((jobs) => jobs.isPaused()))).toEqual([true, false, false])
+      await queues[0].resume()
+      expect(await queues[0].isPaused()).toBe(false)
+    }))
+
   it('rejects invalid arguments', () =>
     inSimulation(async (rig) => {
       expect(() => rig.consumer({ group: undefined }).jobs('orders')).toThrow('jobs belong to a group')

@@ -6,6 +6,7 @@ import type { CallScope } from '../retry/call-scope.ts'
 import { requireFirstGroup } from './describe-groups.ts'
 import { sendToCoordinator } from './group-operations.ts'
 
+/** The partitions that `describeShareProgress` asks about, and the limits of its result. */
 export interface ShareProgressQuery {
   readonly group: string
   readonly topic: string
@@ -16,7 +17,7 @@ export interface ShareProgressQuery {
   readonly rangesFrom: number
 }
 
-/** Apache Kafka reports neither `acquiredCount` nor `inFlight`, and Millrace 0.5.0 only the former. */
+/** A share group's progress in a partition. Apache Kafka reports neither `acquiredCount` nor `inFlight`, and Millrace 0.5.0 only the former. */
 export interface ShareProgress {
   readonly partition: number
   /** All earlier records are finished. It is −1 until the group has started in the partition. */
