@@ -9,7 +9,7 @@
  *
  * A share group's start offset takes the place of the committed offset, and the records that it has finished don't count.
  */
-import { retryGroup } from '@millrace/base'
+import { jobRetryTopic, retryGroup } from '@millrace/base'
 
 /** The result of a ListOffsets query with `read_committed`. */
 export interface RangeEnd {
@@ -63,6 +63,27 @@ export function notDueTimestamp(wallMs: number, delayMs: number): number {
 export function parseRetryTopic(topic: string): { group: string; delayMs: number } | null {
   const [, group, delay] = /^retry\.(.+)\.(0|[1-9]\d{0,14})$/.exec(topic) ?? []
   return group === undefined ? null : { group, delayMs: Number(delay) }
+}
+
+/**
+ * Parses a topic name of the form `retry.GROUP.jobs.TOPIC`. Either name may contain `.jobs.` itself, so `isQueue` picks the split.
+ * Returns null for any other name.
+ */
+export function parseJobRetryTopic(
+  name: string,
+  isQueue: (group: string, topic: string) => boolean,
+): { group: string; topic: string } | null {
+  for (const { index } of name.matchAll(/(?=\.jobs\.)/g)) {
+    const [group, topic] = [name.slice('retry.'.length, index), name.slice(index + '.jobs.'.length)]
+    if (name === jobRetryTopic(group, topic) && isQueue(group, topic)) return { group, topic }
+  }
+  return null
+}
+
+/** The topic whose retries the share group gets from the topic `name`; null if that is not one of its job retry topics. */
+export function retriedTopicOf(group: string, name: string): string | null {
+  const prefix = jobRetryTopic(group, '')
+  return name.startsWith(prefix) ? name.slice(prefix.length) : null
 }
 
 /** Null unless the topic is one of this group's retry topics, or of the share group whose retries it reads. */

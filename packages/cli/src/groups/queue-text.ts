@@ -1,7 +1,13 @@
 /** Formats a report of queues for `queue list` and `group describe`. */
 import { formatCount, plural, scheduleTopicOf, shellWord } from '@millrace/base'
 import { formatAge } from '@millrace/operations/phrases'
-import { countUnattended, type QueueReport, type QueueRow, toQueueRows } from '@millrace/operations/queues'
+import {
+  countUnattended,
+  findOverdueRetries,
+  type QueueReport,
+  type QueueRow,
+  toQueueRows,
+} from '@millrace/operations/queues'
 import type { Output } from '../terminal/output.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -29,6 +35,10 @@ export function formatQueues(report: QueueReport): string {
 export function warnOfQueues({ queues, schedules, problems }: QueueReport, output: Output): void {
   for (const { topic, overdueMs } of schedules) warnIfOverdue(topic, overdueMs ?? 0, output)
   for (const queue of queues) {
+    for (const { topic, overdueMs } of findOverdueRetries(queue))
+      output.warn(
+        `retries of group ${queue.group} are overdue by ${formatAge(overdueMs!)}: see its workers' logs, and \`millrace group describe ${scheduleTopicOf(topic)}\``,
+      )
     const count = countUnattended(queue)
     if (count > 0)
       output.warn(
@@ -48,13 +58,20 @@ export function warnIfOverdue(topic: string, overdueMs: number, output: Output):
 function describeCounts({ queues, schedules }: QueueReport): string[] {
   const owners = [
     ...queues,
-    ...schedules.map(({ topic, deadLetters }) => ({ group: scheduleTopicOf(topic), deadLetters })),
+    ...[...schedules, ...queues.flatMap(({ retrySchedules }) => retrySchedules)].map(
+      ({ topic, deadLetters }) => ({ group: scheduleTopicOf(topic), deadLetters }),
+    ),
   ]
   const notes = owners.flatMap(({ group, deadLetters }) =>
     deadLetters
       ? `${plural(deadLetters, 'dead letter')}: see \`millrace dead-letters list ${shellWord(group)}\``
       : [],
   )
+  for (const { group, pausedTopics } of queues)
+    for (const topic of pausedTopics ?? [])
+      notes.push(
+        `${topic} is paused for group ${group}: \`millrace queue resume ${shellWord(group)} ${topic}\` ends that`,
+      )
   const topics = queues.flatMap(({ group, topics: counts }) => counts.map((each) => ({ ...each, group })))
   for (const { group, topic, discarded, uncountedPartitions } of topics) {
     if (discarded)

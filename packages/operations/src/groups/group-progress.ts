@@ -5,7 +5,7 @@ import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } 
 import { lowestWatermarkOf, stateTotals, type StateTotals } from '@millrace/client/group-state'
 import { type LowestWatermark, parseCommitMetadata, type ThrottleReason } from '@millrace/protocol'
 import { fetchOffsetRanges, type PartitionQuery } from '../partition-ranges.ts'
-import { partitionLag, retryDelayMs } from '../lag.ts'
+import { partitionLag, retriedTopicOf, retryDelayMs } from '../lag.ts'
 import { fetchSharePartitions } from './share-partitions.ts'
 
 export type MemberIdentity = Pick<
@@ -84,8 +84,12 @@ async function fetchShareProgress(
   const { members } = described
   const topics = new Set((await admin.listTopics()).map(({ name }) => name))
   const found = await fetchSharePartitions(admin, described, topics, timeoutMs)
-  const unused = { delayed: 0, skipped: 0, held: 0, isPending: false, isRetry: false, member: null }
-  const partitions = found.map((each) => ({ ...each, ...unused }))
+  const unused = { delayed: 0, skipped: 0, held: 0, isPending: false, member: null }
+  const partitions = found.map((each) => ({
+    ...each,
+    ...unused,
+    isRetry: retriedTopicOf(described.group, each.topic) !== null,
+  }))
   const summary = {
     members: members.length,
     memberList: members,

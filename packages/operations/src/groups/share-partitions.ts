@@ -1,6 +1,7 @@
 /** A share group's progress in each partition of its topics. */
+import { jobRetryTopic } from '@millrace/base'
 import { type Admin, type GroupMemberDescription, partitionName, type TopicPartition } from '@millrace/client'
-import { partitionLag, sharePartitionLag } from '../lag.ts'
+import { partitionLag, retriedTopicOf, sharePartitionLag } from '../lag.ts'
 import { fetchOffsetRanges } from '../partition-ranges.ts'
 
 /** A number is null if it is unknown. */
@@ -20,7 +21,7 @@ export interface SharePartition extends TopicPartition {
 
 /**
  * @param existingTopics the topics that the caller may see
- * @returns all partitions of the topics that the group has offsets for or subscribes to, sorted
+ * @returns all partitions of the topics that the group has offsets for or subscribes to, and of their job retry topics, sorted
  */
 export async function fetchSharePartitions(
   admin: Admin,
@@ -31,23 +32,27 @@ export async function fetchSharePartitions(
   const listed = await admin.listGroupOffsets(group, { type: 'share', includeNegative: true, timeoutMs })
   const offsets = new Map(listed.flatMap((each) => (each.offset < 0 ? [] : [[partitionName(each), each]])))
   const read = new Set([...listed.map(({ topic }) => topic), ...members.flatMap(({ topics = [] }) => topics)])
+  for (const topic of [...read]) read.add(jobRetryTopic(group, topic))
   const names = [...read].filter((name) => existingTopics.has(name)).toSorted()
   const topics = names.length === 0 ? [] : await admin.describeTopics(names, { timeoutMs })
+  // Workers read a retry topic from its beginning, so its lag is known without a start offset.
+  const readOffsetOf = (place: TopicPartition): number | undefined =>
+    offsets.get(partitionName(place))?.offset ?? (retriedTopicOf(group, place.topic) === null ? undefined : 0)
   const queries = topics.flatMap(({ name: topic, partitions }) =>
     partitions.map((described) => {
-      const readOffset = offsets.get(partitionName({ topic, partition: described.partition }))?.offset
+      const readOffset = readOffsetOf({ topic, partition: described.partition })
       return { ...described, topic, readOffset }
     }),
   )
   const ranges = await fetchOffsetRanges(admin, queries, timeoutMs)
-  return queries.map(({ topic, partition }) => {
+  return queries.map(({ topic, partition, readOffset }) => {
     const name = partitionName({ topic, partition })
     const { offset = null, share } = offsets.get(name) ?? {}
     const { startOffset = null, endOffset = null, skipped = 0 } = ranges.get(name) ?? {}
     const unread =
-      offset === null || endOffset === null
+      readOffset === undefined || endOffset === null
         ? null
-        : partitionLag(offset, startOffset!, { offset: endOffset, skipped }).lag
+        : partitionLag(readOffset, startOffset!, { offset: endOffset, skipped }).lag
     // Whichever offset the group will start from, an empty partition has nothing for it.
     const isEmpty = offset === null && endOffset !== null && startOffset === endOffset
     const lag = isEmpty ? 0 : sharePartitionLag(share?.lag ?? null, unread)

@@ -1,9 +1,10 @@
 /** Counts the messages of all queues, for the command line and the dashboard. A count that fails leaves the others intact. */
-import { mapConcurrent, scheduleTopicOf, targetOfScheduleTopic, retryGroup } from '@millrace/base'
+import { jobRetryTopic, mapConcurrent, queueControlTopic, retryGroup } from '@millrace/base'
+import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import { type Admin, type GroupListing, MillraceError, partitionName } from '@millrace/client'
 import { type Consumer, deadLetterTopic } from '@millrace/consumer-client'
 import { fetchSharePartitions, type SharePartition } from '../groups/share-partitions.ts'
-import { parseRetryTopic, partitionLag } from '../lag.ts'
+import { parseRetryTopic, partitionLag, retriedTopicOf } from '../lag.ts'
 import { fetchOffsetRanges } from '../partition-ranges.ts'
 import { overdueMsOf } from './queue-report.ts'
 import type { Queue, QueueReport, QueueTopic, TopicSchedule } from './queue-report.ts'
@@ -40,8 +41,8 @@ export async function fetchQueues(clients: QueueClients, query: QueueQuery): Pro
   const counted = await mapConcurrent(shareGroups, CONCURRENT_COUNTS_MAX, (each) => counter.countQueue(each))
   const queues = counted.filter((queue) => queue !== null)
   const read = new Set(queues.flatMap((queue) => queue.topics.map(({ topic }) => topic)))
-  const targets = topics
-    .flatMap(({ name }) => targetOfScheduleTopic(name) ?? [])
+  const targets = counter.scheduledTopics
+    .filter((topic) => shareGroups.every(({ group }) => retriedTopicOf(group, topic) === null))
     .filter((topic) => query.omitOtherSchedules !== true || read.has(topic))
   const schedules = await mapConcurrent(targets, CONCURRENT_COUNTS_MAX, (each) => counter.countSchedule(each))
   return { queues, schedules, problems: counter.problems.toSorted() }
@@ -49,6 +50,7 @@ export async function fetchQueues(clients: QueueClients, query: QueueQuery): Pro
 
 class QueueCounter {
   readonly problems: string[] = []
+  readonly scheduledTopics: readonly string[]
   readonly #clients: QueueClients
   readonly #query: QueueQuery
   readonly #options: Pick<QueueQuery, 'timeoutMs' | 'signal'>
@@ -60,6 +62,7 @@ class QueueCounter {
     this.#query = query
     this.#options = { timeoutMs: query.timeoutMs, signal: query.signal }
     this.#topics = topics
+    this.scheduledTopics = [...topics].flatMap((name) => targetOfScheduleTopic(name) ?? [])
     this.#retryTopicsByGroup = Map.groupBy(topics, (topic) => parseRetryTopic(topic)?.group)
   }
 
@@ -76,12 +79,27 @@ class QueueCounter {
         this.#options.timeoutMs,
       )
       const topics: QueueTopic[] = []
-      for (const [topic, inTopic] of Map.groupBy(partitions, (each) => each.topic)) {
+      const isRetryTopic = (topic: string): boolean => retriedTopicOf(group, topic) !== null
+      const byTopic = Map.groupBy(partitions, (each) => each.topic)
+      for (const [topic, inTopic] of byTopic) {
+        if (isRetryTopic(topic)) continue
         const oldestAt = await this.#attempt(`the oldest message of ${topic}`, () =>
           this.#findOldest(inTopic),
         )
-        topics.push({ topic, ...sumPartitions(inTopic), oldestAt })
+        topics.push({
+          topic,
+          ...sumPartitions(inTopic, byTopic.get(jobRetryTopic(group, topic)) ?? []),
+          oldestAt,
+        })
       }
+      const retrySchedules: TopicSchedule[] = []
+      for (const topic of this.scheduledTopics.filter(isRetryTopic))
+        retrySchedules.push(await this.countSchedule(topic))
+      const retries = [
+        await this.#attempt(`the retries of group ${group}`, () => this.#countRetries(group)),
+        ...partitions.filter(({ topic }) => isRetryTopic(topic)).map(({ lag }) => lag),
+        ...retrySchedules.map(({ scheduled }) => scheduled),
+      ]
       return {
         group,
         members: members.map(({ memberId, groupInstanceId, clientId, host }) => ({
@@ -91,7 +109,9 @@ class QueueCounter {
           host,
         })),
         topics,
-        retrying: await this.#attempt(`the retries of group ${group}`, () => this.#countRetries(group)),
+        retrying: retries.reduce((sum, count) => (sum === null || count === null ? null : sum + count)),
+        retrySchedules,
+        pausedTopics: await this.#findPaused(group, topics),
         deadLetters: await this.#countDeadLetters(group),
       }
     })
@@ -144,6 +164,17 @@ class QueueCounter {
     )
   }
 
+  async #findPaused(group: string, topics: readonly QueueTopic[]): Promise<string[] | null> {
+    if (!this.#topics.has(queueControlTopic(group))) return []
+    return await this.#attempt(`the pauses of group ${group}`, async () => {
+      const paused: string[] = []
+      for (const { topic } of topics)
+        if (await this.#clients.consumer.jobs(topic, { group }).isPaused(this.#options)) paused.push(topic)
+      return paused
+    })
+  }
+
+  /** Counts the records in the topics `retry.GROUP.DELAY`, which only workers of 0.5.0 fill. */
   async #countRetries(group: string): Promise<number | null> {
     const { admin } = this.#clients
     const names = this.#retryTopicsByGroup.get(group)
@@ -188,16 +219,19 @@ class QueueCounter {
   }
 }
 
-function sumPartitions(partitions: readonly SharePartition[]): Omit<QueueTopic, 'topic' | 'oldestAt'> {
-  const sumKnown = (field: 'lag' | 'active' | 'discarded'): number | null => {
-    const known = partitions.flatMap((each) => each[field] ?? [])
+function sumPartitions(
+  partitions: readonly SharePartition[],
+  ofRetries: readonly SharePartition[],
+): Omit<QueueTopic, 'topic' | 'oldestAt'> {
+  const sumKnown = (field: 'lag' | 'active' | 'discarded', summed = partitions): number | null => {
+    const known = summed.flatMap((each) => each[field] ?? [])
     return known.length === 0 ? null : known.reduce((sum, count) => sum + count, 0)
   }
   const [lag, active] = [sumKnown('lag'), sumKnown('active')]
   return {
     waiting: lag === null ? null : Math.max(0, lag - (active ?? 0)),
     active,
-    discarded: sumKnown('discarded'),
+    discarded: sumKnown('discarded', [...partitions, ...ofRetries]),
     uncountedPartitions: partitions.filter((each) => each.lag === null).length,
   }
 }

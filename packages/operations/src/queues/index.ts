@@ -1,2 +1,9 @@
 export { fetchQueues } from './fetch-queues.ts'
-export { countUnattended, overdueMsOf, type QueueReport, type QueueRow, toQueueRows } from './queue-report.ts'
+export {
+  countUnattended,
+  findOverdueRetries,
+  overdueMsOf,
+  type QueueReport,
+  type QueueRow,
+  toQueueRows,
+} from './queue-report.ts'

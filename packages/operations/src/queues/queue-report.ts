@@ -7,7 +7,7 @@ const OVERDUE_AFTER_MS = 60_000
 export interface QueueReport {
   /** Sorted by group. */
   readonly queues: readonly Queue[]
-  /** One for each topic for which messages were ever scheduled, whoever reads it. */
+  /** One for each topic for which messages were ever scheduled, whoever reads it. A queue's retries are left out. */
   readonly schedules: readonly TopicSchedule[]
   /** The errors that have left a group out, or a number unknown. */
   readonly problems: readonly string[]
@@ -18,15 +18,18 @@ export interface Queue {
   readonly group: string
   readonly members: readonly MemberIdentity[]
   readonly topics: readonly QueueTopic[]
-  /** Unfinished messages in the group's retry topics, due or not. */
+  /** The group's unfinished retries, due or not: those in its retry topics, and those in `retrySchedules`. */
   readonly retrying: number | null
+  /** The retries that are not due yet, by job retry topic. */
+  readonly retrySchedules: readonly TopicSchedule[]
+  readonly pausedTopics: readonly string[] | null
   /** The dead letters in `dlq.GROUP` that were neither redriven nor discarded. */
   readonly deadLetters: number | null
 }
 
 export interface QueueTopic {
   readonly topic: string
-  /** Unfinished messages that no worker has acquired. If `active` is unknown, they include the active ones. */
+  /** Unfinished messages that no worker has acquired, without retries. If `active` is unknown, they include the active ones. */
   readonly waiting: number | null
   readonly active: number | null
   /** Messages that workers have rejected, or that have reached the delivery limit, since the group's last reset. */
@@ -60,6 +63,8 @@ export interface QueueRow
   readonly topic: string | null
   readonly workers?: number
   readonly scheduled?: number | null
+  /** Present only if the queue is known to be paused. */
+  readonly isPaused?: true
 }
 
 /** @param lateMs how long ago a scheduled message was due */
@@ -69,18 +74,26 @@ export function overdueMsOf(lateMs: number): number {
 
 export function toQueueRows({ queues, schedules }: Omit<QueueReport, 'problems'>): QueueRow[] {
   const scheduledByTopic = new Map(schedules.map(({ topic, scheduled }) => [topic, scheduled]))
-  const ofGroups = queues.flatMap(({ group, members, topics, retrying, deadLetters }): QueueRow[] => {
-    const head = { group, workers: members.length }
-    const rows = topics.map((counts) => {
-      const scheduled = scheduledByTopic.get(counts.topic)
-      return { ...head, ...counts, scheduled: scheduled === undefined ? 0 : scheduled }
-    })
-    if (rows.length === 1) return [{ ...rows[0]!, retrying, deadLetters }]
-    return [...rows, { ...head, topic: null, retrying, deadLetters }]
-  })
+  const ofGroups = queues.flatMap(
+    ({ group, members, topics, retrying, deadLetters, pausedTopics }): QueueRow[] => {
+      const head = { group, workers: members.length }
+      const rows = topics.map((counts) => {
+        const scheduled = scheduledByTopic.get(counts.topic)
+        const pause = pausedTopics?.includes(counts.topic) === true && { isPaused: true as const }
+        return { ...head, ...counts, ...pause, scheduled: scheduled === undefined ? 0 : scheduled }
+      })
+      if (rows.length === 1) return [{ ...rows[0]!, retrying, deadLetters }]
+      return [...rows, { ...head, topic: null, retrying, deadLetters }]
+    },
+  )
   const shown = new Set(ofGroups.map(({ topic }) => topic))
   const others = schedules.filter(({ topic }) => !shown.has(topic))
   return [...ofGroups, ...others.map(({ topic, scheduled }) => ({ group: null, topic, scheduled }))]
+}
+
+/** The schedules of retries that are overdue although the group has workers, which should have sent them. */
+export function findOverdueRetries({ members, retrySchedules }: Queue): TopicSchedule[] {
+  return members.length === 0 ? [] : retrySchedules.filter(({ overdueMs }) => (overdueMs ?? 0) > 0)
 }
 
 /** The messages that are known to wait for a group without workers; 0 if it has workers. */

@@ -6,12 +6,27 @@ const QUEUE = ['consumergroup', 'topic']
 export const queueMetrics = {
   waiting: gauge(
     'millrace_queue_waiting_messages',
-    'Unfinished messages of a share group that no worker has acquired. Its due retries are the `kafka_consumergroup_lag` of the group `GROUP.retry`.',
+    'Unfinished messages of a share group that no worker has acquired, without its retries.',
     QUEUE,
   ),
   active: gauge(
     'millrace_queue_active_messages',
-    'Messages that the workers of a share group have acquired.',
+    'Messages that the workers of a share group have acquired, without its retries.',
+    QUEUE,
+  ),
+  retrying: gauge(
+    'millrace_queue_retrying_messages',
+    'Retries of a share group that are due or running. Those of 0.5.0 workers are the `kafka_consumergroup_lag` of the group `GROUP.retry`.',
+    QUEUE,
+  ),
+  delayed: gauge(
+    'millrace_queue_delayed_retries',
+    "Retries and postponed jobs of a share group that wait for their time, by its scheduler's latest commits.",
+    QUEUE,
+  ),
+  retryOverdue: gauge(
+    'millrace_queue_retry_overdue_seconds',
+    'How long ago the earliest of those retries was due; 0 if none is due. It keeps rising while no worker runs.',
     QUEUE,
   ),
   stalled: gauge(

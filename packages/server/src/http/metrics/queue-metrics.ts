@@ -8,9 +8,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { SCHEDULE_STORES, sumField, targetOfScheduleTopic } from '@millrace/base'
 import type { ShardMetrics } from '@millrace/broker'
 import { type OffsetStall, partitionLag, sharePartitionLag, updateStall } from '@millrace/operations/lag'
+import { parseJobRetryTopic, retriedTopicOf } from '@millrace/operations/lag'
 import { ErrorCode } from '@millrace/protocol'
 import type { NodeView } from '../../node/node.ts'
-import { formatLabels, type PrometheusWriter } from './prometheus-writer.ts'
+import { formatLabels, type LabelText, type PrometheusWriter } from './prometheus-writer.ts'
 import { queueMetrics } from './queue-metric-table.ts'
 import {
   type PartitionTable,
@@ -29,7 +30,7 @@ interface TopicOffsets {
 }
 
 /** No sample is written for an absent value. */
-type QueueValues = Partial<Record<'waiting' | 'active' | 'discarded' | 'stalled', number>>
+type QueueValues = Partial<Record<'waiting' | 'active' | 'retrying' | 'discarded' | 'stalled', number>>
 
 /** If the partitions' leaders take longer than this, the share groups are left out of the metrics. */
 const TIMEOUT_MS = 2000
@@ -63,11 +64,17 @@ export class QueueMetrics {
     const ranges = await this.#fetchRanges([...(offsets ?? []), ...deadLetterTopics])
     const before = this.#stalls
     if (offsets !== null) this.#stalls = new Map()
-    const rows = (offsets ?? []).map((each) => [each, this.#measure(each, ranges, before)] as const)
-    for (const name of ['waiting', 'active', 'discarded', 'stalled'] as const) {
+    const rows = new Map<LabelText, QueueValues>()
+    for (const each of offsets ?? []) {
+      const retried = retriedTopicOf(each.group, each.topic)
+      const labels = formatLabels({ consumergroup: each.group, topic: retried ?? each.topic })
+      const values = this.#measure(each, ranges, before)
+      rows.set(labels, mergeValues(rows.get(labels) ?? {}, retried === null ? values : asRetries(values)))
+    }
+    for (const name of ['waiting', 'active', 'retrying', 'discarded', 'stalled'] as const) {
       out.begin(queueMetrics[name])
-      for (const [{ group: consumergroup, topic }, { [name]: value }] of rows) {
-        if (value !== undefined) out.add(queueMetrics[name], value, formatLabels({ consumergroup, topic }))
+      for (const [labels, { [name]: value }] of rows) {
+        if (value !== undefined) out.add(queueMetrics[name], value, labels)
         await out.maybeYield()
       }
     }
@@ -83,21 +90,30 @@ export class QueueMetrics {
 
   #writeSchedules(out: PrometheusWriter, schedulers: ShardMetrics['commits']['figures']): void {
     const nowMs = this.#wallMs()
-    const rows = schedulers.map(({ group, stores, nextDueAt }) => ({
-      labels: formatLabels({ topic: targetOfScheduleTopic(group)! }),
-      scheduled: stores.get(SCHEDULE_STORES.timers)?.keys ?? 0,
-      overdue: Math.round(Math.max(0, nowMs - (nextDueAt ?? nowMs))) / 1000,
-    }))
-    for (const name of ['scheduled', 'overdue'] as const) {
+    const { topics } = this.#node.quorum.image
+    const rows = schedulers.map(({ group, stores, nextDueAt }) => {
+      const target = targetOfScheduleTopic(group)!
+      const count = stores.get(SCHEDULE_STORES.timers)?.keys ?? 0
+      const overdue = Math.round(Math.max(0, nowMs - (nextDueAt ?? nowMs))) / 1000
+      // Another broker may coordinate the share group, so only its topic can confirm the name.
+      const queue = parseJobRetryTopic(target, (_, topic) => topics.byName(topic) !== undefined)
+      if (queue === null) return { labels: formatLabels({ topic: target }), scheduled: count, overdue }
+      const labels = formatLabels({ consumergroup: queue.group, topic: queue.topic })
+      return { labels, delayed: count, retryOverdue: overdue }
+    })
+    for (const name of ['scheduled', 'overdue', 'delayed', 'retryOverdue'] as const) {
       out.begin(queueMetrics[name])
-      for (const row of rows) out.add(queueMetrics[name], row[name], row.labels)
+      for (const { labels, [name]: value } of rows)
+        if (value !== undefined) out.add(queueMetrics[name], value, labels)
     }
   }
 
   /** @returns null if there is no response in time */
   async #describeOffsets(groups: readonly string[]): Promise<TopicOffsets[] | null> {
     if (groups.length === 0) return []
-    const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) }
+    const request = {
+      groups: groups.map((groupId) => ({ groupId, topics: null, rangesMax: -1, rangesFrom: 0 })),
+    }
     const response = await Promise.race([
       this.#node.describeShareOffsets(request),
       delay(TIMEOUT_MS, null, { ref: false }),
@@ -170,4 +186,16 @@ export class QueueMetrics {
     }
     return values
   }
+}
+
+/** Turns the values of a job retry topic into its part of the queue's values. */
+function asRetries({ waiting, active = 0, ...rest }: QueueValues): QueueValues {
+  return waiting === undefined ? rest : { ...rest, retrying: waiting + active }
+}
+
+function mergeValues(one: QueueValues, other: QueueValues): QueueValues {
+  const merged = { ...one, ...other }
+  if (one.discarded !== undefined) merged.discarded = one.discarded + (other.discarded ?? 0)
+  if (one.stalled !== undefined) merged.stalled = Math.max(one.stalled, other.stalled ?? 0)
+  return merged
 }

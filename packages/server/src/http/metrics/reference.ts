@@ -101,14 +101,14 @@ export const alerts: readonly Alert[] = [
     name: 'ScheduledMessagesOverdue',
     // The due times of calls that no worker has read are unknown to the broker, so their waiting counts too.
     expression:
-      'max by (topic) (millrace_scheduled_overdue_seconds) > 60 or max by (topic) (millrace_consumergroup_stalled_seconds{topic=~"millrace-schedule[.].+"}) > 60',
+      'max by (topic) (millrace_scheduled_overdue_seconds) > 60 or max by (topic) (millrace_queue_retry_overdue_seconds) > 60 or max by (topic) (millrace_consumergroup_stalled_seconds{topic=~"millrace-schedule[.].+"}) > 60',
     lasts: '2m',
     text: 'Scheduled messages are overdue, or no worker reads new ones. They are sent only while a run or work reads their topic. See millrace queue list.',
   },
   {
     name: 'QueueWithoutWorkers',
     expression:
-      'sum by (consumergroup) (millrace_queue_waiting_messages) > 0 and on (consumergroup) max by (consumergroup) (kafka_consumergroup_members) == 0',
+      '(sum by (consumergroup) (millrace_queue_waiting_messages) > 0 or sum by (consumergroup) (millrace_queue_retrying_messages) > 0) and on (consumergroup) max by (consumergroup) (kafka_consumergroup_members) == 0',
     lasts: '5m',
     text: 'Messages wait for a share group that has no members. Start its workers, or delete the group if it is no longer needed.',
   },
