@@ -277,6 +277,40 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
   })
 })
 
+describe.skipIf(browser === null)('queues in the dashboard', () => {
+  it('lists jobs as text, pauses their queue, and cancels a scheduled job or sends it now', async () => {
+    const markup = '<img src=x onerror=alert(1)>'
+    await filled('chores', 2)
+    await admin.createTopics([{ name: 'retry.cleaner.control', partitions: 1 }])
+    await admin.alterGroupOffsets('cleaner', [{ topic: 'chores', partition: 0, offset: 1 }], {
+      type: 'share',
+    })
+    await producer.schedule('chores', { value: markup }, { delayMs: 3_600_000, id: markup })
+    await producer.schedule('chores', { value: 'sweep' }, { delayMs: 7_200_000, id: 'early' })
+    await using consumer = new Consumer({ bootstrap, group: 'cleaner' })
+    const jobs = consumer.jobs('chores')
+    const page = await open('/')
+    await page.getByRole('link', { name: '1: waiting jobs of cleaner in chores' }).click()
+    await page.getByRole('row', { name: /chores\/0\/1.*value-1/ }).waitFor()
+    await page.getByRole('button', { name: 'Pause queue' }).click()
+    await ready(page, 'Pause').click()
+    await page.getByText('This queue is paused').waitFor()
+    expect(await jobs.isPaused()).toBe(true)
+    await page.getByRole('link', { name: 'delayed', exact: true }).click()
+    await page.getByRole('row', { name: markup }).getByRole('button', { name: 'Cancel' }).click()
+    expect(await page.locator('img').count()).toBe(0)
+    await ready(page, 'Remove it').click()
+    await page.getByRole('row', { name: markup }).waitFor({ state: 'detached' })
+    await page.getByRole('button', { name: 'Send now' }).click()
+    await ready(page, 'Send it now').click()
+    await page.getByRole('button', { name: 'Resume queue' }).click()
+    await runCommand(page)
+    expect(await jobs.isPaused()).toBe(false)
+    const [early, ...others] = await jobs.list({ state: 'delayed' })
+    expect([early!.id, early!.dueAt! <= Date.now(), others]).toEqual(['early', true, []])
+  })
+})
+
 describe.skipIf(browser === null)("the dashboard's guards", () => {
   it('refuses malformed requests, unknown names, and changes to internal topics', async () => {
     const page = await open('/')
@@ -292,6 +326,10 @@ describe.skipIf(browser === null)("the dashboard's guards", () => {
     expect(await changed('copy-record', { to: 'misspelt' })).toBe(404)
     expect(await changed('alter-offsets', { group: 'misspelt' })).toBe(404)
     expect(await changed('alter-offsets', { changes: [{ partition: 0, from: 1, to: 99 }] })).toBe(409)
+    expect(await changed('pause-queue', { group: 'misspelt' })).toBe(404)
+    expect(await changed('pause-queue', { group: 'checked' })).toBe(409)
+    for (const change of [{ id: 'gone' }, { dueAt: 1 }])
+      expect(await changed('cancel-scheduled', change)).toBe(409)
     expect(await state()).toEqual(before)
   })
 
@@ -311,7 +349,10 @@ describe.skipIf(browser === null)("the dashboard's guards", () => {
     await page.getByText('Given up after').waitFor()
     await page.getByRole('list', { name: 'Dead letters' }).waitFor()
     labels.push(...(await page.locator('button').allTextContents()))
-    expect(labels.filter((label) => !/^(Copy|Configs|Close|Stop|Show)/.test(label))).toEqual([])
+    await page.goto(`http://${node.httpListener}/?jobs=kept&for=kept-workers&state=delayed`)
+    await page.getByRole('group', { name: 'Earliest first' }).waitFor()
+    labels.push(...(await page.locator('button').allTextContents()))
+    expect(labels.filter((label) => !/^(Copy|Configs|Close|Stop|Show|Refresh)/.test(label))).toEqual([])
     for (const [path, body] of Object.entries(requests)) expect(await post(page, path, body)).toBe(403)
     await page.close()
     expect(await state()).toEqual(before)
@@ -424,6 +465,7 @@ async function everyAction(node: RunningServer, topic: string) {
     { name: topic, partitions: 1, configs },
     { name: `${topic}-spare` },
     { name: `dlq.${topic}`, partitions: 1 },
+    { name: `retry.${topic}-workers.control`, partitions: 1 },
   ])
   await writer.send(topic, { value: 'a' })
   const origin = Object.entries({ group: topic, topic, partition: '0', offset: '0' })
@@ -432,6 +474,10 @@ async function everyAction(node: RunningServer, topic: string) {
   const letters = ['a', 'b', 'c'].map((value) => ({ value, headers, timestamp }))
   await writer.sendMany(`dlq.${topic}`, letters)
   await client.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 1 }])
+  const queue = { group: `${topic}-workers`, topic }
+  await client.alterGroupOffsets(queue.group, [{ topic, partition: 0, offset: 0 }], { type: 'share' })
+  const dueAt = timestamp + 3_600_000
+  for (const id of ['a', 'b']) await writer.schedule(topic, { value: id }, { at: dueAt, id })
   const { topicId } = kept!
   const bodies = {
     'send-record': { topic, partition: 0, key: null, value: 'b', headers: [] },
@@ -448,6 +494,10 @@ async function everyAction(node: RunningServer, topic: string) {
       changes: { value: 'b' },
     },
     discard: { group: topic, at: null, until: [{ partition: 0, offset: 3 }] },
+    'pause-queue': queue,
+    'resume-queue': queue,
+    'cancel-scheduled': { topic, id: 'a', dueAt },
+    'send-scheduled': { topic, id: 'b', dueAt },
   }
   expect(Object.keys(bodies)).toEqual(Object.keys(ACTIONS))
   const state = async (): Promise<unknown> => {
@@ -459,6 +509,8 @@ async function everyAction(node: RunningServer, topic: string) {
       reader.listGroupOffsets(topic),
       ownConfigs(reader, topic),
       consumer.deadLetters().count(),
+      consumer.jobs(topic, { group: queue.group }).isPaused(),
+      consumer.scheduled(topic).list(),
     ])
   }
   const entries = Object.entries(bodies).map(([name, body]) => [`/dashboard/actions/${name}`, body])

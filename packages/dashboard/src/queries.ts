@@ -7,6 +7,7 @@ import { fetchTopicDetails } from './actions/topic-actions.ts'
 import type { Clients } from './clients.ts'
 import { respondJson } from './http/response.ts'
 import { REQUEST_BYTES_MAX } from './http/page-request.ts'
+import { listJobs } from './records/jobs.ts'
 import { parseRecordLocation, readRecord } from './records/one-record.ts'
 import { toRecordView } from './records/record-fields.ts'
 import { listScheduledMessages } from './records/scheduled-messages.ts'
@@ -27,6 +28,7 @@ const QUERY_HANDLERS: Readonly<Record<string, QueryHandler>> = {
   '/dashboard/topic': ({ admin }, fields) => fetchTopicDetails(admin, fields.text('topic')),
   '/dashboard/offset-plan': (clients, fields) => planOffsets(clients, parsePlanQuery(fields)),
   '/dashboard/scheduled': listScheduledMessages,
+  '/dashboard/jobs': listJobs,
   '/dashboard/letters': listDeadLetters,
   '/dashboard/letter': readDeadLetter,
   '/dashboard/redrive-plan': ({ consumer }, fields, signal) => planRedrive(consumer, fields, signal),

@@ -356,13 +356,28 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
   },
   {
     name: 'queue',
-    summary: 'count the waiting, active, scheduled and failed messages of queues',
+    summary: 'count and list the jobs of queues, and pause them',
     examples: ['millrace queue list'],
     commands: [
       {
         name: 'list',
         summary: 'list share groups and scheduled topics, with their message counts',
         load: () => import('../commands/queue-list.ts'),
+      },
+      {
+        name: 'jobs',
+        summary: "list a queue's waiting, active or delayed jobs",
+        load: () => import('../commands/queue-jobs.ts'),
+      },
+      {
+        name: 'pause',
+        summary: "stop all workers of a group from taking a topic's jobs",
+        load: () => import('../commands/queue-pause.ts'),
+      },
+      {
+        name: 'resume',
+        summary: 'end the pause of a queue',
+        load: () => import('../commands/queue-resume.ts'),
       },
     ],
   },

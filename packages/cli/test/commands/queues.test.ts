@@ -118,6 +118,59 @@ test('the command line, the metrics and the dashboard agree on the messages of a
   }
 })
 
+test("a queue's jobs can be listed and paused, and its retry topics are no queues of their own", async () => {
+  const retries = 'retry.printer.jobs.prints'
+  await createTopic('prints', ['done', 'first\u001b', 'second'])
+  await createTopic('retry.printer.control', [])
+  await createTopic(retries, [])
+  await admin.alterGroupOffsets(
+    'printer',
+    ['prints', retries].map((topic) => ({ topic, partition: 0, offset: Number(topic === 'prints') })),
+    { type: 'share' },
+  )
+  const failure = {
+    topic: 'prints',
+    partition: '0',
+    offset: '0',
+    'delivery.count': '2',
+    exception: 'Error',
+    message: 'jam\u001b',
+  }
+  const headers = Object.entries(failure).map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
+  await producer.send(retries, { value: 'due', headers })
+  await producer.schedule(retries, { value: 'stored', headers }, { delayMs: HOUR_MS })
+  const waiting = (await cli('queue', 'jobs', 'printer', 'prints')).stdout
+  expect(waiting).toMatch(
+    /^prints\/0\/1 +waiting .* first.*\nprints\/0\/2 .*\nprints\/0\/0 +waiting +\S+ +2 .* due +Error: jam/m,
+  )
+  expect(waiting).not.toContain('\u001b')
+  expect(await json('queue', 'jobs', 'printer', 'prints', '--state', 'delayed')).toMatchObject({
+    id: 'prints/0/0',
+    value: 'stored',
+    schedule: { topic: retries },
+  })
+  expect(await json('queue', 'jobs', 'printer', 'prints', '--id', 'prints/0/2')).toMatchObject({
+    value: 'second',
+  })
+  await cli('queue', 'pause', 'printer', 'prints')
+  const { queues, schedules } = await json('queue', 'list')
+  expect(queues.find(({ group }) => group === 'printer')).toMatchObject({
+    topics: [{ topic: 'prints', waiting: 2 }],
+    retrying: 2,
+    pausedTopics: ['prints'],
+  })
+  expect(schedules.map(({ topic }) => topic)).not.toContain(retries)
+  expect((await cli('group', 'describe', 'printer')).stdout).toContain('prints is paused for group printer')
+  expect(await scrape('consumergroup="printer",topic="prints"')).toMatchObject({
+    millrace_queue_waiting_messages: 2,
+    millrace_queue_retrying_messages: 1,
+  })
+  expect(await scrape(`topic="${retries}"`)).not.toHaveProperty('millrace_queue_waiting_messages')
+  await cli('queue', 'resume', 'printer', 'prints')
+  expect((await json('queue', 'list', 'printer')).queues).toMatchObject([{ pausedTopics: [] }])
+  expect((await cli('queue', 'pause', 'pritner', 'prints')).stderr).toContain('there is no such group')
+})
+
 test('a skipped message counts as failed, and a queue without workers causes a warning', async () => {
   await createTopic('clicks', ['bad'])
   {

@@ -16,6 +16,7 @@ import type { Action } from './action.ts'
 import { editDeadLetter } from './edit-dead-letter.ts'
 import { discard, redrive } from './letter-actions.ts'
 import { alterOffsets } from './offset-actions.ts'
+import { cancelScheduled, pauseQueue, resumeQueue, sendScheduled } from './queue-actions.ts'
 import { copyRecord, sendRecord } from './record-actions.ts'
 import { alterTopic, createTopic, deleteTopic } from './topic-actions.ts'
 
@@ -29,6 +30,10 @@ export const ACTIONS: { readonly [Name in ActionName]: Action<ActionRequests[Nam
   redrive,
   'edit-letter': editDeadLetter,
   discard,
+  'pause-queue': pauseQueue,
+  'resume-queue': resumeQueue,
+  'cancel-scheduled': cancelScheduled,
+  'send-scheduled': sendScheduled,
 }
 
 /** Logged errors are truncated, because they may quote a long name from the request. */

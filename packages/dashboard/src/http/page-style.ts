@@ -172,6 +172,12 @@ i.lags { border-color: var(--warning); border-style: dashed; }
 .queues .note { margin-top: 8px; font-size: 13px; }
 :is(.queues, .scheduled) tr + tr td { border-top: 1px solid var(--line); }
 :is(.queues, .scheduled) small { display: block; color: var(--soft); font-size: 12px; }
+.jobs .progress { flex-wrap: wrap; }
+.jobs nav { display: flex; gap: 14px; margin-right: auto; text-transform: capitalize; }
+.jobs nav a { color: var(--accent); }
+.jobs nav a[aria-current] { color: inherit; font-weight: 600; text-decoration: none; }
+.jobs td small { max-width: 200px; overflow: hidden; text-overflow: ellipsis; }
+.scheduled td button { padding: 2px 6px; font-size: 12px; }
 .scheduled td:is(:nth-child(2), :nth-child(3), :nth-child(4)) { max-width: 200px; overflow: hidden; text-overflow: ellipsis; }
 :is(.security, .queues, .scheduled) .due { color: var(--warning); font-weight: 600; }
 .security .expired, .node-health .faulty { color: var(--bad); font-weight: 600; }

@@ -7,7 +7,8 @@ const PANELS: readonly { shown(context: PageContext): string | null; readonly ta
     shown: ({ place }) =>
       place.topic ??
       (place.letters && `letters of ${place.letters}`) ??
-      (place.scheduled && `scheduled for ${place.scheduled}`),
+      (place.scheduled && `scheduled for ${place.scheduled}`) ??
+      (place.jobs && `jobs of ${place.jobs.group} in ${place.jobs.topic}`),
     target: '#records',
   },
   { shown: ({ place: { record } }) => record && `${record.partition}-${record.offset}`, target: '#record' },

@@ -13,6 +13,7 @@ import { renderBrokers } from './parts/brokers.ts'
 import { renderBackups } from './parts/backups.ts'
 import { renderConnectGuide } from './parts/connect.ts'
 import { renderDeadLetters } from './parts/dead-letters.ts'
+import { renderJobs } from './parts/jobs.ts'
 import { renderNodeHealth } from './parts/node-health.ts'
 import { renderQueues, renderScheduledMessages } from './parts/queues.ts'
 import { renderRecordsPanel } from './parts/records.ts'
@@ -27,7 +28,7 @@ import { RecordSearch } from './record-search.ts'
 import type { RecordView } from '../shared/record-view.ts'
 import { escapeControls } from '../shared/plain-text.ts'
 import type { LoginForm } from '../shared/login-view.ts'
-import type { ScheduledPage } from '../shared/queue-view.ts'
+import type { JobsPage, ScheduledPage } from '../shared/queue-view.ts'
 import type { TopicSchemas } from '../shared/schema-view.ts'
 import { fetchJson, setLoginNeededListener } from './server.ts'
 
@@ -48,6 +49,7 @@ class Page implements PageContext {
   readonly #root = document.getElementById('page')!
   readonly #focus = new FocusTracker()
   #scheduled: Query<ScheduledPage> | null = null
+  #jobs: Query<JobsPage> | null = null
   #dialog: ModalDialog | null = null
   #isSending = false
   #isRenderScheduled = false
@@ -189,6 +191,11 @@ class Page implements PageContext {
       this.#scheduled = route.scheduled === null ? null : new Query('/dashboard/scheduled', this.draw)
       this.#scheduled?.load({ topic: route.scheduled })
     }
+    if (isFirst || JSON.stringify(before.jobs) !== JSON.stringify(route.jobs)) {
+      this.#jobs?.cancel()
+      this.#jobs = route.jobs === null ? null : new Query('/dashboard/jobs', this.draw)
+      this.#jobs?.load(route.jobs!)
+    }
     if (isFirst || openRecordKeyOf(before) !== openRecordKeyOf(route)) this.#readRecord()
     this.draw()
   }
@@ -269,6 +276,7 @@ class Page implements PageContext {
         topic !== null && renderRecordsPanel(this, topic),
         this.letters !== null && renderDeadLetters(this, this.letters),
         this.#scheduled !== null && renderScheduledMessages(this, this.place.scheduled!, this.#scheduled),
+        this.#jobs !== null && renderJobs(this, this.place.jobs!, this.#jobs),
       ),
       h('p', { class: 'notice', role: 'status' }, this.#dialog === null && this.notice),
       this.#dialog?.render() ?? null,
@@ -283,7 +291,7 @@ function searchKeyOf({ topic, partition, from, filter }: Route): string {
 }
 
 function hasPanel(route: Route): boolean {
-  return route.topic !== null || route.letters !== null || route.scheduled !== null
+  return route.topic !== null || route.letters !== null || route.scheduled !== null || route.jobs !== null
 }
 
 function openRecordKeyOf(route: Route): string {

@@ -1,6 +1,7 @@
 /** The page's navigation state, and its URL. Pure. */
 import type { StartPoint } from '@millrace/operations/search-types'
 import type { RecordLocation } from '../shared/action-view.ts'
+import { JOB_STATES, type JobsQuery } from '../shared/queue-view.ts'
 
 export interface Route {
   /** The open topic, or null if none is open. */
@@ -9,6 +10,8 @@ export interface Route {
   readonly letters: string | null
   /** The topic whose scheduled messages are open, or null. Mutually exclusive with `topic` and `letters`. */
   readonly scheduled: string | null
+  /** The queue whose jobs are open, or null. Mutually exclusive with the other three. */
+  readonly jobs: JobsQuery | null
   readonly from: StartPoint
   /** The partition to browse, or null for all partitions. */
   readonly partition: number | null
@@ -26,6 +29,7 @@ export const OVERVIEW_ROUTE: Route = {
   topic: null,
   letters: null,
   scheduled: null,
+  jobs: null,
   from: { kind: 'newest' },
   partition: null,
   filter: '',
@@ -41,6 +45,7 @@ export function topicRoute(topic: string | null): Partial<Route> {
     topic,
     letters: null,
     scheduled: null,
+    jobs: null,
     record: null,
     filter: '',
     partition: null,
@@ -61,6 +66,10 @@ export function scheduledRoute(topic: string): Partial<Route> {
   return { ...topicRoute(null), scheduled: topic }
 }
 
+export function jobsRoute(jobs: JobsQuery): Partial<Route> {
+  return { ...topicRoute(null), jobs }
+}
+
 export function parseRoute(search: string): Route {
   const query = new URLSearchParams(search)
   const partition = query.get('partition')
@@ -70,6 +79,7 @@ export function parseRoute(search: string): Route {
     topic: query.get('topic'),
     letters: query.has('topic') ? null : query.get('letters'),
     scheduled: query.has('topic') || query.has('letters') ? null : query.get('scheduled'),
+    jobs: ['topic', 'letters', 'scheduled'].some((name) => query.has(name)) ? null : parseJobs(query),
     from: parseStart(query.get('from') ?? ''),
     partition: partition !== null && /^\d+$/.test(partition) ? Number(partition) : null,
     filter: query.get('filter') ?? '',
@@ -84,6 +94,7 @@ export function routeUrl({
   topic,
   letters,
   scheduled,
+  jobs,
   from,
   partition,
   filter,
@@ -101,6 +112,11 @@ export function routeUrl({
   } else if (letters !== null) query.set('letters', letters)
   if (record !== null && query.size > 0) query.set('record', `${record.partition}-${record.offset}`)
   if (scheduled !== null && query.size === 0) query.set('scheduled', scheduled)
+  if (jobs !== null && query.size === 0) {
+    query.set('jobs', jobs.topic)
+    query.set('for', jobs.group)
+    query.set('state', jobs.state)
+  }
   if (group !== null) {
     query.set('group', group.group)
     query.set('of', group.topic)
@@ -108,6 +124,12 @@ export function routeUrl({
   if (find !== '') query.set('find', find)
   if (showsInternal) query.set('internal', '')
   return query.size === 0 ? '/' : `/?${query}`
+}
+
+function parseJobs(query: URLSearchParams): JobsQuery | null {
+  const [topic, group] = [query.get('jobs'), query.get('for')]
+  const state = JOB_STATES.find((each) => each === query.get('state')) ?? 'waiting'
+  return topic === null || group === null ? null : { group, topic, state }
 }
 
 /** Times and offsets use the syntax of `millrace consume --from`. */

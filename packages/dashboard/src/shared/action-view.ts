@@ -1,5 +1,6 @@
 /** The JSON messages about actions between page and server. An action changes the cluster; a query only reads it. */
 import type { DiscardRequest, EditDeadLetterRequest, RedriveRequest } from './dead-letter-view.ts'
+import type { QueueRequest, ScheduledRequest } from './queue-view.ts'
 import type { RecordPreview, SendRequest } from './record-view.ts'
 
 /** The request of each action, by its name. The page posts it to `actionPath(name)`. */
@@ -13,6 +14,10 @@ export interface ActionRequests {
   readonly redrive: RedriveRequest
   readonly 'edit-letter': EditDeadLetterRequest
   readonly discard: DiscardRequest
+  readonly 'pause-queue': QueueRequest
+  readonly 'resume-queue': QueueRequest
+  readonly 'cancel-scheduled': ScheduledRequest
+  readonly 'send-scheduled': ScheduledRequest
 }
 
 export type ActionName = keyof ActionRequests

@@ -180,8 +180,11 @@ export interface DeadLettersView {
 /** The consumer group that a retry, dead-letter or state topic belongs to. */
 export interface TopicOwner {
   readonly group: string
-  /** A `redriven` topic tracks which dead letters were redriven. `store` is any internal topic of a stateful consumer. */
-  readonly role: 'retry' | 'dead-letters' | 'redriven' | 'store'
+  /**
+   * A `redriven` topic tracks which dead letters were redriven. `store` is any internal topic of a stateful consumer. A share group
+   * has a `control` topic, and for each of its topics `job-retries` and their `job-schedule`.
+   */
+  readonly role: 'retry' | 'dead-letters' | 'redriven' | 'store' | 'job-retries' | 'job-schedule' | 'control'
   /** In a retry topic, a record is due for its retry this long after its timestamp. */
   readonly delayMs: number
   /** Only in a retry topic of a share group: the consumer group that reads it. */

@@ -24,6 +24,7 @@ export interface QueueRowView {
   readonly discarded?: number | null
   readonly uncountedPartitions?: number
   readonly oldestAt?: number | null
+  readonly isPaused?: true
   /** How late the topic's earliest scheduled message is; 0 unless it is overdue. */
   readonly overdueMs: number
 }
@@ -41,4 +42,39 @@ export interface ScheduledMessageView extends Pick<RecordPreview, 'key' | 'value
   readonly timeZone: string | null
   /** The interval of a schedule with `everyMs`, such as `90 s`. */
   readonly interval: string | null
+}
+
+export const JOB_STATES = ['waiting', 'active', 'delayed'] as const
+
+export interface QueueRequest {
+  readonly group: string
+  readonly topic: string
+}
+
+export interface JobsQuery extends QueueRequest {
+  readonly state: (typeof JOB_STATES)[number]
+}
+
+/** A queue's first jobs in one state. */
+export interface JobsPage {
+  readonly jobs: readonly JobView[]
+  readonly hasMore: boolean
+}
+
+/** A `Job` of `@millrace/consumer-client`. */
+export interface JobView extends Pick<RecordPreview, 'key' | 'value' | 'decoded'> {
+  readonly id: string
+  readonly isStateKnown: boolean
+  readonly timestamp: number
+  readonly failedAttempts: number
+  readonly lastError: { readonly name: string; readonly message: string } | null
+  readonly dueAt: number | null
+  readonly schedule: { readonly topic: string; readonly id: string; readonly isRecurring: boolean } | null
+}
+
+export interface ScheduledRequest {
+  readonly topic: string
+  readonly id: string
+  /** The time that the user saw. The action is rejected if the message has been replaced by one with another time. */
+  readonly dueAt: number
 }

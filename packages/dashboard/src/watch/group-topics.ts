@@ -1,7 +1,13 @@
-/** Recognises a group's internal topics: its retry, dead-letter, redrive and changelog topics. Pure. */
-import { storeOfTopic, changelogTopicOf, retryGroup } from '@millrace/base'
+/** Recognises a group's internal topics: its retry, dead-letter, redrive, control and changelog topics. Pure. */
+import {
+  storeOfTopic,
+  changelogTopicOf,
+  queueControlTopic,
+  retryGroup,
+  targetOfScheduleTopic,
+} from '@millrace/base'
 import { deadLetterTopic, redrivenTopic } from '@millrace/consumer-client'
-import { parseRetryTopic } from '@millrace/operations/lag'
+import { parseJobRetryTopic, parseRetryTopic } from '@millrace/operations/lag'
 import type { TopicOwner } from '../shared/cluster-view.ts'
 
 /**
@@ -16,7 +22,7 @@ export function topicOwners(
   const owners = new Map<string, TopicOwner>()
   const all = new Set(topics)
   for (const topic of all) {
-    const owner = ownerOf(topic)
+    const owner = queueOwnerOf(topic, (group) => types.get(group) === 'share') ?? ownerOf(topic)
     if (owner === null || !types.has(owner.group)) continue
     if (owner.role === 'retry' && types.get(owner.group) === 'share')
       owners.set(topic, { ...owner, reader: retryGroup(owner.group) })
@@ -24,6 +30,17 @@ export function topicOwners(
       owners.set(topic, owner)
   }
   return owners
+}
+
+function queueOwnerOf(topic: string, isShareGroup: (group: string) => boolean): TopicOwner | null {
+  const target = targetOfScheduleTopic(topic)
+  const queue = parseJobRetryTopic(target ?? topic, isShareGroup)
+  if (queue !== null)
+    return { group: queue.group, role: target === null ? 'job-retries' : 'job-schedule', delayMs: 0 }
+  const group = topic.slice(topic.indexOf('.') + 1, topic.lastIndexOf('.'))
+  return topic === queueControlTopic(group) && isShareGroup(group)
+    ? { group, role: 'control', delayMs: 0 }
+    : null
 }
 
 function ownerOf(topic: string): TopicOwner | null {

@@ -1,6 +1,11 @@
 /** Turns the report of the queues into the page's table and problems. Pure. */
 import { scheduleTopicOf } from '@millrace/base'
-import { countUnattended, type QueueReport, toQueueRows } from '@millrace/operations/queues'
+import {
+  countUnattended,
+  findOverdueRetries,
+  type QueueReport,
+  toQueueRows,
+} from '@millrace/operations/queues'
 import { bidiIsolate, escapeControls } from '../shared/plain-text.ts'
 import { formatDuration, plural } from '../shared/quantities.ts'
 import type { QueuesView } from '../shared/queue-view.ts'
@@ -48,6 +53,18 @@ export function queueProblems({ queues, schedules }: QueueReport): Problem[] {
       },
     ]
   })
+  const lateRetries = queues.flatMap((queue) =>
+    findOverdueRetries(queue).map(({ topic, overdueMs }): Problem => ({
+      id: `overdue ${topic}`,
+      level: 'warning',
+      what: `Retries of ${bidiIsolate(queue.group)} are overdue by ${formatDuration(overdueMs!)}`,
+      since: null,
+      help: 'See its workers’ logs, and their scheduler:',
+      command: `millrace group describe ${shellWord(scheduleTopicOf(topic))}`,
+      topic,
+      record: null,
+    })),
+  )
   const unattended = queues.flatMap((queue): Problem[] => {
     const count = countUnattended(queue)
     if (count === 0) return []
@@ -64,5 +81,5 @@ export function queueProblems({ queues, schedules }: QueueReport): Problem[] {
       },
     ]
   })
-  return [...overdue, ...unattended]
+  return [...overdue, ...lateRetries, ...unattended]
 }

@@ -33,6 +33,16 @@ it('finds the owner of a topic only if the group exists, also with dots in its n
   ])
 })
 
+it("finds a share group's job retry topics, whatever its topics are called", () => {
+  const retries = 'retry.eu.jobs.mailer.jobs.mails.500'
+  const own = [retries, `millrace-schedule.${retries}`, 'retry.eu.jobs.mailer.control']
+  const groups = [{ group: 'eu.jobs.mailer', type: 'share' }, { group: 'billing' }]
+  const owners = topicOwners([...own, 'retry.billing.jobs.mails', 'retry.billing.control'], groups)
+  expect([...owners].map(([topic, { group, role }]) => [topic, group, role])).toEqual(
+    ['job-retries', 'job-schedule', 'control'].map((role, at) => [own[at], 'eu.jobs.mailer', role]),
+  )
+})
+
 it('takes a topic for a store only beside the checkpoints of the same group', () => {
   const own = ['store.eu.billing._checkpoint', 'store.eu.billing.sums']
   const owners = topicOwners([...own, 'store.eu.stock'], [{ group: 'eu.billing' }, { group: 'eu' }])

@@ -15,6 +15,9 @@ const GROUPS_LISTED_MAX = 5
 const PURPOSE_BY_ROLE = {
   retry: 'for messages that wait for a retry',
   'dead-letters': 'for its dead letters',
+  'job-retries': 'for jobs that wait for a retry',
+  'job-schedule': 'to schedule its retries',
+  control: 'to know which queues are paused',
   redriven: 'to know which dead letters were redriven',
   store: 'for its state. To make it start again, use millrace group reset instead',
 } as const

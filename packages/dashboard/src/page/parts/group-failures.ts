@@ -38,13 +38,16 @@ export function renderPendingDeadLetters(context: PageContext): VNode | null {
 export function renderGroupFailures(context: PageContext, group: string): VNode | null {
   const { store } = context
   const deadLetters = store.cluster?.deadLetters.find((each) => each.group === group && each.waiting !== 0)
-  const retries = store.topicsOwnedBy(group).reduce((sum, { name: topic, owner }) => {
-    const reading =
-      owner?.role === 'retry'
-        ? store.readings.get(subscriptionKey({ group: owner.reader ?? group, topic }))
-        : undefined
-    return sum + (reading?.lag ?? 0) + (reading?.delayed ?? 0)
-  }, 0)
+  const queue = store.cluster?.queues.rows.find((row) => row.group === group && row.retrying !== undefined)
+  const retries =
+    queue?.retrying ??
+    store.topicsOwnedBy(group).reduce((sum, { name: topic, owner }) => {
+      const reading =
+        owner?.role === 'retry'
+          ? store.readings.get(subscriptionKey({ group: owner.reader ?? group, topic }))
+          : undefined
+      return sum + (reading?.lag ?? 0) + (reading?.delayed ?? 0)
+    }, 0)
   if (deadLetters === undefined && retries === 0) return null
   return h(
     'p',
@@ -83,6 +86,9 @@ function renderTopicPurpose(
   if (role === 'dead-letters')
     return ['holds its ', renderLink(context, deadLettersRoute(group), {}, 'dead letters')]
   if (role === 'redriven') return 'remembers which dead letters were redriven or discarded'
+  if (role === 'job-retries') return 'holds its retries that are due'
+  if (role === 'job-schedule') return 'schedules its retries'
+  if (role === 'control') return 'holds its pauses'
   const reading = context.store.readings.get(subscriptionKey({ group: reader, topic }))
   const [due, delayed] = [reading?.lag ?? 0, reading?.delayed ?? 0]
   if (role === 'store') return describeStoreTopic(topic, due)

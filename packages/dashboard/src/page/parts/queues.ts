@@ -1,20 +1,16 @@
 /** Shows the message counts of each queue, and a topic's scheduled messages. */
 import { escapeControls } from '../../shared/plain-text.ts'
-import {
-  formatClockTime,
-  formatCount,
-  formatDuration,
-  formatTimestamp,
-  plural,
-} from '../../shared/quantities.ts'
-import type { QueueRowView, ScheduledMessageView, ScheduledPage } from '../../shared/queue-view.ts'
+import { formatCount, formatDuration, formatTimestamp, plural } from '../../shared/quantities.ts'
+import type { JobsQuery, QueueRowView, ScheduledMessageView, ScheduledPage } from '../../shared/queue-view.ts'
 import { formatCliCommand } from '../commands.ts'
 import { renderLoadingOrError, renderName } from '../dialogs/dialog-parts.ts'
+import { renderScheduledButtons } from '../dialogs/queue-dialogs.ts'
 import { type Child, type VNode, h } from '../element.ts'
 import { renderButton, renderCopyButton, renderLink, type PageContext } from '../page-context.ts'
 import type { Query } from '../query.ts'
-import { deadLettersRoute, scheduledRoute, topicRoute } from '../route.ts'
+import { deadLettersRoute, jobsRoute, scheduledRoute, topicRoute } from '../route.ts'
 import { renderFieldPreview } from './field-viewer.ts'
+import { renderDueTime } from './jobs.ts'
 import { renderScrollableTable } from './table.ts'
 
 /** The table is redrawn every second. The search field of the topics finds the other rows. */
@@ -58,22 +54,38 @@ function renderQueueRow(context: PageContext, row: QueueRowView): Child[] {
   const names = workerNames.map((name) => escapeControls(name)).join('\n')
   return [
     group === null ? '–' : renderName(group),
-    topic === null ? 'all its topics' : renderLink(context, topicRoute(topic), {}, renderName(topic)),
+    topic === null
+      ? 'all its topics'
+      : [
+          renderLink(context, topicRoute(topic), {}, renderName(topic)),
+          row.isPaused === true && h('small', { class: 'due' }, 'paused'),
+        ],
     h('span', { class: isUnattended ? 'due' : '', title: names }, formatCell(workers)),
     [
-      formatCell(waiting),
+      renderJobsLink(context, row, 'waiting', waiting),
       waiting !== null &&
         uncountedPartitions > 0 &&
         h('small', null, `${plural(uncountedPartitions, 'partition')} not counted`),
     ],
-    formatCell(row.active),
+    renderJobsLink(context, row, 'active', row.active),
     renderScheduledCell(context, row),
-    formatCell(row.retrying),
+    renderJobsLink(context, row, 'delayed', row.retrying),
     renderFailedCell(context, row),
     oldestAt === null
       ? '–'
       : h('span', { title: formatTimestamp(oldestAt) }, formatDuration(context.store.now - oldestAt)),
   ]
+}
+
+function renderJobsLink(
+  context: PageContext,
+  { group, topic }: QueueRowView,
+  state: JobsQuery['state'],
+  count: number | null | undefined,
+): Child {
+  if (group === null || topic === null || count === undefined) return formatCell(count)
+  const label = escapeControls(`${formatCell(count)}: ${state} jobs of ${group} in ${topic}`)
+  return renderLink(context, jobsRoute({ group, topic, state }), { 'aria-label': label }, formatCell(count))
 }
 
 function renderScheduledCell(context: PageContext, { topic, scheduled, overdueMs }: QueueRowView): Child {
@@ -122,7 +134,8 @@ export function renderScheduledMessages(
   page: Query<ScheduledPage>,
 ): VNode {
   const { answer } = page
-  const rows = answer?.messages.map((message) => renderScheduledRow(context, topic, message)) ?? []
+  const refresh = (): void => page.load({ topic })
+  const rows = answer?.messages.map((message) => renderScheduledRow(context, topic, message, refresh)) ?? []
   return h(
     'section',
     { key: 'scheduled', class: 'records scheduled', 'aria-labelledby': 'records' },
@@ -146,7 +159,7 @@ export function renderScheduledMessages(
         formatCliCommand('schedule list', topic, {}, context.store.addresses),
         'Copy as command',
       ),
-      renderButton('Refresh', () => page.load({ topic })),
+      renderButton('Refresh', refresh),
     ),
     answer === null && renderLoadingOrError(page),
     answer !== null && rows.length === 0 && h('p', { class: 'empty' }, 'No message is scheduled.'),
@@ -155,18 +168,25 @@ export function renderScheduledMessages(
   )
 }
 
-function renderScheduledRow(context: PageContext, topic: string, message: ScheduledMessageView): Child[] {
+function renderScheduledRow(
+  context: PageContext,
+  topic: string,
+  message: ScheduledMessageView,
+  refresh: () => void,
+): Child[] {
   const { id, dueAt, cron, timeZone, interval, key, value, decoded } = message
   const { now, addresses } = context.store
-  const distance = dueAt < now ? `${formatDuration(now - dueAt)} ago` : `in ${formatDuration(dueAt - now)}`
+  const kind = cron === null && interval === null ? 'message' : 'recurring'
   return [
     [
-      formatClockTime(dueAt, now),
-      h('small', { class: dueAt < now ? 'due' : '' }, distance),
+      renderDueTime(dueAt, now),
       cron !== null && h('small', null, escapeControls(`${cron} (${timeZone ?? 'UTC'})`)),
       interval !== null && h('small', null, `every ${interval}`),
     ],
-    renderName(id),
+    [
+      renderName(id),
+      h('div', null, renderScheduledButtons(context, { topic, id, dueAt, kind, name: id }, refresh)),
+    ],
     h('code', null, renderFieldPreview(decoded?.key?.json ?? key)),
     h('code', null, renderFieldPreview(decoded?.value?.json ?? value)),
     renderCopyButton(context, formatCliCommand('schedule cancel', [topic, id], {}, addresses), 'Copy cancel'),
