@@ -23,6 +23,7 @@ const TABLES = [
   ['Producers and consumers', 'TracingOptions', 'client/src/observe/tracing-options.ts'],
   ['`new Producer`', 'ProducerOptions', 'producer-client/src/producer-options.ts'],
   ['`producer.schedule`', 'ScheduleOptions', 'producer-client/src/schedule/schedule-options.ts'],
+  ['`retry` of a job', 'JobRetryOptions', 'producer-client/src/job-retry.ts'],
   ['`new Consumer`', 'ConsumerOptions', 'reader/src/consumer-options.ts'],
   ['`new Consumer`, in a group', 'GroupOptions', 'reader/src/group/group-options.ts'],
   ['`scheduler` of a consumer', 'SchedulerOptions', 'reader/src/consumer-options.ts'],
