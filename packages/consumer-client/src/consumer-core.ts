@@ -25,12 +25,21 @@ import type {
   ResolvedGroupOptions,
   SchedulerOptions,
 } from '@millrace/reader'
-import type { DeadLetterHost, Route, RunArguments, RunPlan } from '@millrace/handlers'
-import { handlesTopic, requireCompatibleRuns, Run, RunTopics } from '@millrace/handlers'
-import { planRun, planScheduler } from '@millrace/streams'
+import type {
+  DeadLetterHost,
+  Route,
+  PlannedRoute,
+  RunArguments,
+  RunPlan,
+  SharePlan,
+  WorkOptions,
+} from '@millrace/handlers'
+import { handlesTopic, requireCompatibleRuns, Run, RunTopics, ShareRun } from '@millrace/handlers'
+import { planRun, planScheduler, ScheduledMessages } from '@millrace/streams'
 import { Schedulers } from './schedulers.ts'
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
+type CommonRunPlan = Omit<RunPlan, 'findRoute' | 'createInput' | 'onClosed'>
 
 const STATE_RESTORE_OPTIONS = {
   offsetReset: 'earliest',
@@ -152,6 +161,26 @@ export class ConsumerCore {
         "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
       cluster.warnings.warn('transform:isolation', text)
     }
+    const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
+    const findRoute: RunPlan['findRoute'] = (topic) =>
+      [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic))
+    const plan = { ...this.#planRun(route, group, options), findRoute }
+    const run = new Run({
+      ...plan,
+      createInput: route.isShared ? (host) => new ShareRun(this.#planShare(plan, options), host) : null,
+      onClosed: () => this.#onRunClosed(run),
+    })
+    this.#runs.set(run, route)
+    this.schedulers.onRunsChanged([...this.#runs.values()])
+    return run
+  }
+
+  #planRun(
+    route: PlannedRoute,
+    group: ResolvedGroupOptions,
+    options: RunArguments['options'],
+  ): CommonRunPlan {
+    const cluster = this.cluster
     const join: RunPlan['join'] = (work, read, signal) => {
       const subscription = { ...read, commit: 'processed' as const }
       const member = route.isShared
@@ -159,16 +188,12 @@ export class ConsumerCore {
         : { group, subscribe: options }
       return this.createGroupMember({ ...member, subscription, work, signal }, route.serdesOf)
     }
-    const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
-    const run = new Run({
+    return {
       cluster,
       clientOptions: this.#clientOptions,
       group,
       route,
-      findRoute: (topic) =>
-        [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic)),
       topics: new RunTopics(cluster, this.#clientOptions, group.group, route, () => [...this.#runs.values()]),
-      share: route.isShared ? this.#planShare(group.group, route, options.from === 'end') : null,
       spans: this.spans,
       prefetchBytes: this.#options.prefetchBytes,
       maxWaitMs: this.#options.maxWaitMs,
@@ -177,24 +202,33 @@ export class ConsumerCore {
       waitTimeout: this.createWaitTimeout(true),
       signal: options.signal,
       join,
-      onClosed: () => this.#onRunClosed(run),
-    })
-    this.#runs.set(run, route)
-    this.schedulers.onRunsChanged([...this.#runs.values()])
-    return run
+    }
   }
 
-  #planShare(group: string, { topics }: Route, startsAtEnd: boolean): RunPlan['share'] {
-    const { giveUpMs } = this.createWaitTimeout(true)
-    const from = startsAtEnd ? 'end' : 'beginning'
+  #planShare(plan: CommonRunPlan & Pick<RunPlan, 'findRoute'>, options: RunArguments['options']): SharePlan {
+    const { cluster, group, topics, read, waitTimeout } = plan
+    const startForwarder: SharePlan['startForwarder'] = (route) =>
+      new Run({
+        ...this.#planRun(route, group, {}),
+        findRoute: (topic) => plan.findRoute(topic) && route,
+        spans: null,
+        createInput: null,
+        onClosed: () => undefined,
+      })
     return {
-      cluster: this.cluster,
-      group,
+      cluster,
+      group: group.group,
       topics,
-      from,
+      from: options.from === 'end' ? 'end' : 'beginning',
+      isPrioritized: (options as WorkOptions).prioritized === true,
       fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },
-      giveUpMs,
+      giveUpMs: waitTimeout.giveUpMs,
       lane: `share-${this.#nextLane++}`,
+      read,
+      onScheduled: (topic) => this.schedulers.onScheduled(topic),
+      countScheduled: async (topic, signal) =>
+        (await new ScheduledMessages(this.deadLetterHost, topic).status({ signal })).count,
+      startForwarder,
     }
   }
 

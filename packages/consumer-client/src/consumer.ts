@@ -34,6 +34,7 @@ import type {
   BatchHandler,
   DeadLettersOptions,
   Handler,
+  JobHandler,
   RedriveOptions,
   RedriveResult,
   RunBatchesOptions,
@@ -276,15 +277,19 @@ export class Consumer {
    * await mailer.done
    * ```
    */
-  work(topics: OneOrMore<string>, handler: Handler<Buffer | null, Buffer | null>, options?: WorkOptions): Run
+  work(
+    topics: OneOrMore<string>,
+    handler: JobHandler<Buffer | null, Buffer | null>,
+    options?: WorkOptions,
+  ): Run
   work<const Topics extends SeveralTopics>(
     topics: Topics,
-    handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+    handler: JobHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
     options?: WorkOptions,
   ): Run
   work<Key, Value>(
     topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
-    handler: NoInfer<Handler<Key, Value>>,
+    handler: NoInfer<JobHandler<Key, Value>>,
     options?: WorkOptions,
   ): Run
   work(topics: AnyTopics, handler: unknown, options: object = {}): Run {

@@ -50,6 +50,8 @@ export type {
   Handler,
   HandlerOptions,
   HeldLetters,
+  JobAttempt,
+  JobHandler,
   LetterCount,
   LetterEdit,
   LetterPlace,

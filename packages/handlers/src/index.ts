@@ -30,6 +30,8 @@ export type {
   Disposal,
   Handler,
   HandlerOptions,
+  JobAttempt,
+  JobHandler,
   RateLimitOptions,
   RetryOptions,
   RunBatchesOptions,
@@ -42,6 +44,7 @@ export { Run, type RunPlan, type RunStatus } from './run/run.ts'
 export type * from './run/state-access.ts'
 export { readRetriedJob } from './work/job-record.ts'
 export { isQueuePaused, setQueuePaused } from './work/queue-control.ts'
+export { ShareRun, type SharePlan } from './work/share-run.ts'
 export type { Output, OutputOptions } from './transform/output.ts'
 
 // The parts that `@millrace/streams` builds on.

@@ -24,12 +24,17 @@ export interface RunArguments {
   readonly options: AnyRunOptions
 }
 
+const OWN_OPTION_NAMES: Partial<Record<RunArguments['method'], readonly string[]>> = {
+  runBatches: ['batchSize', 'batchWaitMs'],
+  work: ['prioritized'],
+}
+
 /** @param moreOptionNames the options that the method has besides those of `run` @throws ConfigError for invalid arguments */
 export function planRoute(
   { method, subscription, handler, options }: RunArguments,
   group: ResolvedGroupOptions,
   cluster: Cluster,
-  moreOptionNames: readonly string[] = method === 'runBatches' ? ['batchSize', 'batchWaitMs'] : [],
+  moreOptionNames: readonly string[] = OWN_OPTION_NAMES[method] ?? [],
 ): PlannedRoute {
   if (['run', 'runBatches', 'work', 'transform'].includes(method) && typeof handler !== 'function')
     throw new ConfigError(

@@ -3,7 +3,7 @@ import { messageOf } from '@millrace/base'
 import { ConfigError, requireBetween } from '@millrace/client'
 import type { RecordHeaderInput } from '@millrace/record'
 
-/** How `consumer.work` retries one job. Each option overrides the worker's `retry` option of the same name. */
+/** How `consumer.work` retries one job. Each option overrides the worker's `retry` option of the same name, and `attempts` also ends its `delaysMs`. */
 export interface JobRetryOptions {
   /** How many times the job is tried before `delaysMs`, including the first attempt. May be `Infinity`. */
   readonly attempts?: number | undefined

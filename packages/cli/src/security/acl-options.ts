@@ -90,7 +90,7 @@ export function addPermissionOptions(command: Command): void {
     )
     .option(
       '--worker',
-      "with --consumer: also the groups' configs and the groups GROUP.retry, for consumer.work",
+      "with --consumer: also the groups' configs, job retry topics and their schedulers, for consumer.work",
     )
     .option('--schedule', "with --producer: also the topics' schedule topics, for producer.schedule")
     .option(

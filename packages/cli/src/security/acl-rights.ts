@@ -50,7 +50,7 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
   const own = [
     ...retryPresets,
     ...(options.state === true ? groups.map(aclPresets.state) : []),
-    ...(options.worker === true ? groups.map(aclPresets.worker) : []),
+    ...(options.worker === true ? groups.map((group) => aclPresets.worker(group, options.retries)) : []),
   ]
   const topics = resources.filter(({ resourceType }) => resourceType === 'topic')
   const all = [

@@ -1,5 +1,5 @@
 /** The permissions that producers and consumers need, for `millrace acl` and the testkit. Pure. */
-import { changelogTopicOf, retryGroup } from '@millrace/base'
+import { changelogTopicOf, jobRetryTopic, queueControlTopic, retryGroup } from '@millrace/base'
 import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
 import { findRetryOverlaps } from './retry-overlaps.ts'
 import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
@@ -37,10 +37,10 @@ export const aclPresets: {
    */
   readonly state: (group: AclResource) => PresetGrants
   /**
-   * What `consumer.work` needs besides the other presets. It sets its share group's configs, and reads its retry topics in the
-   * consumer group `GROUP.retry`.
+   * What `consumer.work` needs besides the other presets: its share group's configs, its control topic, its job retry topics with their
+   * schedulers, and the consumer group `GROUP.retry`. For the group `*` or a group prefix, the topics need `isAskedFor`, as in `retries`.
    */
-  readonly worker: (group: AclResource) => PresetGrants
+  readonly worker: (group: AclResource, isAskedFor?: boolean) => PresetGrants
   /** Finds new ACLs whose prefix for one group's retry topics would also match the topics of another group. */
   readonly overlaps: typeof findRetryOverlaps
   /** What `producer.schedule` needs for a topic or a prefix, besides the ACLs of a producer. */
@@ -168,16 +168,35 @@ function stateTopicGrants({ resourceName: group, patternType }: AclResource): Pr
   }
 }
 
-function workerGrants(group: AclResource): PresetGrants {
-  // A prefix or `*` covers the retry group already.
-  const isNamed = group.patternType === 'literal' && group.resourceName !== '*'
-  const ofRetries = isNamed
-    ? createGrants({ ...group, resourceName: retryGroup(group.resourceName) }, ['read'])
-    : []
-  return {
-    rights: [...createGrants(group, ['describe-configs', 'alter-configs']), ...ofRetries],
-    warnings: [],
+function workerGrants(group: AclResource, isAskedFor?: boolean): PresetGrants {
+  const { resourceName: name, patternType } = group
+  const ofConfigs = createGrants(group, ['describe-configs', 'alter-configs'])
+  const ofJobs = (prefix: string): AclGrant[] => {
+    const topics = prefixedTopicResource(prefix)
+    const all = [
+      ...createGrants(topics, RETRY_TOPIC_OPERATIONS),
+      ...scheduleGrants(topics),
+      ...schedulerGrants(topics),
+    ]
+    return [...new Map(all.map((grant) => [JSON.stringify(grant), grant])).values()]
   }
+  const isAll = name === '*' && patternType === 'literal'
+  const hasTopics = isAll || TOPIC_CHARACTERS.test(name)
+  // A prefix or `*` covers the retry group already, and the topic prefix covers the control topics.
+  if (isAll || patternType === 'prefixed')
+    return {
+      rights: [
+        ...ofConfigs,
+        ...(isAskedFor === true && hasTopics ? ofJobs(`retry.${isAll ? '' : name}`) : []),
+      ],
+      warnings: [],
+    }
+  const ofTopics = [
+    ...ofJobs(jobRetryTopic(name, '')),
+    ...createGrants(literalTopicResource(queueControlTopic(name)), RETRY_TOPIC_OPERATIONS),
+  ]
+  const ofRetryGroup = createGrants({ ...group, resourceName: retryGroup(name) }, ['read'])
+  return { rights: [...ofConfigs, ...ofRetryGroup, ...(hasTopics ? ofTopics : [])], warnings: [] }
 }
 
 function literalTopicResource(resourceName: string): AclResource {

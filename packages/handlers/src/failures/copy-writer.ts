@@ -11,7 +11,7 @@ import {
 } from '@millrace/client'
 import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
-import type { Compression } from '@millrace/producer-client'
+import type { Compression, ScheduleOptions } from '@millrace/producer-client'
 import type { MessageHeader, RawMessage } from '@millrace/reader'
 import { checkCompressionSupport, CompressionType } from '@millrace/record'
 
@@ -67,6 +67,13 @@ export class CopyWriter {
           return stronger === null ? Promise.reject(error) : send(stronger)
         })
     await send('none').catch(rethrowWithRemedy(topic))
+  }
+
+  /** Resolves when the copy is stored as a scheduled message. Throws like `write`, but never compresses. */
+  async schedule(topic: string, copy: RecordCopy, options: ScheduleOptions): Promise<void> {
+    const known =
+      this.#cluster.metadata.topic(topic) ?? (await abortable(this.#lookUpTopic(topic), options.signal))
+    await this.#getOrCreateProducer('none').schedule(topic, withTargetPartition(copy, known), options)
   }
 
   /** Returns the record with the partition that `write` would choose, so a transaction can send it. Throws like `write`. */

@@ -14,6 +14,8 @@ export interface FailureTopic {
   readonly name: string
   /** The delay of a retry topic; null for a dead-letter topic. */
   readonly delayMs: number | null
+  /** Whether it keeps records for at least as long as its sources do. */
+  readonly outlastsSources?: boolean
   /** These replace the values that are derived from the sources. */
   readonly partitions?: number
   readonly configs?: Readonly<Record<string, string>>
@@ -23,7 +25,7 @@ const PARTITIONS_MAX = 16
 const OFFSETS_TOPIC = '__consumer_offsets'
 const USUAL_REPLICATION_FACTOR = 3
 /** A retry topic keeps a message for this long after it is due. */
-export const RETRY_RETENTION_MS = 7 * 24 * 3_600_000
+const RETRY_RETENTION_MS = 7 * 24 * 3_600_000
 /** Kafka's default for `max.message.bytes`. */
 const MESSAGE_BYTES_DEFAULT = 1_048_588
 /** Added to the source topic's `max.message.bytes`, to fit the headers that describe the failure. */
@@ -42,8 +44,9 @@ export async function createFailureTopics(
 ): Promise<void> {
   if (missing.length === 0) return
   const { configs, ...shape } = await deriveTopicSettings(admin, sources, options)
-  for (const { delayMs, configs: given, ...topic } of missing) {
-    const own = retentionConfigs(delayMs === null ? -1 : delayMs + RETRY_RETENTION_MS)
+  for (const { delayMs, outlastsSources, configs: given, ...topic } of missing) {
+    const leastMs = outlastsSources === true ? await findRetentionMs(admin, sources, options) : 0
+    const own = retentionConfigs(Math.max(leastMs, (delayMs ?? Infinity) + RETRY_RETENTION_MS))
     const kind = delayMs === null ? 'dead-letter' : 'retry'
     await createTopic(admin, kind, { ...shape, ...topic, configs: { ...configs, ...own, ...given } }, options)
   }
@@ -60,7 +63,7 @@ export async function createRedriveProgressTopic(
   options: CallOptions,
 ): Promise<void> {
   const { configs, replicationFactor } = await deriveTopicSettings(admin, [deadLetterTopic], options)
-  const own = { ...retentionConfigs(-1), 'max.message.bytes': String(MESSAGE_BYTES_DEFAULT) }
+  const own = { ...retentionConfigs(Infinity), 'max.message.bytes': String(MESSAGE_BYTES_DEFAULT) }
   await createTopic(
     admin,
     'progress',
@@ -100,8 +103,20 @@ export async function tryDescribeConfigs(
     : await emptyIfRejected(admin.describeConfigs(resources, { ...options, names }))
 }
 
+/** The longest retention of the topics; 0 if their configs are hidden. */
+async function findRetentionMs(
+  admin: Admin,
+  topics: readonly string[],
+  options: CallOptions,
+): Promise<number> {
+  const described = await tryDescribeConfigs(admin, topics, ['retention.ms'], options)
+  const values = described.flatMap(({ configs }) => configs.map(({ value }) => Number(value)))
+  return Math.max(0, ...values.map((value) => (value < 0 ? Infinity : value)))
+}
+
 function retentionConfigs(retentionMs: number): Record<string, string> {
-  return { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs), 'retention.bytes': '-1' }
+  const text = Number.isSafeInteger(retentionMs) ? String(retentionMs) : '-1'
+  return { 'cleanup.policy': 'delete', 'retention.ms': text, 'retention.bytes': '-1' }
 }
 
 async function createTopic(

@@ -21,8 +21,8 @@ interface OverlapCandidate extends TopicPattern {
 }
 
 const RETRY = 'retry.'
-const RETRY_TOPIC = /^retry\.(?<group>.+)\.(?:\d+|redriven)$/
-const DELAY_PREFIX = /^retry\..+\.[1-9]$/
+const RETRY_TOPIC = /^retry\.(?<group>.+?)\.(?:\d+|redriven|control|jobs\..+)$/
+const GENERATED_PREFIX = /^retry\..+\.(?:[1-9]|jobs\.)$/
 
 /** @param adding the new ACLs; only overlaps that involve them are reported @param existing the cluster's ACLs and topic names */
 export function findRetryOverlaps(
@@ -44,7 +44,7 @@ export function findRetryOverlaps(
       (other) => isGroupPrefix(other) && RETRY + other.resourceName === prefix,
     )
     // Check only generated prefixes. The scope of a hand-written prefix is assumed to be intended.
-    if (!isFromGroupPrefix && !DELAY_PREFIX.test(prefix)) continue
+    if (!isFromGroupPrefix && !GENERATED_PREFIX.test(prefix)) continue
     for (const candidate of added.includes(acl) ? candidates : newCandidates) {
       const { group, ...topics } = candidate
       const isInside = !isFromGroupPrefix && topics.resourceName.startsWith(prefix)

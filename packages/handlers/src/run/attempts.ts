@@ -76,9 +76,12 @@ export class Attempts {
     this.#options = options
   }
 
-  /** The time at which the oldest running attempt began; Infinity if none runs. */
-  get oldestStartMs(): number {
-    return this.#running.reduce((oldest, { startedMs }) => Math.min(oldest, startedMs), Infinity)
+  /** The time at which the oldest of these running attempts began; Infinity if none runs. */
+  oldestStartMs(isIncluded: (task: MessageTask) => boolean = () => true): number {
+    return this.#running.reduce(
+      (oldest, { task, startedMs }) => (isIncluded(task) ? Math.min(oldest, startedMs) : oldest),
+      Infinity,
+    )
   }
 
   start(task: MessageTask, nowMs: number): void {

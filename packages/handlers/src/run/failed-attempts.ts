@@ -12,6 +12,8 @@ import { attemptNumber } from './attempts.ts'
 import type { MessageTask, AttemptFailure, AttemptedJobs } from './attempts.ts'
 import { formatFailureHint } from './failure-hints.ts'
 import type { CopyPlan, MessageJob } from './message-job.ts'
+import { outcomesOf } from './partition-feed.ts'
+import type { RetryWait } from './partition-feed.ts'
 import type { RunThrottle } from './run-throttle.ts'
 
 export interface PlannedCopy extends CopyPlan {
@@ -23,8 +25,6 @@ export interface FailedAttemptsOptions {
   readonly group: string
   readonly scheduler: Scheduler<MessageJob>
   readonly throttle: RunThrottle | null
-  /** Writes a retry or dead-letter record, and resolves when the job is finished. A transform calls `onStored` at commit. */
-  readonly writeCopy: (job: MessageJob, planned: PlannedCopy) => Promise<void>
   /** Called once the scheduler has the result of a write to a retry or dead-letter topic. */
   readonly onCopyEnded: () => void
   readonly stop: (error: Error) => void
@@ -73,6 +73,18 @@ export class FailedAttempts {
     this.#applyAction(task, action, error)
   }
 
+  /** Called when a handler has returned after `postpone`, which uses up no attempt. */
+  onPostponed(task: MessageTask, waitMs: number): void {
+    const job = task.jobs[0]!
+    job.message = Message.fresh(job.message)
+    this.#wait(
+      task,
+      { kind: 'later', atMs: this.#options.cluster.env.clock.monoMs() + waitMs },
+      'postponed',
+      null,
+    )
+  }
+
   /**
    * Called when a topic rejects a transform's output after the handler has succeeded. Applies `onFailure` without retrying.
    * @returns the dead letter to write, or the error that stops the run
@@ -105,7 +117,19 @@ export class FailedAttempts {
   /** Handles a failure that is not the message's fault, and so uses up no attempt. */
   #retryWithoutPenalty(task: MessageTask, error: unknown, atMs: number): void {
     this.#recordFailure(task, 'retry', error)
-    this.#options.scheduler.onSettled(task, { kind: 'later', atMs })
+    this.#wait(task, { kind: 'later', atMs }, 'backoff', error)
+  }
+
+  #wait(
+    task: MessageTask,
+    outcome: { readonly kind: 'retry' | 'later'; readonly atMs: number },
+    cause: RetryWait['cause'],
+    error: unknown,
+  ): void {
+    const job = task.jobs[0]!
+    const onStored = (): void => void this.counts.delayed++
+    this.#options.scheduler.onSettled(task, outcome)
+    outcomesOf(job).onWaiting?.(job, { task, atMs: outcome.atMs, cause, error, onStored })
   }
 
   #retryAtMs({ jobs, failures }: MessageTask): number {
@@ -115,9 +139,10 @@ export class FailedAttempts {
   }
 
   #chooseAction(task: MessageTask, isRetriable: boolean, error: unknown): FailureAction {
-    const { route, delayCount, problem } = task.jobs[0]!.kind
-    const action = chooseFailureAction(route.settings, task, { isRetriable, delayCount })
     const job = task.jobs[0]!
+    const { route, problem } = job.kind
+    const delayCount = job.delayCountAfter(task.failures + 1)
+    const action = chooseFailureAction(route.settings, task, { isRetriable, delayCount })
     if (job.culprit !== null && action.kind !== 'retry')
       return { kind: action.kind !== 'stop' && job.reportFailure?.(error) === true ? 'retry' : 'stop' }
     return action.kind === 'skip' && problem?.mayBeSkipped === false ? { kind: 'stop' } : action
@@ -136,20 +161,27 @@ export class FailedAttempts {
   }
 
   #applyAction(task: MessageTask, action: FailureAction, error: unknown): void {
-    const { scheduler, group, stop } = this.#options
+    const { cluster, scheduler, group, stop } = this.#options
     const { kind } = task.jobs[0]!
     const { deadLetterTopic } = kind.route.settings
     if (action.kind === 'skip' || action.kind === 'dead-letter') task.jobs[0]!.onGivenUp?.()
     switch (action.kind) {
       case 'retry':
         if (task.failures + 1 === WARN_AFTER_FAILURES) this.#warn(task, 'is still being retried', error)
-        return scheduler.onSettled(task, { kind: 'retry', atMs: this.#retryAtMs(task) })
+        return this.#wait(task, { kind: 'retry', atMs: this.#retryAtMs(task) }, 'backoff', error)
       case 'halve':
         return scheduler.onSettled(task, { kind: 'halve' })
       case 'skip':
         this.#recordSkip(task, error)
         return scheduler.onSettled(task, { kind: 'finished' })
       case 'delay':
+        if (outcomesOf(task.jobs[0]!).storesWaits === true)
+          return this.#wait(
+            task,
+            { kind: 'retry', atMs: cluster.env.clock.monoMs() + action.delayMs },
+            'delay',
+            error,
+          )
         return void this.#copyToTopic(
           task,
           this.#planCopy(task, retryTopic(group, action.delayMs), error),
@@ -188,11 +220,11 @@ export class FailedAttempts {
   }
 
   async #copyToTopic(task: MessageTask, planned: PlannedCopy, error: unknown): Promise<void> {
-    const { scheduler, writeCopy, onCopyEnded, stop } = this.#options
+    const { scheduler, onCopyEnded, stop } = this.#options
     const job = task.jobs[0]!
     scheduler.onSettled(task, { kind: 'copy' })
     try {
-      await writeCopy(job, planned)
+      await outcomesOf(job).copy(job, planned)
     } catch (cause) {
       // Stop the run only if it still owns the partition. Otherwise the next owner handles the message.
       const text = `${describeFailure(task, error)}. It can't be moved to another topic, because ${messageOf(cause)}`

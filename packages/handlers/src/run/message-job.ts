@@ -48,6 +48,8 @@ export class MessageJob extends Job<JobHandling> {
   deliveryCount = 0
   /** When the job first failed, on the monotonic clock; null if it has not failed. */
   failedAtMs: number | null = null
+  /** The wait that the latest attempt has asked for with `postpone`. */
+  postponedMs: number | null = null
 
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: JobHandling, message: AnyMessage) {
     super(offset, key, bytes + OVERHEAD_BYTES, kind)
@@ -62,9 +64,19 @@ export class MessageJob extends Job<JobHandling> {
     return null
   }
 
+  /** Whether this member holds the job by a lock on its record, and not by the assignment of its partition. */
+  get isLocked(): boolean {
+    return false
+  }
+
   /** Whether the job must not run any more, because this member has lost or returned the lock on its record. */
   get isWithdrawn(): boolean {
     return false
+  }
+
+  /** How many of `retry.delaysMs` the message has had, given the failures of its task including the latest. */
+  delayCountAfter(_failures: number): number {
+    return this.kind.delayCount
   }
 
   /** Runs one attempt of a job that is not part of a batch. */

@@ -22,6 +22,7 @@ import {
   type AssignedPartitionInit,
   type ReaderWait,
 } from '@millrace/reader'
+import type { MessageTask } from './attempts.ts'
 import type { PlannedCopy } from './failed-attempts.ts'
 import type { FeedJobs } from './feed-jobs.ts'
 import { fetchLimit } from './fetch-limit.ts'
@@ -29,6 +30,15 @@ import { orderKey } from './message-job.ts'
 import type { JobHandling, MessageJob } from './message-job.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
+
+export interface RetryWait {
+  readonly task: MessageTask
+  /** When the next attempt is due, on the monotonic clock. */
+  readonly atMs: number
+  readonly cause: 'backoff' | 'delay' | 'postponed'
+  readonly error: unknown
+  readonly onStored: () => void
+}
 
 /** Handles the finished and failed messages of a feed. */
 export interface JobOutcomes<Item extends MessageJob = MessageJob> {
@@ -38,6 +48,10 @@ export interface JobOutcomes<Item extends MessageJob = MessageJob> {
   onFinished?(job: Item, failures: number): void
   /** Writes the message to a retry or dead-letter topic. Resolves when the job can be marked finished. */
   copy(job: Item, planned: PlannedCopy): Promise<void>
+  /** If set, the waits of `retry.delaysMs` go to `onWaiting` too, and not to the retry topic of their delay. */
+  readonly storesWaits?: boolean
+  /** Called when the job waits in the scheduler for another attempt. The feed may take it out, and store it. */
+  onWaiting?(job: Item, wait: RetryWait): void
 }
 
 /** The outcomes of one partition, from its assignment until it is released. */
@@ -328,6 +342,11 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
 
 export function outcomesOf({ feed }: MessageJob): JobOutcomes {
   return (feed as JobSource & { readonly outcomes: JobOutcomes }).outcomes
+}
+
+/** Whether the task's partition is lost if the task takes longer than `maxPollIntervalMs`. */
+export function isFromPartition({ jobs }: MessageTask): boolean {
+  return !jobs[0]!.isLocked
 }
 
 /** Only for a job that comes from a partition, as every job does that runs alone. */

@@ -10,7 +10,7 @@ export interface Route {
   readonly settings: RunSettings
   /** Whether the run commits output and offsets in transactions. */
   readonly isTransform: boolean
-  /** Set for `consumer.work`, which reads its topics in a share group, and only its retry topics in a consumer group. */
+  /** Set for `consumer.work`, which reads its topics in a share group, and any `retry.GROUP.DELAY` topics in the consumer group `GROUP.retry`. */
   readonly isShared?: true
   /** Whether the run is stateful (stores, timers, an aggregate, a join or a pipeline). Stateful runs read no retry topics. */
   readonly hasState: boolean

@@ -34,6 +34,21 @@ export interface Attempt extends BatchAttempt {
   readonly id: string
 }
 
+/** The second argument of a worker's handler. */
+export interface JobAttempt extends Attempt {
+  /**
+   * Runs the job again after this long, without using up an attempt. Call it, and then return from the handler. It has no effect if
+   * the handler throws.
+   */
+  readonly postpone: (delayMs: number) => void
+}
+
+/** Handles one job. The attempt succeeds if the function returns or resolves, and fails if it throws or rejects. */
+export type JobHandler<Key, Value, Item = Message<Key, Value>> = (
+  message: Item,
+  attempt: JobAttempt,
+) => unknown
+
 /** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
 export type Disposal = 'skip' | 'dead-letter' | { readonly deadLetter: string }
 
@@ -46,13 +61,13 @@ export interface RetryOptions {
   readonly attempts?: number | undefined
   /** The wait before the second attempt; doubles, with jitter. Default 200. */
   readonly backoffMs?: number | undefined
-  /** The maximum backoff between attempts. Default 30,000. */
+  /** The maximum backoff between attempts. Default 30,000. For `work` with a `backoffMs` of at least that and limited `attempts`, 32 times `backoffMs`. */
   readonly backoffMaxMs?: number | undefined
   /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
   readonly when?: ((error: unknown) => boolean) | undefined
   /**
    * Delays for further attempts after `attempts` is used up. For each delay, the message waits in the topic `retry.GROUP.DELAY`,
-   * and then gets one more attempt. Later messages with the same key don't wait for it, so they may be handled out of order.
+   * or in the scheduler for `work`, and then gets one more attempt. Later messages with the same key don't wait for it, so they may be handled out of order.
    * Default: none.
    */
   readonly delaysMs?: readonly number[] | undefined
@@ -99,7 +114,7 @@ export interface BreakerOptions {
 export interface HandlerOptions {
   /** How many attempts run at once. A message that waits for a retry does not count. Default 1. */
   readonly concurrency?: number | undefined
-  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. `work` has no limit unless you change that. */
   readonly timeoutMs?: number | undefined
   /** How often and when a failed message is tried again. Default: three attempts, without retry topics. */
   readonly retry?: RetryOptions | undefined
@@ -138,6 +153,8 @@ export interface WorkOptions extends HandlerOptions {
    * later start at their beginning, and so do topics that are created while a worker runs.
    */
   readonly from?: 'beginning' | 'end' | undefined
+  /** Whether the topics are listed from the highest priority to the lowest. A free slot then goes to the first that has a job. Default false. */
+  readonly prioritized?: boolean | undefined
   /** Aborting closes the run. */
   readonly signal?: AbortSignal | undefined
 }

@@ -3,6 +3,7 @@ import { isAsyncFunction } from 'node:util/types'
 import type { BackoffOptions } from '@millrace/base'
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { RetryPolicy } from '@millrace/member'
+import type { JobRetryOptions } from '@millrace/producer-client'
 import { requireSubscribeOptions } from '@millrace/reader'
 import type { ResolvedGroupOptions } from '@millrace/reader'
 import type { FailureTopic } from '../failures/create-topics.ts'
@@ -15,7 +16,7 @@ import {
 } from '../failures/topic-names.ts'
 import { resolveThrottle } from './throttle-settings.ts'
 import type { ThrottleSettings } from './throttle-settings.ts'
-import type { RetryOptions, RunBatchesOptions } from './run-options.ts'
+import type { RetryOptions, RunBatchesOptions, WorkOptions } from './run-options.ts'
 
 export type AnyRunOptions = RunBatchesOptions<unknown, unknown>
 
@@ -30,6 +31,8 @@ export interface RunSettings extends RetryPolicy {
   readonly drainMs: number
   readonly backoff: BackoffOptions
   readonly when: RetryOptions['when']
+  /** The options as the application has given them. */
+  readonly retry: RetryOptions
   readonly throttle: ThrottleSettings | null
   /** Null unless `onFailure` is `dead-letter`. */
   readonly deadLetterTopic: string | null
@@ -74,6 +77,9 @@ export const RUN_ONLY_OPTION_NAMES: readonly string[] = [
 ]
 
 const INT32_MAX = 2 ** 31 - 1
+const DEFAULT_POLL_INTERVAL_MS = 300_000
+const DEFAULT_BACKOFF_MAX_MS = 30_000
+const LONG_BACKOFF_FACTOR = 32
 const CONCURRENCY_MAX = 100_000
 /** The most distinct delays. Each needs its own topic. */
 const DELAYS_MAX = 16
@@ -102,6 +108,7 @@ export function resolveRunSettings(
     throttle,
     ...resolveTimeouts(options, group),
     ...retry,
+    retry: { ...options.retry },
     ...disposal,
     order,
     copyTopics: listFailureTopics(group.group, retry.delaysMs, disposal.deadLetterTopic),
@@ -120,14 +127,44 @@ export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroup
     throw new ConfigError(
       `from must be 'beginning' or 'end' for work, not ${JSON.stringify(from)}. To start elsewhere, set the group's offsets`,
     )
-  // Jobs that are delivered too often are moved to the redrive topic, so every worker needs it.
+  const { prioritized = false } = options as WorkOptions
+  if (typeof prioritized !== 'boolean')
+    throw new ConfigError(
+      'prioritized must be true or false. List the topics from the highest priority to the lowest',
+    )
+  // A worker that may not use job retry topics moves jobs to the redrive topic.
   const name = retryTopic(group.group, 0)
   requireTopicName("the group's retry topic", name, 'Rename the group')
-  const settings = resolveRunSettings({ ...options, order, onFailure, aheadMax: undefined }, group, false)
+  // Locks are renewed, so no poll interval limits a job. An application that has set one has chosen it as its limit.
+  const { maxPollIntervalMs } = group
+  const limitMs =
+    maxPollIntervalMs === DEFAULT_POLL_INTERVAL_MS ? undefined : Math.ceil(maxPollIntervalMs * 0.9)
+  const { timeoutMs = limitMs, drainMs = resolveTimeouts({}, group).drainMs } = options
+  const own = { order, onFailure, timeoutMs, drainMs, aheadMax: undefined }
+  const settings = resolveRunSettings(
+    { ...options, ...own },
+    { ...group, maxPollIntervalMs: INT32_MAX },
+    false,
+  )
   return {
-    ...settings,
+    ...withJobRetry(settings, {}),
     copyTopics: [...settings.copyTopics.filter((topic) => topic.name !== name), { name, delayMs: 0 }],
   }
+}
+
+/** Applies a job's own retry options to those of its worker. Its `attempts` are all that it gets, unless it has `delaysMs` too. */
+export function withJobRetry(settings: RunSettings, job: JobRetryOptions): RunSettings {
+  const { retry: worker } = settings
+  const { attempts = job.delaysMs?.length && worker.attempts === Infinity ? undefined : worker.attempts } =
+    job
+  const { delaysMs = job.attempts === undefined ? worker.delaysMs : [] } = job
+  const { backoffMs = worker.backoffMs && Math.min(worker.backoffMs, job.backoffMaxMs ?? Infinity) } = job
+  const initialMs = backoffMs ?? 0
+  // The default maximum would keep such a backoff from doubling at all.
+  const isLong = initialMs >= DEFAULT_BACKOFF_MAX_MS && attempts !== Infinity
+  const defaultMaxMs = isLong ? Math.min(INT32_MAX, initialMs * LONG_BACKOFF_FACTOR) : undefined
+  const { backoffMaxMs = (worker.backoffMaxMs ?? -1) >= initialMs ? worker.backoffMaxMs : defaultMaxMs } = job
+  return { ...settings, ...resolveRetry({ ...worker, attempts, delaysMs, backoffMs, backoffMaxMs }) }
 }
 
 function rejectManualCommits(options: object): void {
@@ -180,7 +217,7 @@ function resolveRetry(retry: RetryOptions): Pick<RunSettings, 'attempts' | 'back
     throw new ConfigError(`retry must be an object such as { attempts: 5 }, not ${JSON.stringify(retry)}`)
   const { attempts = 3, when, delaysMs = [] } = retry
   const { backoffMs: initialMs = Math.min(200, retry.backoffMaxMs ?? 200) } = retry
-  const { backoffMaxMs: maxMs = Math.max(30_000, initialMs) } = retry
+  const { backoffMaxMs: maxMs = Math.max(DEFAULT_BACKOFF_MAX_MS, initialMs) } = retry
   if (attempts !== Infinity) requireBetween('retry.attempts', attempts, 1, INT32_MAX)
   if (retry.backoffMaxMs !== undefined) requireBetween('retry.backoffMaxMs', maxMs, 0, INT32_MAX)
   requireBetween('retry.backoffMs', initialMs, 0, INT32_MAX)

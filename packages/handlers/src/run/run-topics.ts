@@ -1,6 +1,6 @@
 /** A run's retry and dead-letter topics: finds or creates them at the start, and writes copies to them. Retries during outages. */
-import { messageOf } from '@millrace/base'
-import { BrokerError, delay, isRetriable } from '@millrace/client'
+import { getOrInsert, messageOf } from '@millrace/base'
+import { abortable, BrokerError, delay, isRetriable } from '@millrace/client'
 import type { Admin, ClientOptions, Cluster } from '@millrace/client'
 import { CopyWriter, isTooLarge } from '../failures/copy-writer.ts'
 import type { RecordCopy } from '../failures/copy-writer.ts'
@@ -27,6 +27,9 @@ export class RunTopics {
   readonly #route: Route
   readonly #writer: CopyWriter
   readonly #watch: RetryTopicWatch
+  readonly #closing = new AbortController()
+  /** The topics that are being created at first need, by name. */
+  readonly #creations = new Map<string, Promise<unknown>>()
 
   /** @param routes the routes of all runs of the consumer */
   constructor(
@@ -52,10 +55,7 @@ export class RunTopics {
     const { topics, pattern, settings } = this.#route
     const needed = settings.copyTopics
     if (this.#route.hasState) {
-      const deadLetterTopics = needed.filter(({ delayMs }) => delayMs === null)
-      await this.withRetries('find its dead-letter topic', signal, () =>
-        this.#createMissingTopics(deadLetterTopics, signal),
-      )
+      await this.prepareDeadLetterTopic(signal)
       return { topics, pattern, foundTopics: () => [] }
     }
     await this.withRetries('find its retry and dead-letter topics', signal, async () =>
@@ -64,6 +64,14 @@ export class RunTopics {
     this.#watch.start()
     const own = needed.flatMap(({ name, delayMs }) => (delayMs === null ? [] : name))
     return { topics: [...topics, ...own], pattern, foundTopics: () => this.#watch.found }
+  }
+
+  /** @returns the names of the cluster's topics that existed before @throws MillraceError `CREATE_FAILED` */
+  prepareDeadLetterTopic(signal: AbortSignal): Promise<string[]> {
+    const needed = this.#route.settings.copyTopics.filter(({ delayMs }) => delayMs === null)
+    return this.withRetries('find its dead-letter topic', signal, () =>
+      this.#createMissingTopics(needed, signal),
+    )
   }
 
   get admin(): Admin {
@@ -80,13 +88,30 @@ export class RunTopics {
    */
   async write(planned: CopyPlan, message: AnyMessage, signal: AbortSignal): Promise<void> {
     const { to: topic } = planned
-    await this.#withTopicRetries(topic, signal, async () => {
+    await this.#withTopicRetries(this.#describe(topic), signal, async () => {
       try {
         await this.#writer.write(topic, createFailureCopy(message, planned))
       } catch (error) {
         if (!isTooLarge(error)) throw error
         await this.#writer.write(topic, createFailureCopy(message, withTruncatedError(planned)))
       }
+    })
+  }
+
+  /** Calls `write` until it succeeds, and creates the topic first if it is missing. @throws the same errors as `write` */
+  writeTo(
+    topic: FailureTopic,
+    signal: AbortSignal,
+    write: (writer: CopyWriter) => Promise<void>,
+  ): Promise<void> {
+    const create = (): Promise<unknown> =>
+      this.#createMissingTopics([topic], this.#closing.signal)
+        .then(() => this.#cluster.topic(topic.name, this.#cluster.scope({ signal: this.#closing.signal })))
+        .finally(() => this.#creations.delete(topic.name))
+    return this.#withTopicRetries(topic, signal, async () => {
+      if (this.#cluster.metadata.topic(topic.name) === undefined)
+        await abortable(getOrInsert(this.#creations, topic.name, create), signal)
+      await write(this.#writer)
     })
   }
 
@@ -100,32 +125,34 @@ export class RunTopics {
     signal: AbortSignal,
   ): Promise<[RecordCopy, RecordCopy]> {
     const { to: topic } = planned
-    const whole = await this.#withTopicRetries(topic, signal, () =>
+    const whole = await this.#withTopicRetries(this.#describe(topic), signal, () =>
       this.#writer.assignPartition(topic, createFailureCopy(message, planned), signal),
     )
     return [whole, { ...createFailureCopy(message, withTruncatedError(planned)), partition: whole.partition }]
   }
 
   async close(): Promise<void> {
+    this.#closing.abort()
     await this.#watch.close()
     await this.#writer.close()
   }
 
+  #describe(name: string): FailureTopic {
+    return { name, delayMs: retryDelayMs(this.#group, name) }
+  }
+
   #withTopicRetries<Result>(
-    topic: string,
+    topic: FailureTopic,
     signal: AbortSignal,
     call: () => Promise<Result>,
   ): Promise<Result> {
-    return this.withRetries(`write to ${topic}`, signal, async () => {
+    return this.withRetries(`write to ${topic.name}`, signal, async () => {
       try {
         return await call()
       } catch (error) {
         // Recreate the topic if it was deleted during the run.
         if (error instanceof BrokerError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION')
-          await this.#createMissingTopics(
-            [{ name: topic, delayMs: retryDelayMs(this.#group, topic) }],
-            signal,
-          )
+          await this.#createMissingTopics([topic], signal)
         throw error
       }
     })

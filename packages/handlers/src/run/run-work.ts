@@ -1,7 +1,6 @@
 /**
  * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
- * it may commit, and when it may hand a partition over. For `consumer.work`, the member reads only the retry topics, and a
- * `ShareFeed` supplies the same scheduler with the other messages.
+ * it may commit, and when it may hand a partition over. The run may bring another source of jobs for the same scheduler.
  */
 import { getOrInsert, sumField } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
@@ -13,8 +12,6 @@ import { AssignedPartitions } from '@millrace/reader'
 import type { GroupWork, AssignedPartitionInit, MemberDriver, ProcessSpans } from '@millrace/reader'
 import type { ResolvedGroupOptions, WorkProgress } from '@millrace/reader'
 import { retryDelayMs } from '../failures/topic-names.ts'
-import { ShareFeed } from '../work/share-feed.ts'
-import type { SharePlan } from '../work/share-run.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, AttemptFailure } from './attempts.ts'
 import { CrashCommits } from './crash-commits.ts'
@@ -23,10 +20,11 @@ import { FailedAttempts } from './failed-attempts.ts'
 import type { MessageJob } from './message-job.ts'
 import type { OutcomeSink, OutcomeSinkHost, PlannedRoute } from './outcomes.ts'
 import { OverdueAttempts } from './overdue-attempts.ts'
-import { feedOf, outcomesOf } from './partition-feed.ts'
+import { feedOf, isFromPartition, outcomesOf } from './partition-feed.ts'
 import type { FeedHost, PartitionFeed } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
+import type { JobCounts, RunInput, RunSource, SourceHost } from './run-source.ts'
 import { RunThrottle } from './run-throttle.ts'
 import type { RunTopics } from './run-topics.ts'
 
@@ -40,8 +38,8 @@ export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitM
   readonly topics: RunTopics
   readonly spans: ProcessSpans | null
   readonly prefetchBytes: number
-  /** Null unless the run is `consumer.work`. */
-  readonly share: SharePlan | null
+  /** Null if the group member reads the run's topics. */
+  readonly createInput: ((host: SourceHost) => RunInput) | null
   /** Ends the run with an error, after a drain. */
   readonly stop: (error: Error) => void
 }
@@ -63,8 +61,9 @@ export class RunWork implements GroupWork<PartitionFeed> {
   readonly outcomes: OutcomeSink
   readonly throttle: RunThrottle | null
   readonly commitSink: OutcomeSink['commits']
-  readonly share: ShareFeed | null
+  readonly input: RunInput | null
   handledCount = 0
+  readonly #sources: readonly RunSource[]
   readonly #feedsByQueue = new Map<PartitionQueue, Set<PartitionFeed>>()
   readonly #options: RunWorkOptions
   readonly #dispatcher: Dispatcher
@@ -121,7 +120,6 @@ export class RunWork implements GroupWork<PartitionFeed> {
       group: group.group,
       scheduler,
       throttle,
-      writeCopy: (job, planned) => outcomesOf(job).copy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
@@ -134,17 +132,27 @@ export class RunWork implements GroupWork<PartitionFeed> {
     this.outcomes = this.#createOutcomeSink()
     this.commitSink = this.outcomes.commits
     this.#host = this.#createFeedHost()
-    this.share = this.#createShareFeed()
+    const dispatch = (): void => this.#dispatcher.dispatch()
+    this.input =
+      options.createInput?.({ handling: this.#host.treatment, scheduler, throttle, dispatch, stop }) ?? null
+    this.#sources = [this.#createPartitionSource(), ...(this.input === null ? [] : [this.input.source])]
   }
 
-  #createShareFeed(): ShareFeed | null {
-    const { share: consumer, topics, stop } = this.#options
-    const { scheduler, throttle } = this
-    const dispatch = (): void => this.#dispatcher.dispatch()
-    return (
-      consumer &&
-      new ShareFeed({ consumer, handling: this.#host.treatment, topics, scheduler, throttle, dispatch, stop })
-    )
+  #createPartitionSource(): RunSource {
+    const failedAtMs = ({ queue }: PartitionFeed): number =>
+      (queue.firstUnfinishedJob as MessageJob | null)?.failedAtMs ?? Infinity
+    return {
+      counts: () => ({
+        unfinished: sumField(this.#feeds, 'unfinishedCount'),
+        running: sumField([...new Set(this.#feeds.map(({ queue }) => queue))], 'runningCount'),
+      }),
+      failingSinceMs: () =>
+        this.#feeds.reduce((oldest, feed) => Math.min(oldest, failedAtMs(feed)), Infinity),
+      onIdle: () => {
+        if (this.throttle?.core.isStalled === true)
+          for (const { queue } of this.#feeds) if (queue.isDraining) this.scheduler.drain(queue)
+      },
+    }
   }
 
   #createThrottle(): RunThrottle | null {
@@ -208,22 +216,24 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   /* ------------------------------------------------ for the run */
 
-  /** Counts the fetched, unfinished messages, and those that are currently in a handler. */
-  get messageCounts(): { readonly unfinished: number; readonly running: number } {
-    const queues = new Set(this.#feeds.map(({ queue }) => queue))
-    const unfinished = sumField(this.#feeds, 'unfinishedCount') + (this.share?.unfinishedCount ?? 0)
-    const running = sumField([...queues], 'runningCount') + (this.share?.queue.runningCount ?? 0)
-    return { unfinished, running: Math.min(running, unfinished) }
+  get messageCounts(): JobCounts {
+    const counts = this.#sources.map((source) => source.counts())
+    const unfinished = sumField(counts, 'unfinished')
+    return { unfinished, running: Math.min(sumField(counts, 'running'), unfinished) }
   }
 
-  /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
+  /** The longest time for which a source's oldest unfinished message or a transform's commit has been failing; 0 if none has. */
   get failingMs(): number {
     const nowMs = this.#options.cluster.env.clock.monoMs()
-    const since = this.#feeds.map(
-      ({ queue }) => (queue.firstUnfinishedJob as MessageJob | null)?.failedAtMs ?? nowMs,
+    return Math.max(
+      this.outcomes.failingMs,
+      ...this.#sources.map((source) => nowMs - source.failingSinceMs()),
     )
-    const ofMessagesMs = nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
-    return Math.max(ofMessagesMs, this.outcomes.failingMs, nowMs - (this.share?.failingSinceMs ?? nowMs))
+  }
+
+  /** How long the oldest running attempt has taken so far. */
+  get oldestMs(): number {
+    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.attempts.oldestStartMs())
   }
 
   get isSearching(): boolean {
@@ -273,8 +283,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
   setPaused(isPaused: boolean): void {
     this.runOutsideScheduler(() => {
       this.scheduler.setPaused(isPaused)
-      this.share?.setPaused(isPaused)
-      if (this.held.size > 0 || this.share !== null) this.#dispatcher.dispatchSoon()
+      for (const source of this.#sources) source.setPaused?.(isPaused)
+      if (this.held.size > 0 || this.input !== null) this.#dispatcher.dispatchSoon()
     })
   }
 
@@ -313,8 +323,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
       this.#dispatcher.dispatchSoon()
     }
     this.#mayDeliver = mayDeliver
-    // Locks don't depend on this member's session, so a share group's jobs go on. The sink holds the retries back instead.
-    this.scheduler.isSuspended = !mayDeliver && this.share === null
+    // Another source doesn't depend on this member's session, so its jobs go on. The sink holds the partitions' jobs back instead.
+    this.scheduler.isSuspended = !mayDeliver && this.input === null
     this.#resolveWaiters()
     this.#overdue.check(this.#options.cluster.env.clock.monoMs())
     this.outcomes.onStep?.()
@@ -360,7 +370,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   busyMs(): number {
-    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.attempts.oldestStartMs)
+    return Math.max(
+      0,
+      this.#options.cluster.env.clock.monoMs() - this.attempts.oldestStartMs(isFromPartition),
+    )
   }
 
   #warnIfFailureTopic(topic: string): void {
@@ -386,7 +399,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const job = task.jobs[0]!
     const { kind, isAlone } = job
     if (kind.hasSucceeded === true || job.isWithdrawn) this.scheduler.onSettled(task, FINISHED)
-    else if ((!isAlone && !outcomesOf(job).hasRoom(job)) || this.share?.blocksStarts(nowMs) === true)
+    else if ((!isAlone && !outcomesOf(job).hasRoom(job)) || this.#areStartsBlocked(nowMs))
       this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + CAPACITY_POLL_MS })
     else if (kind.problem !== null) {
       const isCrash = isAlone && feedOf(job).guard.isFatal(job.offset)
@@ -396,6 +409,11 @@ export class RunWork implements GroupWork<PartitionFeed> {
     else this.#startAttempt(task, nowMs)
   }
 
+  #areStartsBlocked(nowMs: number): boolean {
+    for (const source of this.#sources) if (source.blocksStarts?.(nowMs) === true) return true
+    return false
+  }
+
   #startAttempt(task: MessageTask, nowMs: number): void {
     this.throttle?.core.onStarted(task, nowMs)
     this.attempts.start(task, nowMs)
@@ -403,9 +421,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #onIdle(): void {
     this.throttle?.update()
-    this.share?.consumer.pollSoon()
-    if (this.throttle?.core.isStalled === true)
-      for (const { queue } of this.#feeds) if (queue.isDraining) this.scheduler.drain(queue)
+    for (const source of this.#sources) source.onIdle()
     this.#resolveWaiters()
   }
 
@@ -438,13 +454,15 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #reportResult(task: MessageTask, thrown: AttemptFailure | null): void {
     const job = task.jobs[0]!
-    if (thrown === null && !job.queue.isClosed) outcomesOf(job).onFinished?.(job, task.failures)
-    if (this.share !== null && job.feed !== this.share) this.share.onRetryFinished()
-    if (thrown === null) {
+    for (const source of this.#sources) source.onAttemptEnded?.(job)
+    if (thrown !== null) this.failures.onAttemptFailed(task, thrown)
+    else if (job.postponedMs !== null) this.failures.onPostponed(task, job.postponedMs)
+    else {
+      if (!job.queue.isClosed) outcomesOf(job).onFinished?.(job, task.failures)
       if (job.isMessage) this.handledCount += task.jobs.length
       this.throttle?.core.breaker?.onSucceeded(task)
       this.scheduler.onSettled(task, FINISHED)
-    } else this.failures.onAttemptFailed(task, thrown)
+    }
     this.#dispatcher.dispatch()
   }
 

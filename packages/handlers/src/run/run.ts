@@ -3,7 +3,6 @@ import { ClosedError, ConfigError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
 import { connectWithRetries } from '@millrace/reader'
-import { ShareRun } from '../work/share-run.ts'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
@@ -29,7 +28,7 @@ export interface RunStatus {
   readonly brake: BrakeStatus | null
   /**
    * The number of unfinished messages in this member's partitions, including those of retry topics. A message whose output is not
-   * committed yet counts as unfinished. Null if the number is currently unknown. For `work`, it covers the whole share group, as
+   * committed yet counts as unfinished. Null if the number is currently unknown. For `work`, it covers the whole share group and its stored retries, as
    * of an earlier call: each call fetches it in the background, at most every 5 s.
    */
   readonly lag: number | null
@@ -37,7 +36,7 @@ export interface RunStatus {
   readonly handled: number
   /** The attempts that have failed. */
   readonly failed: number
-  /** The messages that went to a retry topic. */
+  /** The messages that went to a retry topic. For `work`, the retries and postponed jobs that were stored. */
   readonly delayed: number
   readonly deadLettered: number
   readonly skipped: number
@@ -77,7 +76,6 @@ export class Run implements AsyncDisposable {
   readonly #cluster: Cluster
   readonly #topics: RunTopics
   readonly #work: RunWork
-  readonly #share: ShareRun | null
   readonly #closing = new AbortController()
   readonly #joined = Promise.withResolvers<void>()
   /** Resolves when the member has left and the connections are closed. Never rejects. */
@@ -92,7 +90,6 @@ export class Run implements AsyncDisposable {
     this.#cluster = plan.cluster
     this.#topics = plan.topics
     this.#work = new RunWork({ ...plan, stop: (error) => this.#stop(error) })
-    this.#share = plan.share && new ShareRun(plan.share, plan.topics, this.#work.share!)
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
@@ -116,7 +113,7 @@ export class Run implements AsyncDisposable {
   /** The partitions that this member has at the moment, including those of retry topics. */
   get partitions(): readonly TopicPartition[] {
     const assigned = this.#member?.reader.partitions ?? []
-    return this.#share === null ? assigned : [...this.#share.feed.consumer.partitions, ...assigned]
+    return this.#work.input === null ? assigned : [...this.#work.input.partitions, ...assigned]
   }
 
   /** The run's state, for a health check. Waits for no request, and can be sent as JSON. */
@@ -124,16 +121,15 @@ export class Run implements AsyncDisposable {
     const work = this.#work
     const { unfinished, running } = work.messageCounts
     const ofGroup = this.#member?.status() ?? null
-    const member = this.#share?.status(ofGroup, this.#closing.signal) ?? ofGroup
+    const member = work.input?.status(ofGroup) ?? ofGroup
     const unfetched = member?.lag ?? null
-    // A share group's lag includes the acquired records.
-    const fetched = unfinished - (work.share?.unfinishedCount ?? 0)
+    const fetched = unfinished - (work.input?.source.counts().unfinished ?? 0)
     const lag = unfetched === null ? null : unfetched + fetched + work.outcomes.uncommittedCount
     const registryWaits = [...work.held.values()].flatMap((feed) => feed.registryWait ?? [])
     return {
       running,
       waiting: unfinished - running,
-      oldestMs: Math.round(work.busyMs()),
+      oldestMs: Math.round(work.oldestMs),
       failingMs: Math.round(work.failingMs),
       isSearching: work.isSearching,
       leftBehind: work.attempts.leftBehindCount,
@@ -225,7 +221,7 @@ export class Run implements AsyncDisposable {
 
   readonly #onAbort = (): void => {
     this.#work.runOutsideScheduler(() => {
-      void this.#share?.feed.close()
+      void this.#work.input?.close()
       this.#closing.abort(new ClosedError('reader'))
     })
   }
@@ -242,18 +238,19 @@ export class Run implements AsyncDisposable {
     try {
       await connectWithRetries(this.#cluster, this.#plan.waitTimeout, signal)
       await this.#work.outcomes.prepare?.(signal)
-      const subscription = await (this.#share?.start(signal) ?? this.#topics.prepare(signal))
+      const { input } = this.#work
+      const subscription = await (input?.start(signal) ?? this.#topics.prepare(signal))
       signal.throwIfAborted()
-      // A worker's jobs don't wait for the rebalance of its retry group.
-      if (this.#share !== null) this.#joined.resolve()
-      this.#member = this.#plan.join(this.#work, subscription, signal)
-      await this.#fetchLoop(this.#member)
+      // The jobs of an input don't wait for the rebalance of the member's group.
+      if (input !== null) this.#joined.resolve()
+      if (subscription === null) await new Promise((resolve) => signal.addEventListener('abort', resolve))
+      else await this.#fetchLoop((this.#member = this.#plan.join(this.#work, subscription, signal)))
     } catch (error) {
       if (error !== signal.reason) this.#stop(error as Error)
     }
     // `closed` rejects if one of the application's callbacks threw.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
-    await this.#share?.feed.close()
+    await this.#work.input?.close()
     this.#work.close()
     await this.#work.outcomes.close?.()
     this.#work.throttle?.close()

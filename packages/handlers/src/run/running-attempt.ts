@@ -1,16 +1,20 @@
 /** The second argument of a handler. Its signal is made only if the handler asks for it, because that takes microseconds. */
-import { ConfigError } from '@millrace/client'
+import { ConfigError, requireBetween } from '@millrace/client'
 import type { Origin } from '../failures/failure-headers.ts'
 import type { AnyMessage } from './route.ts'
-import type { Attempt } from './run-options.ts'
+import type { JobAttempt } from './run-options.ts'
 
-export class RunningAttempt implements Attempt {
+const POSTPONE_MS_MAX = 366 * 24 * 3_600_000
+
+export class RunningAttempt implements JobAttempt {
   readonly number: number
   /** The message's event time, which only a transform sets and offers. */
   time = 0
   readonly #message: AnyMessage
   #controller: AbortController | null = null
   #reason: Error | null = null
+  /** Undefined if the message can't be postponed. */
+  #postponedMs: number | null | undefined
 
   constructor(number: number, message: AnyMessage) {
     this.number = number
@@ -25,6 +29,33 @@ export class RunningAttempt implements Attempt {
 
   static abortReasonOf(attempt: RunningAttempt): Error | null {
     return attempt.#reason
+  }
+
+  static hasSignal(attempt: RunningAttempt): boolean {
+    return attempt.#controller !== null
+  }
+
+  static allowPostponing(attempt: RunningAttempt): void {
+    attempt.#postponedMs = null
+  }
+
+  static postponedMsOf(attempt: RunningAttempt): number | null {
+    return attempt.#postponedMs ?? null
+  }
+
+  /** A getter, so that a handler can take the function out of its argument. */
+  get postpone(): JobAttempt['postpone'] {
+    return (delayMs) => {
+      if (this.#postponedMs === undefined)
+        throw new ConfigError('postpone needs consumer.work, because other runs keep their messages in order')
+      requireBetween(
+        'the delay of postpone',
+        typeof delayMs === 'number' ? Math.ceil(delayMs) : delayMs,
+        0,
+        POSTPONE_MS_MAX,
+      )
+      this.#postponedMs = delayMs
+    }
   }
 
   get origin(): Origin {

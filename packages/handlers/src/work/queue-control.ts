@@ -5,7 +5,7 @@
 import { messageOf, queueControlTopic } from '@millrace/base'
 import { BrokerError, delay } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import { DeliveryHistory } from '@millrace/member'
+import { DeliveryHistory, REPORT_KINDS } from '@millrace/member'
 import type { DeliveryReport } from '@millrace/member'
 import { ErrorCode } from '@millrace/protocol'
 import type { Reader, ReadOptions } from '@millrace/reader'
@@ -30,7 +30,6 @@ const PAUSED_PREFIX = 'paused/'
 const REPORTS_KEY = 'deliveries'
 const REPORTS_KEPT_MS = 3 * 24 * 3_600_000
 const REPORTS_PER_RECORD_MAX = 2000
-const REPORT_KINDS: readonly unknown[] = ['started', 'survived', 'finished']
 /** Running workers notice the topic at their next heartbeat, which is 5 s away by default. */
 const DISCOVERY_MS = 6000
 const RESTART_MS = 1000
@@ -226,7 +225,7 @@ function parseReports(text: string): DeliveryReport[] {
     return []
   }
   const isReport = (each: Partial<DeliveryReport> | null): each is DeliveryReport =>
-    REPORT_KINDS.includes(each?.kind) &&
+    REPORT_KINDS.includes(each?.kind as never) &&
     typeof each?.record === 'string' &&
     [each.deliveryCount, each.failures].every(Number.isSafeInteger)
   return Array.isArray(parsed) ? parsed.filter(isReport) : []

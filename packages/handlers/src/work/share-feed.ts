@@ -1,104 +1,101 @@
 /**
- * Feeds a run's scheduler with the records of a share group, and turns the outcomes of their jobs into acknowledgements.
+ * Feeds a run's scheduler with the records of a share group, and decides how many to acquire.
  *
- * A broker counts every delivery that ends without an acknowledgement, whatever the cause, so the count can't show that a record
- * is bad. A record that nears the limit is therefore moved to the group's redrive topic, which has no limit. There it runs alone,
- * and the crash guard finds out whether it kills the process.
- *
- * Invariants: a record is accepted only after its handler has succeeded, or its copy is stored. No job waits for long in a member
- * that can't start it, unless the whole run is throttled.
+ * Invariant: no due job waits for long in a member that can't start it.
  */
-import { messageOf } from '@millrace/base'
-import { MillraceError, partitionName } from '@millrace/client'
+import { partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import type {
-  AcquisitionLock,
-  FinalAcknowledgement,
-  JobSource,
-  LockLoss,
-  PartitionQueue,
-  Scheduler,
-} from '@millrace/member'
-import { AcknowledgeType, errorInfo } from '@millrace/protocol'
-import { Message, ShareConsumer } from '@millrace/reader'
+import { mayStartBeside, SUSPECT_CRASHES } from '@millrace/member'
+import type { AcquisitionLock, JobSource, LockLoss, PartitionQueue } from '@millrace/member'
+import { AcknowledgeType } from '@millrace/protocol'
+import { ShareConsumer } from '@millrace/reader'
 import type { Acquired, AcquiredRecord, ReaderWait, ShareConsumerOptions, ShareWork } from '@millrace/reader'
-import { HandlerError } from '../errors.ts'
-import { describeError } from '../failures/failure-headers.ts'
-import { retryTopic } from '../failures/topic-names.ts'
-import type { PlannedCopy } from '../run/failed-attempts.ts'
-import type { CopyPlan, JobHandling, MessageJob } from '../run/message-job.ts'
-import type { JobOutcomes } from '../run/partition-feed.ts'
-import { restoreMessage } from '../run/restore-message.ts'
-import { SUSPECT_HEADER } from '../run/retry-record.ts'
-import type { RunThrottle } from '../run/run-throttle.ts'
+import type { MessageJob } from '../run/message-job.ts'
+import type { JobCounts, RunSource, SourceHost } from '../run/run-source.ts'
 import type { RunTopics } from '../run/run-topics.ts'
-import { ShareJob } from './share-job.ts'
+import { originId } from '../run/running-attempt.ts'
+import { JobReader } from './job-reader.ts'
+import type { ReadJob } from './job-reader.ts'
+import type { QueueControl } from './queue-control.ts'
+import type { QueueTopics } from './queue-topics.ts'
+import type { ShareJob } from './share-job.ts'
+import { ShareOutcomes } from './share-outcomes.ts'
 
-export interface ShareFeedOptions {
+export interface ShareFeedOptions extends SourceHost {
   readonly consumer: ShareConsumerOptions
-  readonly handling: JobHandling
-  readonly topics: RunTopics
-  readonly scheduler: Scheduler<MessageJob>
-  readonly throttle: RunThrottle | null
-  readonly dispatch: () => void
-  readonly stop: (error: Error) => void
+  readonly topics: QueueTopics
+  readonly runTopics: RunTopics
+  readonly control: QueueControl
+  /** Called when the cached metadata has changed. */
+  readonly onMetadata: () => void
 }
 
-/** One delivery can fail with any crash or deploy. A record is suspected of crashing the process when two have failed. */
-const SUSPECT_DELIVERY_COUNT = 3
-/** Kafka archives a record at the limit, so the move leaves this many deliveries for further crashes. */
-const KAFKA_SPARE_DELIVERIES = 2
-/** While suspects are being moved, no handler starts, because another crash would use up a delivery. This limits that wait. */
+/** While records near their delivery limit are copied, no handler starts, because another crash would use up a delivery. This limits that wait. */
 const MOVE_WAIT_MS = 5000
-/** An acquired job is released after this long if a retry has taken its place. */
-const START_WAIT_MS = 1000
-/** How many jobs may wait for a retry. Each keeps its lock, and a partition has 2,000 by default. */
+/** How long a due job may wait for a slot, and how long for the throttle, before it is left to other workers. */
+const START_WAIT_MS = 500
+const THROTTLE_WAIT_MS = 30_000
+const REVIEW_INTERVAL_MS = 500
+/** If a review is this late, the event loop was blocked. */
+const BLOCKED_MS = 2000
+/** An attempt gets a warning when it has taken this long, and this many times as long as any that the worker has finished. */
+const OVERLONG = { ms: 300_000, factor: 3 }
+const WARNING_INTERVAL_MS = 60_000
+/** How many jobs may wait in the worker. Each keeps its lock, and a partition has 2,000 by default. */
 const WAITING_JOBS_MAX = 1000
+/** A supervisor may kill a closing process before `drainMs`. So jobs that are still running after this long are reported as survived. */
+const CLOSE_REPORT_MS = 1000
 /** After the handlers have ended, the last copies and acknowledgements get this long. */
 const CLOSE_WAIT_MS = 5000
-const ACKNOWLEDGEMENT_NAMES = [null, 'accept', 'release', 'reject'] as const
-const LOSS_TEXTS = {
-  expired: 'it has expired, because the broker was unreachable or the event loop was blocked',
-  'session-ended': 'the connection to the broker has ended',
-  'leader-changed': 'the partition has a new leader',
-  'acquired-again': 'the broker has delivered the record again',
-}
 
-export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
+export class ShareFeed implements RunSource, JobSource, ShareWork {
   readonly consumer: ShareConsumer
-  readonly queue: PartitionQueue
-  readonly outcomes = this
-  /** The delivery limit of brokers that don't report one in their responses. */
-  configuredDeliveryLimit = Infinity
+  readonly outcomes: ShareOutcomes
+  readonly #queue: PartitionQueue
   readonly #options: ShareFeedOptions
   readonly #cluster: Cluster
+  readonly #reader: JobReader
   /** The jobs whose lock has not ended. */
   readonly #jobs = new Map<AcquisitionLock, ShareJob>()
-  /** The jobs that the scheduler has not taken yet, oldest first, and those that still wait for a schema or a validator. */
+  /** The jobs that are not due yet, and the suspects that wait for others to end. They take no slot. */
+  readonly #held = new Map<ShareJob, ReadJob>()
+  /** The jobs that wait for a report, a schema or a validator, and those that the scheduler has not taken yet, oldest first. */
+  readonly #preparing = new Set<ShareJob>()
   readonly #ready = new Set<ShareJob>()
-  readonly #decoding = new Set<ShareJob>()
-  readonly #suspects = new Set<ShareJob>()
+  /** The jobs with a crash that were allowed to start. */
+  readonly #crashed = new Set<ShareJob>()
+  readonly #moving = new Set<ShareJob>()
   readonly #unreadable = new Map<AcquisitionLock, ReaderWait>()
-  readonly #ending = new AbortController()
-  /** The jobs without an acknowledgement. */
-  #unfinishedCount = 0
+  /** By the cause of the warning. */
+  readonly #warnedAtMs = new Map<string, number>()
   #registryWait: ReaderWait | null = null
-  #suspectsSinceMs = 0
-  #hasRetryFinished = false
+  #movingSinceMs = 0
+  #reviewAtMs = Infinity
+  #blockedUntilMs = -Infinity
+  #longestAttemptMs = 0
+  #metadataVersion = -1
+  #hasOtherJobEnded = false
   #isPaused = false
   #closing: Promise<void> | null = null
-  #onIdle: (() => void) | null = null
+  #onDrained: (() => void) | null = null
 
   constructor(options: ShareFeedOptions) {
+    const { cluster, group } = options.consumer
     this.#options = options
-    this.#cluster = options.consumer.cluster
+    this.#cluster = cluster
     this.consumer = new ShareConsumer(options.consumer, this)
+    this.outcomes = new ShareOutcomes({
+      ...options,
+      cluster,
+      group,
+      consumer: this.consumer,
+      isCrowded: () => this.#queue.isOverBudget || this.#waitingCount >= WAITING_JOBS_MAX / 2,
+      onLeaving: (job) => this.#onLeaving(job),
+    })
+    const { onSkipped } = this.outcomes
+    this.#reader = new JobReader({ ...options, cluster, history: options.control.history, onSkipped })
     // Nothing is committed here, so any number of jobs may overtake a slow one.
-    this.queue = options.scheduler.addQueue('share group', this, { aheadMax: Infinity, isSequential: false })
-  }
-
-  get unfinishedCount(): number {
-    return this.#unfinishedCount
+    this.#queue = options.scheduler.addQueue('share group', this, { aheadMax: Infinity, isSequential: false })
   }
 
   get waits(): ReaderWait[] {
@@ -106,17 +103,26 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
     return [this.#registryWait ?? [], unreadable ?? []].flat()
   }
 
-  /** When the longest-failing job first failed; Infinity if none has. */
-  get failingSinceMs(): number {
+  /** Returns the jobs that are not running, waits `drainMs` for the others, and leaves the group. Never rejects. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close())
+  }
+
+  /* ------------------------------------------------ for the run */
+
+  counts(): JobCounts {
+    return { unfinished: this.outcomes.unfinishedCount, running: this.#queue.runningCount }
+  }
+
+  failingSinceMs(): number {
     let sinceMs = Infinity
     for (const job of this.#jobs.values())
       if (job.lock.acknowledgement === null) sinceMs = Math.min(sinceMs, job.failedAtMs ?? Infinity)
     return sinceMs
   }
 
-  /** Whether no handler of the run may start now. */
   blocksStarts(nowMs: number): boolean {
-    return this.#suspects.size > 0 && nowMs < this.#suspectsSinceMs + MOVE_WAIT_MS
+    return this.#moving.size > 0 && nowMs < this.#movingSinceMs + MOVE_WAIT_MS
   }
 
   setPaused(isPaused: boolean): void {
@@ -124,17 +130,17 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
     this.consumer.pollSoon()
   }
 
-  /** Called when a message from a retry topic has been handled. */
-  onRetryFinished(): void {
-    this.#hasRetryFinished = true
+  onAttemptEnded(job: MessageJob): void {
+    if (job.feed !== this) this.#hasOtherJobEnded = true
+    else if ((job as ShareJob).runningSinceMs !== Infinity) {
+      const durationMs = this.#cluster.env.clock.monoMs() - (job as ShareJob).runningSinceMs
+      this.#longestAttemptMs = Math.max(this.#longestAttemptMs, durationMs)
+    }
   }
 
-  /** Returns the jobs that are not running, waits `drainMs` for the others, and leaves the group. Never rejects. */
-  close(): Promise<void> {
-    return (this.#closing ??= this.#close())
+  onIdle(): void {
+    this.consumer.pollSoon()
   }
-
-  /* ------------------------------------------------ for the scheduler */
 
   next(): ShareJob | null {
     for (const job of this.#ready) {
@@ -144,45 +150,36 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
     return null
   }
 
-  hasRoom(): boolean {
-    return true
-  }
-
-  onFinished(job: ShareJob): void {
-    if (!job.isWithdrawn) this.#acknowledge(job, AcknowledgeType.ACCEPT)
-  }
-
-  async copy(job: ShareJob, planned: PlannedCopy): Promise<void> {
-    if (job.isWithdrawn) return
-    await this.#move(job, planned)
-    planned.onStored()
-  }
-
   /* ------------------------------------------------ for the share consumer */
 
   demand(nowMs: number): ReturnType<ShareWork['demand']> {
-    const { scheduler, throttle, handling } = this.#options
-    if (this.#isPaused || this.#closing !== null) {
-      this.#returnJobs((job) => job.attempt === null && !job.isCopying)
-      if (this.#unfinishedCount === 0) this.#onIdle?.()
-      return { places: 0, wakeAtMs: Infinity }
+    const { scheduler, throttle, handling, onMetadata } = this.#options
+    if (this.#metadataVersion !== this.#cluster.metadata.version) {
+      this.#metadataVersion = this.#cluster.metadata.version
+      onMetadata()
     }
-    if (this.blocksStarts(nowMs)) return { places: 0, wakeAtMs: this.#suspectsSinceMs + MOVE_WAIT_MS }
-    const releaseAtMs = this.#releaseStuckJobs(nowMs)
+    if (nowMs >= this.#reviewAtMs) this.#review(nowMs)
+    if (this.#isPaused || this.#closing !== null) {
+      for (const job of this.#jobs.values()) if (job.isWaiting) this.outcomes.giveBack(job)
+      if (this.outcomes.unfinishedCount === 0) this.#onDrained?.()
+      return { places: 0, wakeAtMs: this.#reviewAtMs }
+    }
+    if (this.blocksStarts(nowMs)) return { places: 0, wakeAtMs: this.#reviewAtMs }
     const allowed = throttle?.core.allowedStarts(nowMs) ?? { count: Infinity, changesAtMs: Infinity }
     if (allowed.count <= 0) throttle?.update()
-    // A backlog in a retry topic takes each slot as soon as it is free. Acquire one record anyway, so that the two take turns.
-    const slots = Math.max(scheduler.freeSlotCount, this.#hasRetryFinished ? 1 : 0)
+    // Another source's backlog takes each slot as soon as it is free. Acquire one record anyway, so that the two take turns.
+    const slots = Math.max(scheduler.freeSlotCount, this.#hasOtherJobEnded ? 1 : 0)
     const places = Math.min(
-      this.queue.isOverBudget ? 0 : Math.min(slots, allowed.count) - this.#ready.size - this.#decoding.size,
-      handling.route.settings.concurrency + WAITING_JOBS_MAX - this.#unfinishedCount,
+      this.#queue.isOverBudget ? 0 : Math.min(slots, allowed.count) - this.#ready.size - this.#preparing.size,
+      handling.route.settings.concurrency + WAITING_JOBS_MAX - this.outcomes.unfinishedCount,
     )
-    return { places, wakeAtMs: Math.min(releaseAtMs, allowed.changesAtMs) }
+    return { places, wakeAtMs: Math.min(this.#reviewAtMs, allowed.changesAtMs) }
   }
 
   onAcquired(acquired: readonly Acquired[]): void {
     const nowMs = this.#cluster.env.clock.monoMs()
-    this.#hasRetryFinished = false
+    this.#hasOtherJobEnded = false
+    this.#reviewAtMs = Math.min(this.#reviewAtMs, nowMs + REVIEW_INTERVAL_MS)
     for (const { lock, content } of acquired) {
       if (content === null) this.consumer.acknowledge(lock, AcknowledgeType.GAP)
       else if (content instanceof Error) this.#onUnreadable(lock, content)
@@ -196,34 +193,12 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
     this.#unreadable.delete(lock)
     if (job === undefined) return
     this.#jobs.delete(lock)
-    this.#suspects.delete(job)
-    const { events, warnings } = this.#cluster
-    if (loss === null && !events.hasSubscribers('acknowledged')) return
-    const { group } = this.#options.consumer
-    const place = {
-      group,
-      topic: lock.partition.topic,
-      partition: lock.partition.partition,
-      offset: lock.offset,
-    }
-    if (loss === null)
-      return events.publish('acknowledged', {
-        ...place,
-        type: ACKNOWLEDGEMENT_NAMES[lock.acknowledgement!]!,
-        movedTo: job.movedTo,
-      })
-    const reason =
-      typeof loss === 'string' ? LOSS_TEXTS[loss] : `${errorInfo(loss).text} (${errorInfo(loss).name})`
-    const text = `the lock on the message at offset ${lock.offset} of ${partitionName(place)} is lost, so it may be delivered again: ${reason}`
-    const error = new MillraceError('LOCK_LOST', text)
-    if (lock.acknowledgement === null) this.#unfinishedCount--
-    this.#withdraw(job, error)
-    warnings.warn(
-      `work:lock-lost:${group}:${loss}`,
-      `group ${group}: ${text}. The event lock-lost reports all such messages`,
-      place,
-    )
-    events.publish('lock-lost', { ...place, error })
+    this.#moving.delete(job)
+    if (this.#crashed.delete(job)) this.#reviewSoon()
+    if (loss === null) return this.outcomes.onConfirmed(job)
+    const nowMs = this.#cluster.env.clock.monoMs()
+    const wasBlocked = nowMs <= this.#blockedUntilMs || nowMs >= this.#reviewAtMs + BLOCKED_MS
+    this.outcomes.onLockLost(job, loss, wasBlocked)
   }
 
   onError(error: Error): void {
@@ -232,60 +207,75 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
 
   /* ------------------------------------------------ jobs */
 
-  /** The delivery count from which a record is moved instead of run. */
-  get #suspectCount(): number {
-    const limit = this.consumer.deliveryCountLimit ?? this.configuredDeliveryLimit - KAFKA_SPARE_DELIVERIES
-    return Math.max(2, Math.min(SUSPECT_DELIVERY_COUNT, limit))
+  get #waitingCount(): number {
+    return this.outcomes.unfinishedCount - this.#queue.runningCount
   }
 
   #addJob(lock: AcquisitionLock, record: AcquiredRecord, nowMs: number): void {
-    const { handling } = this.#options
-    const { topic, partition } = lock.partition
-    const { key, value } = handling.route.serdesOf(topic)
-    const source = {
-      topic,
-      partition,
-      key,
-      value,
-      get lost(): AbortSignal {
-        return job.signal
-      },
-    }
-    const job: ShareJob = new ShareJob(
-      lock,
-      record.bytes,
-      handling,
-      new Message(source, record),
-      nowMs,
-      this.#onSkipped,
-    )
+    const { outcomes } = this
+    const read = this.#reader.read(lock, record, nowMs)
+    const { job } = read
     job.feed = this
     this.#jobs.set(lock, job)
-    this.#unfinishedCount++
-    if (lock.deliveryCount >= this.#suspectCount) return this.#moveSuspect(job, nowMs)
-    if (this.#isPaused || this.#closing !== null) return this.#returnJob(job)
-    const restored = restoreMessage(this.#cluster, source, record)
-    if (typeof restored === 'function') return void this.#decode(job, restored)
-    job.message = restored
-    this.#ready.add(job)
+    outcomes.unfinishedCount++
+    if (read.isFinished) return outcomes.acknowledge(job, AcknowledgeType.ACCEPT)
+    if (lock.deliveryCount >= outcomes.moveCount) {
+      if (this.#moving.size === 0) this.#movingSinceMs = nowMs
+      this.#moving.add(job)
+      return outcomes.giveBack(job)
+    }
+    if (this.#isPaused || this.#closing !== null || this.#options.topics.isPaused(lock.partition.topic))
+      return outcomes.giveBack(job)
+    if (this.#tryAdmit(read, nowMs)) return
+    this.#held.set(job, read)
+    if (job.dueAtMs > nowMs) this.#reviewAtMs = Math.min(this.#reviewAtMs, job.dueAtMs)
   }
 
-  async #decode(job: ShareJob, load: Extract<ReturnType<typeof restoreMessage>, Function>): Promise<void> {
-    const { topic, partition } = job.lock.partition
+  /** @returns false if the job may not start yet */
+  #tryAdmit({ job, restore }: ReadJob, nowMs: number): boolean {
+    if (job.dueAtMs > nowMs) return false
+    const hasCrashed = job.crashes > 0 && job.kind.problem === null
+    if (hasCrashed) {
+      const others = job.crashes < SUSPECT_CRASHES ? [] : [...this.#crashed].map(({ crashes }) => crashes)
+      if (!mayStartBeside(job.crashes, others, job.kind.route.settings.concurrency)) return false
+      this.#crashed.add(job)
+    }
+    const restored = restore()
+    const isSuspect = hasCrashed && job.crashes >= SUSPECT_CRASHES
+    if (isSuspect || typeof restored === 'function') void this.#prepare(job, restored, isSuspect)
+    else {
+      job.message = restored
+      this.#ready.add(job)
+    }
+    return true
+  }
+
+  async #prepare(job: ShareJob, restored: ReturnType<ReadJob['restore']>, isSuspect: boolean): Promise<void> {
+    const { topic, partition } = job.message
     const since = this.#cluster.env.clock.wallMs()
     const onFailure = ({ message }: Error): void => {
       this.#registryWait = { for: 'registry', since, topic, partition, message }
     }
-    this.#decoding.add(job)
+    this.#preparing.add(job)
+    if (isSuspect) {
+      this.#warnOf(
+        job,
+        'suspect',
+        `was in a worker at ${job.crashes} crashes, so it runs beside fewer such jobs. If it keeps crashing its workers, onFailure applies`,
+      )
+      await this.outcomes.report(job, 'started')
+    }
     try {
-      job.message = await load({ signal: job.signal, onFailure })
+      job.message =
+        typeof restored === 'function' ? await restored({ signal: job.withdrawn, onFailure }) : restored
     } catch (error) {
       if (!job.isWithdrawn) this.#options.stop(error as Error)
       return
     } finally {
       this.#registryWait = null
     }
-    if (!this.#decoding.delete(job)) return
+    if (!this.#preparing.delete(job)) return
+    job.dueAtMs = this.#cluster.env.clock.monoMs()
     this.#ready.add(job)
     this.#wake()
   }
@@ -310,120 +300,111 @@ export class ShareFeed implements JobSource, JobOutcomes<ShareJob>, ShareWork {
     this.#cluster.warnings.warn(`work:unreadable:${topic}:${partition}:${lock.offset}`, message, { error })
   }
 
-  readonly #onSkipped = (job: ShareJob): void => {
-    if (!job.isWithdrawn) this.#acknowledge(job, AcknowledgeType.REJECT)
-  }
-
-  #acknowledge({ lock }: ShareJob, type: FinalAcknowledgement): void {
-    if (lock.hasEnded || lock.acknowledgement !== null) return
-    this.#unfinishedCount--
-    this.consumer.acknowledge(lock, type)
-  }
-
-  #withdraw(job: ShareJob, reason: Error): void {
+  #onLeaving(job: ShareJob): void {
+    this.#held.delete(job)
+    this.#preparing.delete(job)
     this.#ready.delete(job)
-    this.#decoding.delete(job)
-    job.withdraw(reason)
+    this.#reader.remember(job)
+    if (job.task !== null) this.#options.scheduler.dropWaiting(job.task)
   }
 
   #wake(): void {
-    this.#options.scheduler.wake(this.queue)
+    this.#options.scheduler.wake(this.#queue)
     this.#options.dispatch()
   }
 
-  /* ------------------------------------------------ jobs that this member does not finish */
+  /* ------------------------------------------------ reviews */
 
-  async #move(job: ShareJob, plan: CopyPlan): Promise<void> {
-    job.isCopying = true
-    try {
-      await this.#options.topics.write(plan, job.message, this.#ending.signal)
-    } finally {
-      job.isCopying = false
-      this.consumer.pollSoon()
-    }
-    job.movedTo = plan.to
-    this.#acknowledge(job, AcknowledgeType.ACCEPT)
+  #reviewSoon(): void {
+    this.#reviewAtMs = Math.min(this.#reviewAtMs, this.#cluster.env.clock.monoMs())
   }
 
-  #moveSuspect(job: ShareJob, nowMs: number): void {
-    if (this.#suspects.size === 0) this.#suspectsSinceMs = nowMs
-    this.#suspects.add(job)
-    const text = `the message was delivered ${job.lock.deliveryCount - 1} times without an acknowledgement`
-    const reason = new MillraceError('LOCK_LOST', text)
-    this.#withdraw(job, reason)
-    void this.#requeue(job, reason, [{ key: SUSPECT_HEADER, value: null }])
-  }
-
-  /** Moves the record to the redrive topic, where it starts again with its first attempt. */
-  async #requeue(job: ShareJob, reason: Error, headers: CopyPlan['headers'] & {}): Promise<void> {
-    const { group } = this.#options.consumer
-    const { topic, partition, offset, timestamp } = job.message
-    const origin = { topic, partition, offset }
-    const failure = {
-      ...describeError(reason),
-      stacktrace: '',
-      origin,
-      timestamp,
-      group,
-      deliveryCount: 0,
-      delayCount: 0,
-    }
-    try {
-      await this.#move(job, { to: retryTopic(group, 0), failure, headers })
-    } catch (cause) {
-      this.#acknowledge(job, AcknowledgeType.RELEASE)
-      // After the close has timed out, the broker releases the record.
-      if (this.#ending.signal.aborted) return
-      this.#options.stop(
-        new HandlerError(origin, `can't be moved to another topic, because ${messageOf(cause)}`, cause),
-      )
+  /** Admits the held jobs that may start, gives back those that wait in vain, and watches the running ones. */
+  #review(nowMs: number): void {
+    const { scheduler, throttle, topics } = this.#options
+    // The locks that have expired meanwhile are reported right after this call.
+    if (nowMs >= this.#reviewAtMs + BLOCKED_MS) this.#blockedUntilMs = nowMs + REVIEW_INTERVAL_MS
+    this.#reviewAtMs = this.#jobs.size === 0 ? Infinity : nowMs + REVIEW_INTERVAL_MS
+    if (this.#held.size > 0 && !this.#isPaused && this.#closing === null) this.#reviewHeldJobs(nowMs)
+    const isThrottled = (throttle?.core.blockedUntilMs ?? -Infinity) > nowMs && this.outcomes.storesWaits
+    const patienceMs =
+      scheduler.freeSlotCount === 0 ? START_WAIT_MS : isThrottled ? THROTTLE_WAIT_MS : Infinity
+    for (const job of this.#jobs.values()) {
+      if (job.attempt !== null) this.#watchAttempt(job, nowMs)
+      else if (!job.isWaiting || this.#preparing.has(job)) continue
+      else if (topics.isPaused(job.lock.partition.topic)) this.outcomes.giveBack(job)
+      // Without a store, a job would forget its failed attempts.
+      else if (nowMs >= job.dueAtMs + patienceMs && (this.outcomes.storesWaits || job.task === null))
+        this.outcomes.giveBack(job)
     }
   }
 
-  #returnJobs(isReturned: (job: ShareJob) => boolean): void {
-    for (const job of this.#jobs.values())
-      if (!job.isWithdrawn && job.lock.acknowledgement === null && isReturned(job)) this.#returnJob(job)
+  #reviewHeldJobs(nowMs: number): void {
+    for (const [job, read] of this.#held) {
+      if (this.#options.topics.isPaused(job.lock.partition.topic)) continue
+      if (this.#tryAdmit(read, nowMs)) this.#held.delete(job)
+      else if (job.dueAtMs > nowMs) this.#reviewAtMs = Math.min(this.#reviewAtMs, job.dueAtMs)
+      else if (nowMs >= job.dueAtMs + START_WAIT_MS) this.outcomes.passOn(job)
+    }
+    this.#wake()
   }
 
-  /** Leaves the job to other members. A release counts as a failed delivery, so the job is moved if it would become a suspect. */
-  #returnJob(job: ShareJob): void {
-    const what = `the message at offset ${job.offset} of ${partitionName(job.lock.partition)}`
-    const reason = new MillraceError(
-      'LOCK_LOST',
-      `${what} is left to other workers, because this one is closing, paused or busy`,
+  #watchAttempt(job: ShareJob, nowMs: number): void {
+    job.runningSinceMs = Math.min(job.runningSinceMs, nowMs)
+    const durationMs = nowMs - job.runningSinceMs
+    const usualMs = Math.max(OVERLONG.ms, OVERLONG.factor * this.#longestAttemptMs)
+    if (durationMs < usualMs || job.isOverlong || job.kind.route.settings.timeoutMs !== Infinity) return
+    job.isOverlong = true
+    this.#warnOf(
+      job,
+      'overlong',
+      `has been running for ${Math.round(durationMs / 60_000)} minutes, and goes on. To limit an attempt, set timeoutMs`,
     )
-    this.#withdraw(job, reason)
-    if (job.lock.deliveryCount + 1 < this.#suspectCount) this.#acknowledge(job, AcknowledgeType.RELEASE)
-    else void this.#requeue(job, reason, [])
   }
 
-  /** @returns when the next job would be released */
-  #releaseStuckJobs(nowMs: number): number {
-    if (this.#options.scheduler.freeSlotCount > 0) return Infinity
-    for (const job of this.#ready) {
-      if (nowMs < job.acquiredAtMs + START_WAIT_MS) return job.acquiredAtMs + START_WAIT_MS
-      this.#returnJob(job)
-    }
-    return Infinity
+  #warnOf({ message }: ShareJob, cause: string, what: string): void {
+    const { group } = this.#options.consumer
+    const { topic, partition, offset } = message
+    const nowMs = this.#cluster.env.clock.monoMs()
+    if (nowMs < (this.#warnedAtMs.get(cause) ?? -Infinity) + WARNING_INTERVAL_MS) return
+    this.#warnedAtMs.set(cause, nowMs)
+    const text = `group ${group}: the job at offset ${offset} of ${partitionName(message)} ${what}`
+    this.#cluster.warnings.warn(`work:${cause}:${group}:${originId(message)}`, text, {
+      group,
+      topic,
+      partition,
+      offset,
+    })
   }
+
+  /* ------------------------------------------------ closing */
 
   async #close(): Promise<void> {
-    const { scheduler, handling } = this.#options
+    const { scheduler, handling, control } = this.#options
+    const { outcomes } = this
     const { drainMs } = handling.route.settings
     // Let the caller store this promise, which marks the feed as closing.
     await Promise.resolve()
     const drained = this.consumer.drain()
     for (const lock of this.#unreadable.keys()) this.consumer.acknowledge(lock, AcknowledgeType.RELEASE)
-    if (this.#unfinishedCount > 0)
-      await this.#waitAtMost(drainMs, new Promise((resolve) => (this.#onIdle = resolve)))
-    scheduler.closeQueue(this.queue)
-    if (this.queue.runningCount > 0) {
-      const text = `a worker of group ${this.#options.consumer.group} aborts ${this.queue.runningCount} jobs after drainMs (${drainMs}). They will be delivered again`
+    if (outcomes.unfinishedCount > 0) {
+      const finished = new Promise<void>((resolve) => (this.#onDrained = resolve))
+      await this.#waitAtMost(Math.min(drainMs, CLOSE_REPORT_MS), finished)
+      for (const job of this.#jobs.values()) if (job.attempt !== null) void outcomes.report(job, 'survived')
+      await this.#waitAtMost(Math.max(0, drainMs - CLOSE_REPORT_MS), finished)
+    }
+    scheduler.closeQueue(this.#queue)
+    if (this.#queue.runningCount > 0) {
+      const text = `a worker of group ${this.#options.consumer.group} aborts ${this.#queue.runningCount} jobs after drainMs (${drainMs}). They will be delivered again`
       this.#cluster.warnings.warn('work:drain', text)
     }
-    this.#returnJobs((job) => !job.isCopying)
-    await this.#waitAtMost(CLOSE_WAIT_MS, drained)
-    this.#ending.abort()
+    for (const job of this.#jobs.values())
+      if (job.isWaiting || (job.attempt !== null && !job.isWithdrawn)) outcomes.giveBack(job)
+    await this.#waitAtMost(
+      CLOSE_WAIT_MS,
+      drained.then(() => control.flush()),
+    )
+    outcomes.close()
     await this.consumer.close()
   }
 

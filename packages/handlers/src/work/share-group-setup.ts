@@ -9,9 +9,20 @@ export interface ShareGroupSetup {
   readonly admin: Admin
   readonly group: string
   readonly topics: readonly string[]
-  readonly from: 'beginning' | 'end'
   readonly isolationLevel: IsolationLevel
   readonly signal: AbortSignal
+}
+
+export interface ShareGroupStart extends ShareGroupSetup {
+  readonly from: 'beginning' | 'end'
+  /** Whether to start the topics that the group has never read at their end. */
+  readonly setsOffsets: boolean
+}
+
+export interface ShareGroupConfigs {
+  /** As far as the configs show it. */
+  readonly deliveryLimit: number
+  readonly startsAtBeginning: boolean
 }
 
 const OFFSET_RESET = 'share.auto.offset.reset'
@@ -78,10 +89,12 @@ async function requireFeatureLevel({ admin, group, signal }: ShareGroupSetup): P
  * the group has its own values. It always sets `earliest`, and implements `from: 'end'` with start offsets, because `latest` would
  * also skip the first records of every partition that is added later.
  *
- * @returns the delivery limit, as far as the configs show it
  * @throws MillraceError `GROUP_AUTHORIZATION_FAILED` with the remedy; or a retriable error
  */
-export async function configureShareGroup(setup: ShareGroupSetup, isNew: boolean): Promise<number> {
+export async function configureShareGroup(
+  setup: ShareGroupStart,
+  isNew: boolean,
+): Promise<ShareGroupConfigs> {
   const { cluster, admin, group, from, isolationLevel, signal } = setup
   const resource = { type: 'group', name: group } as const
   const wanted = { [OFFSET_RESET]: 'earliest', [ISOLATION_LEVEL]: isolationLevel }
@@ -115,8 +128,10 @@ export async function configureShareGroup(setup: ShareGroupSetup, isNew: boolean
   await Promise.all(
     cluster.metadata.brokers.map((broker) => waitForConfigs(setup, broker, Object.keys(wanted), valueOf)),
   )
-  if (from === 'end' && valueOf(OFFSET_RESET) === 'earliest') await startAtEnd(setup, isNew)
-  return Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
+  const startsAtBeginning = valueOf(OFFSET_RESET) === 'earliest'
+  if (setup.setsOffsets && startsAtBeginning) await startAtEnd(setup, isNew)
+  const deliveryLimit = Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
+  return { deliveryLimit, startsAtBeginning }
 }
 
 /** Kafka's brokers learn of a new config a moment later. A fetch before then would fix the start offset at the end of the log. */

@@ -1,86 +1,164 @@
-/** The share group's part of a run of `consumer.work`: its setup, its feed, and its status. */
+/**
+ * The input of a run of `consumer.work`: prepares the share group, and owns its feed, its control topic and its forwarder.
+ *
+ * A worker whose ACLs don't cover the job retry topics retries as `consumer.run` does, in a member of the group `GROUP.retry`.
+ */
 import { abortable } from '@millrace/client'
-import type { Admin } from '@millrace/client'
+import type { TopicPartition } from '@millrace/client'
 import type { GroupReaderStatus, ShareConsumerOptions } from '@millrace/reader'
+import { retryDelayMs, retryTopic } from '../failures/topic-names.ts'
+import type { PlannedRoute } from '../run/outcomes.ts'
+import type { RunInput, SourceHost } from '../run/run-source.ts'
 import type { RunSubscription, RunTopics } from '../run/run-topics.ts'
-import type { ShareFeed } from './share-feed.ts'
+import type { Run } from '../run/run.ts'
+import { findJobStoreProblem } from './job-store-access.ts'
+import { JobStore } from './job-store.ts'
+import type { JobStoreOptions } from './job-store.ts'
+import { QueueControl } from './queue-control.ts'
+import type { QueueControlOptions } from './queue-control.ts'
+import { QueueLag } from './queue-lag.ts'
+import type { QueueLagOptions } from './queue-lag.ts'
+import { QueueTopics } from './queue-topics.ts'
+import { planForwarder } from './retry-forwarder.ts'
+import { ShareFeed } from './share-feed.ts'
 import { configureShareGroup, requireShareGroups } from './share-group-setup.ts'
 
-export interface SharePlan extends ShareConsumerOptions {
+export interface SharePlan
+  extends
+    Omit<ShareConsumerOptions, 'topics' | 'prepare'>,
+    Pick<QueueControlOptions, 'read'>,
+    Pick<JobStoreOptions, 'onScheduled'>,
+    Pick<QueueLagOptions, 'countScheduled'> {
   readonly from: 'beginning' | 'end'
+  readonly isPrioritized: boolean
+  readonly topics: RunTopics
+  /** Starts a run that reads the retry topics of the consumer's workers, in the group `GROUP.retry`. */
+  readonly startForwarder: (route: PlannedRoute) => Run
 }
 
-/** Asking for the lag makes the coordinator contact every leader, so it is done only for `status`, and at most this often. */
-const LAG_INTERVAL_MS = 5000
-const LAG_AGE_MS_MAX = 120_000
-
-export class ShareRun {
-  readonly feed: ShareFeed
+export class ShareRun implements RunInput {
+  readonly source: ShareFeed
   readonly #plan: SharePlan
-  readonly #topics: RunTopics
-  #lag: { readonly count: number | null; readonly atMs: number } = { count: null, atMs: -Infinity }
-  #lagRequestedAtMs = -Infinity
+  readonly #host: SourceHost
+  readonly #control: QueueControl
+  readonly #topics: QueueTopics
+  readonly #store: JobStore
+  readonly #lag: QueueLag
+  /** Undefined until the first preparation; then null, unless the worker can't store jobs. */
+  #subscription: RunSubscription | null | undefined
+  #from: SharePlan['from']
+  /** The group's `retry.GROUP.DELAY` topics that may exist. */
+  #delayTopics: readonly string[] = []
+  #forwarder: Run | null = null
+  #closing: Promise<void> | null = null
 
-  constructor(plan: SharePlan, topics: RunTopics, feed: ShareFeed) {
+  constructor(plan: SharePlan, host: SourceHost) {
+    const { group, topics } = plan
     this.#plan = plan
-    this.#topics = topics
-    this.feed = feed
+    this.#host = host
+    this.#from = plan.from
+    this.#control = new QueueControl({
+      ...plan,
+      write: (topic, record, signal) =>
+        topics.writeTo(topic, signal, (writer) => writer.write(topic.name, record, { signal })),
+      onPausesChanged: () => this.source.consumer.onPausesChanged(),
+    })
+    this.#topics = new QueueTopics(group, host.handling.route.topics, plan.isPrioritized, this.#control)
+    this.#store = new JobStore(plan)
+    this.#lag = new QueueLag({ ...plan, admin: () => topics.admin, topics: this.#topics })
+    this.source = new ShareFeed({
+      ...host,
+      consumer: { ...plan, topics: this.#topics, prepare: (signal) => this.#prepare(signal) },
+      topics: this.#topics,
+      runTopics: topics,
+      control: this.#control,
+      onMetadata: () => this.#onMetadata(),
+    })
   }
 
-  /** Prepares the group and its topics, and joins. @returns the retry topics, which an ordinary group member reads */
-  async start(signal: AbortSignal): Promise<RunSubscription> {
-    const { cluster, group, topics, from, fetch } = this.#plan
-    const { admin } = this.#topics
-    const setup = { cluster, admin, group, topics, from, isolationLevel: fetch.isolationLevel, signal }
-    const isNew = await this.#topics.withRetries('find its coordinator', signal, () =>
-      requireShareGroups(setup),
-    )
-    this.feed.configuredDeliveryLimit = await this.#topics.withRetries(
-      "set its group's configs",
-      signal,
-      () => configureShareGroup(setup, isNew),
-    )
-    const subscription = await this.#topics.prepare(signal)
+  get partitions(): TopicPartition[] {
+    return [...this.source.consumer.partitions, ...(this.#forwarder?.partitions ?? [])]
+  }
+
+  async start(signal: AbortSignal): Promise<RunSubscription | null> {
     signal.throwIfAborted()
-    await abortable(this.feed.consumer.join(), signal)
-    return { ...subscription, topics: subscription.topics.filter((topic) => !topics.includes(topic)) }
+    await abortable(this.source.consumer.join(), signal)
+    return this.#subscription ?? null
   }
 
-  /**
-   * Combines the status of the share group's member with that of the retry topics' member, and starts to update the lag.
-   * @param signal aborts when the run closes
-   */
-  status(ofRetries: GroupReaderStatus | null, signal: AbortSignal): GroupReaderStatus {
-    const status = this.feed.consumer.status()
-    const nowMs = this.#plan.cluster.env.clock.monoMs()
-    if (status.joined && !signal.aborted && nowMs >= this.#lagRequestedAtMs + LAG_INTERVAL_MS) {
-      this.#lagRequestedAtMs = nowMs
-      void this.#updateLag(this.#topics.admin, signal)
-    }
-    const { count, atMs } = this.#lag
+  /** Also starts to update the lag. */
+  status(ofMember: GroupReaderStatus | null): GroupReaderStatus {
+    const status = this.source.consumer.status()
+    const ofRetries = ofMember ?? this.#forwarder?.status().member ?? null
+    const lag = this.#lag.read(status.joined && this.#closing === null)
     const resets = [status.lastReset ?? [], ofRetries?.lastReset ?? []].flat()
     return {
       ...status,
-      lag: count === null || nowMs - atMs > LAG_AGE_MS_MAX ? null : count + (ofRetries?.lag ?? 0),
-      waiting: [...status.waiting, ...this.feed.waits, ...(ofRetries?.waiting ?? [])],
+      lag: lag === null ? null : lag + (ofRetries?.lag ?? 0),
+      waiting: [...status.waiting, ...this.source.waits, ...(ofRetries?.waiting ?? [])],
       lastReset: resets.toSorted((one, other) => one.at - other.at).at(-1) ?? null,
     }
   }
 
-  async #updateLag(admin: Admin, signal: AbortSignal): Promise<void> {
+  close(): Promise<void> {
+    return (this.#closing ??= Promise.all([this.source.close(), this.#forwarder?.close()]).then(() => {
+      this.#control.close()
+      this.#lag.close()
+    }))
+  }
+
+  /** Runs again whenever the member must join again, because the group may have been deleted, or the cluster replaced. */
+  async #prepare(signal: AbortSignal): Promise<void> {
+    const { cluster, group, fetch, topics } = this.#plan
+    const { route } = this.#host.handling
+    const { isolationLevel } = fetch
+    const setup = { cluster, admin: topics.admin, group, topics: route.topics, isolationLevel, signal }
+    const isNew = await topics.withRetries('find its coordinator', signal, () => requireShareGroups(setup))
+    const configs = await topics.withRetries("set its group's configs", signal, () =>
+      configureShareGroup({ ...setup, from: this.#plan.from, setsOffsets: this.#from === 'end' }, isNew),
+    )
+    // A topic that appears while the worker runs starts at its beginning.
+    this.#from = 'beginning'
+    this.source.outcomes.configuredDeliveryLimit = configs.deliveryLimit
+    this.#store.startsAtBeginning = configs.startsAtBeginning
+    const existing = await topics.prepareDeadLetterTopic(signal)
+    if (this.#subscription === undefined) this.#subscription = await this.#chooseRetryPath(existing, signal)
+    if (this.#subscription !== null) return
+    const delayTopics = existing.filter((name) => retryDelayMs(group, name) !== null)
+    this.#delayTopics = [...new Set([retryTopic(group, 0), ...delayTopics])]
+    this.#topics.addOwnTopics(this.#delayTopics)
+    this.source.outcomes.store = this.#store
+    // No job of a paused topic may start.
+    await topics.withRetries('find its control topic', signal, () => cluster.refresh(this.#topics.watched))
+    await abortable(this.#control.sync(), signal)
+  }
+
+  /** @returns the topics for a member of `GROUP.retry`; null if the worker can store jobs */
+  async #chooseRetryPath(existing: readonly string[], signal: AbortSignal): Promise<RunSubscription | null> {
     const { cluster, group, topics } = this.#plan
-    let count: number | null = null
-    try {
-      const options = { type: 'share', includeNegative: true, timeoutMs: LAG_INTERVAL_MS, signal } as const
-      const offsets = (await admin.listGroupOffsets(group, options)).filter(({ topic }) =>
-        topics.includes(topic),
-      )
-      const sum = offsets.reduce((total, { share }) => total + (share?.lag ?? Number.NaN), 0)
-      if (offsets.length > 0 && !Number.isNaN(sum)) count = sum
-    } catch (error) {
-      // The status then reports the lag as unknown.
-      cluster.env.log.debug({ error }, "the share group's lag can't be read")
-    }
-    this.#lag = { count, atMs: cluster.env.clock.monoMs() }
+    const sources = this.#host.handling.route.topics
+    const problem = await topics.withRetries('check its ACLs', signal, () =>
+      findJobStoreProblem({ cluster, admin: topics.admin, group, topics: sources, existing, signal }),
+    )
+    if (problem === null) return null
+    const text = `a worker of group ${group} can't pass retries to other workers or see a pause of its queue, and keeps backoffs in memory, because ${problem}`
+    cluster.warnings.warn(`work:store:${group}`, text)
+    const subscription = await topics.prepare(signal)
+    return { ...subscription, topics: subscription.topics.filter((topic) => !sources.includes(topic)) }
+  }
+
+  #onMetadata(): void {
+    if (this.#subscription !== null || this.#closing !== null) return
+    const { cluster, startForwarder } = this.#plan
+    const { handling, stop } = this.#host
+    void this.#control.sync()
+    const isNeeded = this.#delayTopics.some((name) => cluster.metadata.topic(name) !== undefined)
+    if (!isNeeded) return void this.#forwarder?.close()
+    if (this.#forwarder !== null) return
+    this.#forwarder = startForwarder(planForwarder(handling.route, this.#store, stop))
+    this.#forwarder.done.then(() => {
+      this.#forwarder = null
+      this.#onMetadata()
+    }, stop)
   }
 }

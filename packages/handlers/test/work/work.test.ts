@@ -2,21 +2,7 @@ import { Consumer, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
 import { inSimulation, orders, range, sorted } from '../run/run-rig.ts'
-
-const never = ({ signal }) =>
-  new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
-
-/** Starts a worker that records its events and the numbers of the jobs that it has finished. */
-function startWorker({ consumer }, handler, options = {}, consumerOptions = {}) {
-  const [events, done] = [[], []]
-  const client = consumer({ onEvent: (event) => events.push(event), ...consumerOptions })
-  const handle = async (message, attempt) => {
-    await handler?.(message, attempt)
-    done.push(Number(message.value))
-  }
-  const named = (name) => events.filter((event) => event.name === name)
-  return { client, run: client.work(orders, handle, options), done, named }
-}
+import { never, startWorker } from './work-rig.ts'
 
 const lagOf = async ({ admin }) =>
   (await admin.listGroupOffsets('billing', { type: 'share' })).reduce((sum, { share }) => sum + share.lag, 0)
@@ -119,8 +105,8 @@ describe('a failing job', () => {
       expect(attempts).toEqual([1, 2, 3])
       expect(named('acknowledged').map(({ movedTo }) => movedTo)).toEqual([
         null,
-        'retry.billing.1000',
-        'retry.billing.1000',
+        'retry.billing.jobs.orders',
+        'retry.billing.jobs.orders',
       ])
       isFixed = true
       const only =
@@ -135,7 +121,7 @@ describe('a failing job', () => {
       expect(rig.warnings.filter((text) => !text.includes('is a dead letter'))).toEqual([])
     }))
 
-  it('keeps its lock but not its place during a long back-off', () =>
+  it('holds up no other job during a long backoff', () =>
     inSimulation(async (rig) => {
       await rig.send(3)
       const handler = ({ offset }, { number }) => offset === 0 && number === 1 && expect.unreachable()
@@ -175,7 +161,7 @@ describe('a failing job', () => {
         ;[hasCrashed, crashes] = [false, crashes + 1]
         await sim.restart('worker')
       }
-      expect(crashes).toBe(4)
+      expect(crashes).toBe(5)
       expect(await letters()).toMatchObject([
         { failure: { origin: { offset: 3 }, message: expect.stringContaining('died') }, headers: [] },
       ])
@@ -217,15 +203,15 @@ describe('no healthy job is dead-lettered or hoarded', () => {
       expect([await rig.letters(), await lagOf(rig)]).toEqual([[], 0])
     }))
 
-  it('by a close, which waits for running jobs and releases those that wait for a retry', () =>
+  it('by a close, which waits for running jobs and passes on those that wait for a retry', () =>
     inSimulation(async (rig) => {
       await rig.send(2)
       const handler = ({ offset }) => (offset === 0 ? expect.unreachable() : rig.sim.sleep(3000))
-      const { run, named } = startWorker(rig, handler, { retry: { backoffMs: 60_000 } })
+      const { run, named } = startWorker(rig, handler, { retry: { backoffMs: 2000 } })
       await rig.sim.waitFor(() => run.status().failed === 1 && run.status().running === 1)
       await run.close()
       expect(named('acknowledged')).toMatchObject([
-        { offset: 0, type: 'release' },
+        { offset: 0, type: 'accept', movedTo: 'retry.billing.jobs.orders' },
         { offset: 1, type: 'accept' },
       ])
     }))

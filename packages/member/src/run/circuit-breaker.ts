@@ -53,7 +53,7 @@ export class CircuitBreaker {
    */
   #outageSinceMs = 0
   readonly #config: BreakerConfig
-  readonly #suspects = new WeakMap<Job, SuspectMessage>()
+  readonly #suspects = new WeakMap<object, SuspectMessage>()
   #tick = 0
   /**
    * The logical time at which the latest health proof started. A health proof is an attempt or health check that succeeded, and
@@ -128,7 +128,7 @@ export class CircuitBreaker {
 
   onStarted(task: Task, nowMs: number): void {
     task.startTick = ++this.#tick
-    const suspect = this.#suspects.get(task.jobs[0]!)
+    const suspect = this.#suspects.get(task.jobs[0]!.throttleKey)
     if (suspect === undefined) this.#candidateTick = this.#tick
     else suspect.hasHealthProof = this.#healthProofTick > suspect.tick
     // Schedule the next probe now, not when this probe ends, because this probe may hang.
@@ -164,8 +164,8 @@ export class CircuitBreaker {
     this.#probeAtMs = nowMs + this.#probeBackoffMs(hasPassed ? 1 : ++this.#probeCount)
   }
 
-  #recordMessageFailure(job: Job, tick: number, nowMs: number): boolean {
-    const suspect = this.#suspects.get(job) ?? {
+  #recordMessageFailure({ throttleKey }: Job, tick: number, nowMs: number): boolean {
+    const suspect = this.#suspects.get(throttleKey) ?? {
       tick,
       sinceMs: nowMs,
       hasHealthProof: false,
@@ -173,7 +173,7 @@ export class CircuitBreaker {
       isKnownBad: false,
       isOverdue: false,
     }
-    this.#suspects.set(job, suspect)
+    this.#suspects.set(throttleKey, suspect)
     const { hasCheck, outageMaxMs } = this.#config
     const failingMs = nowMs - Math.max(this.#outageSinceMs, suspect.sinceMs)
     if (!suspect.isOverdue && !hasCheck && this.isOpen && failingMs >= outageMaxMs) {

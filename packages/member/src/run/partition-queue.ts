@@ -43,6 +43,11 @@ export class Job<Kind extends object = object> {
     this.kind = kind
   }
 
+  /** The throttle remembers a message's failures by this object. Jobs for the same message may share it. */
+  get throttleKey(): object {
+    return this
+  }
+
   /** A batch size limit for this kind of job. It applies if it is lower than the scheduler's `batchSize`. */
   get batchSize(): number {
     return Infinity

@@ -203,6 +203,14 @@ export class Scheduler<Work extends Job> {
     for (const { queue } of jobs) this.#onQueueChanged(queue)
   }
 
+  /** Finishes a task without another attempt, if it is waiting for one. */
+  dropWaiting(task: Task<Work>): void {
+    if (task.position < 0) return
+    this.#waitingTasks.remove(task)
+    this.#finish(task)
+    for (const { queue } of task.jobs) this.#onQueueChanged(queue)
+  }
+
   #onUnfinished(task: Task<Work>, outcome: Exclude<AttemptOutcome, { kind: 'finished' }>): void {
     switch (outcome.kind) {
       case 'retry':

@@ -8,7 +8,6 @@ import { backoffMs, getOrInsert } from '@millrace/base'
 import type { ThrottleReason } from '@millrace/protocol'
 import { CircuitBreaker } from './circuit-breaker.ts'
 import type { BreakerConfig } from './circuit-breaker.ts'
-import type { Job } from './partition-queue.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { RateLimit } from './rate-limiter.ts'
 import type { Task } from './task.ts'
@@ -36,7 +35,7 @@ export class Throttle {
   isStalled = false
   readonly #config: ThrottleConfig
   readonly #rateLimiter: RateLimiter | null
-  readonly #retryAfters = new WeakMap<Job, { readonly sinceMs: number; count: number }>()
+  readonly #retryAfters = new WeakMap<object, { readonly sinceMs: number; count: number }>()
   #retryAfterUntilMs = -Infinity
   #rateLimitedUntilMs = -Infinity
 
@@ -104,7 +103,10 @@ export class Throttle {
     const { afterMaxMs } = this.#config
     const untilMs = nowMs + Math.min(Math.max(0, delayMs), afterMaxMs)
     this.#retryAfterUntilMs = Math.max(this.#retryAfterUntilMs, untilMs)
-    const retryAfters = getOrInsert(this.#retryAfters, jobs[0]!, () => ({ sinceMs: nowMs, count: 0 }))
+    const retryAfters = getOrInsert(this.#retryAfters, jobs[0]!.throttleKey, () => ({
+      sinceMs: nowMs,
+      count: 0,
+    }))
     if (nowMs - retryAfters.sinceMs >= afterMaxMs) return null
     return retryAfters.count++ === 0 ? untilMs : untilMs + backoffMs(REPEAT_BACKOFF, retryAfters.count - 1)
   }

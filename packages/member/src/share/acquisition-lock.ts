@@ -8,6 +8,8 @@ export interface SharePartition {
   readonly topicId: Uuid
   readonly topic: string
   readonly partition: number
+  /** The priority level, of which 0 is the highest. */
+  readonly level: number
 }
 
 /** The acknowledgements that end a lock. */

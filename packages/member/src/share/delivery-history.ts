@@ -8,12 +8,15 @@
  * Must not know: records, how reports reach other workers.
  */
 
+/** In the order in which they can happen to a delivery. */
+export const REPORT_KINDS = ['started', 'survived', 'finished'] as const
+
 /**
  * What a worker knows about one delivery. With `survived`, it has outlived the lock or was shutting down. With `finished`, it has also
  * completed the job, but its acknowledgement came too late.
  */
 export interface DeliveryReport {
-  readonly kind: 'started' | 'survived' | 'finished'
+  readonly kind: (typeof REPORT_KINDS)[number]
   /** Identifies the record among all topics. */
   readonly record: string
   readonly deliveryCount: number
@@ -37,27 +40,29 @@ export function deliveryId(record: string, deliveryCount: number): string {
 
 export class DeliveryHistory {
   /** By delivery id, oldest first. */
-  readonly #deliveries = new Map<string, 'started' | 'survived'>()
-  readonly #records = new Map<string, { readonly failures: number; readonly isFinished: boolean }>()
-
-  get isEmpty(): boolean {
-    return this.#records.size === 0
-  }
+  readonly #deliveries = new Map<string, Pick<DeliveryReport, 'kind' | 'failures'>>()
 
   /** Reports may arrive twice, and in any order. */
   add({ kind, record, deliveryCount, failures }: DeliveryReport): void {
     const id = deliveryId(record, deliveryCount)
-    if (kind !== 'started' || !this.#deliveries.has(id))
-      setBounded(this.#deliveries, id, kind === 'started' ? kind : 'survived')
-    const known = this.progressOf(record)
-    const isFinished = known.isFinished || kind === 'finished'
-    if (isFinished || failures > known.failures)
-      setBounded(this.#records, record, { failures: Math.max(failures, known.failures), isFinished })
+    const known = this.#deliveries.get(id) ?? { kind, failures }
+    const isLater = REPORT_KINDS.indexOf(kind) > REPORT_KINDS.indexOf(known.kind)
+    this.#deliveries.set(id, {
+      kind: isLater ? kind : known.kind,
+      failures: Math.max(failures, known.failures),
+    })
+    if (this.#deliveries.size > ENTRIES_MAX) this.#deliveries.delete(this.#deliveries.keys().next().value!)
   }
 
-  /** What workers have achieved with a record before they lost its lock. */
-  progressOf(record: string): { readonly failures: number; readonly isFinished: boolean } {
-    return this.#records.get(record) ?? { failures: 0, isFinished: false }
+  /**
+   * What workers have achieved with a record before they lost its lock. A reset of the group's offsets starts the delivery count again,
+   * so it repeats finished jobs.
+   * @param ids the record's earlier deliveries
+   */
+  progressOf(ids: readonly string[]): { readonly failures: number; readonly isFinished: boolean } {
+    const reports = ids.flatMap((id) => this.#deliveries.get(id) ?? [])
+    const failures = Math.max(0, ...reports.map((report) => report.failures))
+    return { failures, isFinished: reports.some(({ kind }) => kind === 'finished') }
   }
 
   /**
@@ -65,7 +70,7 @@ export class DeliveryHistory {
    * @returns how many of them were crashes, and the ids that the job must remember
    */
   judge(ids: readonly string[]): { readonly crashes: number; readonly kept: string[] } {
-    const unexplained = ids.filter((id) => this.#deliveries.get(id) !== 'survived')
+    const unexplained = ids.filter((id) => (this.#deliveries.get(id)?.kind ?? 'started') === 'started')
     const counted = unexplained.filter((id, index) => index < SUSPECT_CRASHES || this.#deliveries.has(id))
     const recent = unexplained.filter((id) => !counted.includes(id)).slice(-UNCOUNTED_MAX)
     return {
@@ -86,9 +91,4 @@ export function mayStartBeside(crashes: number, others: readonly number[], concu
   if (crashes >= SOLE_SUSPECT_CRASHES) return others.length === 0
   const suspects = others.filter((count) => count >= SUSPECT_CRASHES)
   return suspects.every((count) => count < SOLE_SUSPECT_CRASHES) && suspects.length < concurrency / 2
-}
-
-function setBounded<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.set(key, value)
-  if (map.size > ENTRIES_MAX) map.delete(map.keys().next().value!)
 }

@@ -1,5 +1,5 @@
 /**
- * A member's share session with one broker: its epoch, its partitions, its acquisition locks and their acknowledgements.
+ * A member's share session with one broker, for one priority level: its epoch, its partitions, its acquisition locks and their acknowledgements.
  *
  * Must not know: other brokers, record bytes, connections.
  * Invariants: at most one request is in flight. Every lock ends exactly once, either confirmed or lost. A lock is reported lost
@@ -18,6 +18,7 @@ interface AcknowledgementBatch {
 
 export interface ShareRequest {
   readonly nodeId: number
+  readonly level: number
   readonly shareSessionEpoch: number
   readonly isRenewAck: boolean
   readonly topics: {
@@ -41,6 +42,9 @@ export type OnLockEnded = (lock: AcquisitionLock, loss: LockLoss | null) => void
 interface SentRequest {
   readonly sentAtMs: number
   readonly maxRecords: number
+  readonly maxWaitMs: number
+  /** Whether the request is an idle fetch, which reserves no place. */
+  isIdle: boolean
   readonly overdueAtMs: number
   /** By partition key. */
   readonly locks: ReadonlyMap<string, readonly AcquisitionLock[]>
@@ -67,6 +71,7 @@ const LEADERSHIP_ERRORS: ReadonlySet<number> = new Set([
 
 export class ShareSession {
   readonly nodeId: number
+  readonly level: number
   /** Whether the last fetch acquired records. */
   hasBacklog = false
   /** Orders the sessions by their last fetch. */
@@ -95,8 +100,9 @@ export class ShareSession {
   #flushAtMs = Infinity
   #acquiredAtMs = -Infinity
 
-  constructor(nodeId: number, onLockEnded: OnLockEnded) {
+  constructor(nodeId: number, level: number, onLockEnded: OnLockEnded) {
     this.nodeId = nodeId
+    this.level = level
     this.#onLockEnded = onLockEnded
   }
 
@@ -106,6 +112,23 @@ export class ShareSession {
 
   get isOpen(): boolean {
     return this.#epoch !== ShareSessionEpoch.OPEN
+  }
+
+  /** Whether an idle fetch is in flight. The session then has no locks, so ending it is harmless. */
+  get isIdle(): boolean {
+    return this.#sent?.isIdle === true
+  }
+
+  /** Whether the partitions have changed since the last fetch. */
+  get isOutdated(): boolean {
+    return this.#wanted !== this.#known
+  }
+
+  /** Whether the last fetch has found nothing. @returns `waiting` if the broker will respond as soon as it has a record */
+  get emptiness(): 'unknown' | 'empty' | 'waiting' {
+    if (this.hasBacklog || !this.isOpen) return 'unknown'
+    if (this.#sent === null || this.#sent.maxRecords === 0) return 'empty'
+    return this.#sent.maxWaitMs > 0 ? 'waiting' : 'unknown'
   }
 
   get hasPartitions(): boolean {
@@ -136,7 +159,7 @@ export class ShareSession {
 
   /** How many records the fetch in flight may acquire. */
   reservedCount(nowMs: number): number {
-    return this.#sent === null || this.isOverdue(nowMs) ? 0 : this.#sent.maxRecords
+    return this.#sent === null || this.#sent.isIdle || this.isOverdue(nowMs) ? 0 : this.#sent.maxRecords
   }
 
   /** For how long the newest lock has been held; Infinity if there is none. */
@@ -162,6 +185,8 @@ export class ShareSession {
   }
 
   setPartitions(partitions: readonly SharePartition[]): void {
+    if (partitions.length === this.#wanted.size && partitions.every(({ key }) => this.#wanted.has(key)))
+      return
     this.#wanted = new Map(partitions.map((partition) => [partition.key, partition]))
     if (partitions.length === 0) this.hasBacklog = false
   }
@@ -204,6 +229,13 @@ export class ShareSession {
     this.fetchedAtMs = nowMs
     const locks = withAcknowledgements ? [...this.#unsent] : []
     return this.#start(nowMs, locks, added, { maxRecords, maxWaitMs, forgottenTopicsData })
+  }
+
+  /** Waits for a single record. The wait counts against its lock, so it is at most a third of the lock's duration. */
+  startIdleFetch(nowMs: number, maxWaitMs: number): ShareRequest {
+    const request = this.startFetch(nowMs, 1, Math.floor(Math.min(maxWaitMs, this.lockTimeoutMs / 3)), false)
+    this.#sent!.isIdle = true
+    return request
   }
 
   startAcknowledge(nowMs: number): ShareRequest {
@@ -281,6 +313,8 @@ export class ShareSession {
     this.#sent = {
       sentAtMs: nowMs,
       maxRecords: fetch?.maxRecords ?? 0,
+      maxWaitMs: fetch?.maxWaitMs ?? 0,
+      isIdle: false,
       overdueAtMs,
       locks: byPartition,
       renewed,
@@ -298,6 +332,7 @@ export class ShareSession {
     }))
     return {
       nodeId: this.nodeId,
+      level: this.level,
       shareSessionEpoch: this.#epoch,
       isRenewAck: renewed.size > 0,
       topics,

@@ -3,12 +3,13 @@
  * scheduler, these are plain calls instead of events and effects, because they happen for every record.
  *
  * Invariant: the fetches in flight together ask for no more records than the member has free places, so it holds none that another
- * member could process. Only a fetch whose response is overdue stops counting.
+ * member could process. Only an overdue fetch stops counting, and an idle one, which asks for a single record. A session fetches only
+ * while those of higher priority levels have nothing.
  *
  * A session has one request at a time, so a fetch that waits for records delays acknowledgements. It also keeps its places from
  * other brokers. Its wait is therefore a fraction of the time for which nothing has happened.
  */
-import { assert, getOrInsert } from '@millrace/base'
+import { assert } from '@millrace/base'
 import type { AcquisitionLock, FinalAcknowledgement, SharePartition } from './acquisition-lock.ts'
 import { ShareSession } from './share-session.ts'
 import type { OnLockEnded, ShareRequest } from './share-session.ts'
@@ -19,39 +20,47 @@ const WAIT_MS_MAX = 1000
 const WAIT_FRACTION = 0.25
 /** While some brokers have a backlog, the others are asked for one record at this interval, without a wait. */
 const PROBE_INTERVAL_MS = 25
+/** After this long without a record, a session that has no locks waits in an idle fetch instead of polling. */
+const IDLE_AFTER_MS = 2000
+const IDLE_WAIT_MS_MAX = 10_000
 
 export class ShareSessions {
   /** When to call `poll` again; Infinity if no timer is needed. */
   wakeAtMs = Infinity
   readonly #maxWaitMs: number
   readonly #onLockEnded: OnLockEnded
-  readonly #sessions = new Map<number, ShareSession>()
+  readonly #mayIdle: boolean
+  readonly #sessions: ShareSession[] = []
   #fetchTurn = 0
   /** The last time at which any broker had a backlog. */
   #backlogAtMs = -Infinity
 
-  constructor(maxWaitMs: number, onLockEnded: OnLockEnded) {
+  /** @param minBytes above 1, a broker may hold a record back for the whole wait, so no fetch waits longer than `maxWaitMs` */
+  constructor(maxWaitMs: number, onLockEnded: OnLockEnded, minBytes = 1) {
     this.#maxWaitMs = Math.min(maxWaitMs, WAIT_MS_MAX)
     this.#onLockEnded = onLockEnded
+    this.#mayIdle = minBytes <= 1
   }
 
-  get all(): ShareSession[] {
-    return [...this.#sessions.values()]
+  get all(): readonly ShareSession[] {
+    return this.#sessions
   }
 
-  of(nodeId: number): ShareSession {
-    return getOrInsert(this.#sessions, nodeId, () => new ShareSession(nodeId, this.#onLockEnded))
+  of(nodeId: number, level = 0): ShareSession {
+    for (const session of this.#sessions)
+      if (session.nodeId === nodeId && session.level === level) return session
+    this.#sessions.push(new ShareSession(nodeId, level, this.#onLockEnded))
+    return this.#sessions.at(-1)!
   }
 
   /** @param byLeader the partitions to fetch from, by the node id of their leader */
   setPartitions(byLeader: ReadonlyMap<number, readonly SharePartition[]>): void {
     const leaders = new Map<string, number>()
-    for (const [nodeId, partitions] of byLeader) {
-      this.of(nodeId)
-      for (const { key } of partitions) leaders.set(key, nodeId)
-    }
-    for (const [nodeId, session] of this.#sessions) {
-      session.setPartitions(byLeader.get(nodeId) ?? [])
+    for (const [nodeId, partitions] of byLeader)
+      for (const { key, level } of partitions) leaders.set(key, this.of(nodeId, level).nodeId)
+    for (const session of this.#sessions) {
+      const { nodeId, level } = session
+      session.setPartitions(byLeader.get(nodeId)?.filter((each) => each.level === level) ?? [])
       // Locks are not replicated, so the new leader delivers these records again.
       session.loseLocks((key) => (leaders.get(key) ?? nodeId) !== nodeId, 'leader-changed')
     }
@@ -61,7 +70,7 @@ export class ShareSessions {
   acknowledge(lock: AcquisitionLock, type: FinalAcknowledgement, nowMs: number): void {
     assert(lock.acknowledgement === null, 'a record was acknowledged twice')
     lock.acknowledgement = type
-    if (!lock.hasEnded) this.of(lock.nodeId).acknowledge(lock, nowMs)
+    if (!lock.hasEnded) this.of(lock.nodeId, lock.partition.level).acknowledge(lock, nowMs)
   }
 
   /**
@@ -91,15 +100,27 @@ export class ShareSessions {
 
   #startFetches(nowMs: number, places: number, sessions: readonly ShareSession[]): ShareRequest[] {
     const requests: ShareRequest[] = []
-    const backlogCount = sessions.filter(({ hasBacklog }) => hasBacklog).length
+    const mayFetch = (session: ShareSession): boolean =>
+      sessions.every((other) => other.level >= session.level || hasNothingAhead(other, session, nowMs))
+    const backlogs = sessions.filter(({ hasBacklog }) => hasBacklog)
+    const backlogCount = backlogs.filter(({ level }) =>
+      backlogs.every((other) => other.level >= level),
+    ).length
     if (backlogCount > 0 || this.#backlogAtMs === -Infinity) this.#backlogAtMs = nowMs
     let free = places
-    for (const session of this.#sessions.values()) free -= session.reservedCount(nowMs)
-    const idle = sessions
+    for (const session of this.#sessions) free -= session.reservedCount(nowMs)
+    const quietMs = this.#mayIdle ? nowMs - this.#backlogAtMs : 0
+    const available = sessions
       .filter(({ isBusy }) => !isBusy)
       .sort((one, other) => one.fetchTurn - other.fetchTurn)
-    for (const session of idle) {
+    for (const session of available) {
       if (free <= 0) break
+      if (!mayFetch(session)) continue
+      if (quietMs >= IDLE_AFTER_MS && session.isOpen && session.lockCount === 0) {
+        session.fetchTurn = ++this.#fetchTurn
+        requests.push(session.startIdleFetch(nowMs, Math.min(quietMs, IDLE_WAIT_MS_MAX)))
+        continue
+      }
       const isProbe = backlogCount > 0 && !session.hasBacklog
       if (isProbe && nowMs < session.fetchedAtMs + PROBE_INTERVAL_MS) {
         this.wakeAtMs = Math.min(this.wakeAtMs, session.fetchedAtMs + PROBE_INTERVAL_MS)
@@ -129,4 +150,11 @@ export class ShareSessions {
       Math.floor(Math.min(quietMs * WAIT_FRACTION, limitMs, session.lockTimeoutMs / 6)),
     )
   }
+}
+
+/** Whether a session of a higher level is known to be empty: it is waiting, or was asked just now or since the lower one's last fetch. */
+function hasNothingAhead(higher: ShareSession, lower: ShareSession, nowMs: number): boolean {
+  const { emptiness } = higher
+  const isRecent = higher.fetchTurn > lower.fetchTurn || nowMs < higher.fetchedAtMs + PROBE_INTERVAL_MS
+  return emptiness === 'waiting' || (emptiness === 'empty' && isRecent)
 }

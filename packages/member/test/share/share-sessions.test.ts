@@ -3,7 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { AcquisitionLock, ShareSessions } from '../../src/index.ts'
 
 const { ACCEPT, REJECT, RENEW } = AcknowledgeType
-const partitionOf = (nodeId) => ({ key: `id:${nodeId}`, topicId: 'id', topic: 'jobs', partition: nodeId })
+const partitionOf = (nodeId) => ({
+  key: `id:${nodeId}`,
+  topicId: 'id',
+  topic: 'jobs',
+  partition: nodeId,
+  level: 0,
+})
 
 /** Broker N leads partition N. */
 function rig(brokers = [1]) {
@@ -57,10 +63,10 @@ describe('fetches', () => {
   it('together ask for no more records than there are places, and give each broker its turn', () => {
     const { sessions, respond } = rig([1, 2, 3])
     const turns = [0, 1, 2, 3].map((step) => {
-      const [request, ...others] = sessions.poll(step * 1000, 1)
-      expect([request.fetch.maxRecords, others, sessions.poll(step * 1000, 1)]).toEqual([1, [], []])
+      const [request, ...others] = sessions.poll(step * 200, 1)
+      expect([request.fetch.maxRecords, others, sessions.poll(step * 200, 1)]).toEqual([1, [], []])
       expect(request.fetch.maxWaitMs).toBeLessThanOrEqual(500 / 3)
-      respond(step * 1000, request)
+      respond(step * 200, request)
       return request.nodeId
     })
     expect(turns).toEqual([1, 2, 3, 1])

@@ -7,7 +7,7 @@ import type { SharePartition } from '@millrace/member'
 import { batchSizeAt, isBatchError, readRecords } from '@millrace/record'
 import type { RecordReader, RecordView } from '@millrace/record'
 import type { OpenBatchOptions } from '../delivery/open-batch.ts'
-import type { MessageRecord } from '../message.ts'
+import type { MessageHeader, MessageRecord } from '../message.ts'
 
 export interface AcquiredRange {
   readonly firstOffset: number
@@ -25,7 +25,7 @@ export interface Acquired {
 export class AcquiredRecord implements MessageRecord {
   readonly offset: Offset
   readonly timestamp: TimestampMs
-  readonly headers: MessageRecord['headers']
+  readonly headers: MessageHeader[]
   readonly bytes: number
   readonly #key: Buffer | null
   readonly #value: Buffer | null

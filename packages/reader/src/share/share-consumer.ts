@@ -3,8 +3,11 @@
  *
  * It fetches from all partitions of its topics, not only from those that the coordinator assigns to it, which brokers allow.
  * Otherwise a member that is busy, paused or dead would hold up its partitions while other members are idle.
+ *
+ * A fetch can't prefer some of its session's partitions, so each priority level has its own sessions. A broker keeps one session for
+ * each member id, and doesn't check whether the id has joined, so the lower levels use further ids.
  */
-import { backoffMs, messageOf } from '@millrace/base'
+import { backoffMs, messageOf, randomUuid } from '@millrace/base'
 import type { TimerId } from '@millrace/base'
 import { BrokerError, ConnectionError, isRetriable, MillraceError, partitionName } from '@millrace/client'
 import type { Cluster, Link, TopicPartition } from '@millrace/client'
@@ -15,6 +18,7 @@ import type {
   LockLoss,
   SharePartition,
   ShareRequest,
+  ShareSession,
 } from '@millrace/member'
 import { ErrorCode, ShareAcquireMode, ShareSessionEpoch } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
@@ -26,12 +30,15 @@ import { WARN_AFTER_MS } from '../wait-timeout.ts'
 import { splitAcquiredRecords } from './acquired-records.ts'
 import type { Acquired } from './acquired-records.ts'
 import { ShareLeaders } from './share-leaders.ts'
+import type { ShareTopics } from './share-leaders.ts'
 import { ShareMembership } from './share-membership.ts'
 
 export interface ShareConsumerOptions {
   readonly cluster: Cluster
   readonly group: string
-  readonly topics: readonly string[]
+  readonly topics: ShareTopics
+  /** Makes the group ready for this member. Called before each attempt to join. */
+  readonly prepare: (signal: AbortSignal) => Promise<void>
   readonly fetch: ResolvedConsumerOptions
   readonly lane: string
   /** How long a broker or the coordinator may keep failing. See `WaitTimeout`. */
@@ -64,8 +71,12 @@ export class ShareConsumer {
   readonly #leaders: ShareLeaders
   readonly #membership: ShareMembership
   readonly #fetchStatus: FetchStatus
-  /** The connection of each open session, by node id. A session ends with its connection. */
-  readonly #links = new Map<number, Link>()
+  /** The connection of each open session. A session ends with its connection. */
+  readonly #links = new Map<ShareSession, Link>()
+  /** The request in flight of each session. The result of any other request is dropped. */
+  readonly #requests = new Map<ShareSession, ShareRequest>()
+  /** The member id of each priority level. */
+  readonly #memberIds: string[]
   /** What is failing, by node id, partition key or `coordinator`. */
   readonly #waits = new Map<
     number | string,
@@ -87,17 +98,20 @@ export class ShareConsumer {
     this.#options = options
     this.#work = work
     this.#fetchStatus = new FetchStatus(cluster, true)
-    this.#sessions = new ShareSessions(fetch.maxWaitMs, (lock, loss) => {
+    const onLockEnded: ShareWork['onLockEnded'] = (lock, loss) => {
       if (loss === null) this.#confirmedAt = this.#respondedAt
       work.onLockEnded(lock, loss)
-    })
+    }
+    this.#sessions = new ShareSessions(fetch.maxWaitMs, onLockEnded, fetch.minBytes)
     this.#leaders = new ShareLeaders(cluster, topics, () => this.pollSoon())
     this.#membership = new ShareMembership({
       ...options,
+      prepare: (signal) => options.prepare(signal).then(() => topics.subscribed),
       rack: fetch.rack,
       onHeartbeat: () => this.#onHeartbeat(),
       onRetry: (error) => void this.#onFailure('coordinator', 'coordinator', error),
     })
+    this.#memberIds = [this.#membership.memberId]
   }
 
   get partitions(): TopicPartition[] {
@@ -126,6 +140,11 @@ export class ShareConsumer {
     this.pollSoon()
   }
 
+  onPausesChanged(): void {
+    this.#leaders.onPausesChanged()
+    this.pollSoon()
+  }
+
   /** Call it when the work's demand may have changed. Deferring lets one request serve all handlers that end in this turn. */
   pollSoon(): void {
     if (this.#isPollScheduled || this.#heartbeats === null) return
@@ -145,7 +164,7 @@ export class ShareConsumer {
   async close(): Promise<void> {
     this.#ending.abort()
     this.#setTimer(Infinity, 0)
-    for (const { nodeId } of this.#sessions.all) this.#endSession(nodeId, Infinity)
+    for (const session of this.#sessions.all) this.#endSession(session, Infinity)
     await this.#heartbeats
   }
 
@@ -164,6 +183,9 @@ export class ShareConsumer {
     const nowMs = this.#options.cluster.env.clock.monoMs()
     const byLeader = this.#leaders.takeChanges(nowMs)
     if (byLeader !== null) this.#setPartitions(byLeader)
+    // Only closing its connection ends the wait of a fetch.
+    for (const session of this.#sessions.all)
+      if (session.isIdle && (session.isOutdated || this.#isClosing)) this.#endSession(session, nowMs)
     const { places, wakeAtMs } = this.#work.demand(nowMs)
     const mayFetch = this.#membership.wasAssigned && !this.#isClosing
     for (const request of this.#sessions.poll(nowMs, mayFetch ? places : 0)) void this.#send(request)
@@ -213,32 +235,39 @@ export class ShareConsumer {
   async #send(request: ShareRequest): Promise<void> {
     const { nodeId } = request
     const { clock, rng } = this.#options.cluster.env
+    const session = this.#sessions.of(nodeId, request.level)
     let recycle = (): void => undefined
     let response: ShareResponse
+    this.#requests.set(session, request)
     try {
-      response = await this.#exchange(request, (given) => (recycle = given))
+      response = await this.#exchange(session, request, (given) => (recycle = given))
     } catch (error) {
-      if (this.#ending.signal.aborted) return
+      if (this.#requests.get(session) !== request) return
       const failures = this.#onFailure(nodeId, 'broker', error as Error)
-      this.#endSession(nodeId, clock.monoMs() + backoffMs(SESSION_BACKOFF, failures, rng.u32()))
+      this.#endSession(session, clock.monoMs() + backoffMs(SESSION_BACKOFF, failures, rng.u32()))
       this.#leaders.refreshSoon()
       return this.pollSoon()
     }
-    if (this.#ending.signal.aborted) return
+    if (this.#requests.get(session) !== request) return
     this.#respondedAt = clock.wallMs()
     this.#onSuccess(nodeId)
-    if (request.shareSessionEpoch === ShareSessionEpoch.CLOSE) this.#endSession(nodeId, Infinity)
-    else this.#onResponse(nodeId, response)
+    if (request.shareSessionEpoch === ShareSessionEpoch.CLOSE) this.#endSession(session, Infinity)
+    else this.#onResponse(session, response)
     recycle()
     this.pollSoon()
   }
 
   /** @throws if the session has ended */
-  async #exchange(request: ShareRequest, onPooled: (recycle: () => void) => void): Promise<ShareResponse> {
+  async #exchange(
+    session: ShareSession,
+    request: ShareRequest,
+    onPooled: (recycle: () => void) => void,
+  ): Promise<ShareResponse> {
     const { cluster, group, fetch: limits } = this.#options
-    const { nodeId, fetch, ...fields } = request
-    const link = this.#links.get(nodeId) ?? (await this.#connect(nodeId))
-    const body = { groupId: group, memberId: this.#membership.memberId, ...fields }
+    const { nodeId, level, fetch, ...fields } = request
+    const link = this.#links.get(session) ?? (await this.#connect(session))
+    const memberId = (this.#memberIds[level] ??= randomUuid(cluster.env.entropy))
+    const body = { groupId: group, memberId, ...fields }
     const timeoutMs = cluster.options.requestTimeoutMs + (fetch?.maxWaitMs ?? 0)
     const response =
       fetch === null
@@ -263,31 +292,37 @@ export class ShareConsumer {
     return response
   }
 
-  async #connect(nodeId: number): Promise<Link> {
-    const { cluster, lane } = this.#options
-    const broker = cluster.metadata.brokers.find((each) => each.nodeId === nodeId)
-    if (broker === undefined) throw new ConnectionError(`the cluster no longer lists broker ${nodeId}`)
-    const link = await cluster.link(broker, { lane: `${lane}-${nodeId}`, signal: this.#ending.signal })
-    this.#links.set(nodeId, link)
+  async #connect(session: ShareSession): Promise<Link> {
+    const { cluster } = this.#options
+    const broker = cluster.metadata.brokers.find(({ nodeId }) => nodeId === session.nodeId)
+    if (broker === undefined)
+      throw new ConnectionError(`the cluster no longer lists broker ${session.nodeId}`)
+    const link = await cluster.link(broker, { lane: this.#laneOf(session), signal: this.#ending.signal })
+    this.#links.set(session, link)
     link.onceClosed?.(() => {
       // A request in flight fails by itself.
-      if (this.#links.get(nodeId) !== link || this.#sessions.of(nodeId).isBusy) return
-      this.#endSession(nodeId, cluster.env.clock.monoMs() + SESSION_BACKOFF.initialMs)
+      if (this.#links.get(session) !== link || session.isBusy) return
+      this.#endSession(session, cluster.env.clock.monoMs() + SESSION_BACKOFF.initialMs)
       this.pollSoon()
     })
     return link
   }
 
   /** Also closes the connection, so that the broker releases the locks now, and not when they expire. */
-  #endSession(nodeId: number, retryAtMs: number): void {
-    this.#links.delete(nodeId)
-    this.#options.cluster.closeLane(`${this.#options.lane}-${nodeId}`)
-    this.#sessions.of(nodeId).onEnded(retryAtMs)
+  #endSession(session: ShareSession, retryAtMs: number): void {
+    this.#links.delete(session)
+    this.#requests.delete(session)
+    this.#options.cluster.closeLane(this.#laneOf(session))
+    session.onEnded(retryAtMs)
   }
 
-  #onResponse(nodeId: number, response: ShareResponse): void {
+  #laneOf({ nodeId, level }: ShareSession): string {
+    return `${this.#options.lane}-${nodeId}-${level}`
+  }
+
+  #onResponse(session: ShareSession, response: ShareResponse): void {
     const { cluster, fetch } = this.#options
-    const session = this.#sessions.of(nodeId)
+    const { nodeId } = session
     const nowMs = cluster.env.clock.monoMs()
     const acknowledgeErrors = new Map<string, number>()
     const acquired: Acquired[] = []

@@ -8,13 +8,26 @@ const PARTITION_BACKOFF = { initialMs: 50, maxMs: 1000 }
 /** How often metadata is fetched while a topic or a leader is missing. */
 const REFRESH_INTERVAL_MS = 500
 
+/** The topics of a share consumer. */
+export interface ShareTopics {
+  /** The topics to fetch from. */
+  readonly subscribed: readonly string[]
+  /** Further topics to look up with each refresh, so that the cached metadata shows when they appear. */
+  readonly watched: readonly string[]
+  /** Whether the consumer waits for a subscribed topic that does not exist, which is then reported and looked for often. */
+  isRequired(topic: string): boolean
+  /** The priority level, of which 0 is the highest. It must not change. */
+  levelOf(topic: string): number
+  isPaused(topic: string): boolean
+}
+
 export class ShareLeaders {
   /** The partitions of all topics that exist, by key. */
   partitions: ReadonlyMap<string, SharePartition> = new Map()
   /** Names a topic that does not exist, or else a partition without a leader; null if nothing is missing. */
   missing: { readonly topic: string; readonly partition?: number } | null = null
   readonly #cluster: Cluster
-  readonly #topics: readonly string[]
+  readonly #topics: ShareTopics
   readonly #onRefreshed: () => void
   readonly #backoffs = new Map<string, { readonly failures: number; readonly untilMs: number }>()
   #metadataVersion = -1
@@ -22,7 +35,7 @@ export class ShareLeaders {
   #refreshAtMs = -Infinity
   #isRefreshing = false
 
-  constructor(cluster: Cluster, topics: readonly string[], onRefreshed: () => void) {
+  constructor(cluster: Cluster, topics: ShareTopics, onRefreshed: () => void) {
     this.#cluster = cluster
     this.#topics = topics
     this.#onRefreshed = onRefreshed
@@ -35,6 +48,10 @@ export class ShareLeaders {
 
   refreshSoon(): void {
     this.#refreshAtMs = -Infinity
+  }
+
+  onPausesChanged(): void {
+    this.#metadataVersion = -1
   }
 
   /** Leaves the partition out for a while. Otherwise its error would end every fetch from its broker at once. */
@@ -59,17 +76,18 @@ export class ShareLeaders {
     this.missing = null
     const byLeader = new Map<number, SharePartition[]>()
     const partitions = new Map<string, SharePartition>()
-    for (const topic of this.#topics) {
+    for (const topic of this.#topics.subscribed) {
       const known = metadata.topic(topic)
-      if (known === undefined) this.missing = { topic }
+      const level = this.#topics.levelOf(topic)
+      if (known === undefined && this.#topics.isRequired(topic)) this.missing = { topic }
       for (const { partition, leader } of known?.partitions ?? []) {
         const key = sharePartitionKey(known!.topicId, partition)
-        const each = { key, topicId: known!.topicId, topic, partition }
+        const each = { key, topicId: known!.topicId, topic, partition, level }
         const untilMs = this.#backoffs.get(key)?.untilMs ?? -Infinity
         partitions.set(key, each)
         if (metadata.broker(leader) === undefined) this.missing ??= { topic, partition }
         else if (nowMs < untilMs) this.#backoffEndMs = Math.min(this.#backoffEndMs, untilMs)
-        else getOrInsert(byLeader, leader, () => []).push(each)
+        else if (!this.#topics.isPaused(topic)) getOrInsert(byLeader, leader, () => []).push(each)
       }
     }
     for (const key of this.#backoffs.keys()) if (!partitions.has(key)) this.#backoffs.delete(key)
@@ -81,7 +99,7 @@ export class ShareLeaders {
   async #refresh(): Promise<void> {
     this.#refreshAtMs = Infinity
     this.#isRefreshing = true
-    await this.#cluster.refreshSoon(this.#topics)
+    await this.#cluster.refreshSoon([...this.#topics.subscribed, ...this.#topics.watched])
     this.#isRefreshing = false
     this.#metadataVersion = -1
     this.#onRefreshed()

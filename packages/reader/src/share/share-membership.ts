@@ -11,7 +11,8 @@ import { ErrorCode } from '@millrace/protocol'
 export interface ShareMembershipOptions {
   readonly cluster: Cluster
   readonly group: string
-  readonly topics: readonly string[]
+  /** Called before each attempt to join, because the group or the whole cluster may be new. @returns the topics to subscribe to */
+  readonly prepare: (signal: AbortSignal) => Promise<readonly string[]>
   readonly rack: string
   readonly lane: string
   readonly onHeartbeat: () => void
@@ -30,10 +31,11 @@ export class ShareMembership {
   readonly memberId: string
   /** Whether the last heartbeat has succeeded. */
   isJoined = false
-  /** Whether the member has ever been assigned a partition. Until then, Kafka may not have initialized the share-partitions. */
+  /** Whether the member was assigned a partition since it joined. Until then, Kafka may not have initialized the share-partitions. */
   wasAssigned = false
   readonly #options: ShareMembershipOptions
   #memberEpoch = JOIN_EPOCH
+  #topics: readonly string[] = []
   #coordinator: Endpoint | null = null
 
   constructor(options: ShareMembershipOptions) {
@@ -69,10 +71,11 @@ export class ShareMembership {
 
   /** @returns the heartbeat interval; null if the member must join again */
   async #heartbeat(signal: AbortSignal): Promise<number | null> {
-    const { cluster, group, topics, rack, lane, onHeartbeat } = this.#options
+    const { cluster, group, prepare, rack, lane, onHeartbeat } = this.#options
     const { memberId } = this
     const memberEpoch = this.#memberEpoch
     const isJoining = memberEpoch === JOIN_EPOCH
+    const topics = isJoining ? (this.#topics = await prepare(signal)) : this.#topics
     const subscription = isJoining && { subscribedTopicNames: [...topics], rackId: rack === '' ? null : rack }
     const response = await cluster.request(
       (this.#coordinator ??= await findCoordinator(cluster, group, signal)),
@@ -88,6 +91,7 @@ export class ShareMembership {
       (errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !isJoining)
     if (wasRemoved) {
       this.#memberEpoch = JOIN_EPOCH
+      this.wasAssigned = false
       return null
     }
     if (errorCode !== ErrorCode.NONE) {

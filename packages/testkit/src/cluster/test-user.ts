@@ -81,7 +81,9 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
       (group) => aclPresets.retries(group, rights.retryDelaysMs, rights.retries).rights,
     ),
     ...(rights.state === true ? groups : []).flatMap((group) => aclPresets.state(group).rights),
-    ...(rights.worker === true ? groups : []).flatMap((group) => aclPresets.worker(group).rights),
+    ...(rights.worker === true ? groups : []).flatMap(
+      (group) => aclPresets.worker(group, rights.retries).rights,
+    ),
     ...presetAcls('producer', toResourcePatterns('topic', rights.schedule)),
     ...toResourcePatterns('topic', rights.schedule).flatMap(aclPresets.schedule),
     ...toResourcePatterns('topic', rights.scheduler).flatMap(aclPresets.scheduler),

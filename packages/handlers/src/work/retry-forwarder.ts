@@ -1,0 +1,57 @@
+/**
+ * Plans the run that empties a share group's `retry.GROUP.DELAY` topics into its job retry topics. They hold redriven dead letters, and the
+ * retries of workers that have no job retry topics. It calls no handler of the application, so it needs none of the worker's slots.
+ */
+import { rawTopic } from '@millrace/client'
+import { createDirectSink } from '../run/outcomes.ts'
+import type { PlannedRoute } from '../run/outcomes.ts'
+import type { AnyMessage, Route } from '../run/route.ts'
+import type { Attempt } from '../run/run-options.ts'
+import { NO_PROGRESS } from './job-record.ts'
+import type { JobStore } from './job-store.ts'
+
+const CONCURRENCY = 100
+const DRAIN_MS = 5000
+
+/** @param stop ends the worker, because the retry topic has rejected a record for good */
+export function planForwarder(
+  { settings }: Route,
+  store: JobStore,
+  stop: (error: Error) => void,
+): PlannedRoute {
+  const forward = async (message: AnyMessage, { number, signal }: Attempt): Promise<void> => {
+    const job = {
+      message,
+      failures: number - 1,
+      lastError: { message: '', exception: '' },
+      progress: NO_PROGRESS,
+    }
+    try {
+      await store.put(job, { waitMs: 0, isScheduled: false }, signal)
+    } catch (error) {
+      if (signal.aborted) throw error
+      stop(error as Error)
+      // Failing would use up the job's attempts, so hold the record until the worker has stopped.
+      await new Promise((_, reject) => signal.addEventListener('abort', () => reject(error as Error)))
+    }
+  }
+  return {
+    handler: forward,
+    isBatch: false,
+    isTransform: false,
+    isShared: true,
+    hasState: false,
+    topics: [],
+    pattern: null,
+    serdesOf: rawTopic,
+    outcomes: createDirectSink,
+    settings: {
+      ...settings,
+      concurrency: CONCURRENCY,
+      timeoutMs: Infinity,
+      drainMs: Math.min(settings.drainMs, DRAIN_MS),
+      throttle: null,
+      copyTopics: settings.copyTopics.filter(({ delayMs }) => delayMs === null || delayMs === 0),
+    },
+  }
+}
