@@ -3,6 +3,7 @@ import { assert } from '@millrace/base'
 import type { ClientEnv, TlsOptions } from '@millrace/base'
 import type { FindBrokers } from './bootstrap.ts'
 import type { Dial, Wire } from './cluster/link.ts'
+import type { ConnectionSharing } from './cluster/shared-connections.ts'
 import { ConfigError } from './errors.ts'
 import type { ClientEvent } from './observe/client-event.ts'
 import type { Logger } from './observe/logger.ts'
@@ -70,6 +71,8 @@ export interface ClientOptions {
   readonly env?: ClientEnv | undefined
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined
+  /** Set by a consumer, for itself and for the clients that it creates. Default: no connection is shared. @unpublished */
+  readonly sharing?: ConnectionSharing | undefined
 }
 
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
@@ -77,7 +80,17 @@ export type ResolvedClientOptions = {
   readonly [
     Key in Exclude<
       keyof ClientOptions,
-      'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log' | 'findBrokers' | 'retryPause' | 'onEvent'
+      | 'bootstrap'
+      | 'env'
+      | 'dial'
+      | 'sharing'
+      | 'tls'
+      | 'ssl'
+      | 'sasl'
+      | 'log'
+      | 'findBrokers'
+      | 'retryPause'
+      | 'onEvent'
     >
   ]-?: NonNullable<ClientOptions[Key]>
 }
@@ -112,6 +125,7 @@ export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys({
   onEvent: true,
   env: true,
   dial: true,
+  sharing: true,
   ...DEFAULTS,
 } satisfies Record<keyof ClientOptions, unknown>)
 

@@ -1,6 +1,13 @@
 /** Owns a consumer's connections and options, and opens and closes the readers, group members and runs that share them. */
 import { retryGroup } from '@millrace/base'
-import { ClosedError, Cluster, ConfigError, MessagingTracer, warnOfUnknownOptions } from '@millrace/client'
+import {
+  ClosedError,
+  Cluster,
+  ConfigError,
+  createConnectionSharing,
+  MessagingTracer,
+  warnOfUnknownOptions,
+} from '@millrace/client'
 import type { ClientOptions } from '@millrace/client'
 import {
   CONSUMER_OPTION_NAMES,
@@ -72,11 +79,12 @@ export class ConsumerCore {
   #nextLane = 1
 
   /** @throws ConfigError for invalid options */
-  constructor(options: ConsumerOptions) {
-    this.#options = resolveConsumerOptions(options)
-    this.#group = options.group === undefined ? null : resolveGroupOptions(options)
+  constructor(given: ConsumerOptions) {
+    this.#options = resolveConsumerOptions(given)
+    const options = { ...given, sharing: given.sharing ?? createConnectionSharing(given) }
+    this.#group = given.group === undefined ? null : resolveGroupOptions(given)
     this.cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
-    this.#clientOptions = { ...options }
+    this.#clientOptions = options
     this.#explicitOptions = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
     this.checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     this.schedulers = new Schedulers(this.cluster, options, (own) => new ConsumerCore(own))

@@ -31,6 +31,7 @@ import { MetadataCache, dropUnreliableEpochs } from './metadata-cache.ts'
 import type { TopicMetadata } from './metadata-cache.ts'
 import { MetadataRefresher } from './metadata-refresher.ts'
 import { isUnsupportedVersion } from './older-brokers.ts'
+import { SharedConnections, type TrafficClass } from './shared-connections.ts'
 import { callRegistry, type RegistryResponse, type RegistryRequest } from './registry-call.ts'
 
 /** The options of a client's connections to a cluster. */
@@ -45,6 +46,8 @@ export interface ClusterOptions extends ClientOptions {
 export interface ClusterRequestOptions {
   /** A lane is a separate set of connections, so its requests never wait for another lane's. Default: the shared lane. */
   readonly lane?: string | undefined
+  /** Lets `lane` share its connection with other lanes of this class. Leave it out if closing the lane must tell the broker something. */
+  readonly trafficClass?: TrafficClass | undefined
   /** Default: `requestTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
@@ -53,6 +56,7 @@ export interface ClusterRequestOptions {
 }
 
 const SHARED_LANE = 'shared'
+const SHARED_LANE_OPTIONS = { trafficClass: 'control' } as const
 /**
  * The lane (separate connection) for metadata requests while the shared lane is blocked. On the shared lane they could
  * time out, which would close its connection and fail the other requests on it.
@@ -119,10 +123,11 @@ export class Cluster {
     const ofProducer = options.allowAutoTopicCreation ? 'write,create' : 'write'
     this.#topicOperation = { producer: ofProducer, consumer: 'read', admin: 'describe' }[this.kind]
     this.events = new ClientEvents({ kind: this.kind, clientId }, options.onEvent)
+    const connections = new SharedConnections(options, this.#security)
     this.#pool = new ConnectionPool({
       events: this.events,
       env: this.env,
-      dial: this.#security.dial,
+      dial: (endpoint, dialOptions, trafficClass) => connections.dial(endpoint, dialOptions, trafficClass),
       reconnectBackoff: {
         initialMs: this.options.reconnectBackoffMs,
         maxMs: this.options.reconnectBackoffMaxMs,
@@ -245,14 +250,19 @@ export class Cluster {
   }
 
   /** An open connection to one address. */
-  async link(endpoint: Endpoint, { lane = SHARED_LANE, signal }: ClusterRequestOptions = {}): Promise<Link> {
+  async link(endpoint: Endpoint, options: ClusterRequestOptions = {}): Promise<Link> {
+    const { lane = SHARED_LANE, signal } = options
+    const { trafficClass } = lane === SHARED_LANE ? SHARED_LANE_OPTIONS : options
     const isDirect = !this.metadata.brokers.some(
       ({ host, port }) => host === endpoint.host && port === endpoint.port,
     )
     const { connectTimeoutMs } = this.options
     const timeoutMs = isDirect ? Math.min(connectTimeoutMs, DIRECT_CONNECT_TIMEOUT_MS) : connectTimeoutMs
     try {
-      const link = await abortable(this.#pool.acquire(lane, endpoint, timeoutMs), signal)
+      const link = await abortable(
+        this.#pool.acquire(lane, endpoint, { connectTimeoutMs: timeoutMs, trafficClass }),
+        signal,
+      )
       if (isDirect) this.#directPortBackoffs.delete(formatEndpoint(endpoint))
       return link
     } catch (error) {
@@ -269,14 +279,17 @@ export class Cluster {
   async requestAny<Name extends ApiName>(
     api: Name,
     body: RequestInputOf<Name>,
-    { signal, timeoutMs = this.options.requestTimeoutMs }: Omit<ClusterRequestOptions, 'lane'> = {},
+    {
+      signal,
+      timeoutMs = this.options.requestTimeoutMs,
+    }: Omit<ClusterRequestOptions, 'lane' | 'trafficClass'> = {},
   ): Promise<ResponseOf<Name>> {
     // Fetch metadata first, because a bootstrap address could belong to a controller instead of a broker.
     if (this.metadata.brokers.length === 0) await abortable(this.refresh(), signal)
     const { endpoint, link } = await abortable(
       this.#raceBrokers(this.#candidates.listByPreference(), async (candidate) => ({
         endpoint: candidate,
-        link: await this.#pool.acquire(SHARED_LANE, candidate),
+        link: await this.#pool.acquire(SHARED_LANE, candidate, SHARED_LANE_OPTIONS),
       })),
       signal,
     )
@@ -436,8 +449,9 @@ export class Cluster {
     }
     // A stalled or isolated broker accepts the request but never responds, so `#raceBrokers` soon tries the next one too.
     return await this.#raceBrokers(this.#candidates.listWithFormerBrokers(), async (endpoint) => {
-      const lane = this.#pool.isBlocked(SHARED_LANE, endpoint) ? METADATA_LANE : SHARED_LANE
-      const link = await this.#pool.acquire(lane, endpoint)
+      const link = await (this.#pool.isBlocked(SHARED_LANE, endpoint)
+        ? this.#pool.acquire(METADATA_LANE, endpoint)
+        : this.#pool.acquire(SHARED_LANE, endpoint, SHARED_LANE_OPTIONS))
       const response = await link.request('Metadata', request, { timeoutMs }).catch((error: unknown) => {
         const mayNeedSasl = !this.#security.hasLogin && this.metadata.brokers.length === 0
         if (!isUnsupportedVersion(error))

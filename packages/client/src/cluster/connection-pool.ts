@@ -3,7 +3,7 @@
  *
  * A lane is a named set of connections, with at most one connection per broker. Requests that must not wait for each other use
  * different lanes. In Kafka's protocol, a connection's responses arrive in request order, so a Fetch that is waiting for data
- * would block every later request.
+ * would block every later request. On the native wire, lanes with a traffic class may share their connection (`SharedConnections`).
  *
  * Must not know: topics, retries of requests.
  */
@@ -13,17 +13,23 @@ import type { ClientEvents } from '../observe/client-events.ts'
 import { LinkEvents } from '../observe/link-events.ts'
 import { delay } from '../retry/call-scope.ts'
 import { whenAborted } from '../retry/when-aborted.ts'
-import type { Dial, DialOptions, Link, Wire } from './link.ts'
+import type { DialOptions, Link, Wire } from './link.ts'
+import type { SharedConnections, TrafficClass } from './shared-connections.ts'
 import { SilenceDetector } from './silence-detector.ts'
 import { WatchedLink } from './watched-link.ts'
 
 export interface ConnectionPoolOptions extends DialOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers' | 'rng'>
-  readonly dial: Dial
+  readonly dial: SharedConnections['dial']
   readonly events: ClientEvents
   readonly reconnectBackoff: BackoffOptions
   /** Called repeatedly while an endpoint does not respond to pending requests or a connection attempt. */
   readonly onSilent: (endpoint: Endpoint) => void
+}
+
+interface AcquireOptions {
+  readonly connectTimeoutMs?: number
+  readonly trafficClass?: TrafficClass | undefined
 }
 
 interface ConnectionSlot {
@@ -63,12 +69,14 @@ export class ConnectionPool {
   acquire(
     lane: string,
     endpoint: Endpoint,
-    connectTimeoutMs = this.#options.connectTimeoutMs,
+    { connectTimeoutMs = this.#options.connectTimeoutMs, trafficClass }: AcquireOptions = {},
   ): Promise<Link> {
     if (this.#closing.signal.aborted) return Promise.reject(new ClosedError('client'))
     const slot = this.#getOrCreateSlot(lane, endpoint)
     if (slot.link?.isOpen === true) return Promise.resolve(slot.link)
-    slot.opening ??= this.#open(slot, endpoint, connectTimeoutMs).finally(() => (slot.opening = null))
+    slot.opening ??= this.#open(slot, endpoint, connectTimeoutMs, trafficClass).finally(
+      () => (slot.opening = null),
+    )
     return slot.opening
   }
 
@@ -140,7 +148,12 @@ export class ConnectionPool {
     return [...this.#slots].flatMap(([key, slot]) => (key.endsWith(suffix) ? [slot] : []))
   }
 
-  async #open(slot: ConnectionSlot, endpoint: Endpoint, connectTimeoutMs: number): Promise<Link> {
+  async #open(
+    slot: ConnectionSlot,
+    endpoint: Endpoint,
+    connectTimeoutMs: number,
+    trafficClass: TrafficClass | undefined,
+  ): Promise<Link> {
     const { env, dial, reconnectBackoff, clientId, wire } = this.#options
     const { signal } = this.#closing
     const waitMs = slot.retryAtMs - env.clock.monoMs()
@@ -152,7 +165,7 @@ export class ConnectionPool {
     const events = new LinkEvents(this.#options.events, env.clock, endpoint)
     try {
       const options = { clientId, wire: this.#wire ?? wire, connectTimeoutMs, signal: dialling.signal }
-      const link = await slot.watch.monitor(() => dial(endpoint, options))
+      const link = await slot.watch.monitor(() => dial(endpoint, options, trafficClass))
       if (signal.aborted) {
         link.close()
         throw new ClosedError('client')

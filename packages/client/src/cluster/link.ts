@@ -22,6 +22,8 @@ export interface RequestOptions extends SendOptions {
   readonly onPooled?: ((recycle: () => void) => void) | undefined
   /** Called with the response's size before the request resolves. Implementations may ignore this option. */
   readonly onResponseBytes?: ((bytes: number) => void) | undefined
+  /** By default, a timeout closes the connection. @unpublished */
+  readonly staysOpenOnTimeout?: boolean | undefined
 }
 
 /** An open connection to one broker. */

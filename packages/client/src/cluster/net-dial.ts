@@ -99,7 +99,8 @@ class NetLink implements Link {
       return response.body
     } catch (error) {
       // A peer that is silent for this long may be gone. Close, so that later requests don't each wait for a timeout.
-      if (error instanceof RequestTimeoutError) this.#connection.close()
+      if (error instanceof RequestTimeoutError && options.staysOpenOnTimeout !== true)
+        this.#connection.close()
       throw toClientError(error, this.#connection.endpoint)
     }
   }

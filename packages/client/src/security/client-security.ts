@@ -41,6 +41,8 @@ export class ClientSecurity {
   readonly #hasCustomDial: boolean
   /** The secret of the last successful authentication. */
   #acceptedSecret: SaslSecret | undefined
+  /** The security that authenticates the connection of this client's heartbeats, and so has the freshest secret for them. */
+  #heartbeatSecurity: ClientSecurity = this
   #hasStartedAuth = false
   readonly #hasCustomSasl: boolean
   #hasCustomSaslSucceeded = false
@@ -81,6 +83,13 @@ export class ClientSecurity {
     return this.#hasStartedAuth
   }
 
+  /** Called when a lane gets a shared connection. @param opener the security of the client that has opened it */
+  onSharedConnection(opener: ClientSecurity, carriesHeartbeats: boolean): void {
+    this.#acceptedSecret ??= opener.#acceptedSecret
+    this.#hasCustomSaslSucceeded ||= opener.#hasCustomSaslSucceeded
+    if (carriesHeartbeats) this.#heartbeatSecurity = opener
+  }
+
   /** The client's env, with heartbeat threads that use the client's TLS and SASL settings. */
   createSecuredEnv(): ClientEnv {
     const { pulse } = this.#env
@@ -90,6 +99,11 @@ export class ClientSecurity {
     const needsFunction =
       this.#hasCustomDial || this.#hasCustomSasl || this.#tls?.options().checkServerIdentity !== undefined
     return { ...this.#env, pulse: needsFunction ? undefined : () => this.#withHeartbeatSecurity(pulse()) }
+  }
+
+  get #heartbeatSecret(): SaslSecret | undefined {
+    const security = this.#heartbeatSecurity
+    return security.#acceptedSecret
   }
 
   async #openSession(
@@ -168,7 +182,7 @@ export class ClientSecurity {
   #withHeartbeatSecurity(pulse: HeartbeatThread): HeartbeatThread {
     let running: HeartbeatTask | null = null
     const begin = (task: HeartbeatTask): void => {
-      running = { ...task, tls: this.#tls?.options(), login: this.#acceptedSecret }
+      running = { ...task, tls: this.#tls?.options(), login: this.#heartbeatSecret }
       pulse.begin(running)
     }
     return {
@@ -176,7 +190,7 @@ export class ClientSecurity {
       beat: () => {
         pulse.beat()
         if (running === null) return
-        if (running.login !== this.#acceptedSecret || running.tls !== this.#tls?.options()) begin(running)
+        if (running.login !== this.#heartbeatSecret || running.tls !== this.#tls?.options()) begin(running)
       },
       end: () => {
         running = null

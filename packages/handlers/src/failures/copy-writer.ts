@@ -130,10 +130,11 @@ export function nextCompression(tried: Compression): Compression | null {
   return tried === 'gzip' && checkCompressionSupport(CompressionType.zstd) === null ? 'zstd' : null
 }
 
-/** Picks the consumer options that also apply to a producer or an admin client. */
+/** Picks the consumer options that also apply to its internal clients, which share all their connections. */
 export function pickClientOptions(options: ClientOptions): ClientOptions {
   const shared = CLIENT_OPTION_NAMES.map((name) => [name, options[name as keyof ClientOptions]])
-  return Object.fromEntries(shared) as ClientOptions
+  const sharing = options.sharing && { ...options.sharing, includesProduce: true }
+  return { ...(Object.fromEntries(shared) as ClientOptions), sharing }
 }
 
 function withTargetPartition(copy: RecordCopy, { partitions }: TopicMetadata): RecordCopy {

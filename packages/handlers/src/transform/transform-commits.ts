@@ -315,6 +315,8 @@ export class TransformCommits implements CommitSink {
     const { timeoutMs } = this.#limits
     return new Producer({
       ...pickClientOptions(clientOptions),
+      // An application's output has connections of its own.
+      sharing: clientOptions.sharing,
       env: { ...env, clock: { monoMs: () => env.clock.monoMs(), wallMs: this.#hooks.wallMs } },
       transactionalId: this.transactionalId,
       transactionTimeoutMs: timeoutMs,

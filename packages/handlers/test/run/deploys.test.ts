@@ -84,12 +84,14 @@ it('a passed-on retry visits each partition, and so reaches the only member that
     async ({ sim, consumer, producer }) => {
       await sim.createTopic('refunds')
       const seen = []
-      const canary = consumer().run(
+      // This assignor gives each member one partition of each topic.
+      const member = () => consumer({ assignors: ['range'] })
+      const canary = member().run(
         ['orders', 'refunds'],
         ({ value }) => seen.push(String(value)),
         delayed(5000),
       )
-      const olds = [1, 2].map(() => consumer().run('orders', fail, delayed(5000)))
+      const olds = [1, 2].map(() => member().run('orders', fail, delayed(5000)))
       await sim.waitFor(() => [canary, ...olds].every((run) => topicsOf(run).includes('retry.billing.5000')))
       for (const partition of [0, 1, 2])
         await producer.send('retry.billing.5000', {

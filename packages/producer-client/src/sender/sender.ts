@@ -362,7 +362,7 @@ export class Sender {
       this.#env,
       { deadlineMs: Math.max(expiryMs, this.#env.clock.monoMs() + timeoutMs), signal: undefined },
       () => new ConnectionError(`still connecting to ${formatEndpoint(endpoint)}`, undefined, false),
-      () => this.#cluster.link(endpoint, { lane: LANE }),
+      () => this.#cluster.link(endpoint, { lane: LANE, trafficClass: 'produce' }),
     )
   }
 

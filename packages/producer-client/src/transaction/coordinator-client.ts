@@ -103,7 +103,7 @@ export class CoordinatorClient {
   ): Promise<ResponseOf<Name>> {
     const cluster = this.#cluster
     const endpoint = (this.#endpoint ??= await findCoordinator(cluster, this.#key, signal, this.#kind))
-    const link = await cluster.link(endpoint, { lane: LANE, signal })
+    const link = await cluster.link(endpoint, { lane: LANE, trafficClass: 'control', signal })
     signal.throwIfAborted()
     const version = cappedVersion(link, api, versionMax ?? Infinity)
     // Count the attempt as in doubt until its response arrives, because the caller may time out before then.

@@ -27,6 +27,8 @@ export class CoordinatorLink implements CommitSink {
   readonly #closing = new AbortController()
   /** Aborts the pending JoinGroup or SyncGroup, even one that is still looking for the coordinator. */
   #joinAbort = new AbortController()
+  /** The JoinGroup and SyncGroup requests in flight. */
+  #heldCount = 0
   #endpoint: Endpoint | null = null
 
   constructor(cluster: Cluster, group: string, lane: string) {
@@ -45,9 +47,12 @@ export class CoordinatorLink implements CommitSink {
     const { signal } = isHeld ? this.#joinAbort : this.#closing
     const endpoint = (this.#endpoint ??= await findCoordinator(this.#cluster, this.#group, signal))
     signal.throwIfAborted()
-    const lane = isHeld ? this.#joinLane : this.#lane
+    const lane = isHeld ? { lane: this.#joinLane } : { lane: this.#lane, trafficClass: 'group' as const }
+    if (isHeld) this.#heldCount++
     try {
-      return await this.#cluster.request(endpoint, api, body, { lane, timeoutMs, signal })
+      const response = await this.#cluster.request(endpoint, api, body, { ...lane, timeoutMs, signal })
+      if (api === 'Heartbeat') this.#onHeartbeat(response as ResponseOf<'Heartbeat'>)
+      return response
     } catch (error) {
       const isUnreachable = error instanceof ConnectionError || error instanceof TimeoutError
       if (isUnreachable && this.#endpoint === endpoint) this.markCoordinatorUnknown()
@@ -58,6 +63,8 @@ export class CoordinatorLink implements CommitSink {
       )
         throw new MillraceError('UNSUPPORTED_VERSION', NO_CONSUMER_PROTOCOL_MESSAGE, false, error)
       throw error
+    } finally {
+      if (isHeld) this.#heldCount--
     }
   }
 
@@ -110,6 +117,11 @@ export class CoordinatorLink implements CommitSink {
     this.#closing.abort()
     this.closeJoinConnection()
     this.#cluster.closeLane(this.#lane)
+  }
+
+  /** A stable group needs no connection for joining. The coordinator now knows the member by the connection of its heartbeats. */
+  #onHeartbeat({ errorCode }: ResponseOf<'Heartbeat'>): void {
+    if (errorCode === ErrorCode.NONE && this.#heldCount === 0) this.#cluster.closeLane(this.#joinLane)
   }
 
   get #joinLane(): string {

@@ -81,7 +81,7 @@ export class ShareMembership {
       (this.#coordinator ??= await findCoordinator(cluster, group, signal)),
       'ShareGroupHeartbeat',
       { groupId: group, memberId, memberEpoch, ...subscription },
-      { lane, signal, timeoutMs: HEARTBEAT_TIMEOUT_MS },
+      { lane, trafficClass: 'group', signal, timeoutMs: HEARTBEAT_TIMEOUT_MS },
     )
     const { errorCode } = response
     this.isJoined = errorCode === ErrorCode.NONE
@@ -118,7 +118,11 @@ export class ShareMembership {
       const request = { groupId: group, memberId: this.memberId, memberEpoch: LEAVE_EPOCH }
       await cluster
         .retrying('leave the share group', cluster.scope({ timeoutMs: LEAVE_TIMEOUT_MS }), (signal) =>
-          cluster.request(coordinator, 'ShareGroupHeartbeat', request, { lane, signal }),
+          cluster.request(coordinator, 'ShareGroupHeartbeat', request, {
+            lane,
+            trafficClass: 'group',
+            signal,
+          }),
         )
         // The coordinator removes the member anyway when its session times out.
         .catch((error: unknown) => cluster.env.log.debug({ error }, 'leaving the share group failed'))

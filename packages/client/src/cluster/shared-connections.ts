@@ -1,0 +1,147 @@
+/**
+ * Lets the consumers of one process, and the clients that they create, share connections.
+ *
+ * The rule: on the native wire, lanes share a connection if they have the same env, address, client id, timeouts, TLS and SASL
+ * options, and traffic class. Kafka's wire is never shared, because its responses arrive in request order.
+ *
+ * Must not know: what the lanes send. Invariant: a connection is listed only while it is opening, or is open and takes new lanes.
+ */
+import { formatEndpoint, getOrInsert, isSimulating } from '@millrace/base'
+import type { Endpoint } from '@millrace/base'
+import { nodeClientEnv } from '@millrace/base/node'
+import { bootstrapProtocol } from '../bootstrap.ts'
+import type { ClientOptions } from '../client-options.ts'
+import { ConnectionError } from '../errors.ts'
+import { abortable } from '../retry/call-scope.ts'
+import type { ClientSecurity } from '../security/client-security.ts'
+import type { DialOptions, Link } from './link.ts'
+import { SharedConnection } from './shared-connection.ts'
+
+/**
+ * Requests of different classes never share a connection. So neither records nor the throttling that they cause delay a heartbeat.
+ * `group` is for heartbeats and commits, and `control` for all other small requests.
+ */
+export type TrafficClass = 'control' | 'group' | 'produce' | 'fetch'
+
+/** What a consumer passes on to the clients that it creates. */
+export interface ConnectionSharing {
+  /** Stands for the process, or for the simulated machine. */
+  readonly process: object
+  /** Stands for the consumer. */
+  readonly owner: object
+  /** Whether `produce` lanes share too. A transform's output doesn't, so that it never waits behind another client's records. */
+  readonly includesProduce: boolean
+}
+
+interface ListedConnection {
+  /** The security of the client that opened the connection, and that renews its SASL session. */
+  readonly security: ClientSecurity
+  /** Resolves with null if the connection can't be shared. */
+  readonly opening: Promise<SharedConnection | null>
+  connection: SharedConnection | null
+}
+
+/** These stay within a broker's limits for one connection: 256 requests in flight, 8 fetch sessions and 16 MB of Produce requests. */
+const LANES_MAX: Readonly<Record<TrafficClass, number>> = { control: 64, group: 64, produce: 8, fetch: 4 }
+const OPTIONS_DEPTH_MAX = 3
+
+const THIS_PROCESS = {}
+const connectionsByScope = new WeakMap<object, Map<string, Set<ListedConnection>>>()
+
+/** The value of the option `sharing` for a new consumer. */
+export function createConnectionSharing({ env }: ClientOptions): ConnectionSharing {
+  const process = env ?? (isSimulating() ? nodeClientEnv() : THIS_PROCESS)
+  return { process, owner: {}, includesProduce: false }
+}
+
+/** One client's access to the shared connections. */
+export class SharedConnections {
+  readonly #security: ClientSecurity
+  readonly #sharing: ConnectionSharing | null
+  readonly #identity: string
+  readonly #listed: Map<string, Set<ListedConnection>>
+
+  constructor(options: ClientOptions, security: ClientSecurity) {
+    const { sharing, dial, bootstrap, tls, ssl, sasl, requestTimeoutMs } = options
+    const isEnabled = sharing !== undefined && dial === undefined
+    const identity = [bootstrapProtocol(bootstrap), tls, ssl, sasl, requestTimeoutMs]
+    // A function, such as a token callback, may stand for another user in each consumer.
+    const isComparable = isEnabled && isPlainData(identity, 0)
+    this.#security = security
+    this.#sharing = isEnabled ? sharing : null
+    this.#identity = JSON.stringify(isComparable ? identity : security.username)
+    this.#listed = isEnabled
+      ? getOrInsert(connectionsByScope, isComparable ? sharing.process : sharing.owner, () => new Map())
+      : new Map()
+  }
+
+  /** Opens a link for one lane. @param trafficClass undefined for a lane that needs a connection of its own */
+  dial(endpoint: Endpoint, options: DialOptions, trafficClass: TrafficClass | undefined): Promise<Link> {
+    const isAllowed = trafficClass === 'produce' ? this.#sharing?.includesProduce : this.#sharing !== null
+    return isAllowed && trafficClass !== undefined && options.wire !== 'kafka'
+      ? this.#joinOrOpen(endpoint, options, trafficClass)
+      : this.#security.dial(endpoint, options)
+  }
+
+  async #joinOrOpen(endpoint: Endpoint, options: DialOptions, trafficClass: TrafficClass): Promise<Link> {
+    const { clientId, connectTimeoutMs, signal } = options
+    const key = JSON.stringify([
+      trafficClass,
+      formatEndpoint(endpoint),
+      clientId,
+      connectTimeoutMs,
+      this.#identity,
+    ])
+    const hasRoom = ({ connection }: ListedConnection): boolean =>
+      connection === null || (connection.takesLanes && connection.laneCount < LANES_MAX[trafficClass])
+    for (;;) {
+      const listed = [...(this.#listed.get(key) ?? [])].find(hasRoom)
+      if (listed === undefined) return await this.#open(key, endpoint, options, trafficClass)
+      if (listed.connection !== null) {
+        this.#security.onSharedConnection(listed.security, trafficClass === 'group')
+        return listed.connection.addLane()
+      }
+      if ((await abortable(listed.opening, signal)) === null)
+        return await this.#security.dial(endpoint, options)
+    }
+  }
+
+  async #open(
+    key: string,
+    endpoint: Endpoint,
+    options: DialOptions,
+    trafficClass: TrafficClass,
+  ): Promise<Link> {
+    const { promise: opening, resolve, reject } = Promise.withResolvers<SharedConnection | null>()
+    const listed: ListedConnection = { security: this.#security, opening, connection: null }
+    const peers = getOrInsert(this.#listed, key, () => new Set()).add(listed)
+    const unlist = (): void => {
+      if (peers.delete(listed) && peers.size === 0) this.#listed.delete(key)
+    }
+    // This call throws the error itself, so it is handled even if no other lane waits.
+    opening.catch(() => undefined)
+    try {
+      const link = await this.#security.dial(endpoint, options)
+      if (link.wire !== 'native') return link
+      this.#security.onSharedConnection(this.#security, trafficClass === 'group')
+      listed.connection = new SharedConnection(link, endpoint, unlist)
+      return listed.connection.addLane()
+    } catch (error) {
+      // An unreachable broker fails the waiting lanes too. After any other error, each of them tries for itself.
+      if (error instanceof ConnectionError && options.signal?.aborted !== true) reject(error)
+      throw error
+    } finally {
+      if (listed.connection === null) unlist()
+      resolve(listed.connection)
+    }
+  }
+}
+
+/** Whether `JSON.stringify` keeps all that the value means. */
+function isPlainData(value: unknown, depth: number): boolean {
+  if (value === null || ['undefined', 'string', 'number', 'boolean'].includes(typeof value)) return true
+  if (value instanceof Uint8Array) return true
+  const isContainer = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+  if (!isContainer || depth > OPTIONS_DEPTH_MAX) return false
+  return Object.values(value as object).every((each) => isPlainData(each, depth + 1))
+}
