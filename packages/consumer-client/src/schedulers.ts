@@ -222,6 +222,7 @@ export class Schedulers {
       group: scheduleTopicOf(target),
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       prefetchBytes: PREFETCH_BYTES,
+      isBackground: true,
       scheduler: false,
     })
   }

@@ -33,6 +33,8 @@ type SentOffsets = ReadonlyMap<OwnedPartition, OffsetToCommit>
 type ErrorCodesByPartition = ReadonlyMap<string, number>
 
 export class Commits {
+  /** See `isIdle` of the `progress` event. */
+  isIdle = false
   /** The time at which the group last stored offsets of this member; null before the first commit. */
   storedAtMs: number | null = null
   /** The time since which commits have been failing, and why; null if the last commit succeeded. */
@@ -225,8 +227,9 @@ export class Commits {
     const outbox = this.#outbox
     const { commit, commitIntervalMs } = outbox.config
     this.#nextAutoCommitAtMs ??= outbox.nowMs + commitIntervalMs
-    const isAutoCommitDue = outbox.isDueOrSetTimer(this.#nextAutoCommitAtMs)
-    if (isAutoCommitDue) outbox.isDueOrSetTimer((this.#nextAutoCommitAtMs = outbox.nowMs + commitIntervalMs))
+    const isAutoCommitDue = outbox.nowMs >= this.#nextAutoCommitAtMs
+    if (isAutoCommitDue) this.#nextAutoCommitAtMs = outbox.nowMs + commitIntervalMs
+    if (!this.isIdle) outbox.isDueOrSetTimer(this.#nextAutoCommitAtMs)
     for (const partition of isAutoCommitDue ? this.#owned.values() : this.#starting) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
       // Commit the start offset only if the application has called `commit`. With `from: 'end'`, an application that

@@ -40,6 +40,8 @@ export type MemberEvent =
       readonly partitions: readonly ReadProgress[]
       /** How long the application has been busy with one message; 0 while it waits for more. */
       readonly busyMs: number
+      /** Whether no progress is expected. Automatic commits then need no timer, and wait for the next event, such as a heartbeat. */
+      readonly isIdle?: boolean
     }
   /** The application asks for a commit. `upTo` is null for all partitions. */
   | { readonly kind: 'commit'; readonly commitId: number; readonly upTo: CommitPoint | null }

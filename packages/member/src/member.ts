@@ -205,6 +205,7 @@ export class Member {
         return
       case 'progress':
         this.#busyMs = event.busyMs
+        this.#commits.isIdle = event.isIdle === true
         return this.#ownership.onProgress(event.partitions)
       case 'commit':
         return this.#commits.requestCommit(event.commitId, event.upTo)

@@ -18,6 +18,12 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   readonly minBytes?: number | undefined
   /** How long a broker may wait for `minBytes`. Default 500. */
   readonly maxWaitMs?: number | undefined
+  /**
+   * Marks the readers of internal topics, which are mostly idle. On the native wire, they share their connections, and wait longer
+   * than `maxWaitMs` while no records come. Default false.
+   * @unpublished
+   */
+  readonly isBackground?: boolean | undefined
   /** Maximum bytes per fetch, except that a batch is never split. Default 2,031,616; raise it on high-latency networks. */
   readonly maxBytes?: number | undefined
   /** Maximum bytes per partition in one fetch response. Default 1,048,576. */
@@ -115,6 +121,7 @@ export interface Assignment {
 const DEFAULTS: ResolvedConsumerOptions = {
   minBytes: 1,
   maxWaitMs: 500,
+  isBackground: false,
   // With its header, a response of this size fits a buffer of 2 MiB. Larger responses were slower in benchmarks with
   // client and broker on one machine.
   maxBytes: 2 * 1024 * 1024 - 64 * 1024,

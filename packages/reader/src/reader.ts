@@ -119,6 +119,7 @@ export class Reader<
     this.#endOffsetPoller = new EndOffsetPoller({
       cluster,
       isolationLevel: options.isolationLevel,
+      isBackground: options.isBackground,
       cursors: () => this.#cursors.values(),
       // Poll the end offsets only while the reader is in use. Otherwise the timer would keep the process running for a reader
       // that the application dropped without closing.

@@ -11,6 +11,9 @@ const SILENCE_THRESHOLD_MS = 1000
 /** `onSilent` repeats at this interval, so that the caller can poll metadata until the cluster drops the broker. */
 const REPEAT_INTERVAL_MS = 250
 
+/** Between requests that are further apart than this, cancelling the timer costs less than letting it wake the process. */
+const BUSY_INTERVAL_MS = 100
+
 interface PendingResponse {
   readonly dueMs: number
 }
@@ -24,6 +27,8 @@ export class SilenceDetector {
   #timer: TimerId | null = null
   #timerAtMs = Infinity
   #keepsTimer = false
+  #lastWaitMs = -Infinity
+  #isBusy = false
   #onIdle: (() => void) | null = null
 
   /** @param onSilent is called repeatedly while the silence lasts */
@@ -52,7 +57,7 @@ export class SilenceDetector {
   }
 
   /**
-   * Sets whether the timer keeps running while no response is pending, which avoids creating a new timer for each request. Enable
+   * Sets whether the timer keeps running between frequent requests, which avoids creating a new timer for each request. Enable
    * this only while the connection is open, because a timer keeps the process alive.
    */
   keepTimerWhileIdle(isKept: boolean): void {
@@ -65,7 +70,10 @@ export class SilenceDetector {
    * @param graceMs how long the peer may delay its response, such as a fetch's `maxWaitMs`
    */
   beginWait(graceMs = 0): PendingResponse {
-    const wait = { dueMs: this.#env.clock.monoMs() + graceMs }
+    const nowMs = this.#env.clock.monoMs()
+    const wait = { dueMs: nowMs + graceMs }
+    this.#isBusy = nowMs - this.#lastWaitMs < BUSY_INTERVAL_MS
+    this.#lastWaitMs = nowMs
     this.#waiting.push(wait)
     if (wait.dueMs + SILENCE_THRESHOLD_MS < this.#timerAtMs) this.#startTimer(graceMs + SILENCE_THRESHOLD_MS)
     return wait
@@ -121,7 +129,7 @@ export class SilenceDetector {
   }
 
   #becomeIdle(): void {
-    if (!this.#keepsTimer) this.#cancelTimer()
+    if (!this.#keepsTimer || !this.#isBusy) this.#cancelTimer()
     const onIdle = this.#onIdle
     this.#onIdle = null
     onIdle?.()

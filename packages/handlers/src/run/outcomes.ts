@@ -22,6 +22,8 @@ export interface OutcomeSink {
   /** How long the commits have been failing. */
   readonly failingMs: number
   readonly state?: RunStateAccess
+  /** Whether nothing is expected that needs a commit. The sink calls `onActive` when that changes. */
+  readonly isIdle?: boolean
   /** Called before the member joins. */
   prepare?(signal: AbortSignal): Promise<void>
   /** Whether the sink can take messages from all its partitions. @param isSettled whether the member has its whole assignment */
@@ -63,6 +65,8 @@ export interface OutcomeSinkHost {
   /** Applies `change` now, or after the current scheduler call returns. */
   readonly outsideScheduler: (change: () => void) => void
   readonly onRoom: () => void
+  /** Called when the sink is no longer idle. */
+  readonly onActive: () => void
   /** False while the member's session may have expired. */
   readonly mayDeliver: () => boolean
   readonly stop: (error: Error) => void

@@ -183,6 +183,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       },
       reread: (partitions) => this.#member.reread(partitions),
       mayDeliver: () => this.#mayDeliver,
+      onActive: () => this.#member.onProgress(),
       onRoom: () => {
         this.scheduler.wakeAll()
         this.#dispatcher.dispatchSoon()
@@ -367,6 +368,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   watchedPartitions(): Iterable<PartitionFeed> {
     return this.#crashCommits.poisonedPartitions
+  }
+
+  isIdle(): boolean {
+    return this.outcomes.isIdle === true
   }
 
   busyMs(): number {

@@ -6,13 +6,17 @@
 import type { TimerId } from '@millrace/base'
 import { formatEndpoint, listOffsets } from '@millrace/client'
 import type { Cluster, IsolationLevel } from '@millrace/client'
+import { IDLE_WAIT_MS } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 
 const POLL_MS = 2_000
+/** An idle fetch of a background reader has reported by then. */
+const IDLE_FETCH_MS = IDLE_WAIT_MS + 500
 
 export interface EndOffsetPollerOptions {
   readonly cluster: Cluster
   readonly isolationLevel: IsolationLevel
+  readonly isBackground: boolean
   readonly cursors: () => Iterable<PartitionCursor>
   /** Whether the application may still read the lag. If not, polling stops until the next `start`. */
   readonly isNeeded: () => boolean
@@ -50,11 +54,12 @@ export class EndOffsetPoller {
 
   /** Queries each leader separately, so that an unreachable leader doesn't fail the lookup for the others. */
   #pollLeaders(): void {
-    const { cluster, cursors } = this.#options
+    const { cluster, cursors, isBackground } = this.#options
     const nowMs = cluster.env.clock.monoMs()
     const stale = [...cursors()].filter(
       (cursor) =>
-        nowMs - cursor.readableEndAtMs >= POLL_MS &&
+        nowMs - cursor.readableEndAtMs >=
+          (isBackground && cursor.request !== null ? IDLE_FETCH_MS : POLL_MS) &&
         (cursor.failures === 0 || cursor.isPaused) &&
         !this.#inFlight.has(cursor),
     )

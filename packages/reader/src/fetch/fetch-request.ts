@@ -39,6 +39,8 @@ export interface PartitionFetch {
 /** What a response says about each partition, in the response's order. Undefined if a partition is missing without a reason. */
 export type FetchResult = ReadonlyMap<FetchTarget, FetchedPartition | undefined>
 
+/** How long an idle background reader lets the broker wait for records. A partition's lag is unknown after 6 s without news. */
+export const IDLE_WAIT_MS = 5000
 const BLOCKED_WAIT_MS_MIN = 5
 
 /**

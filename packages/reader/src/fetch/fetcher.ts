@@ -11,7 +11,7 @@ import type { Cluster } from '@millrace/client'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
 import { ResponseMemory } from './response-memory.ts'
-import { currentFetchLimits, fetchTargetOf, firstWithRecords } from './fetch-request.ts'
+import { currentFetchLimits, fetchTargetOf, firstWithRecords, IDLE_WAIT_MS } from './fetch-request.ts'
 import type { FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
@@ -81,6 +81,8 @@ const FULL_FETCH_PAUSE_MS = { min: 0.2, max: 1 }
  * that it was replaced, and keeps sending empty responses.
  */
 const QUIET_LEADER_REFRESH_MS = 5000
+/** An idle fetch reserves little memory, so that it holds up no other. A broker sends the first batch whatever its size. */
+const IDLE_RESPONSE_BYTES_MAX = 64 * 1024
 /** Give up early on an unresponsive follower: no election will replace it, and the leader has the same records. */
 const FOLLOWER_TIMEOUT_MS = 5000
 
@@ -302,8 +304,21 @@ export class Fetcher {
     return { endpoint: fetchable.endpoint, requests, targets, ...kind, slot }
   }
 
-  #startFetch(group: LeaderFetch, maxBytes: number): void {
+  /** Whether a fetch may wait for `IDLE_WAIT_MS`. The leader's last free slot never does, so seeks and new partitions get one soon. */
+  #isIdle({ requests, targets }: LeaderFetch): boolean {
+    return (
+      this.#options.isBackground &&
+      this.#cluster.wire === 'native' &&
+      countOrdinaryFetches(requests) < IN_FLIGHT_PER_LEADER.native - 1 &&
+      this.#env.clock.monoMs() - requests.quietSinceMs >= IDLE_WAIT_MS &&
+      targets.every(({ cursor }) => cursor.fetchOffset === cursor.readableEnd)
+    )
+  }
+
+  #startFetch(group: LeaderFetch, allowedBytes: number): void {
     const { requests, slot, targets, isPartial, isExtra } = group
+    const isIdle = this.#isIdle(group)
+    const maxBytes = isIdle ? Math.min(allowedBytes, IDLE_RESPONSE_BYTES_MAX) : allowedBytes
     const isBrief = requests.hasExtraFetch
     const waitMsMax = isPartial ? 0 : isBrief ? BRIEF_WAIT_MS : Infinity
     if (isBrief) requests.brief++
@@ -319,7 +334,7 @@ export class Fetcher {
     slot.begin(targets, sentAtMs)
     const { cursorCount } = slot
     this.#reservedBytes += maxBytes
-    void this.#fetch(group, maxBytes, waitMsMax).finally(() => {
+    void this.#fetch(group, maxBytes, waitMsMax, isIdle).finally(() => {
       slot.end()
       requests.inFlight--
       if (!isPartial && cursorCount > BACKLOG_PARTITIONS_MAX)
@@ -362,15 +377,20 @@ export class Fetcher {
     { endpoint, requests, slot, targets, isPartial, isExtra }: LeaderFetch,
     maxBytes: number,
     waitMsMax: number,
+    isIdle: boolean,
   ): Promise<void> {
     const { metadata, options } = this.#cluster
     const { signal } = this.#stopping
     const memory = new ResponseMemory()
     try {
       const lane = isExtra && this.#cluster.wire !== 'native' ? this.#extraLane : this.#lane
-      const link = await this.#cluster.link(endpoint, { lane, signal })
+      const trafficClass = this.#options.isBackground ? 'fetch' : undefined
+      const link = await this.#cluster.link(endpoint, { lane, trafficClass, signal })
+      const wanted = isIdle
+        ? { ...this.#options, maxWaitMs: Math.max(this.#options.maxWaitMs, IDLE_WAIT_MS) }
+        : this.#options
       const { maxWaitMs, minBytes, isolationLevel, rack } = currentFetchLimits(
-        this.#options,
+        wanted,
         slot,
         this.#candidates.maybeBlocked,
         this.#env.clock.monoMs(),
@@ -388,7 +408,7 @@ export class Fetcher {
         options.requestTimeoutMs,
         slot.isAtFollower ? FOLLOWER_TIMEOUT_MS : Infinity,
       )
-      const timeoutMs = responseTimeoutMs + this.#options.maxWaitMs
+      const timeoutMs = responseTimeoutMs + wanted.maxWaitMs
       const limits = { timeoutMs, signal, onPooled: memory.onPooled, version }
       const onAnswered = this.#policy.onFetch?.(slot.leader)
       const response = await link.request('Fetch', body, limits)

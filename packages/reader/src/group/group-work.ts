@@ -32,6 +32,8 @@ export interface GroupWork<Held extends AssignedPartition = AssignedPartition> {
   watchedPartitions?(): Iterable<Held>
   /** How long the application has been busy with one message. */
   busyMs(): number
+  /** Whether no progress is expected. The work calls the member's `onProgress` when that changes. */
+  isIdle?(): boolean
   /** Called when a loop's caller asks for messages before it has processed the earlier ones. */
   onReadAhead?(): void
   onRebalance?(): void

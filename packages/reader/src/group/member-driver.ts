@@ -240,7 +240,7 @@ export class MemberDriver implements PartitionSource {
       const { topic, partition, position, startOffset, seekCount, epochs } = held.cursor
       return { topic, partition, position, startOffset, seekCount, epochs, ...work.progress(held) }
     })
-    return { kind: 'progress', partitions, busyMs: work.busyMs() }
+    return { kind: 'progress', partitions, busyMs: work.busyMs(), isIdle: work.isIdle?.() === true }
   }
 
   /* ------------------------------------------------ effects */

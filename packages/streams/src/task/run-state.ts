@@ -125,6 +125,10 @@ export class RunState implements OutcomeSink {
     }
   }
 
+  get isIdle(): boolean {
+    return this.#taskHost.time.isIdle
+  }
+
   get uncommittedCount(): number {
     return this.#runningTasks().reduce(
       (sum, { account }) => sum + account.log!.openCount,
@@ -237,11 +241,13 @@ export class RunState implements OutcomeSink {
     return [...this.#tasks.values()].flatMap(({ task }) => (task.isRestoring ? [] : task))
   }
 
-  #tick(): void {
+  /** @returns whether the run is idle */
+  #tick(): boolean {
     const { cluster, group } = this.#host
     const { clock } = cluster.env
+    let isIdle = this.uncommittedCount === 0
     for (const { task, sinceMs } of this.#tasks.values()) {
-      task.onTick()
+      if (!task.onTick()) isIdle = false
       const { partitions, stage, partition } = task
       if (partitions.length === stage.inputs.length || clock.monoMs() - sinceMs < MISSING_INPUT_WARN_MS)
         continue
@@ -250,6 +256,7 @@ export class RunState implements OutcomeSink {
     }
     this.#taskHost.cache.trim()
     if (this.#trimOffsets.size > 0 && clock.monoMs() >= this.#trimAtMs) void this.#trimRepartitionTopic()
+    return isIdle
   }
 
   async #acquireRestoreSlot(): Promise<() => void> {

@@ -324,13 +324,16 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     this.#feedHost.wake(partitions[0]!.feed)
   }
 
-  onTick(): void {
-    if (this.#input === null || this.isClosed) return
+  /** @returns whether the task is idle, so that its next tick may come later */
+  onTick(): boolean {
+    if (this.#input === null || this.isClosed) return this.isUnused
     try {
       this.#gate?.onTick()
       if (this.#input.hasWork()) this.#feedHost.wake(this.partitions[0]!.feed)
+      return this.#gate?.isIdle() === true
     } catch (error) {
       this.#onStoreError(error)
+      return false
     }
   }
 

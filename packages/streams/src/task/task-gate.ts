@@ -5,6 +5,7 @@ import type { OutcomeSinkHost } from '@millrace/handlers'
 import { DueGate } from '../core/due-gate.ts'
 import type { ReferenceClock } from '../core/reference-clock.ts'
 import type { StateTable } from '../core/state-table.ts'
+import { IDLE_TICK_MS } from '../time/event-time.ts'
 import type { TimedInput } from '../time/timed-input.ts'
 
 export interface TaskGateOptions extends Pick<OutcomeSinkHost, 'cluster' | 'stop'> {
@@ -31,6 +32,17 @@ export class TaskGate {
   get report(): string {
     const { monoMs, requestCount } = this.#options.reference
     return `${Math.floor(monoMs / IDLE_COMMIT_INTERVAL_MS)},${requestCount}`
+  }
+
+  /** Whether all calls are processed, and no entry can be due before the next idle tick. @throws StateFileError */
+  isIdle(): boolean {
+    const { input, tables, reference } = this.#options
+    const { earliestMs } = reference
+    return (
+      earliestMs !== null &&
+      input.options.feed.unfinishedOffset === Infinity &&
+      !tables.some((table) => table.mayHaveDue(earliestMs + 2 * IDLE_TICK_MS))
+    )
   }
 
   /** @throws StateFileError */

@@ -7,6 +7,7 @@ import type { CommittedWatermark } from '@millrace/protocol'
 import type { GroupCommits } from '../core/group-watermark.ts'
 import type { NewestRecord } from '../core/input-clock.ts'
 import { ReferenceClock } from '../core/reference-clock.ts'
+import { SharedTicker, TICK_MS } from './shared-ticker.ts'
 import { LISTED_TOPICS_MAX } from './stage-output.ts'
 import type { TimeSettings } from './time-settings.ts'
 import { TimedInput } from './timed-input.ts'
@@ -14,7 +15,8 @@ import type { TimedInputOptions, TimeHost } from './timed-input.ts'
 import { WriterSearch } from './writer-search.ts'
 import { WriterWatch } from './writer-watch.ts'
 
-const TICK_MS = 100
+/** An idle run ticks only to notice entries that are about to be due. */
+export const IDLE_TICK_MS = 1000
 const POLL_INTERVAL_MS = 500
 /** A fetch may take this much longer than `maxWaitMs` before it counts as an outage. */
 const FETCH_SLACK_MS = 1500
@@ -42,6 +44,11 @@ export class EventTime implements TimeHost {
   readonly #watch: WriterWatch
   readonly #search: WriterSearch
   #timer: TimerId | null = null
+  #onTick: (() => boolean) | undefined
+  #isIdle = false
+  #activityAtMs = -Infinity
+  /** The reference clock at the last tick. */
+  #ticked = { monoMs: 0, wallMs: 0, requestCount: 0 }
   #firstSample: Promise<void> | null = null
   #hasCommitted = false
   #pollAtMs = 0
@@ -71,16 +78,30 @@ export class EventTime implements TimeHost {
     this.refreshClocks()
   }
 
-  /** @param onTick called after the inputs' watermarks were updated */
-  start(onTick?: () => void): void {
-    this.#timer = this.#host.cluster.env.timers.after(TICK_MS, () => this.start(onTick))
-    this.#tick()
-    onTick?.()
+  /** Whether the run ticks only every `IDLE_TICK_MS`. One that has watermarks never does. */
+  get isIdle(): boolean {
+    return this.#isIdle
+  }
+
+  /** @param onTick called after the inputs' watermarks were updated; returns whether the next tick may wait for `IDLE_TICK_MS` */
+  start(onTick?: () => boolean): void {
+    this.#onTick = onTick
+    this.#onTimer()
+  }
+
+  onActivity(): void {
+    this.#activityAtMs = this.reference.monoMs
+    if (!this.#isIdle || this.#closing.signal.aborted) return
+    this.refreshClocks()
+    this.#activityAtMs = this.reference.monoMs
+    this.#scheduleTick(false)
   }
 
   close(): void {
     this.#closing.abort(new ClosedError('reader'))
-    if (this.#timer !== null) this.#host.cluster.env.timers.cancel(this.#timer)
+    const { timers } = this.#host.cluster.env
+    if (this.#isIdle) SharedTicker.of(timers).delete(this.#onIdleTimer)
+    else if (this.#timer !== null) timers.cancel(this.#timer)
   }
 
   refreshClocks(): void {
@@ -92,6 +113,7 @@ export class EventTime implements TimeHost {
     const writers = [
       ...new Set([...options.start.writers, ...this.#watch.writersOf(options.feed.topic).keys()]),
     ]
+    this.onActivity()
     const input = new TimedInput(this, { ...options, start: { ...options.start, writers } })
     this.#inputs.add(input)
     return input
@@ -168,6 +190,41 @@ export class EventTime implements TimeHost {
       feed.partition === input?.partition && options.fedBy?.topics?.includes(feed.topic) === true
     const source = lowestOf([...this.#inputs].filter(isSource))
     return source ? this.#statusOf(source) : { topic, partition, time, reason, writer: { group, input } }
+  }
+
+  #onTimer(): void {
+    const { requestCount } = this.#ticked
+    this.#tick()
+    const { reference } = this
+    this.#ticked = {
+      monoMs: reference.monoMs,
+      wallMs: reference.workerMs,
+      requestCount: reference.requestCount,
+    }
+    // A sample of the broker's clock needs a commit, and may make entries due.
+    if (reference.requestCount !== requestCount) this.#activityAtMs = reference.monoMs
+    const mayWait = this.#onTick?.() === true && this.#isClockOnly
+    if (!this.#closing.signal.aborted)
+      this.#scheduleTick(mayWait && reference.monoMs - this.#activityAtMs >= IDLE_TICK_MS)
+  }
+
+  /** Also checks the wall clock, so that a jump is noticed as soon as in a busy run. */
+  readonly #onIdleTimer = (): void => {
+    const { clock } = this.#host.cluster.env
+    const { monoMs, wallMs } = this.#ticked
+    if (Math.max(clock.monoMs() - monoMs, Math.abs(clock.wallMs() - wallMs)) >= IDLE_TICK_MS) this.#onTimer()
+  }
+
+  #scheduleTick(isIdle: boolean): void {
+    if (isIdle && this.#isIdle) return
+    const { timers } = this.#host.cluster.env
+    const wasIdle = this.#isIdle
+    this.#isIdle = isIdle
+    if (isIdle) return SharedTicker.of(timers).add(this.#onIdleTimer)
+    this.#timer = timers.after(TICK_MS, () => this.#onTimer())
+    if (!wasIdle) return
+    SharedTicker.of(timers).delete(this.#onIdleTimer)
+    this.#host.onActive()
   }
 
   #tick(): void {

@@ -49,6 +49,8 @@ export interface TimeHost {
   readonly freshMs: number
   /** Reads the clocks now, instead of at the next tick. */
   refreshClocks(): void
+  /** Called for each admitted message. */
+  onActivity(): void
 }
 
 /** How many messages, and how many bytes of them, may contradict a jump in time. */
@@ -180,6 +182,7 @@ export class TimedInput {
     const { timeMs, stamp, trust } = job
     this.#head = null
     this.admittedCount++
+    this.#host.onActivity()
     if (job.kind.problem !== null || trust === 'ignored' || trust === 'future')
       job.watermarkMs = clock.producers.trustedMs
     else if (stamp !== null)
