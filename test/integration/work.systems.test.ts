@@ -79,6 +79,28 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     expect(await cli('group delete counted')).toMatch(/^deleted group counted\n.* keeps its configs/)
   })
 
+  it('counts and lists jobs without claiming a state that Kafka does not report', async ({ expect }) => {
+    await using rig = await queue('listed', 4)
+    const jobs = rig.consumer.jobs(rig.jobs)
+    expect(await jobs.counts()).toEqual({ waiting: 4, active: null, delayed: 0, failed: 0 })
+    const release = Promise.withResolvers()
+    rig.consumer.work(rig.jobs, ({ value }) => value === '1' && release.promise, { concurrency: 2 })
+    try {
+      await expect.poll(() => jobs.counts()).toEqual({ waiting: 1, active: null, delayed: 0, failed: 0 })
+      const listed = await jobs.list({ state: 'waiting' })
+      expect(listed.map(({ value, state }) => `${value} ${state}`)).toEqual([
+        '1 unknown',
+        '2 unknown',
+        '3 unknown',
+      ])
+      await expect(jobs.list({ state: 'active' })).rejects.toMatchObject({ code: 'UNSUPPORTED_VERSION' })
+      expect(await jobs.get('listed/0/0')).toBeNull()
+      expect(await jobs.get('listed/0/1')).toMatchObject({ state: 'unknown' })
+    } finally {
+      release.resolve()
+    }
+  })
+
   it('handles each job once, retries through a topic, and redrives dead letters to their source', async ({
     expect,
   }) => {

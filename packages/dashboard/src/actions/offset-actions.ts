@@ -3,7 +3,7 @@
  *
  * Invariant: only offsets that the user reviewed are committed, and only if the group's offsets haven't changed since.
  */
-import { type Admin, BrokerError } from '@millrace/client'
+import { type Admin, BrokerError, type GroupDescription } from '@millrace/client'
 import { hasStores, movesBack, resetGroupOffsets } from '@millrace/client/group-state'
 import { groupPositions, planOffsetChanges } from '@millrace/client/offset-plan'
 import type { GroupPosition, ResetTarget } from '@millrace/client/offset-plan'
@@ -140,9 +140,13 @@ function stalePlanError(reason: string): HttpError {
 
 /** @throws HttpError if the group does not exist, because committing offsets would create it */
 async function listGroupMembers(admin: Admin, group: string): Promise<string[]> {
+  return (await describeGroup(admin, group)).members.map(({ clientId, host }) => `${clientId} (${host})`)
+}
+
+/** @throws HttpError if there is no such group */
+export async function describeGroup(admin: Admin, group: string): Promise<GroupDescription> {
   try {
-    const [described] = await admin.describeGroups([group])
-    return described!.members.map(({ clientId, host }) => `${clientId} (${host})`)
+    return (await admin.describeGroups([group]))[0]!
   } catch (error) {
     if (!(error instanceof BrokerError) || error.code !== 'GROUP_ID_NOT_FOUND') throw error
     throw new HttpError(404, `there is no group ${bidiIsolate(group)}`)

@@ -5,6 +5,7 @@ import { bidiIsolate } from '../shared/plain-text.ts'
 import type { QueueRequest, ScheduledRequest } from '../shared/queue-view.ts'
 import type { Action } from './action.ts'
 import { describeTopic, rejectInternalTopic } from './known-topic.ts'
+import { describeGroup } from './offset-actions.ts'
 
 export const pauseQueue: Action<QueueRequest> = queueAction('pause', 'Paused')
 export const resumeQueue: Action<QueueRequest> = queueAction('resume', 'Resumed')
@@ -22,8 +23,8 @@ function queueAction(method: 'pause' | 'resume', done: string): Action<QueueRequ
     },
     async run({ admin, consumer }, { group, topic }) {
       rejectInternalTopic(await describeTopic(admin, topic))
-      const [described] = await admin.describeGroups([group])
-      if (described!.type !== 'share') throw new HttpError(409, `${bidiIsolate(group)} is not a share group`)
+      if ((await describeGroup(admin, group)).type !== 'share')
+        throw new HttpError(409, `${bidiIsolate(group)} is not a share group`)
       await consumer.jobs(topic, { group })[method]()
       return `${done} the queue ${topic} of ${bidiIsolate(group)}`
     },
