@@ -6,7 +6,7 @@ import type { CallOptions } from '@millrace/client'
 import { DeadLetters, isQueuePaused, originId, readRetriedJob, setQueuePaused } from '@millrace/handlers'
 import type { DeadLetterHost, Origin } from '@millrace/handlers'
 import { type ConsumedTopic, parseSubscription } from '@millrace/reader'
-import { type ScheduledMessage, ScheduledMessages } from '@millrace/streams'
+import { type ListScheduledOptions, type ScheduledMessage, ScheduledMessages } from '@millrace/streams'
 import { decodeJob, type Job, type JobState, type StoredJob } from './job.ts'
 import { type RawRecord, selectRanges, UnfinishedRecords } from './unfinished-records.ts'
 
@@ -143,7 +143,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return await this.#call(options, async (records, signal) => {
       const origin = this.#parseId(id)
       const sent = origin === null ? null : await this.#findSent(records, origin, signal)
-      const job = sent ?? (await this.#findScheduled(this.topic, id, signal))
+      const job = sent ?? (await this.#findScheduled(this.topic, { id, signal }))
       return job && (await decodeJob(this.#host.cluster, this.#serdes, job, signal))
     })
   }
@@ -260,10 +260,12 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     signal: AbortSignal,
   ): Promise<StoredJob | null> {
     const id = originId(origin)
+    // A worker begins the schedule id of a retry with the job's partition and offset.
+    const idPrefix = `${origin.partition}/${origin.offset}/`
     const searches = [
       () => this.#findFirstDelivery(records, origin),
       () => this.#findDueRetry(records, id),
-      () => this.#findStoredRetry(id, signal),
+      () => this.#findScheduled(this.#retryTopic, { idPrefix, signal }),
       () => this.#findDueRetry(records, id),
       () => this.#findDeadLetter(id, signal),
     ]
@@ -303,15 +305,8 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return latest
   }
 
-  async #findStoredRetry(id: string, signal: AbortSignal): Promise<StoredJob | null> {
-    const listed = await this.#scheduled(this.#retryTopic).list({ limit: LIMIT_MAX, signal })
-    return (
-      listed.map((each) => this.#fromScheduled(this.#retryTopic, each)).find((job) => job.id === id) ?? null
-    )
-  }
-
-  async #findScheduled(topic: string, id: string, signal: AbortSignal): Promise<StoredJob | null> {
-    const [message] = await this.#scheduled(topic).list({ id, signal })
+  async #findScheduled(topic: string, query: ListScheduledOptions): Promise<StoredJob | null> {
+    const [message] = await this.#scheduled(topic).list({ ...query, limit: 1 })
     return message === undefined ? null : this.#fromScheduled(topic, message)
   }
 

@@ -154,7 +154,7 @@ describe('a queue with workers', () => {
     inSimulation(async (rig) => {
       await rig.sim.createTopic(RETRIES)
       await rig.producer.send(RETRIES, retryOf(5, 'due'))
-      await rig.producer.schedule(RETRIES, retryOf(6, 'stored'), { delayMs: HOUR_MS, id: 'orders/0/6' })
+      await rig.producer.schedule(RETRIES, retryOf(6, 'stored'), { delayMs: HOUR_MS, id: '0/6/hash' })
       const { dueAt } = await rig.producer.schedule(
         orders,
         { key: 'k', value: 'later' },
@@ -176,6 +176,7 @@ describe('a queue with workers', () => {
       expect(await jobs.list({ state: 'waiting' })).toMatchObject([due])
       expect(await jobs.list({ state: 'delayed' })).toMatchObject([stored, later])
       expect(await valuesOf(jobs, 'delayed', 1)).toEqual(['stored'])
+      expect(await jobs.get('orders/0/60')).toBeNull()
       for (const job of [due, stored, later]) expect(await jobs.get(job.id)).toMatchObject(job)
     }))
 })

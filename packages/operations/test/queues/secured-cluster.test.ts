@@ -50,4 +50,14 @@ test('the documented ACLs give all counts, and a missing one hides only its own'
     queues: [{ topics: [{ waiting: 0 }], retrying: 0, deadLetters: null }],
     schedules: [{ scheduled: null }],
   })
+  const listAs = async (user: string, acls: object[]) => {
+    await using consumer = new Consumer(await cluster.addUser(user, { acls } as never))
+    return await consumer.jobs('mails', { group: 'mailer' }).list({ state: 'waiting' })
+  }
+  await run.close()
+  await producer.send('mails', { value: 'secret' })
+  const ofJobs = ['mails', 'retry.mailer.jobs.mails'].map((topic) => allow('read', 'topic', topic))
+  expect(await listAs('lister', [describing[0], ...ofJobs])).toMatchObject([{ state: 'waiting' }])
+  await expect(listAs('stranger', ofJobs)).rejects.toMatchObject({ code: 'GROUP_AUTHORIZATION_FAILED' })
+  await expect(listAs('counter', describing)).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
 })

@@ -56,6 +56,8 @@ export interface ListScheduledOptions extends CallOptions {
   readonly limit?: number | undefined
   /** Lists only the message with this id. */
   readonly id?: string | undefined
+  /** Lists only the messages whose id begins like this. */
+  readonly idPrefix?: string | undefined
 }
 
 interface Listed extends Pending {
@@ -109,14 +111,15 @@ export class ScheduledMessages {
   }
 
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
-  async list({ limit = LIMIT_DEFAULT, id, ...options }: ListScheduledOptions = {}): Promise<
+  async list({ limit = LIMIT_DEFAULT, id, idPrefix = '', ...options }: ListScheduledOptions = {}): Promise<
     ScheduledMessage[]
   > {
     requireBetween('limit', limit, 1, LIMIT_MAX)
     if (id !== undefined) requireId(id)
     return await this.#withReader(options, async (reader, topic) => {
       if (topic === undefined) return []
-      const onlyId = id === undefined ? null : toStored(id)
+      const [onlyId, prefix] = [id === undefined ? null : toStored(id), toStored(idPrefix)]
+      const isWanted = (each: string): boolean => each === (onlyId ?? each) && each.startsWith(prefix)
       const nowMs = this.#host.cluster.env.clock.wallMs()
       let earliest: Listed[] = []
       for (
@@ -125,7 +128,7 @@ export class ScheduledMessages {
         partition++
       ) {
         if (id !== undefined && partition !== hashPartition(id, SCHEDULE_PARTITIONS)) continue
-        const found = await listPartition(reader, topic, partition, onlyId, nowMs)
+        const found = await listPartition(reader, topic, partition, isWanted, nowMs)
         earliest = [...earliest, ...found].sort((one, other) => one.dueMs - other.dueMs).slice(0, limit)
       }
       const messages = new Map<string, StoredMessage>()
@@ -160,11 +163,11 @@ export class ScheduledMessages {
     encode: (found: Pending) => CallFields,
   ): Promise<boolean> {
     requireId(id)
-    const partition = hashPartition(id, SCHEDULE_PARTITIONS)
+    const [storedId, partition] = [toStored(id), hashPartition(id, SCHEDULE_PARTITIONS)]
     return await this.#withReader(options, async (reader, topic, signal) => {
       if (topic === undefined || partition >= topic.partitions.length) return false
       const nowMs = this.#host.cluster.env.clock.wallMs()
-      const [found] = await listPartition(reader, topic, partition, toStored(id), nowMs)
+      const [found] = await listPartition(reader, topic, partition, (each) => each === storedId, nowMs)
       if (found === undefined) return false
       // An auto-created topic would lack the configs of a schedule topic.
       const producer = new Producer({
@@ -247,10 +250,9 @@ async function listPartition(
   reader: ScheduleReader,
   topic: TopicMetadata,
   partition: number,
-  onlyId: string | null,
+  isWanted: (id: string) => boolean,
   nowMs: number,
 ): Promise<Listed[]> {
-  const isWanted = (id: string): boolean => onlyId === null || id === onlyId
   const calls = new Map<string, Call[]>()
   await reader.calls(partition, 0, (message, call) => {
     const id = Message.keyBytes(message)!
