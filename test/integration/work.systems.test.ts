@@ -119,11 +119,33 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     await expect.poll(() => run.status()).toMatchObject({ handled: 299, delayed: 2, deadLettered: 1 })
     isFixed = true
     expect(await rig.consumer.redrive({ to: 'source' })).toEqual({ sent: 1 })
-    await expect.poll(() => rig.named('acknowledged').length).toBe(301)
+    await expect.poll(() => rig.named('acknowledged').length).toBe(303)
     expect(sorted(done)).toEqual(numbers(300))
     expect(rig.named('lock-lost')).toEqual([])
     await run.close()
     expect((await admin.describeGroups(['mail']))[0].members).toEqual([])
+  })
+
+  it('schedules a long backoff, and takes prioritized topics in order', async ({ expect }) => {
+    await using rig = await queue('ranked', 20)
+    await using urgent = await queue('ranked.urgent', 20)
+    const started = []
+    const handler = ({ topic: name, value }, { number }) => {
+      started.push(name)
+      if (name === 'ranked' && value === '19' && number === 1) throw new Error('no')
+    }
+    const run = rig.consumer.work([urgent.jobs, rig.jobs], handler, {
+      prioritized: true,
+      retry: { backoffMs: 5000 },
+    })
+    await expect.poll(() => run.status(), { timeout: 60_000 }).toMatchObject({ handled: 40, delayed: 1 })
+    expect(started.lastIndexOf('ranked.urgent')).toBeLessThan(25)
+    await rig.consumer.jobs(rig.jobs).pause()
+    await rig.send([20])
+    await sleep(2000)
+    expect(run.status().handled).toBe(40)
+    await rig.consumer.jobs(rig.jobs).resume()
+    await expect.poll(() => run.status().handled).toBe(41)
   })
 
   it('renews the lock of a slow job, while other jobs pass it', async ({ expect }) => {
@@ -177,6 +199,6 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
       if (signal !== 'SIGKILL') break
     }
     expect(done).toEqual(new Set(['0', '1', '2', '4', '5', '6', '7', 'dead letter 3']))
-    expect(crashes).toBe(4)
+    expect(crashes).toBe(5)
   })
 })

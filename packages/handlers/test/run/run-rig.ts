@@ -28,6 +28,7 @@ function rigOf(sim) {
     admin,
     producer,
     warnings,
+    newProducer: (options) => new Producer({ bootstrap, ...options }),
     consumer: (options) =>
       new Consumer({ bootstrap, group: 'billing', sessionTimeoutMs: 6000, log, ...options }),
     /** The value of each record is its number, and keys repeat after `keys` records. */

@@ -57,11 +57,11 @@ describe('under ACLs', () => {
   })
   afterAll(() => cluster.close())
 
-  const workerOf = async (group, rights) =>
+  const workerOf = async (group, rights, warnings = []) =>
     new Consumer({
       ...(await cluster.addUser(group, { consume: ['orders'], groups: [group], ...rights })),
       group,
-      log,
+      log: { ...log, warn: (_, text) => warnings.push(text) },
     })
 
   it('the presets let a worker retry, dead-letter and redrive', async () => {
@@ -70,6 +70,36 @@ describe('under ACLs', () => {
     await expect.poll(() => run.status().deadLettered).toBe(1)
     await consumer.redrive()
     await expect.poll(() => run.status().deadLettered).toBe(2)
+  })
+
+  it('the presets let a worker schedule its retries and be paused', async () => {
+    const warnings = []
+    await using consumer = await workerOf('mailer', { worker: true }, warnings)
+    const run = consumer.work('orders', () => expect.unreachable(), {
+      retry: { attempts: 1, delaysMs: [3000] },
+    })
+    await expect.poll(() => run.status().deadLettered).toBe(1)
+    expect(await consumer.jobs('orders').isPaused()).toBe(false)
+    expect(warnings).toEqual([expect.stringContaining('is a dead letter')])
+  })
+
+  it.each([
+    ['narrow', [], 'may not read topic retry.narrow.jobs.orders'],
+    [
+      'wide',
+      [{ resourceType: 'topic', resourceName: '*', operation: 'all' }],
+      'may not use the transactional ids',
+    ],
+  ])('the %s ACLs of 0.5.0 keep a worker retrying, with a warning', async (group, more, problem) => {
+    const acls = [
+      ...['describe-configs', 'alter-configs'].map((operation) => ({ resourceName: group, operation })),
+      { resourceName: `${group}.retry`, operation: 'read' },
+    ].map((acl) => ({ resourceType: 'group', ...acl }))
+    const warnings = []
+    await using consumer = await workerOf(group, { acls: [...acls, ...more] }, warnings)
+    const run = consumer.work('orders', () => expect.unreachable(), { retry: { attempts: 1, delaysMs: [1] } })
+    await expect.poll(() => run.status()).toMatchObject({ failed: 2, delayed: 1, deadLettered: 1 })
+    expect(warnings[0]).toMatch(new RegExp(`${problem}.*--consumer --worker`))
   })
 
   it('a worker that may not set its configs fails instead of skipping records, unless they are set', async () => {

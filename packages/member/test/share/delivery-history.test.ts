@@ -1,0 +1,47 @@
+import { describe, expect, it } from 'vitest'
+import { DeliveryHistory, deliveryId, mayStartBeside } from '../../src/index.ts'
+
+const ids = (count) => Array.from({ length: count }, (_, index) => deliveryId('r', index + 1))
+
+function historyOf(...reports) {
+  const history = new DeliveryHistory()
+  for (const [deliveryCount, kind, failures = 0] of reports)
+    history.add({ record: 'r', deliveryCount, kind, failures })
+  return history
+}
+
+describe('a delivery without an acknowledgement', () => {
+  it('is a crash, unless its worker has survived', () => {
+    expect(historyOf().judge(ids(2))).toEqual({ crashes: 2, kept: ids(2) })
+    expect(historyOf([1, 'survived']).judge(ids(2))).toEqual({ crashes: 1, kept: ['r#2'] })
+  })
+
+  it('of a suspect is a crash only if it was started, and is remembered for a while until that is known', () => {
+    expect(historyOf([3, 'started']).judge(ids(9))).toEqual({ crashes: 3, kept: ids(9).toSpliced(3, 2) })
+  })
+
+  it.each([
+    ['started', 'survived'],
+    ['survived', 'started'],
+  ])('is no crash if it is reported as %s and %s', (first, second) => {
+    expect(historyOf([3, first], [3, second]).judge(ids(3)).crashes).toBe(2)
+  })
+
+  it('passes on its failed attempts and its success to later deliveries only', () => {
+    const history = historyOf([1, 'survived', 2], [2, 'finished', 1], [2, 'survived'])
+    expect(history.progressOf([])).toEqual({ failures: 0, isFinished: false })
+    expect(history.progressOf(ids(1))).toEqual({ failures: 2, isFinished: false })
+    expect(history.progressOf(ids(2))).toEqual({ failures: 2, isFinished: true })
+  })
+})
+
+it.each([
+  [1, [4, 2, 2], true],
+  [2, [1, 1, 2], true],
+  [2, [2, 2], false],
+  [2, [3], false],
+  [3, [], true],
+  [3, [1], false],
+])('in four slots, a job with %i crashes may start beside jobs with %j: %s', (crashes, others, expected) => {
+  expect(mayStartBeside(crashes, others, 4)).toBe(expected)
+})
