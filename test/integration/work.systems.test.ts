@@ -119,7 +119,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     await expect.poll(() => run.status()).toMatchObject({ handled: 299, delayed: 2, deadLettered: 1 })
     isFixed = true
     expect(await rig.consumer.redrive({ to: 'source' })).toEqual({ sent: 1 })
-    await expect.poll(() => rig.named('acknowledged').length).toBe(303)
+    await expect.poll(() => rig.named('acknowledged').length).toBe(301)
     expect(sorted(done)).toEqual(numbers(300))
     expect(rig.named('lock-lost')).toEqual([])
     await run.close()

@@ -48,6 +48,7 @@ import { Schedulers } from './schedulers.ts'
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
 type CommonRunPlan = Omit<RunPlan, 'findRoute' | 'createInput' | 'onClosed'>
 
+const FORWARDER = { sessionTimeoutMs: 10_000, commitIntervalMs: 200 }
 const STATE_RESTORE_OPTIONS = {
   offsetReset: 'earliest',
   isolationLevel: 'read_committed',
@@ -215,9 +216,9 @@ export class ConsumerCore {
 
   #planShare(plan: CommonRunPlan & Pick<RunPlan, 'findRoute'>, options: RunArguments['options']): SharePlan {
     const { cluster, group, topics, read, waitTimeout } = plan
-    const startForwarder: SharePlan['startForwarder'] = (route) =>
+    const startForwarder: SharePlan['startForwarder'] = (route, hasShortSession) =>
       new Run({
-        ...this.#planRun(route, group, {}),
+        ...this.#planRun(route, toForwarderOptions(group, hasShortSession), {}),
         findRoute: (topic) => plan.findRoute(topic) && route,
         spans: null,
         createInput: null,
@@ -285,5 +286,15 @@ export class ConsumerCore {
     const known = new WeakRef<Reader<unknown, unknown>>(reader)
     this.#readers.add(known)
     return reader
+  }
+}
+
+/** When a worker dies, the retries in its partitions wait for its session to end, and those that it has not committed run twice. */
+function toForwarderOptions(group: ResolvedGroupOptions, hasShortSession: boolean): ResolvedGroupOptions {
+  const shortMs = Math.max(FORWARDER.sessionTimeoutMs, 3 * group.heartbeatIntervalMs)
+  return {
+    ...group,
+    sessionTimeoutMs: Math.min(group.sessionTimeoutMs, hasShortSession ? shortMs : Infinity),
+    commitIntervalMs: Math.min(group.commitIntervalMs, FORWARDER.commitIntervalMs),
   }
 }

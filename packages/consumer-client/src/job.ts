@@ -31,7 +31,7 @@ export interface Job<Key = Buffer | null, Value = Buffer | null> {
   readonly lastError: { readonly name: string; readonly message: string } | null
   /** When a delayed job is due, in milliseconds since 1970; otherwise null. */
   readonly dueAt: number | null
-  /** Where a delayed job waits: the arguments for `consumer.scheduled(topic)` and its `sendNow(id)` or `cancel(id)`. */
+  /** Where a delayed job waits: the arguments for `consumer.scheduled(topic)` and its `sendNow(id)` or `cancel(id)`. Null for a wait of the worker's `delaysMs`. */
   readonly schedule: { readonly topic: string; readonly id: string; readonly isRecurring: boolean } | null
 }
 

@@ -3,10 +3,18 @@ import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
 import { ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
 import { warnOfUnknownOptions, withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
-import { DeadLetters, isQueuePaused, originId, readRetriedJob, setQueuePaused } from '@millrace/handlers'
+import {
+  DeadLetters,
+  isQueuePaused,
+  originId,
+  readFailure,
+  readRetriedJob,
+  setQueuePaused,
+} from '@millrace/handlers'
 import type { DeadLetterHost, Origin } from '@millrace/handlers'
 import { type ConsumedTopic, parseSubscription } from '@millrace/reader'
 import { type ListScheduledOptions, type ScheduledMessage, ScheduledMessages } from '@millrace/streams'
+import { type DelayRange, findDelayRanges, readDelayRange } from './delay-topics.ts'
 import { decodeJob, type Job, type JobState, type StoredJob } from './job.ts'
 import { type RawRecord, selectRanges, UnfinishedRecords } from './unfinished-records.ts'
 
@@ -25,7 +33,10 @@ export interface JobCounts {
   readonly waiting: number
   /** The jobs that workers hold. It is null on Apache Kafka, where they count as waiting. */
   readonly active: number | null
-  /** Scheduled jobs, and retries that are not due yet. While no worker runs, it is an estimate like `ScheduleStatus.count`. */
+  /**
+   * Scheduled jobs, and retries that are not due yet. While no worker runs, it is an estimate like `ScheduleStatus.count`.
+   * If over 1,000 of the group's retries wait for `delaysMs`, this includes those of its other topics.
+   */
   readonly delayed: number
   /** The dead letters that wait for a redrive. If the group has over 1,000, this includes those of its other topics. */
   readonly failed: number
@@ -40,7 +51,8 @@ export interface ListJobsOptions extends CallOptions {
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 10_000
-const READ_DEAD_LETTERS_MAX = 1000
+/** The topics of a group share its dead-letter and delay topics. Up to this many records are read to tell whose they are. */
+const READ_RECORDS_MAX = 1000
 const CONCURRENT_READS_MAX = 4
 const CALL_OPTION_NAMES = ['timeoutMs', 'signal']
 
@@ -81,9 +93,10 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   /** Takes a few small requests, however long the queue is. In a group that has never run, all of the topic's records wait. */
   counts(options: CallOptions = {}): Promise<JobCounts> {
     return this.#call(options, async (records, signal) => {
-      const [described, schedules, failed] = await Promise.all([
+      const [described, schedules, inDelayTopics, failed] = await Promise.all([
         this.#forBothTopics((topic) => records.describe(topic, { rangesMax: 0 })),
         this.#forBothTopics((topic) => this.#scheduled(topic).status({ signal })),
+        this.#countInDelayTopics(signal),
         this.#countFailed(signal),
       ])
       const partitions = described.flat()
@@ -93,7 +106,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
           (sum, { active }) => (sum === null || active === null ? null : sum + active),
           0,
         ),
-        delayed: sumField(schedules, 'count'),
+        delayed: sumField(schedules, 'count') + inDelayTopics,
         failed,
       }
     })
@@ -190,10 +203,35 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return new ScheduledMessages(this.#host, topic)
   }
 
+  async #countInDelayTopics(signal: AbortSignal): Promise<number> {
+    const ranges = await findDelayRanges(this.#host, this.group, signal)
+    const total = sumField(ranges, 'endOffset') - sumField(ranges, 'offset')
+    return total > READ_RECORDS_MAX ? total : (await this.#readDelayTopics(ranges, Infinity, signal)).length
+  }
+
+  /** @param limit for each partition */
+  async #readDelayTopics(
+    ranges: readonly DelayRange[],
+    limit: number,
+    signal: AbortSignal,
+    id?: string,
+  ): Promise<StoredJob[]> {
+    const jobs: StoredJob[] = []
+    for (const range of ranges) {
+      const countBefore = jobs.length
+      for await (const record of readDelayRange(this.#host, range, this.topic, signal)) {
+        const job = this.#fromRecord(record, 'delayed', readFailure(record.headers))
+        if (id === undefined || job.id === id) jobs.push({ ...job, dueAt: record.timestamp + range.delayMs })
+        if (jobs.length - countBefore >= limit) break
+      }
+    }
+    return jobs
+  }
+
   async #countFailed(signal: AbortSignal): Promise<number> {
     const deadLetters = new DeadLetters(this.#host, { group: this.group })
     const { waiting = 0 } = (await deadLetters.count({ signal })) ?? {}
-    if (waiting === 0 || waiting > READ_DEAD_LETTERS_MAX) return waiting
+    if (waiting === 0 || waiting > READ_RECORDS_MAX) return waiting
     const offsets = await listOffsetsOfGroup(this.#host.cluster, this.group, {
       type: 'share',
       includeNegative: true,
@@ -210,8 +248,8 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     const listed = await this.#forBothTopics(async (topic) =>
       (await this.#scheduled(topic).list({ limit, signal })).map((each) => this.#fromScheduled(topic, each)),
     )
-    return listed
-      .flat()
+    const ranges = await findDelayRanges(this.#host, this.group, signal)
+    return [...listed.flat(), ...(await this.#readDelayTopics(ranges, limit, signal))]
       .sort((one, other) => one.dueAt! - other.dueAt!)
       .slice(0, limit)
   }
@@ -266,6 +304,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       () => this.#findFirstDelivery(records, origin),
       () => this.#findDueRetry(records, id),
       () => this.#findScheduled(this.#retryTopic, { idPrefix, signal }),
+      () => this.#findInDelayTopics(id, signal),
       () => this.#findDueRetry(records, id),
       () => this.#findDeadLetter(id, signal),
     ]
@@ -303,6 +342,11 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
       }
     }
     return latest
+  }
+
+  async #findInDelayTopics(id: string, signal: AbortSignal): Promise<StoredJob | null> {
+    const ranges = await findDelayRanges(this.#host, this.group, signal)
+    return (await this.#readDelayTopics(ranges, 1, signal, id))[0] ?? null
   }
 
   async #findScheduled(topic: string, query: ListScheduledOptions): Promise<StoredJob | null> {

@@ -106,7 +106,7 @@ export interface ClientEventFields {
   readonly 'dead-letter': MessageFields & { readonly deadLetterTopic: string }
   /**
    * The broker has stored the acknowledgement of a job of `Consumer.work`. After `accept` or `reject`, it never delivers the record
-   * again. `movedTo` is the retry or dead-letter topic that has the job's copy, or null.
+   * again. `movedTo` is the retry or dead-letter topic that has the job's copy, or null. Copies have no such event.
    */
   readonly acknowledged: Omit<MessageFields, 'error'> & {
     readonly type: 'accept' | 'reject' | 'release'

@@ -175,7 +175,7 @@ export class FailedAttempts {
         this.#recordSkip(task, error)
         return scheduler.onSettled(task, { kind: 'finished' })
       case 'delay':
-        if (outcomesOf(task.jobs[0]!).storesWaits === true)
+        if (outcomesOf(task.jobs[0]!).storesWaits === true && !hasDelayTopic(task.jobs[0]!, action.delayMs))
           return this.#wait(
             task,
             { kind: 'retry', atMs: cluster.env.clock.monoMs() + action.delayMs },
@@ -208,7 +208,7 @@ export class FailedAttempts {
       timestamp,
       group,
       deliveryCount: attemptNumber(task),
-      delayCount: job.kind.delayCount + (isDead ? 0 : 1),
+      delayCount: job.delayCountAfter(task.failures + 1) + (isDead ? 0 : 1),
     }
     const onStored = (): void => {
       this.counts[isDead ? 'deadLettered' : 'delayed']++
@@ -255,6 +255,11 @@ export class FailedAttempts {
     const text = `group ${group}: the message at offset ${offset} of ${partitionName({ topic, partition })} ${what}: ${describeError(error).message}${formatFailureHint(task, error)}. Only the first such message of a topic is logged; the event handler-error reports all`
     cluster.warnings.warn(`run:${what}:${topic}`, text, { group, topic, partition, offset, error })
   }
+}
+
+/** Only the run's own delays have topics, not those of a single job. */
+function hasDelayTopic({ kind }: MessageJob, delayMs: number): boolean {
+  return kind.route.settings.copyTopics.some((topic) => topic.delayMs === delayMs)
 }
 
 function isCrash(error: unknown): error is MillraceError {

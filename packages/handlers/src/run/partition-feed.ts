@@ -48,7 +48,7 @@ export interface JobOutcomes<Item extends MessageJob = MessageJob> {
   onFinished?(job: Item, failures: number): void
   /** Writes the message to a retry or dead-letter topic. Resolves when the job can be marked finished. */
   copy(job: Item, planned: PlannedCopy): Promise<void>
-  /** If set, the waits of `retry.delaysMs` go to `onWaiting` too, and not to the retry topic of their delay. */
+  /** If set, a delay that has no retry topic goes to `onWaiting` too. */
   readonly storesWaits?: boolean
   /** Called when the job waits in the scheduler for another attempt. The feed may take it out, and store it. */
   onWaiting?(job: Item, wait: RetryWait): void

@@ -67,7 +67,7 @@ export interface RetryOptions {
   readonly when?: ((error: unknown) => boolean) | undefined
   /**
    * Delays for further attempts after `attempts` is used up. For each delay, the message waits in the topic `retry.GROUP.DELAY`,
-   * or in the scheduler for `work`, and then gets one more attempt. Later messages with the same key don't wait for it, so they may be handled out of order.
+   * and then gets one more attempt. Later messages with the same key don't wait for it, so they may be handled out of order.
    * Default: none.
    */
   readonly delaysMs?: readonly number[] | undefined

@@ -2,6 +2,7 @@
 import { getOrInsert, messageOf } from '@millrace/base'
 import { abortable, BrokerError, delay, isRetriable } from '@millrace/client'
 import type { Admin, ClientOptions, Cluster } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
 import { CopyWriter, isTooLarge } from '../failures/copy-writer.ts'
 import type { RecordCopy } from '../failures/copy-writer.ts'
 import { createFailureTopics } from '../failures/create-topics.ts'
@@ -29,7 +30,7 @@ export class RunTopics {
   readonly #watch: RetryTopicWatch
   readonly #closing = new AbortController()
   /** The topics that are being created at first need, by name. */
-  readonly #creations = new Map<string, Promise<unknown>>()
+  readonly #creations = new Map<string, Promise<void>>()
 
   /** @param routes the routes of all runs of the consumer */
   constructor(
@@ -88,12 +89,12 @@ export class RunTopics {
    */
   async write(planned: CopyPlan, message: AnyMessage, signal: AbortSignal): Promise<void> {
     const { to: topic } = planned
-    await this.#withTopicRetries(this.#describe(topic), signal, async () => {
+    await this.writeTo(this.#describe(topic), signal, async (writer) => {
       try {
-        await this.#writer.write(topic, createFailureCopy(message, planned))
+        await writer.write(topic, createFailureCopy(message, planned))
       } catch (error) {
         if (!isTooLarge(error)) throw error
-        await this.#writer.write(topic, createFailureCopy(message, withTruncatedError(planned)))
+        await writer.write(topic, createFailureCopy(message, withTruncatedError(planned)))
       }
     })
   }
@@ -104,12 +105,19 @@ export class RunTopics {
     signal: AbortSignal,
     write: (writer: CopyWriter) => Promise<void>,
   ): Promise<void> {
-    const create = (): Promise<unknown> =>
-      this.#createMissingTopics([topic], this.#closing.signal)
-        .then(() => this.#cluster.topic(topic.name, this.#cluster.scope({ signal: this.#closing.signal })))
-        .finally(() => this.#creations.delete(topic.name))
+    const create = async (): Promise<void> => {
+      const { signal: closing } = this.#closing
+      try {
+        await this.#cluster.refresh([topic.name])
+        if (this.#cluster.metadata.topicError(topic.name) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+          await this.#createMissingTopics([topic], closing)
+      } finally {
+        this.#creations.delete(topic.name)
+      }
+    }
     return this.#withTopicRetries(topic, signal, async () => {
-      if (this.#cluster.metadata.topic(topic.name) === undefined)
+      // All writes await the same creation, which keeps them in order.
+      if (this.#creations.has(topic.name) || this.#cluster.metadata.topic(topic.name) === undefined)
         await abortable(getOrInsert(this.#creations, topic.name, create), signal)
       await write(this.#writer)
     })

@@ -15,6 +15,8 @@ export interface AccessCheck {
   readonly admin: Admin
   readonly group: string
   readonly topics: readonly string[]
+  /** The worker's `retry.GROUP.DELAY` topics. */
+  readonly delayTopics: readonly string[]
   /** The topics that exist. */
   readonly existing: readonly string[]
   readonly signal: AbortSignal
@@ -25,12 +27,12 @@ const VALIDATION_TIMEOUT_MS = 3000
 
 /** @returns why the worker can't store jobs, with the remedy; null if it can @throws a retriable error */
 export async function findJobStoreProblem(check: AccessCheck): Promise<string | null> {
-  const { group, topics } = check
+  const { group, topics, delayTopics } = check
   const retryTopics = topics.map((topic) => jobRetryTopic(group, topic))
   const schedulers = retryTopics.map(scheduleTopicOf)
   const stores = [...Object.values(SCHEDULE_STORES), '_checkpoint']
   const changelogs = schedulers.flatMap((name) => stores.map((store) => changelogTopicOf(name, store)))
-  const names = [...retryTopics, queueControlTopic(group), ...schedulers, ...changelogs]
+  const names = [...retryTopics, queueControlTopic(group), ...schedulers, ...changelogs, ...delayTopics]
   const invalid = [...names, ...schedulers.map(deadLetterTopic)].find(
     (name) => topicNameProblem(name) !== null,
   )

@@ -1,6 +1,6 @@
 /**
- * Plans the run that empties a share group's `retry.GROUP.DELAY` topics into its job retry topics. They hold redriven dead letters, and the
- * retries of workers that have no job retry topics. It calls no handler of the application, so it needs none of the worker's slots.
+ * Plans the run that moves due records from a share group's `retry.GROUP.DELAY` topics to its job retry topics. They hold the waits of
+ * `retry.delaysMs`, and redriven dead letters. It calls no handler of the application, so it needs none of the worker's slots.
  */
 import { rawTopic } from '@millrace/client'
 import { createDirectSink } from '../run/outcomes.ts'
@@ -51,7 +51,6 @@ export function planForwarder(
       timeoutMs: Infinity,
       drainMs: Math.min(settings.drainMs, DRAIN_MS),
       throttle: null,
-      copyTopics: settings.copyTopics.filter(({ delayMs }) => delayMs === null || delayMs === 0),
     },
   }
 }

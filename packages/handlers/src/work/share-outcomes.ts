@@ -208,9 +208,10 @@ export class ShareOutcomes implements JobOutcomes<ShareJob> {
     if (this.store !== null) await this.#options.control.report(job.toReport(kind))
   }
 
-  onConfirmed({ lock, movedTo }: ShareJob): void {
+  /** Applications know a job by its first record, so they hear nothing of its copies. */
+  onConfirmed({ lock, message, movedTo }: ShareJob): void {
     const { cluster, group } = this.#options
-    if (!cluster.events.hasSubscribers('acknowledged')) return
+    if (!cluster.events.hasSubscribers('acknowledged') || message.topic !== lock.partition.topic) return
     const { topic, partition } = lock.partition
     const type = ACKNOWLEDGEMENT_NAMES[lock.acknowledgement!]!
     cluster.events.publish('acknowledged', { group, topic, partition, offset: lock.offset, type, movedTo })
@@ -219,8 +220,9 @@ export class ShareOutcomes implements JobOutcomes<ShareJob> {
   /** @param wasBlocked whether this process has caused the loss by blocking its event loop, which counts as a crash */
   onLockLost(job: ShareJob, loss: LockLoss, wasBlocked: boolean): void {
     const { cluster, group } = this.#options
-    const { partition, offset, acknowledgement } = job.lock
-    const place = { group, topic: partition.topic, partition: partition.partition, offset }
+    const { acknowledgement } = job.lock
+    const { topic, partition, offset } = job.message
+    const place = { group, topic, partition, offset }
     const reason =
       typeof loss === 'string' ? LOSS_TEXTS[loss] : `${errorInfo(loss).text} (${errorInfo(loss).name})`
     const text = `the lock on the message at offset ${offset} of ${partitionName(place)} is lost, so it may be delivered again: ${reason}`

@@ -4,9 +4,9 @@
  * A worker whose ACLs don't cover the job retry topics retries as `consumer.run` does, in a member of the group `GROUP.retry`.
  */
 import { abortable } from '@millrace/client'
-import type { TopicPartition } from '@millrace/client'
+import type { MillraceError, TopicPartition } from '@millrace/client'
 import type { GroupReaderStatus, ShareConsumerOptions } from '@millrace/reader'
-import { retryDelayMs, retryTopic } from '../failures/topic-names.ts'
+import { retryDelayMs } from '../failures/topic-names.ts'
 import type { PlannedRoute } from '../run/outcomes.ts'
 import type { RunInput, SourceHost } from '../run/run-source.ts'
 import type { RunSubscription, RunTopics } from '../run/run-topics.ts'
@@ -33,7 +33,7 @@ export interface SharePlan
   readonly isPrioritized: boolean
   readonly topics: RunTopics
   /** Starts a run that reads the retry topics of the consumer's workers, in the group `GROUP.retry`. */
-  readonly startForwarder: (route: PlannedRoute) => Run
+  readonly startForwarder: (route: PlannedRoute, hasShortSession: boolean) => Run
 }
 
 export class ShareRun implements RunInput {
@@ -50,6 +50,8 @@ export class ShareRun implements RunInput {
   /** The group's `retry.GROUP.DELAY` topics that may exist. */
   #delayTopics: readonly string[] = []
   #forwarder: Run | null = null
+  /** False if the brokers require a longer session than the forwarder would like. */
+  #hasShortSession = true
   #closing: Promise<void> | null = null
 
   constructor(plan: SharePlan, host: SourceHost) {
@@ -107,6 +109,11 @@ export class ShareRun implements RunInput {
     }))
   }
 
+  get #ownDelayTopics(): string[] {
+    const { copyTopics } = this.#host.handling.route.settings
+    return copyTopics.flatMap(({ name, delayMs }) => (delayMs === null ? [] : name))
+  }
+
   /** Runs again whenever the member must join again, because the group may have been deleted, or the cluster replaced. */
   async #prepare(signal: AbortSignal): Promise<void> {
     const { cluster, group, fetch, topics } = this.#plan
@@ -125,7 +132,7 @@ export class ShareRun implements RunInput {
     if (this.#subscription === undefined) this.#subscription = await this.#chooseRetryPath(existing, signal)
     if (this.#subscription !== null) return
     const delayTopics = existing.filter((name) => retryDelayMs(group, name) !== null)
-    this.#delayTopics = [...new Set([retryTopic(group, 0), ...delayTopics])]
+    this.#delayTopics = [...new Set([...this.#ownDelayTopics, ...delayTopics])]
     this.#topics.addOwnTopics(this.#delayTopics)
     this.source.outcomes.store = this.#store
     // No job of a paused topic may start.
@@ -138,7 +145,15 @@ export class ShareRun implements RunInput {
     const { cluster, group, topics } = this.#plan
     const sources = this.#host.handling.route.topics
     const problem = await topics.withRetries('check its ACLs', signal, () =>
-      findJobStoreProblem({ cluster, admin: topics.admin, group, topics: sources, existing, signal }),
+      findJobStoreProblem({
+        cluster,
+        admin: topics.admin,
+        group,
+        topics: sources,
+        delayTopics: this.#ownDelayTopics,
+        existing,
+        signal,
+      }),
     )
     if (problem === null) return null
     const text = `a worker of group ${group} can't pass retries to other workers or see a pause of its queue, and keeps backoffs in memory, because ${problem}`
@@ -155,10 +170,15 @@ export class ShareRun implements RunInput {
     const isNeeded = this.#delayTopics.some((name) => cluster.metadata.topic(name) !== undefined)
     if (!isNeeded) return void this.#forwarder?.close()
     if (this.#forwarder !== null) return
-    this.#forwarder = startForwarder(planForwarder(handling.route, this.#store, stop))
-    this.#forwarder.done.then(() => {
+    const restart = (): void => {
       this.#forwarder = null
       this.#onMetadata()
-    }, stop)
+    }
+    this.#forwarder = startForwarder(planForwarder(handling.route, this.#store, stop), this.#hasShortSession)
+    this.#forwarder.done.then(restart, (error: MillraceError) => {
+      if (error.code !== 'INVALID_SESSION_TIMEOUT' || !this.#hasShortSession) return stop(error)
+      this.#hasShortSession = false
+      restart()
+    })
   }
 }

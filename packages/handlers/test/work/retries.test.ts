@@ -87,9 +87,9 @@ describe('a stored retry', () => {
       const { calls, handler, gaps } = failing()
       await using producer = rig.newProducer({ compression: 'gzip', requestBytesMax: 4_000_000 })
       await producer.send(orders, { key: 'k', value: '1'.repeat(2_000_000) })
-      startWorker(rig, handler, { retry: { attempts: 1, delaysMs: [20_000] } })
+      startWorker(rig, handler, { retry: { backoffMs: 20_000, backoffMaxMs: 20_000 } })
       await rig.sim.waitFor(() => calls.length === 2)
-      expect(gaps()[0]).toBeCloseTo(20, 0)
+      expect(gaps()[0]).toBeGreaterThan(15)
       expect(rig.warnings).toContainEqual(expect.stringContaining("can't be scheduled"))
     }))
 
@@ -237,6 +237,40 @@ it('the records of a retry.GROUP.DELAY topic reach the share group when they are
     await rig.sim.waitFor(() => done.length === 6, { timeoutMs: 20_000 })
     expect([sorted(done), [...numbers]]).toEqual([range(6, 1), [4]])
   }))
+
+it('the retries of delaysMs are counted and listed, and go on when the worker that forwards them is cut off', () =>
+  inSimulation(async (rig) => {
+    const handler = (_, { number }) => number === 1 && fail()
+    const options = { retry: { attempts: 1, delaysMs: [20_000] } }
+    const jobs = rig.consumer().jobs(orders)
+    await rig.send(3)
+    rig.sim.start('first', () => startWorker(rig, handler, options, { sessionTimeoutMs: undefined }).run.done)
+    await rig.sim.sleep(8000)
+    expect(await jobs.counts()).toEqual({ waiting: 0, active: 0, delayed: 3, failed: 0 })
+    const delayed = {
+      state: 'delayed',
+      failedAttempts: 1,
+      lastError: { message: expect.stringContaining('503') },
+    }
+    expect(await jobs.list({ state: 'delayed', limit: 2 })).toMatchObject([delayed, delayed])
+    expect(await jobs.get('orders/0/2')).toMatchObject({ ...delayed, value: '2' })
+    const { done } = startWorker(rig, handler, options)
+    rig.sim.cutOff('first')
+    await rig.sim.waitFor(() => done.length === 3, { timeoutMs: 15_000 })
+  }))
+
+it('a forwarder takes the session timeout of its consumer if the brokers require a long one', () =>
+  inSimulation(
+    async (rig) => {
+      await rig.send(1)
+      const options = { retry: { attempts: 1, delaysMs: [1] } }
+      const { done } = startWorker(rig, (_, { number }) => number === 1 && fail(), options, {
+        sessionTimeoutMs: undefined,
+      })
+      await rig.sim.waitFor(() => done.length === 1)
+    },
+    { config: { 'group.min.session.timeout.ms': 20_000 } },
+  ))
 
 it('a foreign record in a job retry topic becomes a dead letter without being run', () =>
   inSimulation(async (rig) => {

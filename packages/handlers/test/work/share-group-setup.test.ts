@@ -76,7 +76,7 @@ describe('under ACLs', () => {
     const warnings = []
     await using consumer = await workerOf('mailer', { worker: true }, warnings)
     const run = consumer.work('orders', () => expect.unreachable(), {
-      retry: { attempts: 1, delaysMs: [3000] },
+      retry: { attempts: 2, backoffMs: 4000 },
     })
     await expect.poll(() => run.status().deadLettered).toBe(1)
     expect(await consumer.jobs('orders').isPaused()).toBe(false)

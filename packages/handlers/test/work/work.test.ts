@@ -105,8 +105,8 @@ describe('a failing job', () => {
       expect(attempts).toEqual([1, 2, 3])
       expect(named('acknowledged').map(({ movedTo }) => movedTo)).toEqual([
         null,
-        'retry.billing.jobs.orders',
-        'retry.billing.jobs.orders',
+        'retry.billing.1000',
+        'retry.billing.1000',
       ])
       isFixed = true
       const only =

@@ -32,6 +32,8 @@ export class ShareSessions {
   readonly #mayIdle: boolean
   readonly #sessions: ShareSession[] = []
   #fetchTurn = 0
+  /** Since when the member has had a free place without a break. */
+  #freeSinceMs = Infinity
   /** The last time at which any broker had a backlog. */
   #backlogAtMs = -Infinity
 
@@ -90,6 +92,7 @@ export class ShareSessions {
     const usable = sessions.filter(
       (each) => each.hasPartitions && nowMs >= each.retryAtMs && !each.isOverdue(nowMs),
     )
+    this.#freeSinceMs = places > 0 ? Math.min(this.#freeSinceMs, nowMs) : Infinity
     if (places > 0) requests.push(...this.#startFetches(nowMs, places, usable))
     for (const session of sessions) {
       if (maySend(session) && session.isFlushDue(nowMs)) requests.push(session.startAcknowledge(nowMs))
@@ -101,7 +104,7 @@ export class ShareSessions {
   #startFetches(nowMs: number, places: number, sessions: readonly ShareSession[]): ShareRequest[] {
     const requests: ShareRequest[] = []
     const mayFetch = (session: ShareSession): boolean =>
-      sessions.every((other) => other.level >= session.level || hasNothingAhead(other, session, nowMs))
+      sessions.every((other) => other.level >= session.level || this.#hasNothingAhead(other, session, nowMs))
     const backlogs = sessions.filter(({ hasBacklog }) => hasBacklog)
     const backlogCount = backlogs.filter(({ level }) =>
       backlogs.every((other) => other.level >= level),
@@ -139,6 +142,19 @@ export class ShareSessions {
     return requests
   }
 
+  /** Whether a session of a higher level is waiting, or has found nothing just now, or while the lower one was waiting for its turn. */
+  #hasNothingAhead(
+    { emptiness, fetchTurn, fetchedAtMs }: ShareSession,
+    lower: ShareSession,
+    nowMs: number,
+  ): boolean {
+    const hasHadTurn = fetchTurn > lower.fetchTurn && fetchedAtMs >= this.#freeSinceMs
+    return (
+      emptiness === 'waiting' ||
+      (emptiness === 'empty' && (hasHadTurn || nowMs < fetchedAtMs + PROBE_INTERVAL_MS))
+    )
+  }
+
   #waitMs(nowMs: number, session: ShareSession, places: number, brokerCount: number): number {
     // The response also confirms the acknowledgements.
     if (session.hasUnsentAcknowledgements) return WAIT_MS_MIN
@@ -150,11 +166,4 @@ export class ShareSessions {
       Math.floor(Math.min(quietMs * WAIT_FRACTION, limitMs, session.lockTimeoutMs / 6)),
     )
   }
-}
-
-/** Whether a session of a higher level is known to be empty: it is waiting, or was asked just now or since the lower one's last fetch. */
-function hasNothingAhead(higher: ShareSession, lower: ShareSession, nowMs: number): boolean {
-  const { emptiness } = higher
-  const isRecent = higher.fetchTurn > lower.fetchTurn || nowMs < higher.fetchedAtMs + PROBE_INTERVAL_MS
-  return emptiness === 'waiting' || (emptiness === 'empty' && isRecent)
 }

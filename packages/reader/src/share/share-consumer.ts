@@ -106,7 +106,10 @@ export class ShareConsumer {
     this.#leaders = new ShareLeaders(cluster, topics, () => this.pollSoon())
     this.#membership = new ShareMembership({
       ...options,
-      prepare: (signal) => options.prepare(signal).then(() => topics.subscribed),
+      topics: () =>
+        topics.subscribed.filter(
+          (topic) => topics.isRequired(topic) || cluster.metadata.topic(topic) !== undefined,
+        ),
       rack: fetch.rack,
       onHeartbeat: () => this.#onHeartbeat(),
       onRetry: (error) => void this.#onFailure('coordinator', 'coordinator', error),
@@ -197,6 +200,7 @@ export class ShareConsumer {
   #setPartitions(byLeader: ReadonlyMap<number, readonly SharePartition[]>): void {
     const { missing, partitions } = this.#leaders
     this.#sessions.setPartitions(byLeader)
+    this.#membership.maybeResubscribe()
     for (const key of this.#waits.keys())
       if (typeof key === 'number' ? !byLeader.has(key) : key.includes(':') && !partitions.has(key))
         this.#onSuccess(key)

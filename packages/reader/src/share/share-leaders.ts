@@ -14,7 +14,7 @@ export interface ShareTopics {
   readonly subscribed: readonly string[]
   /** Further topics to look up with each refresh, so that the cached metadata shows when they appear. */
   readonly watched: readonly string[]
-  /** Whether the consumer waits for a subscribed topic that does not exist, which is then reported and looked for often. */
+  /** Whether the consumer waits for a subscribed topic that does not exist, which is then reported and looked for often. It subscribes to the others once they exist. */
   isRequired(topic: string): boolean
   /** The priority level, of which 0 is the highest. It must not change. */
   levelOf(topic: string): number

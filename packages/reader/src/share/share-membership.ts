@@ -4,15 +4,16 @@
  */
 import { backoffMs, randomUuid } from '@millrace/base'
 import type { Endpoint } from '@millrace/base'
-import { BrokerError, delay, findCoordinator, isRetriable } from '@millrace/client'
+import { abortable, BrokerError, findCoordinator, isRetriable } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 
 export interface ShareMembershipOptions {
   readonly cluster: Cluster
   readonly group: string
-  /** Called before each attempt to join, because the group or the whole cluster may be new. @returns the topics to subscribe to */
-  readonly prepare: (signal: AbortSignal) => Promise<readonly string[]>
+  /** Called before each attempt to join, because the group or the whole cluster may be new. */
+  readonly prepare: (signal: AbortSignal) => Promise<void>
+  readonly topics: () => readonly string[]
   readonly rack: string
   readonly lane: string
   readonly onHeartbeat: () => void
@@ -35,7 +36,9 @@ export class ShareMembership {
   wasAssigned = false
   readonly #options: ShareMembershipOptions
   #memberEpoch = JOIN_EPOCH
-  #topics: readonly string[] = []
+  /** The topics that the coordinator knows of, as one text. */
+  #subscription = ''
+  #endWait: (() => void) | null = null
   #coordinator: Endpoint | null = null
 
   constructor(options: ShareMembershipOptions) {
@@ -46,7 +49,7 @@ export class ShareMembership {
   /** Sends heartbeats until the signal aborts, and then leaves. @throws an error that retrying can't fix */
   async run(signal: AbortSignal): Promise<void> {
     const { cluster, onRetry } = this.#options
-    const { timers, rng } = cluster.env
+    const { rng } = cluster.env
     try {
       for (let tries = 1; ; tries++) {
         let waitMs = backoffMs(HEARTBEAT_BACKOFF, tries, rng.u32())
@@ -60,7 +63,7 @@ export class ShareMembership {
           this.#coordinator = null
           onRetry(error as Error)
         }
-        await delay(timers, waitMs, signal)
+        if (!this.isJoined || !this.#isOutdated) await this.#sleep(waitMs, signal)
       }
     } catch (error) {
       if (!signal.aborted) throw error
@@ -69,14 +72,34 @@ export class ShareMembership {
     }
   }
 
+  /** Sends a heartbeat now if the topics have changed. Kafka initializes a topic's share-partitions only for a subscriber. */
+  maybeResubscribe(): void {
+    if (this.isJoined && this.#isOutdated) this.#endWait?.()
+  }
+
+  get #isOutdated(): boolean {
+    return this.#options.topics().join() !== this.#subscription
+  }
+
+  #sleep(durationMs: number, signal: AbortSignal): Promise<void> {
+    const { timers } = this.#options.cluster.env
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = timers.after(durationMs, (this.#endWait = resolve))
+    return abortable(promise, signal).finally(() => timers.cancel(timer))
+  }
+
   /** @returns the heartbeat interval; null if the member must join again */
   async #heartbeat(signal: AbortSignal): Promise<number | null> {
     const { cluster, group, prepare, rack, lane, onHeartbeat } = this.#options
     const { memberId } = this
     const memberEpoch = this.#memberEpoch
     const isJoining = memberEpoch === JOIN_EPOCH
-    const topics = isJoining ? (this.#topics = await prepare(signal)) : this.#topics
-    const subscription = isJoining && { subscribedTopicNames: [...topics], rackId: rack === '' ? null : rack }
+    if (isJoining) await prepare(signal)
+    const topics = this.#options.topics()
+    const subscription = {
+      ...((isJoining || this.#isOutdated) && { subscribedTopicNames: [...topics] }),
+      ...(isJoining && { rackId: rack === '' ? null : rack }),
+    }
     const response = await cluster.request(
       (this.#coordinator ??= await findCoordinator(cluster, group, signal)),
       'ShareGroupHeartbeat',
@@ -104,6 +127,7 @@ export class ShareMembership {
       )
     }
     this.#memberEpoch = response.memberEpoch
+    this.#subscription = topics.join()
     this.wasAssigned ||= (response.assignment?.topicPartitions.length ?? 0) > 0
     if (isJoining) cluster.events.publish('join', { group, memberId, generationId: response.memberEpoch })
     onHeartbeat()
