@@ -182,9 +182,9 @@ export const queueMutants: readonly Mutant[] = [
     title: 'A failed job is accepted before its dead letter is stored',
     edits: [
       {
-        file: `${WORK}/share-feed.ts`,
+        file: `${WORK}/share-outcomes.ts`,
         find: 'job.isCopying = true',
-        replace: 'job.isCopying = true\nthis.#acknowledge(job, AcknowledgeType.ACCEPT)',
+        replace: 'job.isCopying = true\nthis.acknowledge(job, AcknowledgeType.ACCEPT)',
       },
     ],
   },
@@ -193,7 +193,7 @@ export const queueMutants: readonly Mutant[] = [
     trap: 85,
     foundBy: 'scenario queue-lost-lock',
     title: 'A worker goes on retrying a job whose lock it has lost',
-    edits: [{ file: `${WORK}/share-feed.ts`, find: 'this.#withdraw(job, error)', replace: '' }],
+    edits: [{ file: `${WORK}/share-outcomes.ts`, find: 'this.#withdraw(job, error)', replace: '' }],
   },
   {
     id: 'due-before-calls-are-read',

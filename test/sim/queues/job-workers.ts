@@ -12,9 +12,6 @@ import type { QueueClients } from './queue-clients.ts'
 import { JOBS, type QueueLoad, WORKERS_GROUP } from './queue-plan.ts'
 
 export const DEAD_LETTERS = `dlq.${WORKERS_GROUP}`
-const RETRY_DELAY_MS = 1000
-/** For the ordinary groups that read the retry topics and the schedules. */
-const QUICK_REBALANCES = { sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
 const RESTART_MS = 300
 /** `message.timestamp.after.max.ms`, less the drift of a clock. */
 const REJECTING_LAG_MS = 3_590_000
@@ -49,7 +46,7 @@ export class JobWorkers {
       const { isCalm } = this.#clients
       const startMs = world.nowMs
       const wire = pick(rng, ['auto', 'kafka'] as const)
-      const options = { ...QUICK_REBALANCES, noBrokerTimeoutMs: 3_600_000 }
+      const options = { noBrokerTimeoutMs: 3_600_000 }
       const consumer = new Consumer({ ...options, env, bootstrap, wire, group: WORKERS_GROUP })
       const run = this.#work(consumer, env, rng)
       if (!isCalm && rng.below(2) === 0)
@@ -69,7 +66,7 @@ export class JobWorkers {
 
   #work(consumer: Consumer, env: Env, rng: Rng): Run {
     const { world } = this.#cluster
-    const { lockMs, hasRetryTopic } = this.#load
+    const { lockMs, retryDelayMs } = this.#load
     const process = world.scheduler.owner!
     const machine = world.node(process.node)
     const workMsMax = pick(rng, [0, 20, 200])
@@ -89,7 +86,7 @@ export class JobWorkers {
         retry: {
           attempts: 3,
           backoffMs: pick(rng, [20, 400]),
-          delaysMs: hasRetryTopic ? [RETRY_DELAY_MS] : [],
+          delaysMs: retryDelayMs === 0 ? [] : [retryDelayMs],
         },
       },
     )

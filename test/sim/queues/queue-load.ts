@@ -34,7 +34,7 @@ function drawLoad(rng: Rng): QueueLoad {
     groups: Array.from({ length: groups }, (_, i) => drawGroup(`takers${i}`, rng.fork(`group/${i}`))),
     workers,
     hasSchedules: workers > 0 && of('schedules', [true, false]),
-    hasRetryTopic: of('retry-topic', [true, false, false]),
+    retryDelayMs: of('retry-delay', [0, 0, 1000, 4000]),
     lockMs: of('lock', [1000, 2000, 4000]),
     deliveryLimit: of('limit', [2, 3, 5, 5, 10]),
     burstMax: of('burst', [3, 10, 60]),

@@ -24,8 +24,8 @@ export interface QueueLoad extends ShareLimits {
   /** How many processes run `consumer.work`. */
   readonly workers: number
   readonly hasSchedules: boolean
-  /** Whether a failed job gets one more attempt through a retry topic. */
-  readonly hasRetryTopic: boolean
+  /** The delay of one more attempt for a failed job; 0: there is none. From 3 s on, the job waits in a scheduler. */
+  readonly retryDelayMs: number
   /** The most records that the writer sends at once. */
   readonly burstMax: number
   readonly hasTransactions: boolean

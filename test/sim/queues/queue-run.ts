@@ -3,7 +3,14 @@
  * groups must drain their topics and come to rest. Their history is judged last, because only then is it known whether lost disks
  * excuse a loss.
  */
-import type { Rng } from '@millrace/base'
+import {
+  changelogTopicOf,
+  jobRetryTopic,
+  queueControlTopic,
+  type Rng,
+  SCHEDULE_STORES,
+  scheduleTopicOf,
+} from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -32,6 +39,7 @@ export interface QueueRunOptions {
   readonly nemesis: Nemesis
 }
 
+const JOB_RETRIES = jobRetryTopic(WORKERS_GROUP, JOBS)
 const OF_WORKERS: GroupRules = {
   offsetReset: 'earliest',
   isolationLevel: 'read_committed',
@@ -142,7 +150,7 @@ export class QueueRun implements Disposable {
           Math.min(...lost.map((place) => firstLossMs(cluster, place))),
         )
       const hasWholeJobs = rules === OF_WORKERS && this.#areJobsWhole(history)
-      if (hasWholeJobs) this.#judgeRepeats(history)
+      if (hasWholeJobs && history.topic === JOBS) this.#judgeRepeats(history)
       return history.deliveries.map(() => (rules === OF_WORKERS ? hasWholeJobs : lost.length === 0))
     })
   }
@@ -150,9 +158,7 @@ export class QueueRun implements Disposable {
   /** A job with a copy in a retry topic rightly runs again. */
   #judgeRepeats(history: SharePartitionHistory): void {
     const examiner = this.#examiner
-    const retryPartitions = [...this.#options.cluster.checks.facts.topics].flatMap(({ name }) =>
-      isRetryTopic(name) ? this.#partitionsOf(name) : [],
-    )
+    const retryPartitions = this.#partitionsOf(JOB_RETRIES)
     const copied = new Set<string | null>(
       examiner.read(retryPartitions, 'read_committed').map(({ value }) => value),
     )
@@ -211,16 +217,13 @@ export class QueueRun implements Disposable {
   }
 
   /**
-   * A job of this partition may pass through the retry topics, their groups and the dead-letter queue. A scheduler's
+   * A job of this partition may pass through the job retry topic, its scheduler and the dead-letter queue. A scheduler's
    * transaction may hold it up.
    */
   #areJobsWhole(place: TopicPartition): boolean {
-    const { cluster, load } = this.#options
-    const topics = [GROUPS_TOPIC, DEAD_LETTERS, ...(load.hasSchedules ? [TRANSACTIONS_TOPIC] : [])]
-    const retryTopics = [...cluster.checks.facts.topics].flatMap(({ name }) =>
-      isRetryTopic(name) ? name : [],
-    )
-    const needed = [...topics, ...retryTopics].flatMap((topic) => this.#partitionsOf(topic))
+    const ofRetries = [JOB_RETRIES, queueControlTopic(WORKERS_GROUP), ...schedulerTopicsOf(JOB_RETRIES)]
+    const topics = [GROUPS_TOPIC, TRANSACTIONS_TOPIC, DEAD_LETTERS, ...ofRetries]
+    const needed = topics.flatMap((topic) => this.#partitionsOf(topic))
     return this.#lostOf([place, ...needed]).length === 0
   }
 
@@ -257,6 +260,7 @@ export class QueueRun implements Disposable {
   }
 }
 
-function isRetryTopic(name: string): boolean {
-  return name.startsWith(`retry.${WORKERS_GROUP}.`)
+function schedulerTopicsOf(target: string): string[] {
+  const calls = scheduleTopicOf(target)
+  return [calls, ...Object.values(SCHEDULE_STORES).map((store) => changelogTopicOf(calls, store))]
 }

@@ -15,6 +15,8 @@ import { type ScriptedScenario, separate } from './scripted-cluster.ts'
 
 const DEAD_LETTERS = `dlq.${GROUP}`
 const SETTLED_MS = 5000
+/** A job waits for such a short backoff in its worker. */
+const UNSTORED_BACKOFF_MS = 2000
 
 function addMachine({ cluster: { world } }: ScriptedQueue, name: string): SimNode {
   const machine = world.addNode(name)
@@ -88,7 +90,7 @@ const lostLock = onQueue(
           if (starts.push({ partition, offset, atMs: world.nowMs, process: world.scheduler.owner! }) === 1)
             throw new Error('the first attempt fails')
         },
-        { concurrency: 2, retry: { backoffMs: SETTLED_MS } },
+        { concurrency: 2, retry: { backoffMs: UNSTORED_BACKOFF_MS } },
       ),
     )
     queue.produce(1)
