@@ -29,3 +29,25 @@ export function targetOfScheduleTopic(topic: string): string | null {
 export function belongsToScheduler(topic: string): boolean {
   return topic.startsWith(PREFIX) || topic.startsWith(`store.${PREFIX}`)
 }
+
+/** The header with a call's fields, as JSON. */
+export const SCHEDULE_CALL_HEADER = 'millrace.schedule'
+
+/** The first scheduler of a topic starts once more calls or bytes than this are waiting. Anyone can read that many quickly. */
+export const WAITING_CALLS_MAX = { count: 500, bytes: 512 * 1024 }
+
+/**
+ * Until when a call can wait in its schedule topic without a scheduler: a single message until it is due, and a cancellation for
+ * ever. Any other record needs a scheduler at once.
+ * @param header the value of `SCHEDULE_CALL_HEADER` @param storedMs the record's timestamp, which the broker has set
+ */
+export function callWaitsUntilMs(header: string | null | undefined, storedMs: number): number {
+  try {
+    const { at, delayMs = 0, cancel } = JSON.parse(header ?? '') as Record<string, unknown>
+    if (cancel === true) return Infinity
+    return typeof at === 'number' && typeof delayMs === 'number' ? Math.max(at, storedMs + delayMs) : storedMs
+  } catch {
+    // The scheduler makes a malformed record a dead letter.
+    return storedMs
+  }
+}

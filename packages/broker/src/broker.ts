@@ -12,6 +12,7 @@ import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
 import type { RegistryResponse } from '@millrace/registry'
 import type { BrokerRegistryCall } from './registry/registry-calls.ts'
+import type { WaitingCalls, WaitingCallsQuery } from './shard/waiting-calls.ts'
 
 export interface Broker {
   /** Why the broker is not serving, in one line; null while it serves. */
@@ -30,6 +31,8 @@ export interface Broker {
   describeShareOffsets(
     request: RequestOf<'DescribeShareGroupOffsets'>,
   ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'> | null>
+  /** Null if the calls can't wait, or unless the broker is serving. */
+  readWaitingCalls(query: WaitingCallsQuery): Promise<WaitingCalls | null>
   /** Checks the next part of a partition's log, about 1 MiB, for corruption. Null if the log is not open. */
   scrubLog(step: ScrubStep): Promise<ScrubResult | null>
   /** One report for each serving shard. */
@@ -68,6 +71,9 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     clockSkewsMs: () => supervisor?.clocks.skewsMs() ?? new Map<NodeId, number>(),
     async transitionClients() {
       return (await supervisor?.transitionClients()) ?? []
+    },
+    async readWaitingCalls(query) {
+      return (await supervisor?.callAnyShard((shard) => shard.readWaitingCalls(query))) ?? null
     },
     async describeShareOffsets(request) {
       return (await supervisor?.callAnyShard((shard) => shard.describeShareOffsets(request))) ?? null

@@ -40,6 +40,7 @@ import type {
   SchemasPosition,
   SchemasReadResult,
 } from '../registry/registry-calls.ts'
+import type { WaitingCalls, WaitingCallsQuery } from '../shard/waiting-calls.ts'
 
 export interface ShardThreadOptions {
   readonly start: ShardStartOptions
@@ -163,6 +164,10 @@ export class ShardThread implements LaunchedShard {
     request: RequestOf<'DescribeShareGroupOffsets'>,
   ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'>> {
     return this.#calls.call('describeShareOffsets', request)
+  }
+
+  readWaitingCalls(query: WaitingCallsQuery): Promise<WaitingCalls | null> {
+    return this.#calls.call('readWaitingCalls', query)
   }
 
   transitionClients(): Promise<readonly TransitionClient[]> {

@@ -53,6 +53,7 @@ const channel: SupervisorChannel = new RpcChannel<SupervisorThreadCalls, WorkerC
       return { ...(await requireShard().metrics()), heap: { usedBytes, maxBytes } }
     },
     transitionClients: () => requireShard().transitionClients(),
+    readWaitingCalls: (query) => requireShard().readWaitingCalls(query),
     describeShareOffsets: (request) => requireShard().describeShareOffsets(request),
     listOffsets: (request) => requireShard().listOffsets(request),
     readSchemas: (position) => requireShard().readSchemas(position),

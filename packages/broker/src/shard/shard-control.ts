@@ -23,6 +23,7 @@ import type {
   SubjectIds,
 } from '../registry/registry-calls.ts'
 import type { MovedSharePartition } from '../share/core/share-partition.ts'
+import type { WaitingCalls, WaitingCallsQuery } from './waiting-calls.ts'
 
 export interface PartitionId {
   readonly topicId: Uuid
@@ -182,6 +183,8 @@ export interface ShardControl {
   describeShareOffsets(
     request: RequestOf<'DescribeShareGroupOffsets'>,
   ): Promise<ResponseInputOf<'DescribeShareGroupOffsets'>>
+  /** Reads a schedule topic from its leaders, which may be any brokers. */
+  readWaitingCalls(query: WaitingCallsQuery): Promise<WaitingCalls | null>
   /** Reads the registry's log from its leader, which may be any broker. */
   readSchemas(position: SchemasPosition): Promise<SchemasReadResult>
   /** Appends records to `_schemas`. Returns null if this shard does not lead that partition. */

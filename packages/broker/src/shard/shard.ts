@@ -50,6 +50,7 @@ import type {
 } from '../registry/registry-calls.ts'
 import { FormerSchemasLeaders } from '../registry/former-schemas-leaders.ts'
 import { appendSchemas, readSchemas } from '../registry/schemas-partition.ts'
+import { readWaitingCalls, type WaitingCalls, type WaitingCallsQuery } from './waiting-calls.ts'
 
 export class Shard implements ShardControl {
   /** Handles one Kafka or native protocol request. Call `writeStaged` before the request's memory is reused. */
@@ -233,6 +234,10 @@ export class Shard implements ShardControl {
       request,
       0,
     )
+  }
+
+  readWaitingCalls(query: WaitingCallsQuery): Promise<WaitingCalls | null> {
+    return readWaitingCalls(this.#requests.brokerRequests, query)
   }
 
   readSchemas(position: SchemasPosition): Promise<SchemasReadResult> {

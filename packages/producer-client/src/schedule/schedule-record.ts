@@ -2,12 +2,12 @@
  * The records of a schedule topic, each of which is one `schedule`, `cancelScheduled` or `sendNow` call.
  * docs/internals/record-layouts.md has the layout. A record never names its destination.
  */
+import { SCHEDULE_CALL_HEADER as CALL_HEADER } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 import { CronSchedule } from './cron-schedule.ts'
 import { IntervalSchedule } from './interval-schedule.ts'
 
-const CALL_HEADER = 'millrace.schedule'
 const KEY_HEADER = 'millrace.schedule.key'
 /** Has the options for which a 0.5.0 scheduler would reject the call. That scheduler keeps this header with the message. */
 const EXTENSION_HEADER = 'millrace.schedule.extension'

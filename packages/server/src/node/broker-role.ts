@@ -75,6 +75,8 @@ export class BrokerRole {
     return this.#broker.listOffsets(request)
   }
 
+  readonly readWaitingCalls: Broker['readWaitingCalls'] = (query) => this.#broker.readWaitingCalls(query)
+
   readonly describeShareOffsets: Broker['describeShareOffsets'] = (request) =>
     this.#broker.describeShareOffsets(request)
   readonly callRegistry: Broker['callRegistry'] = (call) => this.#broker.callRegistry(call)

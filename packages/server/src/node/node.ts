@@ -95,6 +95,7 @@ export interface NodeView extends NodeHealth {
   /** Runs ListOffsets in-process on this node's broker. Resolves to null if there is no broker, or it is not serving. */
   readonly listOffsets: (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
   readonly describeShareOffsets: Broker['describeShareOffsets']
+  readonly readWaitingCalls: Broker['readWaitingCalls']
   readonly callRegistry: Broker['callRegistry']
   /** How far each node's clock is ahead of the cluster's time. Empty on a controller-only node. */
   readonly clockSkewsMs: Broker['clockSkewsMs']
@@ -200,6 +201,7 @@ function viewFieldsFromRoles(
   | 'shardMetrics'
   | 'listOffsets'
   | 'describeShareOffsets'
+  | 'readWaitingCalls'
   | 'callRegistry'
   | 'uncleanElections'
   | 'stepDowns'
@@ -209,6 +211,7 @@ function viewFieldsFromRoles(
   return {
     shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
     listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
+    readWaitingCalls: async (query) => (await broker?.readWaitingCalls(query)) ?? null,
     describeShareOffsets: async (request) => (await broker?.describeShareOffsets(request)) ?? null,
     callRegistry: async (call) => (await broker?.callRegistry(call)) ?? null,
     clockSkewsMs: () => broker?.clockSkewsMs() ?? new Map<NodeId, number>(),

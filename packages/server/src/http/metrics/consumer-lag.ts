@@ -4,12 +4,11 @@
  *
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
-import { isPastEnd, type NodeId, targetOfScheduleTopic, retryGroup } from '@millrace/base'
+import { isPastEnd, targetOfScheduleTopic, retryGroup } from '@millrace/base'
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { MetadataImage } from '@millrace/metadata'
 import { updateStall, parseRetryTopic, partitionLag, retryDelayMs } from '@millrace/operations/lag'
 import type { RangeEnd, OffsetStall } from '@millrace/operations/lag'
-import { coordinatorPartitionFor } from '@millrace/protocol'
 import { type PrometheusWriter, formatLabels } from './prometheus-writer.ts'
 import { groupMetrics } from './metric-table.ts'
 import { setPartition } from './readable-range-fetcher.ts'
@@ -19,6 +18,7 @@ import type {
   ReadableRange,
   ReadableRangeFetcher,
 } from './readable-range-fetcher.ts'
+import type { UnstartedScheduler } from './unstarted-schedulers.ts'
 
 type MetricsByShard = ReadonlyMap<number, ShardMetrics>
 type RangesByPartition = PartitionTable<ReadableRange>
@@ -31,21 +31,26 @@ interface TopicCommits {
   readonly group: string
   readonly topic: string
   readonly offsets: ReadonlyMap<number, number>
+  /** Whether the records are meant to stay unread for now. */
+  readonly isWaiting?: boolean
 }
 
 export class ConsumerLag {
   readonly #rangeFetcher: ReadableRangeFetcher
-  readonly #nodeId: NodeId
   /** The committed offsets that were stalled at the last scrape, keyed by topic, partition and group. */
   #stalls = new Map<string, OffsetStall & { readonly shard: number }>()
 
-  constructor(leaders: ReadableRangeFetcher, nodeId: NodeId) {
-    this.#nodeId = nodeId
+  constructor(leaders: ReadableRangeFetcher) {
     this.#rangeFetcher = leaders
   }
 
-  async write(out: PrometheusWriter, shards: MetricsByShard, image: MetadataImage): Promise<void> {
-    const commits = collectCommits(shards, image).concat(unstartedSchedulers(shards, image, this.#nodeId))
+  async write(
+    out: PrometheusWriter,
+    shards: MetricsByShard,
+    image: MetadataImage,
+    unstarted: readonly UnstartedScheduler[] = [],
+  ): Promise<void> {
+    const commits = collectCommits(shards, image).concat(unstartedCommits(shards, image, unstarted))
     const ranges = localReplicaRanges([...shards.values()])
     await this.#rangeFetcher.fetchMissing(ranges, offsetsNeedingLeader(commits, ranges))
     const before = this.#stalls
@@ -64,7 +69,7 @@ export class ConsumerLag {
   }
 
   #measureLag(
-    { shard, group, topic, offsets }: TopicCommits,
+    { shard, group, topic, offsets, isWaiting = false }: TopicCommits,
     ranges: RangesByPartition,
     before: ReadonlyMap<string, OffsetStall>,
   ): LagValues {
@@ -77,7 +82,7 @@ export class ConsumerLag {
       const isAtEnd = offset === range?.end.offset
       const lag = isAtEnd ? 0 : lagOf(offset, range, hasDelay)
       if (lag !== null) values.lag = (values.lag ?? 0) + lag
-      if (isAtEnd) continue
+      if (isAtEnd || isWaiting) continue
       if (isPastEnd(offset, range?.highWatermark)) values.pastEnd = (values.pastEnd ?? 0) + 1
       const key = `${topic} ${partition} ${group}`
       // To detect a stall, use the lag only if it is based on the leader's response. A lag computed from a local replica includes
@@ -164,20 +169,16 @@ function collectCommits(shards: MetricsByShard, image: MetadataImage): TopicComm
   )
 }
 
-/**
- * Lists the schedule topics whose scheduler has no group, because no worker has run yet. Without their lag, nothing would show that
- * the messages are not sent. The broker that would coordinate the group reports it.
- */
-function unstartedSchedulers(shards: MetricsByShard, image: MetadataImage, nodeId: NodeId): TopicCommits[] {
-  const groups = new Set([...shards.values()].flatMap(({ commits }) => commits.groups))
-  const coordinators = image.topics.byName('__consumer_offsets')?.partitions
+/** Without the lag of a scheduler that has no group, nothing would show that its messages are not sent. */
+function unstartedCommits(
+  shards: MetricsByShard,
+  image: MetadataImage,
+  unstarted: readonly UnstartedScheduler[],
+): TopicCommits[] {
   const [shard = 0] = shards.keys()
-  return [...image.topics.values()].flatMap(({ name, partitions }) => {
-    if (targetOfScheduleTopic(name) === null || groups.has(name)) return []
-    const reporter = coordinators?.[coordinatorPartitionFor(name, coordinators.length)] ?? partitions[0]
-    return reporter?.leader === nodeId
-      ? { shard, group: name, topic: name, offsets: zeroOffsets(partitions) }
-      : []
+  return unstarted.map(({ name, isWaiting }) => {
+    const offsets = zeroOffsets(image.topics.byName(name)?.partitions ?? [])
+    return { shard, group: name, topic: name, offsets, isWaiting }
   })
 }
 

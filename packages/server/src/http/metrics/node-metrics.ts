@@ -33,6 +33,7 @@ import { writeScrubMetrics } from './scrub-metrics.ts'
 import { writeSecurityMetrics } from './security-metrics.ts'
 import { writeShareMetrics } from './share-metrics.ts'
 import { writeStateMetrics } from './state-metrics.ts'
+import { findUnstartedSchedulers, type UnstartedScheduler } from './unstarted-schedulers.ts'
 
 const REQUEST_PHASES = ['total', 'local', 'remote', 'responseQueue'] as const
 const PARTITIONS_PER_YIELD = 10_000
@@ -46,6 +47,7 @@ export class NodeMetrics {
   readonly #rangeFetcher: ReadableRangeFetcher
   readonly #lag: ConsumerLag
   readonly #queues: QueueMetrics
+  readonly #findUnstarted: (shards: readonly ShardMetrics[]) => Promise<UnstartedScheduler[]>
   /** The response being built. Concurrent scrapes share it. */
   #response: Promise<string> | null = null
 
@@ -63,8 +65,9 @@ export class NodeMetrics {
       wallMs,
       image: () => quorum.image,
     })
-    this.#lag = new ConsumerLag(this.#rangeFetcher, nodeId)
+    this.#lag = new ConsumerLag(this.#rangeFetcher)
     this.#queues = new QueueMetrics(node, this.#rangeFetcher, wallMs)
+    this.#findUnstarted = (shards) => findUnstartedSchedulers(node, shards, { logger, nowMs: wallMs() })
   }
 
   close(): void {
@@ -265,8 +268,9 @@ export class NodeMetrics {
     for (const { group, topic, reason, partitions } of all.flatMap(({ commits }) => commits.brakes))
       out.add(groupMetrics.braked, partitions, formatLabels({ consumergroup: group, topic, reason }))
     await writeStateMetrics(out, all)
-    await this.#lag.write(out, shards, this.#node.quorum.image)
-    await this.#queues.write(out, all)
+    const unstarted = await this.#findUnstarted(all)
+    await this.#lag.write(out, shards, this.#node.quorum.image, unstarted)
+    await this.#queues.write(out, all, unstarted)
   }
 
   async #writeTransactionMetrics(out: PrometheusWriter, shards: MetricsByShard): Promise<void> {

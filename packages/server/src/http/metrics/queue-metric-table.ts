@@ -46,7 +46,7 @@ export const queueMetrics = {
   ),
   scheduled: gauge(
     'millrace_scheduled_messages',
-    "Messages that are scheduled for a topic, by its scheduler's latest commits. Calls that no worker has read yet are the `kafka_consumergroup_lag` of the group `millrace-schedule.TOPIC`.",
+    "Messages that are scheduled for a topic, by its scheduler's latest commits, or by the calls before its first start. Calls that no worker has read yet are the `kafka_consumergroup_lag` of the group `millrace-schedule.TOPIC`.",
     ['topic'],
   ),
   overdue: gauge(

@@ -19,6 +19,7 @@ import {
   type ReadableRangeFetcher,
   setPartition,
 } from './readable-range-fetcher.ts'
+import type { UnstartedScheduler } from './unstarted-schedulers.ts'
 
 interface TopicOffsets {
   readonly group: string
@@ -27,6 +28,13 @@ interface TopicOffsets {
   readonly partitions: readonly Readonly<
     Record<'partition' | 'offset' | 'lag' | 'acquired' | 'discarded', number>
   >[]
+}
+
+interface SchedulerFigures {
+  readonly group: string
+  readonly count: number
+  /** Infinity if nothing is scheduled. */
+  readonly dueMs: number
 }
 
 /** No sample is written for an absent value. */
@@ -48,18 +56,33 @@ export class QueueMetrics {
     this.#wallMs = wallMs
   }
 
-  async write(out: PrometheusWriter, shards: readonly ShardMetrics[]): Promise<void> {
+  async write(
+    out: PrometheusWriter,
+    shards: readonly ShardMetrics[],
+    unstarted: readonly UnstartedScheduler[],
+  ): Promise<void> {
     const groups = shards.flatMap(({ commits }) => commits.shareGroups)
     const schedulers = shards
       .flatMap(({ commits }) => commits.figures)
       .filter(({ group }) => targetOfScheduleTopic(group) !== null)
+      .map(({ group, stores, nextDueAt }): SchedulerFigures => ({
+        group,
+        count: stores.get(SCHEDULE_STORES.timers)?.keys ?? 0,
+        dueMs: nextDueAt ?? Infinity,
+      }))
+      .concat(
+        unstarted.flatMap(({ name, calls }) =>
+          calls === null ? [] : { group: name, count: calls.count, dueMs: calls.untilMs },
+        ),
+      )
     const offsets = await this.#describeOffsets(groups)
     const deadLetterTopics = [...groups, ...schedulers.map(({ group }) => group)].flatMap((group) => {
       const topic = `dlq.${group}`
       const partitions = this.#node.quorum.image.topics.byName(topic)?.partitions
-      return partitions === undefined
+      // A scheduler creates this topic at its first dead letter. A counter that began at 1 would hide that one from alerts.
+      return partitions === undefined && targetOfScheduleTopic(group) === null
         ? []
-        : { group, topic, partitions: partitions.map((_, partition) => ({ partition, offset: 0 })) }
+        : { group, topic, partitions: (partitions ?? []).map((_, partition) => ({ partition, offset: 0 })) }
     })
     const ranges = await this.#fetchRanges([...(offsets ?? []), ...deadLetterTopics])
     const before = this.#stalls
@@ -88,13 +111,12 @@ export class QueueMetrics {
     this.#writeSchedules(out, schedulers)
   }
 
-  #writeSchedules(out: PrometheusWriter, schedulers: ShardMetrics['commits']['figures']): void {
+  #writeSchedules(out: PrometheusWriter, schedulers: readonly SchedulerFigures[]): void {
     const nowMs = this.#wallMs()
     const { topics } = this.#node.quorum.image
-    const rows = schedulers.map(({ group, stores, nextDueAt }) => {
+    const rows = schedulers.map(({ group, count, dueMs }) => {
       const target = targetOfScheduleTopic(group)!
-      const count = stores.get(SCHEDULE_STORES.timers)?.keys ?? 0
-      const overdue = Math.round(Math.max(0, nowMs - (nextDueAt ?? nowMs))) / 1000
+      const overdue = Math.round(Math.max(0, nowMs - dueMs)) / 1000
       // Another broker may coordinate the share group, so only its topic can confirm the name.
       const queue = parseJobRetryTopic(target, (_, topic) => topics.byName(topic) !== undefined)
       if (queue === null) return { labels: formatLabels({ topic: target }), scheduled: count, overdue }
