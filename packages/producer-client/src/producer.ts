@@ -94,6 +94,7 @@ export class Producer {
       await producer.flush()
     } finally {
       producer.#pipeline.cancelIdleTimers()
+      producer.#scheduleHandler?.unreadCalls.clear()
       producer.#cluster.disconnect()
     }
   }

@@ -31,6 +31,7 @@ import { CANCEL_FIELDS, encodeCall, firstDueMs } from './schedule-record.ts'
 import type { CallFields, ScheduledRecord, ScheduleTiming } from './schedule-record.ts'
 import { describeLimits, ensureScheduleTopic } from './schedule-topic.ts'
 import type { TopicLimits } from './schedule-topic.ts'
+import { UnreadCallWatch } from './unread-call-watch.ts'
 
 type AnyTopic = string | ProducedTopic<RawInput, RawInput>
 type AnyRecord = ProducerRecord<RawInput, RawInput>
@@ -51,6 +52,7 @@ const LOOKUPS_MAX = 1000
 const ID_RANDOM_BYTES = 9
 
 export class ScheduleHandler {
+  readonly unreadCalls: UnreadCallWatch
   readonly #cluster: Cluster
   readonly #options: ResolvedProducerOptions
   readonly #sendHandler: SendHandler
@@ -67,6 +69,7 @@ export class ScheduleHandler {
     sendHandler: SendHandler,
     tracer: MessagingTracer | null,
   ) {
+    this.unreadCalls = new UnreadCallWatch(cluster)
     this.#cluster = cluster
     this.#options = options
     this.#sendHandler = sendHandler
@@ -92,10 +95,12 @@ export class ScheduleHandler {
       const encoded = encodeForLater(topic, traced, this.#cluster)
       return this.#send(pipeline, target, id, this.#encode(target, id, timing, encoded), options)
     }
-    const { timestamp } = await (this.#tracer === null
+    const { partition, offset, timestamp } = await (this.#tracer === null
       ? send(record)
       : tracedSend(this.#tracer, scheduleTopicOf(target), record, send))
-    return { id, dueAt: firstDueMs(timing, timestamp) }
+    const dueAt = firstDueMs(timing, timestamp)
+    this.unreadCalls.onStored(target, { partition, offset }, dueAt - timestamp)
+    return { id, dueAt }
   }
 
   async cancel(
