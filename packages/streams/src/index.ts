@@ -14,7 +14,8 @@ export type {
   TransformOptions,
 } from './state-options.ts'
 export { requireTarget } from '@millrace/producer-client/scheduling'
-export { planScheduler } from './schedule/plan-scheduler.ts'
+export { waitForFirstNeed } from './schedule/first-need.ts'
+export { planScheduler, requireSchedulerAcls } from './schedule/plan-scheduler.ts'
 export { ScheduledMessages } from './schedule/scheduled-messages.ts'
 export type { ListScheduledOptions, ScheduledMessage, ScheduleStatus } from './schedule/scheduled-messages.ts'
 export { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'

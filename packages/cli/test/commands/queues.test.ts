@@ -79,7 +79,7 @@ test('the command line, the metrics and the dashboard agree on the messages of a
             deadLetters: 1,
           },
         ],
-        schedules: [{ topic: 'mails', scheduled: 1, unread: 0, overdueMs: 0 }],
+        schedules: [{ topic: 'mails', scheduled: 1, unread: 1, overdueMs: 0 }],
         problems: [],
       })
     const { stdout, stderr } = await cli('group', 'describe', 'mailer')

@@ -12,6 +12,8 @@ import type { CallScope } from '../retry/call-scope.ts'
 export interface DeleteRecordsTarget extends TopicPartition {
   /** Records below this offset are deleted. `end` deletes all current records. */
   readonly before: number | 'end'
+  /** If the name now belongs to a topic with another id, nothing is deleted. @unpublished */
+  readonly topicId?: string | null | undefined
 }
 
 export interface DeletedRecords extends TopicPartition {
@@ -31,8 +33,10 @@ export async function deleteRecords(
     if (before !== 'end') requireBetween('before', before, 0, Number.MAX_SAFE_INTEGER)
   const merged = [...Map.groupBy(targets, partitionName).values()].map((same) => same.reduce(furtherTarget))
   return await requestByLeader(cluster, 'delete records', scope, merged, async (leader, asked, signal) => {
+    const replaced = asked.some(({ topicId }) => topicId) ? await findReplaced(cluster, asked) : []
+    const current = asked.filter((target) => !replaced.includes(target))
     const request = {
-      topics: [...Map.groupBy(asked, (target) => target.topic)].map(([name, partitions]) => ({
+      topics: [...Map.groupBy(current, (target) => target.topic)].map(([name, partitions]) => ({
         name,
         partitions: partitions.map(({ partition, before }) => ({
           partitionIndex: partition,
@@ -42,7 +46,7 @@ export async function deleteRecords(
       timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs),
     }
     const response = await cluster.request(leader, 'DeleteRecords', request, { signal })
-    return new Map(
+    const outcomes = new Map(
       response.topics.flatMap(({ name: topic, partitions }) =>
         partitions.map(({ partitionIndex: partition, lowWatermark, errorCode }) => {
           const name = partitionName({ topic, partition })
@@ -60,7 +64,20 @@ export async function deleteRecords(
         }),
       ),
     )
+    for (const { topic, partition } of replaced)
+      outcomes.set(partitionName({ topic, partition }), { topic, partition, logStartOffset: offset(0) })
+    return outcomes
   })
+}
+
+/** The request names its topics, and has no field for their ids. So each attempt checks them first. */
+async function findReplaced(
+  cluster: Cluster,
+  targets: readonly DeleteRecordsTarget[],
+): Promise<DeleteRecordsTarget[]> {
+  const checked = targets.filter(({ topicId }) => typeof topicId === 'string')
+  await cluster.refresh(checked.map(({ topic }) => topic))
+  return checked.filter(({ topic, topicId }) => cluster.metadata.topic(topic)?.topicId !== topicId)
 }
 
 /** Of two targets in one partition, returns the one that also deletes the other's records. */

@@ -54,6 +54,17 @@ export function createConnectionSharing({ env }: ClientOptions): ConnectionShari
   return { process, owner: {}, includesProduce: false }
 }
 
+/** Clients with the same `scope` and `identity` are the same user of one process. Null if the client shares nothing. */
+export function identifyUser(options: ClientOptions): { scope: object; identity: string } | null {
+  const { sharing, dial, bootstrap, tls, ssl, sasl, requestTimeoutMs } = options
+  if (sharing === undefined || dial !== undefined) return null
+  const identity = [bootstrapProtocol(bootstrap), tls, ssl, sasl, requestTimeoutMs]
+  // A function, such as a token callback, may stand for another user in each consumer.
+  return isPlainData(identity, 0)
+    ? { scope: sharing.process, identity: JSON.stringify(identity) }
+    : { scope: sharing.owner, identity: '' }
+}
+
 /** One client's access to the shared connections. */
 export class SharedConnections {
   readonly #security: ClientSecurity
@@ -62,17 +73,11 @@ export class SharedConnections {
   readonly #listed: Map<string, Set<ListedConnection>>
 
   constructor(options: ClientOptions, security: ClientSecurity) {
-    const { sharing, dial, bootstrap, tls, ssl, sasl, requestTimeoutMs } = options
-    const isEnabled = sharing !== undefined && dial === undefined
-    const identity = [bootstrapProtocol(bootstrap), tls, ssl, sasl, requestTimeoutMs]
-    // A function, such as a token callback, may stand for another user in each consumer.
-    const isComparable = isEnabled && isPlainData(identity, 0)
+    const user = identifyUser(options)
     this.#security = security
-    this.#sharing = isEnabled ? sharing : null
-    this.#identity = JSON.stringify(isComparable ? identity : security.username)
-    this.#listed = isEnabled
-      ? getOrInsert(connectionsByScope, isComparable ? sharing.process : sharing.owner, () => new Map())
-      : new Map()
+    this.#sharing = user === null ? null : options.sharing!
+    this.#identity = JSON.stringify([user?.identity, security.username])
+    this.#listed = user === null ? new Map() : getOrInsert(connectionsByScope, user.scope, () => new Map())
   }
 
   /** Opens a link for one lane. @param trafficClass undefined for a lane that needs a connection of its own */

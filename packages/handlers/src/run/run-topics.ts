@@ -123,6 +123,11 @@ export class RunTopics {
     })
   }
 
+  /** For a run that creates no topic at its start. @throws the same errors as `write` */
+  ensureTopic(name: string, signal: AbortSignal): Promise<void> {
+    return this.writeTo(this.#describe(name), signal, () => Promise.resolve())
+  }
+
   /**
    * Builds the retry or dead-letter record, and a shorter fallback in case it is too large.
    * @throws the same errors as `write`
@@ -133,6 +138,7 @@ export class RunTopics {
     signal: AbortSignal,
   ): Promise<[RecordCopy, RecordCopy]> {
     const { to: topic } = planned
+    if (this.#route.settings.copyTopics.length === 0) await this.ensureTopic(topic, signal)
     const whole = await this.#withTopicRetries(this.#describe(topic), signal, () =>
       this.#writer.assignPartition(topic, createFailureCopy(message, planned), signal),
     )

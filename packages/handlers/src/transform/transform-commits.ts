@@ -69,6 +69,7 @@ export class TransformCommits implements CommitSink {
   #producer: Producer
   #compression: Compression | undefined
   #fatalError: Error | null = null
+  #isProducerStale = false
   #isClosed = false
 
   /** @throws ConfigError for options that the producer rejects */
@@ -98,6 +99,11 @@ export class TransformCommits implements CommitSink {
     this.#commitUnits.set(cursor.name, account)
   }
 
+  /** Makes the next transaction use a new producer, because a new cluster does not know the producer id. */
+  onClusterReplaced(): void {
+    this.#isProducerStale = true
+  }
+
   onDrop(account: CommitUnit): void {
     for (const { name } of account.cursors) this.#commitUnits.delete(name)
     this.ledger.remove(account)
@@ -122,7 +128,8 @@ export class TransformCommits implements CommitSink {
     for (;;) {
       const { entries, rest, endOffsets } = splitForTransaction(remaining, this.#limits.entriesMax)
       const compression = entries[0]?.compression ?? this.#options.settings.compression
-      if (compression !== this.#compression) {
+      if (compression !== this.#compression || this.#isProducerStale) {
+        this.#isProducerStale = false
         this.#compression = compression
         await this.#renewProducer()
       }

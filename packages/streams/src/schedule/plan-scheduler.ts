@@ -64,7 +64,12 @@ export function planScheduler(
       ...route,
       isTransform: true,
       hasState: true,
-      outcomes: (host) => new RunState(host, plan, settings),
+      // The dead-letter topic is created at the first dead letter.
+      settings: { ...route.settings, copyTopics: [] },
+      outcomes(host) {
+        step.onDeadLetter = (topic) => void host.topics.ensureTopic(topic, cluster.closing).catch(host.stop)
+        return new RunState(host, plan, settings)
+      },
     },
     group: { ...group, commitIntervalMs: settings.commitIntervalMs },
   }
@@ -79,6 +84,8 @@ function createPolicy(target: string, step: SchedulerStep): TaskPolicy {
     partitionCount: SCHEDULE_PARTITIONS,
     hasEventTime: false,
     trimsSources: true,
+    needsDisk: false,
+    restartsWhenEmpty: true,
     prepare: (host, signal) => prepare(host, target, signal),
     // A scheduler runs none of the application's code, so the crashes of its process must not turn a call into a dead letter.
     startOf: (assigned) => ({
@@ -101,16 +108,25 @@ function createPolicy(target: string, step: SchedulerStep): TaskPolicy {
 async function prepare(host: OutcomeSinkHost, target: string, signal: AbortSignal): Promise<void> {
   const { cluster, topics } = host
   await topics.withRetries('find its schedule topic', signal, async () => {
-    if (!(await mayWriteTopic(cluster, target, signal)))
-      throw new MillraceError(
-        'TOPIC_AUTHORIZATION_FAILED',
-        `this client may not write to ${target}. To let it send scheduled messages: millrace acl add USER --scheduler --topic ${target}`,
-      )
+    await requireSchedulerAcls(cluster, target, signal)
     const { retentionProblem } = await ensureScheduleTopic(cluster, target, cluster.scope({ signal }))
     // Stopping would leave even more calls to the retention. Producers reject new ones.
     if (retentionProblem !== null) cluster.warnings.warn(`schedule:retention:${target}`, retentionProblem)
     await requireNoEscalation(host, target, signal)
   })
+}
+
+/** Checks that the client may write to the target, in a way that causes no denial. @throws MillraceError with the remedy */
+export async function requireSchedulerAcls(
+  cluster: Cluster,
+  target: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if (await mayWriteTopic(cluster, target, signal)) return
+  throw new MillraceError(
+    'TOPIC_AUTHORIZATION_FAILED',
+    `this client may not write to ${target}. To let it send scheduled messages: millrace acl add USER --scheduler --topic ${target}`,
+  )
 }
 
 /**

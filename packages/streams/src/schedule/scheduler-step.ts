@@ -46,6 +46,8 @@ export class SchedulerStep extends Step {
     { name: SCHEDULE_STORES.messages, shape: SCHEDULER_SHAPE, isDueByClock: true },
     { name: SCHEDULE_STORES.sent, shape: SCHEDULER_SHAPE, isDueByClock: true },
   ]
+  /** Called before a record for the dead-letter topic is written. The write waits for that topic. */
+  onDeadLetter: ((topic: string) => void) | null = null
   readonly #target: string
   readonly #clock: Clock
   readonly #warnings: Warnings
@@ -113,6 +115,7 @@ export class SchedulerStep extends Step {
     const failure = this.#describeFailure(task.partition, offset, error)
     const topic = deadLetterTopic(failure.group)
     const record = { key: toRecordBytes(id), value, headers: [...headers, ...failureHeaders(failure)] }
+    this.onDeadLetter?.(topic)
     context.write(topic, record, stored.length)
     this.#setTimer(context, id, pending, null)
     this.#warn('failed', id, `is a dead letter in ${topic}: ${failure.message}`)

@@ -23,7 +23,9 @@ const LAST_KEY = '\u0100'
 const COLUMNS = 'key, value, due, hash'
 
 export const nodeStateFiles: StateFiles = {
-  exists: (directory, name) => existsSync(join(directory ?? defaultDirectory(), `${name}.sqlite`)),
+  // Deno throws if it lacks the permission to find or read the directory.
+  exists: (directory, name) =>
+    withStateFileError(name, () => existsSync(join(directory ?? defaultDirectory(), `${name}.sqlite`))),
   open(directory, name) {
     const path = join(directory ?? defaultDirectory(), `${name}.sqlite`)
     return withStateFileError(path, () => {

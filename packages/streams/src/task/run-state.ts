@@ -2,6 +2,7 @@
 import { messageOf, sumField } from '@millrace/base'
 import type { StateFileError } from '@millrace/base'
 import { abortable, ClosedError, MillraceError, partitionName } from '@millrace/client'
+import type { DeleteRecordsTarget } from '@millrace/client'
 import { createJobError, TransformCommits } from '@millrace/handlers'
 import type {
   FeedHost,
@@ -61,7 +62,7 @@ export class RunState implements OutcomeSink {
   readonly #mismatches = new Map<string, string>()
   readonly #corruptionCounts = new Map<number, number>()
   /** The offsets up to which repartition topics can be deleted, by partition name. */
-  readonly #trimOffsets = new Map<string, { topic: string; partition: number; before: number }>()
+  readonly #trimOffsets = new Map<string, DeleteRecordsTarget>()
   readonly #prepared = Promise.withResolvers<void>()
   readonly #closing = new AbortController()
   readonly #waitingRestores: (() => void)[] = []
@@ -71,7 +72,7 @@ export class RunState implements OutcomeSink {
   constructor(host: OutcomeSinkHost, plan: StatePlan, settings: TransformSettings & TimeSettings) {
     const { cluster, group } = host
     const { clock, stateFiles } = cluster.env
-    const stateTopics = new StateTopics(host, plan)
+    const stateTopics = new StateTopics(host, plan, () => this.#startAfresh())
     const sources = plan.stages.flatMap(({ inputs }) =>
       inputs.flatMap(({ topic, upstream }) => (upstream ? [] : topic)),
     )
@@ -142,8 +143,7 @@ export class RunState implements OutcomeSink {
 
   async prepare(signal: AbortSignal): Promise<void> {
     const { topics } = this.#host
-    await this.#plan.policy.prepare?.(this.#host, signal)
-    await this.#taskHost.stateTopics.prepare(signal)
+    await this.#prepareTopics(signal)
     this.#prepared.resolve()
     // Fence any transaction that this static member left open. Otherwise the offsets and stores would be blocked until it
     // times out.
@@ -235,6 +235,18 @@ export class RunState implements OutcomeSink {
     this.#closing.abort(new ClosedError('reader'))
     this.#taskHost.time.close()
     await this.commits.close()
+  }
+
+  async #prepareTopics(signal: AbortSignal): Promise<void> {
+    await this.#plan.policy.prepare?.(this.#host, signal)
+    await this.#taskHost.stateTopics.prepare(signal)
+  }
+
+  /** The tasks end first, so that none commits the state of the former topics to the new ones. */
+  #startAfresh(): Promise<void> {
+    for (const { task } of [...this.#tasks.values()]) task.close()
+    this.commits.onClusterReplaced()
+    return this.#prepareTopics(this.#closing.signal)
   }
 
   #runningTasks(): StreamTask[] {
@@ -342,16 +354,24 @@ export class RunState implements OutcomeSink {
   }
 
   #onFileError({ partition }: StreamTask, error: StateFileError): void {
-    const { cluster, group, stop } = this.#host
-    if (!error.isDamaged) return stop(createDiskError(group, error.message, 'Make room', error))
+    const { cluster, group } = this.#host
+    if (!error.isDamaged) return this.#onDiskUnusable(error.message, 'Make room', error)
     const count = (this.#corruptionCounts.get(partition) ?? 0) + 1
     this.#corruptionCounts.set(partition, count)
     if (count >= CORRUPTIONS_MAX) {
       const problem = `the file of partition ${partition} was damaged ${count} times: ${error.message}`
-      return stop(createDiskError(group, problem, 'Check the disk', error))
+      return this.#onDiskUnusable(problem, 'Check the disk', error)
     }
     const text = `group ${group} restores partition ${partition} again, because its state file is damaged: ${error.message}`
     cluster.warnings.warn(`state:damaged:${partition}`, text, { error })
+  }
+
+  #onDiskUnusable(problem: string, remedy: string, cause: StateFileError): void {
+    const { cluster, group, stop } = this.#host
+    if (this.#plan.policy.needsDisk) return stop(createDiskError(group, problem, remedy, cause))
+    this.#taskHost.cache.stopSpilling()
+    const text = `group ${group} keeps all its state in memory, because it can't keep it on disk: ${problem}. If that takes too much memory, fix the cause or name another stateDirectory, and restart`
+    cluster.warnings.warn('state:memory', text, { error: cause })
   }
 
   #onRunning(task: StreamTask): void {
@@ -367,7 +387,9 @@ export class RunState implements OutcomeSink {
 
   #planTrim({ stage, partition, account }: StreamTask): void {
     for (const [at, { topic, upstream }] of stage.inputs.entries()) {
-      const target = { topic, partition, before: account.committed!.offsets[at]! }
+      // A source topic may be created again while the run goes on. The same offsets are then those of unread records.
+      const topicId = upstream === null ? account.topicIdOf(at) : null
+      const target = { topic, topicId, partition, before: account.committed!.offsets[at]! }
       const isInternal = upstream !== null || this.#plan.policy.trimsSources
       if (isInternal && target.before > 0) this.#trimOffsets.set(partitionName(target), target)
     }

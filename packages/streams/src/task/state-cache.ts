@@ -37,9 +37,17 @@ export class StateCache {
   readonly #acquired = new Map<StateHolder, PartitionState>()
   /** The partitions that the member has released. The state is null if it is in a file. */
   readonly #released = new Map<string, { readonly state: PartitionState | null; readonly untilMs: number }>()
+  /** Undefined if all state stays in memory. */
+  #files: StateFiles | undefined
 
   constructor(options: StateCacheOptions) {
     this.#options = options
+    this.#files = options.env.stateFiles
+  }
+
+  /** Opens no further file, whatever the size of the state. */
+  stopSpilling(): void {
+    this.#files = undefined
   }
 
   get memoryBytes(): number {
@@ -55,12 +63,13 @@ export class StateCache {
    * @throws StateFileError
    */
   acquire(holder: StateHolder, topicIds: ReadonlyMap<string, string>): PartitionState {
-    const { env, settings, fileName } = this.#options
-    const kept = this.#released.get(holder.cacheKey)?.state
+    const { settings, fileName } = this.#options
+    const released = this.#released.get(holder.cacheKey)?.state
+    const kept = released?.matchesTopicIds(topicIds) === true ? released : null
     const state = kept ?? new PartitionState(topicIds)
     this.#released.delete(holder.cacheKey)
     this.#acquired.set(holder, state)
-    if (!kept && env.stateFiles?.exists(settings.stateDirectory, fileName(holder.cacheKey)) === true) {
+    if (!kept && this.#files?.exists(settings.stateDirectory, fileName(holder.cacheKey)) === true) {
       const file = this.#openFile(holder.cacheKey)
       if (!state.resumeFromFile(file)) file.close({ removes: true })
     }
@@ -100,7 +109,7 @@ export class StateCache {
       this.#released.delete(cacheKey)
       if (state === null) this.#warnOnError(() => this.#openFile(cacheKey).close({ removes: true }))
     }
-    if (env.stateFiles === undefined) return
+    if (this.#files === undefined) return
     let mustSpill = true
     for (const [holder, state] of this.#largestFirst(({ memoryBytes }) => memoryBytes))
       if ((mustSpill &&= isOverLimit()) || (state.isStaging && state.memoryBytes > STAGED_BYTES_MAX))

@@ -38,18 +38,28 @@ export class StateTopics {
   readonly #storeTopics: readonly string[]
   readonly #repartitionTopics: readonly string[]
   readonly #ids = new Map<string, string>()
+  /** The ids that the input topics had when the state topics were prepared. */
+  #inputIds: ReadonlyMap<string, string> = new Map()
+  readonly #prepareRun: () => Promise<void>
+  #preparing: Promise<void> | null = null
   /** The repartition topics of `keyBy` steps that a deploy has removed or renamed. */
   #formerTopics: readonly string[] = []
   /** The `max.message.bytes` of each store's changelog topic, cached because every write checks it. */
   readonly #bytesMax = new Map<string, number>()
 
-  constructor({ cluster, group, topics, read }: OutcomeSinkHost, plan: StatePlan) {
+  /** @param prepareRun repeats the run's preparations, which include `prepare` */
+  constructor(
+    { cluster, group, topics, read }: OutcomeSinkHost,
+    plan: StatePlan,
+    prepareRun: () => Promise<void>,
+  ) {
     const inputs = plan.stages.flatMap((stage) => stage.inputs)
     const stores = plan.stages.flatMap((stage) => [
       stage.checkpointStore,
       ...stage.stores.map(({ changelog }) => changelog),
     ])
     this.#plan = plan
+    this.#prepareRun = prepareRun
     this.#read = read
     this.#cluster = cluster
     this.#group = group
@@ -115,6 +125,9 @@ export class StateTopics {
       const found = await this.#fetchMetadata(own, signal)
       this.#requireSamePartitionCount(found)
       for (const { name, topicId } of found) this.#ids.set(name, topicId)
+      this.#inputIds = new Map(
+        this.#inputTopics.map((name) => [name, this.#cluster.metadata.topic(name)?.topicId ?? '']),
+      )
       await this.#readConfigs(signal)
       await this.#checkRepartitionRetention(signal)
     })
@@ -131,6 +144,7 @@ export class StateTopics {
     const { metadata } = this.#cluster
     const late = this.lateTopic === null ? [] : [this.lateTopic]
     await this.#cluster.refresh([...this.#inputTopics, ...this.#ids.keys(), ...late])
+    if (this.#plan.policy.restartsWhenEmpty && this.#areAllReplaced()) await this.#prepareAgain()
     // An operator may delete the late topic. Automatic creation would bring it back with a limited retention.
     for (const name of late)
       if ((metadata.topic(name) ?? (await this.#fetchMetadataIfExists(name, signal))) === undefined)
@@ -144,6 +158,18 @@ export class StateTopics {
       if (found?.topicId !== topicId)
         throw createStateMismatchError(this.#group, `the topic ${name} was deleted`)
     }
+  }
+
+  /** If only the state topics are gone, the state is lost. If the inputs are gone too, the run has nothing to continue. */
+  #areAllReplaced(): boolean {
+    const { metadata } = this.#cluster
+    return [...this.#inputIds, ...this.#ids].every(
+      ([name, topicId]) => metadata.topic(name)?.topicId !== topicId,
+    )
+  }
+
+  #prepareAgain(): Promise<void> {
+    return (this.#preparing ??= this.#prepareRun().finally(() => (this.#preparing = null)))
   }
 
   /**

@@ -74,6 +74,11 @@ export class TaskCommitUnit extends CommitUnit {
     return this.#task.partitions.map(({ feed }) => feed.cursor)
   }
 
+  /** The id that an input topic had at the restore, to which the committed offset belongs. Null if unknown. */
+  topicIdOf(input: number): string | null {
+    return this.#layout!.inputs[input]!.topicId || null
+  }
+
   /** @returns the position from which the task resumes */
   onRestored(layout: StateLayout, checkpoint: Checkpoint | null, producerTimes: number[]): TaskPosition {
     this.#layout = layout

@@ -11,6 +11,10 @@ export interface TaskPolicy {
   readonly hasEventTime: boolean
   /** Whether the records of source topics are deleted once the state includes them, as those of repartition topics are. */
   readonly trimsSources: boolean
+  /** Whether the run stops if it can't keep its state on disk. Otherwise it warns, and goes on in memory. */
+  readonly needsDisk: boolean
+  /** Whether the run starts afresh if its inputs and all its state topics are replaced, as on a new cluster. Otherwise it stops. */
+  readonly restartsWhenEmpty: boolean
   /** Runs before the state topics are created, and before the member joins. */
   readonly prepare: ((host: OutcomeSinkHost, signal: AbortSignal) => Promise<void>) | null
   /** What a task takes over from a partition's last commit. */
@@ -44,6 +48,8 @@ export const PIPELINE_POLICY: TaskPolicy = {
   partitionCount: null,
   hasEventTime: true,
   trimsSources: false,
+  needsDisk: true,
+  restartsWhenEmpty: false,
   prepare: null,
   startOf: (assigned) => assigned,
   resumeAt: (committed) => committed,

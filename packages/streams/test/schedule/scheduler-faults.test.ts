@@ -1,4 +1,7 @@
+import { join } from 'node:path'
+import { nodeClientEnv } from '@millrace/base/node'
 import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { DAY, HOUR, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
 
@@ -66,4 +69,48 @@ it('says that the group must be deleted too when lost state is restored', () =>
     await admin.deleteTopics([`store.${SCHEDULE_TOPIC}._sent`])
     await schedule('a', { delayMs: HOUR })
     await failed
+  }))
+
+it('deletes no unread call of a schedule topic that was created again', () =>
+  withSchedules(async ({ sim, admin, schedule, startScheduler, values }) => {
+    await startScheduler()
+    // The first call is deleted at once, and the second ten seconds later.
+    for (const value of ['a', 'b']) {
+      await schedule(value, { id: 'x', delayMs: 0 })
+      await sim.sleep(1000)
+    }
+    await admin.deleteTopics([SCHEDULE_TOPIC])
+    await sim.sleep(5000)
+    const producer = new Producer({ bootstrap: sim.bootstrap, transactionalId: 'shop' })
+    await producer.transaction(async (tx) => {
+      await tx.schedule(orders, { key: 'k', value: 'c' }, { id: 'x', delayMs: 0 })
+      // These duplicates are ignored, unless the call above is lost.
+      for (const value of 'de')
+        await tx.schedule(orders, { key: 'k', value }, { id: 'x', delayMs: 0, deduplicateBy: 'id' })
+      await sim.sleep(5000)
+    })
+    await sim.sleep(2000)
+    expect(await values()).toEqual(['a', 'b', 'c'])
+  }))
+
+it('goes on in memory if it has no usable disk', () =>
+  withSchedules(async ({ sim, consumer, schedule, values, warnings }) => {
+    const env = { ...nodeClientEnv(), stateFiles: 'sqlite' }
+    const stateDirectory = join(import.meta.filename, 'x')
+    consumer({ env, scheduler: { stateBytesMax: 0, stateDirectory } }).work(orders, () => undefined)
+    for (const value of 'abcdef') await schedule(value, { delayMs: 2000 })
+    await sim.sleep(3000)
+    expect((await values()).toSorted()).toEqual('abcdef'.split(''))
+    expect(warnings).toEqual([expect.stringMatching(/keeps all its state in memory.*ENOTDIR/)])
+  }))
+
+it('a producer warns of an overdue message only if no scheduler reads it', () =>
+  withSchedules(async ({ sim, consumer, warnings }) => {
+    const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
+    const producer = new Producer({ bootstrap: sim.bootstrap, log })
+    await sim.createTopic('mails')
+    consumer().run(orders, () => undefined)
+    for (const name of ['orders', 'mails']) await producer.schedule(name, { value: 'a' }, { delayMs: 1000 })
+    await sim.sleep(17_000)
+    expect(warnings).toEqual([expect.stringMatching(/topic mails is overdue.*--scheduler --topic mails/)])
   }))

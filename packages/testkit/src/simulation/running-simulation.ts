@@ -166,7 +166,9 @@ export class RunningSimulation implements Simulation {
   async #waitForSchedulers(): Promise<number> {
     const { test } = this.#machines
     const startMs = test.clock.monoMs()
-    const waitedMs = (): number => test.clock.monoMs() - startMs
+    // The first jump starts the schedulers that are not needed yet.
+    this.#machines.advanceWallClocks(1)
+    const waitedMs = (): number => test.clock.monoMs() - startMs + 1
     while (waitedMs() < SCHEDULER_WAIT.waitMsMax && !(await this.#view.areSchedulersReady()))
       await test.sleep(SCHEDULER_WAIT.lookMs)
     return waitedMs()

@@ -1,0 +1,88 @@
+/**
+ * Waits until a topic needs its first scheduler. A scheduler costs four state topics, a group and transactions. A few calls that are
+ * not due soon are just as safe in the schedule topic, which has no retention.
+ */
+import {
+  callWaitsUntilMs,
+  SCHEDULE_CALL_HEADER,
+  SCHEDULE_PARTITIONS,
+  scheduleTopicOf,
+  WAITING_CALLS_MAX,
+} from '@millrace/base'
+import type { TimerId } from '@millrace/base'
+import { listOffsets } from '@millrace/client'
+import type { DeadLetterHost } from '@millrace/handlers'
+import { OffsetOutOfRangeError } from '@millrace/reader'
+
+/** A scheduler starts this long before the first message is due. */
+const LEAD_MS = 60_000
+/** The wall clock is read this often, because it may jump. */
+const CLOCK_CHECK_MS = 5000
+const FETCH_WAIT_MS = 10_000
+
+/** Follows the schedule topic without a group. @throws the signal's reason, or a reader's error */
+export async function waitForFirstNeed(
+  host: DeadLetterHost,
+  target: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { cluster } = host
+  const { clock, timers } = cluster.env
+  const topic = scheduleTopicOf(target)
+  if (await hasDeletedCalls(host, topic, signal)) return
+  const needed = new AbortController()
+  const calls = { count: 0, bytes: 0, firstDueMs: Infinity, lastStoredMs: -Infinity }
+  const check = (): void => {
+    const isDueSoon = calls.firstDueMs - Math.max(clock.wallMs(), calls.lastStoredMs) <= LEAD_MS
+    const isPiledUp = calls.count >= WAITING_CALLS_MAX.count || calls.bytes >= WAITING_CALLS_MAX.bytes
+    // A simulation that skips time would jump over the lead.
+    if (isDueSoon || isPiledUp || clock.isFastForwarded === true) needed.abort()
+  }
+  let timer: TimerId | null = null
+  const tick = (): void => {
+    timer = timers.after(CLOCK_CHECK_MS, tick)
+    check()
+  }
+  try {
+    tick()
+    await using reader = host.read(
+      topic,
+      { from: 'beginning', tracing: false, signal: AbortSignal.any([signal, needed.signal]) },
+      {
+        // An open transaction must not hide later calls.
+        isolationLevel: 'read_uncommitted',
+        offsetReset: 'error',
+        minBytes: 1,
+        maxWaitMs: Math.min(FETCH_WAIT_MS, Math.floor(cluster.options.requestTimeoutMs / 2)),
+      },
+    )
+    for await (const message of reader) {
+      const { key, value, headers, timestamp } = message
+      calls.count++
+      for (const part of [key, value, ...headers.map((each) => each.value)]) calls.bytes += part?.length ?? 0
+      calls.lastStoredMs = timestamp
+      const dueMs = callWaitsUntilMs(message.header(SCHEDULE_CALL_HEADER), timestamp)
+      calls.firstDueMs = Math.min(calls.firstDueMs, dueMs)
+      check()
+    }
+  } catch (error) {
+    // An offset is out of range if another process's scheduler has deleted calls.
+    if (!needed.signal.aborted && !(error instanceof OffsetOutOfRangeError)) throw error
+  } finally {
+    timers.cancel(timer!)
+  }
+}
+
+/** Only a scheduler deletes calls, so it has stored them, even if its topics are not listed yet or are lost. */
+async function hasDeletedCalls(
+  { cluster }: DeadLetterHost,
+  topic: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const scope = cluster.scope({ signal })
+  const { partitions } = await cluster.topic(topic, scope)
+  const queries = partitions
+    .slice(0, SCHEDULE_PARTITIONS)
+    .map((_, partition) => ({ topic, partition, at: 'beginning' as const }))
+  return (await listOffsets(cluster, queries, scope)).some(({ offset }) => offset > 0)
+}
