@@ -10,7 +10,7 @@ import type { Message } from '@millrace/reader'
 export type RawRecord = Message<Buffer | null, Buffer | null>
 type RecordState = 'waiting' | 'active' | 'unknown'
 
-export interface UnfinishedRange {
+interface UnfinishedRange {
   readonly firstOffset: number
   readonly endOffset: number
   readonly state: RecordState
