@@ -1,6 +1,6 @@
 /** What `Consumer.jobs` returns. It joins no group and acquires no record, so it needs no worker and disturbs none. */
 import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
-import { ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
+import { BrokerError, ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
 import { warnOfUnknownOptions, withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import {
@@ -58,7 +58,8 @@ const CALL_OPTION_NAMES = ['timeoutMs', 'signal']
 
 /**
  * The jobs of one topic and share group, to count, list and pause. Get it from `consumer.jobs`. A result is no atomic snapshot: a
- * job that changes its state during a call can be missed, or counted twice.
+ * job that changes its state during a call can be missed, or counted twice. If ACLs hide the topic's scheduled jobs, calls leave them
+ * out, with a warning.
  *
  * @example
  * ```ts
@@ -95,7 +96,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return this.#call(options, async (records, signal) => {
       const [described, schedules, inDelayTopics, failed] = await Promise.all([
         this.#forBothTopics((topic) => records.describe(topic, { rangesMax: 0 })),
-        this.#forBothTopics((topic) => this.#scheduled(topic).status({ signal })),
+        this.#forBothTopics((topic) =>
+          this.#readSchedule(topic, 0, async (scheduled) => (await scheduled.status({ signal })).count),
+        ),
         this.#countInDelayTopics(signal),
         this.#countFailed(signal),
       ])
@@ -106,7 +109,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
           (sum, { active }) => (sum === null || active === null ? null : sum + active),
           0,
         ),
-        delayed: sumField(schedules, 'count') + inDelayTopics,
+        delayed: schedules.reduce((sum, count) => sum + count, inDelayTopics),
         failed,
       }
     })
@@ -199,8 +202,33 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return Promise.all([work(this.topic), work(this.#retryTopic)])
   }
 
-  #scheduled(topic: string): ScheduledMessages {
-    return new ScheduledMessages(this.#host, topic)
+  /** An application that schedules no jobs has no ACLs for that, and the broker won't tell it that there is no schedule topic. */
+  async #readSchedule<Result>(
+    topic: string,
+    ifHidden: Result,
+    read: (scheduled: ScheduledMessages) => Promise<Result>,
+  ): Promise<Result> {
+    try {
+      return await read(new ScheduledMessages(this.#host, topic))
+    } catch (error) {
+      if (
+        topic !== this.topic ||
+        !(error instanceof BrokerError) ||
+        error.code !== 'TOPIC_AUTHORIZATION_FAILED'
+      )
+        throw error
+      this.#host.cluster.warnings.warn(
+        `jobs:schedule:${topic}`,
+        `jobs leaves out the scheduled jobs of ${topic}, if it has any: ${error.message}`,
+      )
+      return ifHidden
+    }
+  }
+
+  #listScheduled(topic: string, query: ListScheduledOptions): Promise<StoredJob[]> {
+    return this.#readSchedule(topic, [], async (scheduled) =>
+      (await scheduled.list(query)).map((each) => this.#fromScheduled(topic, each)),
+    )
   }
 
   async #countInDelayTopics(signal: AbortSignal): Promise<number> {
@@ -245,9 +273,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   }
 
   async #listDelayed(limit: number, signal: AbortSignal): Promise<StoredJob[]> {
-    const listed = await this.#forBothTopics(async (topic) =>
-      (await this.#scheduled(topic).list({ limit, signal })).map((each) => this.#fromScheduled(topic, each)),
-    )
+    const listed = await this.#forBothTopics((topic) => this.#listScheduled(topic, { limit, signal }))
     const ranges = await findDelayRanges(this.#host, this.group, signal)
     return [...listed.flat(), ...(await this.#readDelayTopics(ranges, limit, signal))]
       .sort((one, other) => one.dueAt! - other.dueAt!)
@@ -350,8 +376,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   }
 
   async #findScheduled(topic: string, query: ListScheduledOptions): Promise<StoredJob | null> {
-    const [message] = await this.#scheduled(topic).list({ ...query, limit: 1 })
-    return message === undefined ? null : this.#fromScheduled(topic, message)
+    return (await this.#listScheduled(topic, { ...query, limit: 1 }))[0] ?? null
   }
 
   async #findDeadLetter(id: string, signal: AbortSignal): Promise<StoredJob | null> {

@@ -150,6 +150,42 @@ describe('a queue with workers', () => {
       })
     }))
 
+  it('follows a job through its stored retry, a pause and its next attempt', () =>
+    inSimulation(async (rig) => {
+      await rig.producer.send(orders, { key: 'k', value: 'tea', headers: { trace: 'a' } })
+      const consumer = rig.consumer()
+      const release = Promise.withResolvers()
+      const handler = (_, { number }) =>
+        number === 1 ? Promise.reject(new RangeError('no')) : release.promise
+      consumer.work(orders, handler, { retry: { attempts: 1, delaysMs: [HOUR_MS] } })
+      const jobs = consumer.jobs(orders)
+      const expectState = async (state: string) => {
+        await rig.sim.sleep(8000)
+        const headers = [{ key: 'trace', value: Buffer.from('a') }]
+        const job = {
+          id: 'orders/0/0',
+          state,
+          value: 'tea',
+          headers,
+          failedAttempts: 1,
+          lastError: { message: 'no' },
+        }
+        expect(await jobs.counts()).toEqual({ ...NONE, [state]: 1 })
+        expect(await jobs.list({ state })).toMatchObject([job])
+        expect(await jobs.get(job.id)).toMatchObject(job)
+      }
+      await expectState('delayed')
+      await jobs.pause()
+      const { schedule } = await jobs.get('orders/0/0')
+      await consumer.scheduled(schedule.topic).sendNow(schedule.id)
+      await expectState('waiting')
+      await jobs.resume()
+      await expectState('active')
+      release.resolve()
+      await rig.sim.sleep(1000)
+      expect([await jobs.counts(), await jobs.get('orders/0/0')]).toEqual([NONE, null])
+    }))
+
   it('shows scheduled jobs and retries under the ids that their handlers see', () =>
     inSimulation(async (rig) => {
       await rig.sim.createTopic(RETRIES)

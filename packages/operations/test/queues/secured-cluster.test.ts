@@ -56,6 +56,15 @@ test('the documented ACLs give all counts, and a missing one hides only its own'
   }
   await run.close()
   await producer.send('mails', { value: 'secret' })
+  const warnings: string[] = []
+  await using application = new Consumer({
+    ...(await cluster.addUser('application', { consume: ['mails'], groups: ['mailer'], worker: true })),
+    log: { ...SILENT, warn: (_, text) => warnings.push(text) },
+  })
+  const jobs = application.jobs('mails', { group: 'mailer' })
+  expect(await jobs.counts()).toEqual({ waiting: 1, active: 0, delayed: 0, failed: 1 })
+  expect(await jobs.isPaused()).toBe(false)
+  expect(warnings).toEqual([expect.stringContaining('leaves out the scheduled jobs of mails')])
   const ofJobs = ['mails', 'retry.mailer.jobs.mails'].map((topic) => allow('read', 'topic', topic))
   expect(await listAs('lister', [describing[0], ...ofJobs])).toMatchObject([{ state: 'waiting' }])
   await expect(listAs('stranger', ofJobs)).rejects.toMatchObject({ code: 'GROUP_AUTHORIZATION_FAILED' })
