@@ -157,7 +157,7 @@ describe('a queue with workers', () => {
       const release = Promise.withResolvers()
       const handler = (_, { number }) =>
         number === 1 ? Promise.reject(new RangeError('no')) : release.promise
-      consumer.work(orders, handler, { retry: { attempts: 1, delaysMs: [HOUR_MS] } })
+      consumer.work(orders, handler, { retry: { attempts: 2, backoffMs: HOUR_MS } })
       const jobs = consumer.jobs(orders)
       const expectState = async (state: string) => {
         await rig.sim.sleep(8000)

@@ -86,6 +86,7 @@ test('the command line, the metrics and the dashboard agree on the messages of a
     expect(stdout).toMatch(/^mailer +mails +1 +2 +1 +1 +1 +1 +3 h$/m)
     expect(stdout).toMatch(/^mails +0 +3 +6 +3 +1 +0$/m)
     expect(stderr).toBe('')
+    expect((await cli('group', 'describe', 'mailer.retry')).stdout).toContain('1 retry is not due yet')
     expect(await scrape('consumergroup="mailer"')).toMatchObject({
       millrace_queue_waiting_messages: 2,
       millrace_queue_active_messages: 1,
@@ -93,12 +94,9 @@ test('the command line, the metrics and the dashboard agree on the messages of a
       kafka_consumergroup_members: 1,
     })
     expect(await scrape('consumergroup="mailer"')).not.toHaveProperty('kafka_consumergroup_lag')
-    await expect
-      .poll(() => scrape('consumergroup="mailer",topic="mails"'))
-      .toMatchObject({ millrace_queue_delayed_retries: 1, millrace_queue_retry_overdue_seconds: 0 })
-    expect(await scrape('{topic="retry.mailer.jobs.mails"}')).not.toHaveProperty(
-      'millrace_scheduled_messages',
-    )
+    expect(await scrape(`"mailer.retry",topic="retry.mailer.${HOUR_MS}"`)).toMatchObject({
+      kafka_consumergroup_lag: 0,
+    })
     expect(await scrape('{topic="mails"}')).toMatchObject({
       millrace_scheduled_messages: 1,
       millrace_scheduled_overdue_seconds: 0,
@@ -108,11 +106,9 @@ test('the command line, the metrics and the dashboard agree on the messages of a
       .poll(dashboard.rows)
       .toMatchObject([{ workers: 1, waiting: 2, active: 1, scheduled: 1, retrying: 1, deadLetters: 1 }])
     expect(dashboard.readings.get('mailer mails')).toMatchObject({ isShareGroup: true, lag: 3 })
-    expect(
-      [...dashboard.readings.keys()].filter(
-        (key) => key.startsWith('mailer ') && key !== 'mailer retry.mailer.jobs.mails',
-      ),
-    ).toEqual(['mailer mails'])
+    expect([...dashboard.readings.keys()].filter((key) => key.startsWith('mailer '))).toEqual([
+      'mailer mails',
+    ])
     expect(dashboard.problems()).toEqual([])
     expect((await cli('group', 'reset-offsets', 'mailer', '--to', 'earliest', '--execute')).stderr).toContain(
       'stop them first',
@@ -142,7 +138,6 @@ test("a queue's jobs can be listed and paused, and its retry topics are no queue
   }
   const headers = Object.entries(failure).map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
   await producer.send(retries, { value: 'due', headers })
-  await createTopic(`retry.printer.${HOUR_MS}`, ['of a 0.5.0 worker'])
   await producer.schedule(retries, { value: 'stored', headers }, { delayMs: HOUR_MS })
   const waiting = (await cli('queue', 'jobs', 'printer', 'prints')).stdout
   expect(waiting).toMatch(
@@ -161,7 +156,7 @@ test("a queue's jobs can be listed and paused, and its retry topics are no queue
   const { queues, schedules } = await json('queue', 'list')
   expect(queues.find(({ group }) => group === 'printer')).toMatchObject({
     topics: [{ topic: 'prints', waiting: 2 }],
-    retrying: 3,
+    retrying: 2,
     pausedTopics: ['prints'],
   })
   expect(schedules.map(({ topic }) => topic)).not.toContain(retries)
@@ -171,6 +166,12 @@ test("a queue's jobs can be listed and paused, and its retry topics are no queue
     millrace_queue_retrying_messages: 1,
   })
   expect(await scrape(`topic="${retries}"`)).not.toHaveProperty('millrace_queue_waiting_messages')
+  await using scheduler = new Consumer({ bootstrap })
+  scheduler.runScheduler(retries)
+  await expect
+    .poll(() => scrape('consumergroup="printer",topic="prints"'))
+    .toMatchObject({ millrace_queue_delayed_retries: 1, millrace_queue_retry_overdue_seconds: 0 })
+  expect(await scrape(`{topic="${retries}"}`)).not.toHaveProperty('millrace_scheduled_messages')
   await cli('queue', 'resume', 'printer', 'prints')
   expect((await json('queue', 'list', 'printer')).queues).toMatchObject([{ pausedTopics: [] }])
   expect((await cli('queue', 'pause', 'pritner', 'prints')).stderr).toContain('there is no such group')

@@ -174,7 +174,7 @@ class QueueCounter {
     })
   }
 
-  /** Counts the records in the topics `retry.GROUP.DELAY`, which only workers of 0.5.0 fill. */
+  /** Counts the records in the topics `retry.GROUP.DELAY`, where jobs wait for `delaysMs`. */
   async #countRetries(group: string): Promise<number | null> {
     const { admin } = this.#clients
     const names = this.#retryTopicsByGroup.get(group)

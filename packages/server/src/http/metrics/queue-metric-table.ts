@@ -16,12 +16,12 @@ export const queueMetrics = {
   ),
   retrying: gauge(
     'millrace_queue_retrying_messages',
-    'Retries of a share group that are due or running. Those of 0.5.0 workers are the `kafka_consumergroup_lag` of the group `GROUP.retry`.',
+    'Retries of a share group that are due or running. Those that are due in a topic `retry.GROUP.DELAY` are the `kafka_consumergroup_lag` of the group `GROUP.retry`.',
     QUEUE,
   ),
   delayed: gauge(
     'millrace_queue_delayed_retries',
-    "Retries and postponed jobs of a share group that wait for their time, by its scheduler's latest commits.",
+    "Retries and postponed jobs of a share group that wait for their time, by its scheduler's latest commits. Those that wait for `delaysMs` are left out.",
     QUEUE,
   ),
   retryOverdue: gauge(
