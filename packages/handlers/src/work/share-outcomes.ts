@@ -110,12 +110,13 @@ export class ShareOutcomes implements JobOutcomes<ShareJob> {
 
   /** A short backoff stays in this worker, for as long as the worker can start the job when it is due. */
   onWaiting(job: ShareJob, { task, atMs, cause, error, onStored }: RetryWait): void {
-    const { cluster, isCrowded } = this.#options
+    const { cluster, isCrowded, onLeaving } = this.#options
     const waitMs = Math.max(0, atMs - cluster.env.clock.monoMs())
     job.task = task
     job.dueAtMs = atMs
     if (cause !== 'postponed') job.lastError = describeError(error)
-    if (this.store === null || job.isWithdrawn) return
+    if (job.isWithdrawn) return onLeaving(job)
+    if (this.store === null) return
     const isLasting = cause !== 'backoff' || waitMs >= CROWDED.waitMs || job.failures >= CROWDED.failures
     const isScheduled = waitMs >= SCHEDULED_WAIT_MS || (isLasting && isCrowded())
     if (isScheduled || cause !== 'backoff') void this.#store(job, { waitMs, isScheduled }, 0, onStored)
