@@ -138,7 +138,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
       prioritized: true,
       retry: { backoffMs: 5000 },
     })
-    await expect.poll(() => run.status(), { timeout: 60_000 }).toMatchObject({ handled: 40, delayed: 1 })
+    await expect.poll(() => run.status()).toMatchObject({ handled: 40, delayed: 1 })
     expect(started.lastIndexOf('ranked.urgent')).toBeLessThan(25)
     await rig.consumer.jobs(rig.jobs).pause()
     await rig.send([20])

@@ -11,14 +11,10 @@ import { retryTopic } from '../failures/topic-names.ts'
 import { attemptNumber } from './attempts.ts'
 import type { MessageTask, AttemptFailure, AttemptedJobs } from './attempts.ts'
 import { formatFailureHint } from './failure-hints.ts'
-import type { CopyPlan, MessageJob } from './message-job.ts'
-import { outcomesOf } from './partition-feed.ts'
-import type { RetryWait } from './partition-feed.ts'
+import { outcomesOf } from './job-outcomes.ts'
+import type { PlannedCopy, RetryWait } from './job-outcomes.ts'
+import type { MessageJob } from './message-job.ts'
 import type { RunThrottle } from './run-throttle.ts'
-
-export interface PlannedCopy extends CopyPlan {
-  readonly onStored: () => void
-}
 
 export interface FailedAttemptsOptions {
   readonly cluster: Cluster

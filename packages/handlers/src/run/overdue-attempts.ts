@@ -12,7 +12,6 @@ import type { Warnings } from '@millrace/client'
 import type { PartitionQueue } from '@millrace/member'
 import { HandlerError } from '../errors.ts'
 import type { Attempts, MessageTask } from './attempts.ts'
-import { isFromPartition } from './partition-feed.ts'
 import type { AnyMessage } from './route.ts'
 
 export interface OverdueOptions {
@@ -42,8 +41,8 @@ export class OverdueAttempts {
   check(nowMs: number): void {
     const { attempts, maxPollIntervalMs, warnings, stop } = this.#options
     for (const { task, startedMs } of attempts.startedBefore(nowMs - maxPollIntervalMs * ABORT_FACTOR)) {
-      if (!isFromPartition(task)) continue
-      const { message } = task.jobs[0]!
+      const { message, isLocked } = task.jobs[0]!
+      if (isLocked) continue
       const remedy = `Pass the attempt's signal to slow calls, or raise the consumer's maxPollIntervalMs (${maxPollIntervalMs})`
       if (!this.#overdue.has(task)) {
         this.#overdue.add(task)

@@ -22,37 +22,13 @@ import {
   type AssignedPartitionInit,
   type ReaderWait,
 } from '@millrace/reader'
-import type { MessageTask } from './attempts.ts'
-import type { PlannedCopy } from './failed-attempts.ts'
 import type { FeedJobs } from './feed-jobs.ts'
 import { fetchLimit } from './fetch-limit.ts'
+import type { JobOutcomes } from './job-outcomes.ts'
 import { orderKey } from './message-job.ts'
 import type { JobHandling, MessageJob } from './message-job.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
-
-export interface RetryWait {
-  readonly task: MessageTask
-  /** When the next attempt is due, on the monotonic clock. */
-  readonly atMs: number
-  readonly cause: 'backoff' | 'delay' | 'postponed'
-  readonly error: unknown
-  readonly onStored: () => void
-}
-
-/** Handles the finished and failed messages of a feed. */
-export interface JobOutcomes<Item extends MessageJob = MessageJob> {
-  /** Whether there is capacity to start `job`, or any further message if `job` is omitted. */
-  hasRoom(job?: Item): boolean
-  /** @param failures the number of attempts that failed before the successful one */
-  onFinished?(job: Item, failures: number): void
-  /** Writes the message to a retry or dead-letter topic. Resolves when the job can be marked finished. */
-  copy(job: Item, planned: PlannedCopy): Promise<void>
-  /** If set, a delay that has no retry topic goes to `onWaiting` too. */
-  readonly storesWaits?: boolean
-  /** Called when the job waits in the scheduler for another attempt. The feed may take it out, and store it. */
-  onWaiting?(job: Item, wait: RetryWait): void
-}
 
 /** The outcomes of one partition, from its assignment until it is released. */
 export interface PartitionOutcomes<Item extends MessageJob = MessageJob> extends JobOutcomes<Item> {
@@ -338,15 +314,6 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     job.failures = this.#failures
     return job
   }
-}
-
-export function outcomesOf({ feed }: MessageJob): JobOutcomes {
-  return (feed as JobSource & { readonly outcomes: JobOutcomes }).outcomes
-}
-
-/** Whether the task's partition is lost if the task takes longer than `maxPollIntervalMs`. */
-export function isFromPartition({ jobs }: MessageTask): boolean {
-  return !jobs[0]!.isLocked
 }
 
 /** Only for a job that comes from a partition, as every job does that runs alone. */

@@ -17,10 +17,11 @@ import type { MessageTask, AttemptFailure } from './attempts.ts'
 import { CrashCommits } from './crash-commits.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { FailedAttempts } from './failed-attempts.ts'
+import { outcomesOf } from './job-outcomes.ts'
 import type { MessageJob } from './message-job.ts'
 import type { OutcomeSink, OutcomeSinkHost, PlannedRoute } from './outcomes.ts'
 import { OverdueAttempts } from './overdue-attempts.ts'
-import { feedOf, isFromPartition, outcomesOf } from './partition-feed.ts'
+import { feedOf } from './partition-feed.ts'
 import type { FeedHost, PartitionFeed } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
 import type { Route } from './route.ts'
@@ -375,10 +376,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   busyMs(): number {
-    return Math.max(
-      0,
-      this.#options.cluster.env.clock.monoMs() - this.attempts.oldestStartMs(isFromPartition),
-    )
+    const oldestStartMs = this.attempts.oldestStartMs(({ jobs }) => !jobs[0]!.isLocked)
+    return Math.max(0, this.#options.cluster.env.clock.monoMs() - oldestStartMs)
   }
 
   #warnIfFailureTopic(topic: string): void {
