@@ -1,8 +1,10 @@
 import { join } from 'node:path'
 import { nodeClientEnv } from '@millrace/base/node'
+import { ConfigError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { expect, it } from 'vitest'
+import { CronSchedule } from '../../../producer-client/src/schedule/cron-schedule.ts'
+import { expect, it, vi } from 'vitest'
 import { DAY, HOUR, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
 
 function startWorker(sim) {
@@ -113,4 +115,18 @@ it('a producer warns of an overdue message only if no scheduler reads it', () =>
     for (const name of ['orders', 'mails']) await producer.schedule(name, { value: 'a' }, { delayMs: 1000 })
     await sim.sleep(17_000)
     expect(warnings).toEqual([expect.stringMatching(/topic mails is overdue.*--scheduler --topic mails/)])
+  }))
+
+it('creates its dead-letter topic for a stored schedule that this runtime cannot evaluate', () =>
+  withSchedules(async ({ sim, schedule, startScheduler, letters }) => {
+    await startScheduler()
+    await schedule('a', { id: 'tick', cron: '*/5 * * * * *' })
+    await sim.sleep(500)
+    using _ = vi.spyOn(CronSchedule, 'parse').mockImplementation(() => {
+      throw new ConfigError('unknown time zone')
+    })
+    await sim.sleep(7000)
+    expect(await letters(`dlq.${SCHEDULE_TOPIC}`)).toMatchObject([
+      { failure: { message: 'unknown time zone' } },
+    ])
   }))
