@@ -50,7 +50,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   readonly checkCrc?: boolean | undefined
   /** A compressed batch that decompresses to more bytes than this is rejected. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined
-  /** Whether the consumer's runs also send the scheduled messages of their topics, and where they keep them. Default true. */
+  /** Whether the consumer's runs also send the scheduled messages of their topics, and where they keep them. Default true. Workers always schedule their own retries. */
   readonly scheduler?: boolean | SchedulerOptions | undefined
 }
 

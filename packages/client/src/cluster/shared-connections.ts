@@ -54,7 +54,7 @@ export function createConnectionSharing({ env }: ClientOptions): ConnectionShari
   return { process, owner: {}, includesProduce: false }
 }
 
-/** Clients with the same `scope` and `identity` are the same user of one process. Null if the client shares nothing. */
+/** Clients with the same `scope` and `identity` are the same user of one process. Null if the client shares nothing. @unpublished */
 export function identifyUser(options: ClientOptions): { scope: object; identity: string } | null {
   const { sharing, dial, bootstrap, tls, ssl, sasl, requestTimeoutMs } = options
   if (sharing === undefined || dial !== undefined) return null

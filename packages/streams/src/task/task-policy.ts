@@ -36,7 +36,7 @@ export interface TaskPolicy {
     | null
 }
 
-export interface RejectedOutput {
+interface RejectedOutput {
   readonly output: OutputRecord
   /** The task's partition. */
   readonly partition: number
