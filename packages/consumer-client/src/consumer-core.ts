@@ -215,7 +215,7 @@ export class ConsumerCore {
   }
 
   #planShare(plan: CommonRunPlan & Pick<RunPlan, 'findRoute'>, options: RunArguments['options']): SharePlan {
-    const { cluster, group, topics, read, waitTimeout } = plan
+    const { cluster, group, topics, waitTimeout } = plan
     const startForwarder: SharePlan['startForwarder'] = (route, hasShortSession) =>
       new Run({
         ...this.#planRun(route, toForwarderOptions(group, hasShortSession), {}),
@@ -233,7 +233,8 @@ export class ConsumerCore {
       fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },
       giveUpMs: waitTimeout.giveUpMs,
       lane: `share-${this.#nextLane++}`,
-      read,
+      read: (topic, read) =>
+        this.openWithoutTimeout(topic, read, { ...STATE_RESTORE_OPTIONS, isBackground: true }),
       onScheduled: (topic) => this.schedulers.onScheduled(topic),
       countScheduled: async (topic, signal) =>
         (await new ScheduledMessages(this.deadLetterHost, topic).status({ signal })).count,

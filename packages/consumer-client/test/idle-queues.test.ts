@@ -50,9 +50,9 @@ it('idle queues with running schedulers share connections, hardly poll, and send
 
     Object.assign(counts, { timers: 0, requests: 0 })
     await sim.sleep(WINDOW_S * 1000)
-    expect(counts.connections).toBeLessThanOrEqual(3 * QUEUES)
-    expect(counts.requests / QUEUES / WINDOW_S).toBeLessThan(13)
-    expect(counts.timers / QUEUES / WINDOW_S).toBeLessThan(11)
+    expect(counts.connections).toBeLessThanOrEqual(2 * QUEUES)
+    expect(counts.requests / QUEUES / WINDOW_S).toBeLessThan(5)
+    expect(counts.timers / QUEUES / WINDOW_S).toBeLessThan(6.5)
 
     for (const delayMs of [10, 700, 4321]) {
       const { dueAt } = await producer.schedule('queue-0', { value: 'job' }, { delayMs })

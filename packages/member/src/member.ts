@@ -55,6 +55,8 @@ const REBALANCE_WARN_AFTER_MS = 30_000
 const CLOSE_RESPONSE_TIMEOUT_MS = 10_000
 /** If a timer fires this late, the process was stalled. */
 const STALL_THRESHOLD_MS = 1_000
+/** An idle member's timer is rounded up to a multiple of this, so that a process wakes once for all its idle members. */
+const IDLE_TIMER_GRID_MS = 500
 
 export class Member {
   readonly #outbox: Outbox
@@ -129,7 +131,9 @@ export class Member {
     for (const event of events) this.#handle(event)
     if (this.#phase !== 'new' && this.#phase !== 'closed') this.#advance()
     const { effects, wakeAtMs } = this.#outbox.takeEffects()
-    const atMs = this.#phase === 'closed' ? Infinity : wakeAtMs
+    const isIdle = this.#commits.isIdle && this.#phase === 'active' && this.isSteady
+    const alignedAtMs = isIdle ? Math.ceil(wakeAtMs / IDLE_TIMER_GRID_MS) * IDLE_TIMER_GRID_MS : wakeAtMs
+    const atMs = this.#phase === 'closed' ? Infinity : alignedAtMs
     if (atMs !== this.#timerAtMs || events.some(({ kind }) => kind === 'timer'))
       effects.push({ kind: 'timer', atMs })
     this.#timerAtMs = atMs

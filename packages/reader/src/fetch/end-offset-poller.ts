@@ -6,6 +6,7 @@
 import type { TimerId } from '@millrace/base'
 import { formatEndpoint, listOffsets } from '@millrace/client'
 import type { Cluster, IsolationLevel } from '@millrace/client'
+import { alignedDelayMs } from '../aligned-delay.ts'
 import { IDLE_WAIT_MS } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 
@@ -34,7 +35,9 @@ export class EndOffsetPoller {
 
   start(): void {
     if (this.#timer !== null || this.#stopping.signal.aborted) return
-    this.#timer = this.#options.cluster.env.timers.after(POLL_MS, () => {
+    const { cluster, isBackground } = this.#options
+    const { clock, timers } = cluster.env
+    this.#timer = timers.after(isBackground ? alignedDelayMs(clock.monoMs(), POLL_MS) : POLL_MS, () => {
       this.#timer = null
       if (!this.#options.isNeeded()) return
       this.#pollLeaders()

@@ -175,7 +175,7 @@ export class ShareConsumer {
     this.#respondedAt = this.#options.cluster.env.clock.wallMs()
     this.#onSuccess('coordinator')
     // A new partition shows only in the metadata, unless it is assigned to this member.
-    this.#leaders.refreshSoon()
+    this.#leaders.onHeartbeat()
     this.#joined.resolve()
     this.pollSoon()
   }

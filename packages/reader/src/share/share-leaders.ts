@@ -7,6 +7,8 @@ import type { SharePartition } from '@millrace/member'
 const PARTITION_BACKOFF = { initialMs: 50, maxMs: 1000 }
 /** How often metadata is fetched while a topic or a leader is missing. */
 const REFRESH_INTERVAL_MS = 500
+/** Heartbeats come several times a second after a change of the group, but cause refreshes no more often than this. */
+const HEARTBEAT_REFRESH_MS_MIN = 900
 
 /** The topics of a share consumer. */
 export interface ShareTopics {
@@ -33,6 +35,7 @@ export class ShareLeaders {
   #metadataVersion = -1
   #backoffEndMs = Infinity
   #refreshAtMs = -Infinity
+  #refreshedAtMs = -Infinity
   #isRefreshing = false
 
   constructor(cluster: Cluster, topics: ShareTopics, onRefreshed: () => void) {
@@ -48,6 +51,10 @@ export class ShareLeaders {
 
   refreshSoon(): void {
     this.#refreshAtMs = -Infinity
+  }
+
+  onHeartbeat(): void {
+    if (this.#cluster.env.clock.monoMs() - this.#refreshedAtMs >= HEARTBEAT_REFRESH_MS_MIN) this.refreshSoon()
   }
 
   onPausesChanged(): void {
@@ -98,6 +105,7 @@ export class ShareLeaders {
 
   async #refresh(): Promise<void> {
     this.#refreshAtMs = Infinity
+    this.#refreshedAtMs = this.#cluster.env.clock.monoMs()
     this.#isRefreshing = true
     await this.#cluster.refreshSoon([...this.#topics.subscribed, ...this.#topics.watched])
     this.#isRefreshing = false

@@ -7,6 +7,7 @@ import type { Endpoint } from '@millrace/base'
 import { abortable, BrokerError, findCoordinator, isRetriable } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
+import { alignedDelayMs } from '../aligned-delay.ts'
 
 export interface ShareMembershipOptions {
   readonly cluster: Cluster
@@ -49,13 +50,14 @@ export class ShareMembership {
   /** Sends heartbeats until the signal aborts, and then leaves. @throws an error that retrying can't fix */
   async run(signal: AbortSignal): Promise<void> {
     const { cluster, onRetry } = this.#options
-    const { rng } = cluster.env
+    const { clock, rng } = cluster.env
     try {
       for (let tries = 1; ; tries++) {
         let waitMs = backoffMs(HEARTBEAT_BACKOFF, tries, rng.u32())
         try {
           const intervalMs = await this.#heartbeat(signal)
-          if (intervalMs !== null && this.wasAssigned) [waitMs, tries] = [intervalMs, 0]
+          if (intervalMs !== null && this.wasAssigned)
+            [waitMs, tries] = [alignedDelayMs(clock.monoMs(), intervalMs), 0]
           else waitMs = Math.min(waitMs, intervalMs ?? Infinity)
         } catch (error) {
           this.isJoined = false
