@@ -1,4 +1,8 @@
-/** A worker process of queue-faults.ts. It prints a line of JSON for each event, synchronously, so that a kill loses none. */
+/**
+ * A worker process of queue-faults.ts. It loads its modules, and connects when it reads a line. It prints a line of JSON for each
+ * event, synchronously, so that a kill loses none.
+ */
+import { once } from 'node:events'
 import { writeSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 
@@ -15,9 +19,15 @@ async function handle({ id, lengthMs, outage }) {
   report('done', id)
 }
 
+async function standBy() {
+  report('loaded')
+  await once(process.stdin, 'data')
+}
+
 const WORKERS = {
   async Millrace() {
     const { Consumer, json, topic } = await import('@millrace/consumer-client')
+    await standBy()
     const consumer = new Consumer({ bootstrap: address, group: queue })
     const run = consumer.work(topic(queue, { value: json() }), ({ value }) => handle(value), {
       concurrency,
@@ -29,6 +39,7 @@ const WORKERS = {
 
   async BullMQ() {
     const { Worker } = await import('bullmq')
+    await standBy()
     const worker = new Worker(queue, ({ data }) => handle(data), { connection: address, concurrency })
     await worker.waitUntilReady()
     return worker

@@ -4,7 +4,8 @@
  *   node --conditions=source test/bench/queue-faults.ts [--seed 1]
  *
  * Both systems run at the same time, and get the same jobs at the same times. Each has four worker processes with 10 slots, and
- * default settings apart from 8 attempts with an exponential backoff from 2 s. Handlers sleep.
+ * default settings apart from 8 attempts with an exponential backoff from 2 s. Handlers sleep, and all processes have loaded their
+ * modules beforehand, so the machine's speed matters little.
  *
  *    0–60 s   1,200 jobs arrive, which take from 20 ms to 60 s
  *   10–25 s   the provider is down: every attempt fails at its start
@@ -17,7 +18,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
+import { createInterface, type Interface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { seededRng } from '@millrace/base'
 import { Consumer, json, topic } from '@millrace/consumer-client'
@@ -34,6 +35,8 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 
 const QUEUE = 'jobs'
 const [WORKER_COUNT, CONCURRENCY] = [4, 10]
+/** The first workers, their replacements, and the one after the crash. */
+const PROCESS_COUNT = 2 * WORKER_COUNT + 1
 const RETRY = { attempts: 8, backoffMs: 2000 }
 const JOB_LENGTHS = [
   { count: 1000, minMs: 20, maxMs: 200 },
@@ -53,30 +56,33 @@ const RUN_MS_MAX = 225_000
 class Workers {
   readonly events = []
   readonly #settings
-  readonly #processes: { child: ChildProcess; closed: Promise<void> }[] = []
+  readonly #processes: { child: ChildProcess; lines: Interface; closed: Promise<void> }[] = []
 
   constructor(system, address) {
     this.#settings = { system, address, queue: QUEUE, concurrency: CONCURRENCY, retry: RETRY }
   }
 
-  get count() {
-    return this.#processes.length
-  }
-
-  /** Resolves when the worker is ready. */
-  async start() {
-    const worker = this.count
+  /** Adds a process, which waits for `start`. */
+  async load() {
+    const worker = this.#processes.length
     const name = `${this.#settings.system} worker ${worker + 1}`
     const program = [join(import.meta.dirname, 'queue-faults-worker.ts'), JSON.stringify(this.#settings)]
     const child = spawn(process.execPath, [...process.execArgv, ...program])
     const closed = once(child, 'close').then(([code]) =>
       check(child.killed && !code, `${name} has ended with code ${code}`),
     )
-    this.#processes.push({ child, closed })
     createInterface(child.stderr).on('line', (line) => console.error(`  ${name}: ${line}`))
     const lines = createInterface(child.stdout).on('line', (line) =>
       this.events.push({ ...JSON.parse(line), worker }),
     )
+    this.#processes.push({ child, lines, closed })
+    await Promise.race([once(lines, 'line'), closed])
+  }
+
+  /** Resolves when the worker is ready, or has taken a job. */
+  async start(worker) {
+    const { child, lines, closed } = this.#processes[worker]
+    child.stdin.write('\n')
     await Promise.race([once(lines, 'line'), closed])
   }
 
@@ -142,13 +148,16 @@ async function play({ workers, add, failedIds }, jobs, startMs) {
   const replace = async (worker) => {
     await at(DEPLOY.startMs + worker * DEPLOY.stepMs)
     workers.signal(worker, 'SIGTERM')
-    await Promise.all([workers.start(), delay(DEPLOY.graceMs).then(() => workers.signal(worker, 'SIGKILL'))])
+    await Promise.all([
+      workers.start(WORKER_COUNT + worker),
+      delay(DEPLOY.graceMs).then(() => workers.signal(worker, 'SIGKILL')),
+    ])
   }
   await Promise.all([
     ...jobs.map(({ id, lengthMs, arrivalMs }) => at(arrivalMs).then(() => add({ id, lengthMs, outage }))),
     ...Array.from({ length: WORKER_COUNT }, (_, worker) => replace(worker)),
     at(KILL_MS).then(() => workers.signal(WORKER_COUNT, 'SIGKILL')),
-    at(NEW_WORKER_MS).then(() => workers.start()),
+    at(NEW_WORKER_MS).then(() => workers.start(PROCESS_COUNT - 1)),
     at(RUN_MS_MIN),
   ])
   for (;;) {
@@ -162,12 +171,12 @@ async function play({ workers, add, failedIds }, jobs, startMs) {
   }
 }
 
-function summarize({ events, count: workerCount }, jobs, failed, startMs) {
+function summarize({ events }, jobs, failed, startMs) {
   const histories = Map.groupBy(
     events.toSorted((one, other) => one.atMs - other.atMs),
     ({ id }) => id,
   )
-  const retries = Array(workerCount).fill(0)
+  const retries = Array(PROCESS_COUNT).fill(0)
   const figures = {
     seconds: 0,
     repeats: 0,
@@ -224,8 +233,10 @@ try {
   const systems = [await openMillrace(stops), await openBullMq(stops)]
   for (const { workers } of systems) {
     stops.push(() => workers.stop())
-    await Promise.all(Array.from({ length: WORKER_COUNT }, () => workers.start()))
+    await Promise.all(Array.from({ length: PROCESS_COUNT }, () => workers.load()))
   }
+  for (const { workers } of systems)
+    await Promise.all(Array.from({ length: WORKER_COUNT }, (_, worker) => workers.start(worker)))
   const jobs = drawJobs(seededRng(Number(flags.seed)))
   const startMs = Date.now()
   const failed = await Promise.all(systems.map((system) => play(system, jobs, startMs)))
