@@ -43,6 +43,7 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
   const unused = asked.find((operation) => !rights.some((right) => right.operation === operation))
   if (unused !== undefined) throw usageError(`the operation ${unused} applies to none of the resources`)
   const groups = resources.filter(({ resourceType }) => resourceType === 'group')
+  const topics = resources.filter(({ resourceType }) => resourceType === 'topic')
   const retryPresets =
     options.consumer === true && options.retries !== false
       ? groups.map((group) => aclPresets.retries(group, options.retryDelays, options.retries))
@@ -50,9 +51,10 @@ export function expandPermissions(options: PermissionOptions): ExpandedPermissio
   const own = [
     ...retryPresets,
     ...(options.state === true ? groups.map(aclPresets.state) : []),
-    ...(options.worker === true ? groups.map((group) => aclPresets.worker(group, options.retries)) : []),
+    ...(options.worker === true
+      ? groups.map((group) => aclPresets.worker(group, options.retries, topics))
+      : []),
   ]
-  const topics = resources.filter(({ resourceType }) => resourceType === 'topic')
   const all = [
     ...rights,
     ...own.flatMap((each) => each.rights),

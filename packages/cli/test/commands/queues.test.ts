@@ -79,14 +79,16 @@ test('the command line, the metrics and the dashboard agree on the messages of a
             deadLetters: 1,
           },
         ],
-        schedules: [{ topic: 'mails', scheduled: 1, unread: 1, overdueMs: 0 }],
+        schedules: [{ topic: 'mails', scheduled: 1, unread: 0, overdueMs: 0 }],
         problems: [],
       })
     const { stdout, stderr } = await cli('group', 'describe', 'mailer')
     expect(stdout).toMatch(/^mailer +mails +1 +2 +1 +1 +1 +1 +3 h$/m)
     expect(stdout).toMatch(/^mails +0 +3 +6 +3 +1 +0$/m)
     expect(stderr).toBe('')
-    expect((await cli('group', 'describe', 'mailer.retry')).stdout).toContain('1 retry is not due yet')
+    await expect
+      .poll(async () => (await cli('group', 'describe', 'mailer.retry')).stdout)
+      .toContain('1 retry is not due yet')
     expect(await scrape('consumergroup="mailer"')).toMatchObject({
       millrace_queue_waiting_messages: 2,
       millrace_queue_active_messages: 1,
@@ -94,9 +96,11 @@ test('the command line, the metrics and the dashboard agree on the messages of a
       kafka_consumergroup_members: 1,
     })
     expect(await scrape('consumergroup="mailer"')).not.toHaveProperty('kafka_consumergroup_lag')
-    expect(await scrape(`"mailer.retry",topic="retry.mailer.${HOUR_MS}"`)).toMatchObject({
-      kafka_consumergroup_lag: 0,
-    })
+    await expect
+      .poll(() => scrape(`"mailer.retry",topic="retry.mailer.${HOUR_MS}"`))
+      .toMatchObject({
+        kafka_consumergroup_lag: 0,
+      })
     expect(await scrape('{topic="mails"}')).toMatchObject({
       millrace_scheduled_messages: 1,
       millrace_scheduled_overdue_seconds: 0,

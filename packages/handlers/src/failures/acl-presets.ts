@@ -3,7 +3,12 @@ import { changelogTopicOf, jobRetryTopic, queueControlTopic, retryGroup } from '
 import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
 import { findRetryOverlaps } from './retry-overlaps.ts'
 import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
-import { findNewScheduleEscalations, scheduleGrants, schedulerGrants } from './schedule-acls.ts'
+import {
+  findNewScheduleEscalations,
+  scheduleGrants,
+  scheduleResourceOf,
+  schedulerGrants,
+} from './schedule-acls.ts'
 
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 type AclGrant = AclResource & Pick<Acl, 'operation'>
@@ -39,8 +44,9 @@ export const aclPresets: {
   /**
    * What `consumer.work` needs besides the other presets: its share group's configs, its control topic, its job retry topics with their
    * schedulers, and the consumer group `GROUP.retry`. For the group `*` or a group prefix, the topics need `isAskedFor`, as in `retries`.
+   * @param topics those of the queue. The worker may see their schedule topics, so that it can warn if it may not send their messages.
    */
-  readonly worker: (group: AclResource, isAskedFor?: boolean) => PresetGrants
+  readonly worker: (group: AclResource, isAskedFor?: boolean, topics?: readonly AclResource[]) => PresetGrants
   /** Finds new ACLs whose prefix for one group's retry topics would also match the topics of another group. */
   readonly overlaps: typeof findRetryOverlaps
   /** What `producer.schedule` needs for a topic or a prefix, besides the ACLs of a producer. */
@@ -168,9 +174,17 @@ function stateTopicGrants({ resourceName: group, patternType }: AclResource): Pr
   }
 }
 
-function workerGrants(group: AclResource, isAskedFor?: boolean): PresetGrants {
+function workerGrants(
+  group: AclResource,
+  isAskedFor?: boolean,
+  sources?: readonly AclResource[],
+): PresetGrants {
   const { resourceName: name, patternType } = group
-  const ofConfigs = createGrants(group, ['describe-configs', 'alter-configs'])
+  // Programs pass this function to `map`, whose third argument is the list of groups.
+  const ofSchedules = (sources ?? []).flatMap((source) =>
+    source.resourceType === 'topic' ? createGrants(scheduleResourceOf(source), ['describe']) : [],
+  )
+  const common = [...createGrants(group, ['describe-configs', 'alter-configs']), ...ofSchedules]
   const ofJobs = (prefix: string): AclGrant[] => {
     const topics = prefixedTopicResource(prefix)
     const all = [
@@ -185,10 +199,7 @@ function workerGrants(group: AclResource, isAskedFor?: boolean): PresetGrants {
   // A prefix or `*` covers the retry group already, and the topic prefix covers the control topics.
   if (isAll || patternType === 'prefixed')
     return {
-      rights: [
-        ...ofConfigs,
-        ...(isAskedFor === true && hasTopics ? ofJobs(`retry.${isAll ? '' : name}`) : []),
-      ],
+      rights: [...common, ...(isAskedFor === true && hasTopics ? ofJobs(`retry.${isAll ? '' : name}`) : [])],
       warnings: [],
     }
   const ofTopics = [
@@ -196,7 +207,7 @@ function workerGrants(group: AclResource, isAskedFor?: boolean): PresetGrants {
     ...createGrants(literalTopicResource(queueControlTopic(name)), RETRY_TOPIC_OPERATIONS),
   ]
   const ofRetryGroup = createGrants({ ...group, resourceName: retryGroup(name) }, ['read'])
-  return { rights: [...ofConfigs, ...ofRetryGroup, ...(hasTopics ? ofTopics : [])], warnings: [] }
+  return { rights: [...common, ...ofRetryGroup, ...(hasTopics ? ofTopics : [])], warnings: [] }
 }
 
 function literalTopicResource(resourceName: string): AclResource {

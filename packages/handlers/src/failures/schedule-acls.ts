@@ -108,7 +108,7 @@ function listTargets(acls: readonly Acl[], topics: readonly string[]): string[] 
   return [...new Set(targets)]
 }
 
-function scheduleResourceOf({ resourceName, patternType }: AclResource): AclResource {
+export function scheduleResourceOf({ resourceName, patternType }: AclResource): AclResource {
   const isAll = resourceName === '*' && patternType === 'literal'
   return {
     resourceType: 'topic',

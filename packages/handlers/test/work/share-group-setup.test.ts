@@ -102,6 +102,16 @@ describe('under ACLs', () => {
     expect(warnings[0]).toMatch(new RegExp(`${problem}.*--consumer --worker`))
   })
 
+  it('a worker warns at once if it may not send the scheduled jobs of its topic', async () => {
+    await cluster.createTopic('reminders')
+    await using producer = new Producer(cluster.admin)
+    await producer.schedule('reminders', { value: 'job' }, { delayMs: 86_400_000 })
+    const warnings = []
+    await using consumer = await workerOf('reminder', { worker: true, consume: ['reminders'] }, warnings)
+    consumer.work('reminders', () => undefined)
+    await expect.poll(() => warnings).toEqual([expect.stringContaining('--scheduler --topic reminders')])
+  })
+
   it('a worker that may not set its configs fails instead of skipping records, unless they are set', async () => {
     const acls = [
       { resourceType: 'group', resourceName: 'audit', operation: 'describe-configs' },

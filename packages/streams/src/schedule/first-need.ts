@@ -4,6 +4,7 @@
  */
 import {
   callWaitsUntilMs,
+  getOrInsert,
   SCHEDULE_CALL_HEADER,
   SCHEDULE_PARTITIONS,
   scheduleTopicOf,
@@ -19,6 +20,21 @@ const LEAD_MS = 60_000
 /** The wall clock is read this often, because it may jump. */
 const CLOCK_CHECK_MS = 5000
 const FETCH_WAIT_MS = 10_000
+const FOLLOWED_TOPICS_MAX = 10_000
+
+const offsetsByProcess = new WeakMap<object, Map<string, number[]>>()
+
+/** How far this process has followed each partition of a schedule topic. No other process can know that, because nothing is stored. */
+export function followedOffsets({ options }: Pick<DeadLetterHost, 'options'>, topicId: string): number[] {
+  const byTopic = getOrInsert(
+    offsetsByProcess,
+    options.sharing?.process ?? options,
+    () => new Map<string, number[]>(),
+  )
+  if (byTopic.size >= FOLLOWED_TOPICS_MAX && !byTopic.has(topicId))
+    byTopic.delete(byTopic.keys().next().value!)
+  return getOrInsert(byTopic, topicId, () => [])
+}
 
 /** Follows the schedule topic without a group. @throws the signal's reason, or a reader's error */
 export async function waitForFirstNeed(
@@ -64,6 +80,9 @@ export async function waitForFirstNeed(
       const dueMs = callWaitsUntilMs(message.header(SCHEDULE_CALL_HEADER), timestamp)
       calls.firstDueMs = Math.min(calls.firstDueMs, dueMs)
       check()
+      if (!needed.signal.aborted)
+        followedOffsets(host, cluster.metadata.topic(topic)?.topicId ?? '')[message.partition] =
+          message.offset + 1
     }
   } catch (error) {
     // An offset is out of range if another process's scheduler has deleted calls.

@@ -13,7 +13,7 @@ import type { Checkpoint } from '../core/checkpoint.ts'
 import type { StoredEntry } from '../core/write-buffer.ts'
 import { DUE_HEADER } from '../task/restore.ts'
 
-type ScheduleHost = Pick<DeadLetterHost, 'cluster' | 'read'>
+type ScheduleHost = Pick<DeadLetterHost, 'cluster' | 'options' | 'read'>
 type RawMessage = Message<Buffer | null, Buffer | null>
 
 const READER_OPTIONS = {

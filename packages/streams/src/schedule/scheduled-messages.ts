@@ -1,4 +1,4 @@
-/** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. */
+/** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. Before the topic's first scheduler starts, only workers of this process count. */
 import { getOrInsert, SCHEDULE_PARTITIONS, SCHEDULE_STORES, sumField } from '@millrace/base'
 import { requireBetween, TimeoutError, withinScope } from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
@@ -19,6 +19,7 @@ import { Message } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import type { Checkpoint } from '../core/checkpoint.ts'
 import { toStored, toText } from '../steps/stored-form.ts'
+import { followedOffsets } from './first-need.ts'
 import { ScheduleReader } from './schedule-reader.ts'
 import { applyCall, summarizeCall } from './schedule-rules.ts'
 import type { Call, IdState, Pending, Sent } from './schedule-rules.ts'
@@ -98,7 +99,12 @@ export class ScheduledMessages {
       const nowMs = this.#host.cluster.env.clock.wallMs()
       const [checkpoints, ends] = await Promise.all([reader.checkpoints(), reader.endOffsets(topic)])
       const partitions = await Promise.all(
-        ends.map((end, partition) => statusOf(reader, topic, partition, checkpoints.get(partition), end)),
+        ends.map((endOffset, partition) =>
+          statusOf(reader, topic, partition, checkpoints.get(partition), {
+            followedOffset: followedOffsets(this.#host, topic.topicId)[partition] ?? 0,
+            endOffset,
+          }),
+        ),
       )
       const nextDueMs = Math.min(...partitions.map((each) => each.nextDueMs))
       return {
@@ -207,12 +213,12 @@ async function statusOf(
   topic: TopicMetadata,
   partition: number,
   checkpoint: Checkpoint | undefined,
-  endOffset: number,
+  { followedOffset, endOffset }: { readonly followedOffset: number; readonly endOffset: number },
 ): Promise<PartitionStatus> {
   const storedCount = new Map(checkpoint?.stores).get(SCHEDULE_STORES.timers)?.keys ?? 0
   const offset = unreadOffsetOf(checkpoint, topic)
   const lastCalls = new Map<string | null, { dueMs: number; storedMs: number } | null>()
-  const scan = { count: 0, bytes: 0, firstMs: Infinity, restCount: 0, cancelledCount: 0 }
+  const scan = { count: 0, bytes: 0, firstMs: Infinity, restCount: 0, cancelledCount: 0, followedCount: 0 }
   if (offset < endOffset)
     await reader.calls(partition, offset, (message, call) => {
       const [id, storedMs] = [Message.keyBytes(message), message.timestamp]
@@ -221,6 +227,7 @@ async function statusOf(
         return 'stop'
       }
       scan.count++
+      if (checkpoint === undefined && message.offset < followedOffset) scan.followedCount++
       scan.bytes += message.value?.length ?? 0
       scan.firstMs = Math.min(scan.firstMs, storedMs)
       if (call === 'cancel' && !lastCalls.has(id)) scan.cancelledCount++
@@ -234,7 +241,7 @@ async function statusOf(
   const storedDueMs = checkpoint?.nextDueMs ?? Infinity
   return {
     count: keptCount + added.length + scan.restCount,
-    unread: scan.count + scan.restCount,
+    unread: scan.count - scan.followedCount + scan.restCount,
     nextDueMs: Math.min(storedDueMs, ...added.map(({ dueMs }) => dueMs)),
     overdueSinceMs: Math.min(
       storedDueMs,

@@ -54,6 +54,16 @@ it.each([
   }),
 )
 
+it('counts the calls that a worker of the same process has followed as read', () =>
+  withSchedules(async ({ sim, admin, consumer, schedule, scheduled }) => {
+    await schedule('a', { delayMs: DAY })
+    expect(await scheduled.status()).toMatchObject({ count: 1, unread: 1 })
+    consumer().work(orders, ignore)
+    await sim.sleep(2000)
+    expect(await scheduled.status()).toMatchObject({ count: 1, unread: 0 })
+    expect(await schedulerTopics(admin)).toEqual([SCHEDULE_TOPIC])
+  }))
+
 it('starts the scheduler when another process has stored the calls', () =>
   withSchedules(async ({ sim, admin, schedule, startScheduler }) => {
     await schedule('a', { delayMs: DAY })

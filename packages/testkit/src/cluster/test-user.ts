@@ -82,7 +82,7 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
     ),
     ...(rights.state === true ? groups : []).flatMap((group) => aclPresets.state(group).rights),
     ...(rights.worker === true ? groups : []).flatMap(
-      (group) => aclPresets.worker(group, rights.retries).rights,
+      (group) => aclPresets.worker(group, rights.retries, toResourcePatterns('topic', rights.consume)).rights,
     ),
     ...presetAcls('producer', toResourcePatterns('topic', rights.schedule)),
     ...toResourcePatterns('topic', rights.schedule).flatMap(aclPresets.schedule),
