@@ -9,6 +9,8 @@ const TIMESTAMP_SKEW_MS_MAX = 600_000
 /** A producer's clock may be this fast without proving another clock slow. */
 const PRODUCER_SKEW_MS_MAX = 10_000
 const RETRY_MS = 1000
+/** If all clocks jump together, as after a suspension, a broker keeps its old time until its heartbeats confirm the new one. */
+const JUMP_SPREAD_MS = 5000
 /** After this many failed samples in a row, event time no longer waits for one. */
 const FAILURES_MAX = 3
 
@@ -85,9 +87,11 @@ export class ReferenceClock {
       brokerMs === null
         ? null
         : Math.max(brokerMs - this.monoMs, Math.min(brokerMs - sinceMs, this.#workerOffsetMs))
+    const skewMs = this.#workerOffsetMs - (this.#brokerOffsetMs ?? this.#workerOffsetMs)
+    if (skewMs > CLOCK_TOLERANCE_MS && sinceMs < this.#jumpedAtMs + JUMP_SPREAD_MS)
+      this.#retryAtMs = this.monoMs + RETRY_MS
     // The broker's clock may have jumped too, after it was read.
-    if (this.#jumpedAtMs >= sinceMs) return 0
-    return this.#workerOffsetMs - (this.#brokerOffsetMs ?? this.#workerOffsetMs)
+    return this.#jumpedAtMs >= sinceMs ? 0 : skewMs
   }
 
   onSampleFailed(): void {

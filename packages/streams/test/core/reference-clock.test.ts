@@ -109,3 +109,12 @@ it.each([
     expect(clock.timestampMs).toBe(timestampMs)
   },
 )
+
+it("samples each second for a while after a jump that the broker's clock has not made yet", () => {
+  const clock = started()
+  pass(clock, 10, 9000)
+  const skews = []
+  for (; clock.beginSample(); pass(clock, 1000))
+    skews.push(clock.onSample(clock.workerMs - 9000, clock.monoMs))
+  expect(skews).toEqual([0, 9000, 9000, 9000, 9000, 9000])
+})
