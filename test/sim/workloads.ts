@@ -85,6 +85,16 @@ const TABLE = {
     checkedWithShards: [3],
     load: async () => ({ drawScenario: (await import('./queues/queue-load.ts')).drawQueueScenario }),
   },
+  jobs: {
+    about: 'job queues with default settings, long jobs, long waits and deploys',
+    known: [],
+    // 12 has a long job, hours and cron, 26 a crash, and 37 a poison job and a broker's restart. All have deploys.
+    checked: [12, 26, 37],
+    load: async () => ({
+      drawPlan: (await import('./jobs/jobs-plan.ts')).drawJobsPlan,
+      run: (await import('./jobs/jobs-run.ts')).runJobsSeed,
+    }),
+  },
   tiering: {
     about: 'clusters with object storage, which are lost and restored',
     // Both restore twice, and take a store over.

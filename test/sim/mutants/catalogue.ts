@@ -18,6 +18,7 @@ import { driverMutants } from './driver-mutants.ts'
 import { electionMutants } from './election-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { handlerMutants } from './handler-mutants.ts'
+import { jobMutants } from './job-mutants.ts'
 import { journalMutants } from './journal-mutants.ts'
 import { kafkajsMutants } from './kafkajs-mutants.ts'
 import { pipelineMutants } from './pipeline-mutants.ts'
@@ -59,6 +60,7 @@ const BY_WORKLOAD: Readonly<Record<WorkloadName, readonly Mutant[]>> = {
   security: securityMutants,
   schemas: schemaMutants,
   queues: queueMutants,
+  jobs: jobMutants,
   tiering: [...tieringMutants, ...backupMutants, ...topicRestoreMutants],
   restores: restoreMutants,
   corruption: corruptionMutants,

@@ -24,6 +24,7 @@ import { foundingScenarios } from './founding-scenarios.ts'
 import { freezeScenarios } from './freeze-scenarios.ts'
 import { fullDiskScenarios } from './full-disk-scenarios.ts'
 import { groupScenarios } from './group-scenarios.ts'
+import { jobScenarios } from './job-scenarios.ts'
 import { journalScenarios } from './journal-scenarios.ts'
 import { logScenarios } from './log-scenarios.ts'
 import { outageScenarios } from './outage-scenarios.ts'
@@ -83,6 +84,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...consumerGroupScenarios,
   ...queueScenarios,
   ...workerScenarios,
+  ...jobScenarios,
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
