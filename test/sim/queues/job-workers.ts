@@ -1,4 +1,4 @@
-/** Processes that run `consumer.work` on jobs that are quick, slow, flaky, poison or fatal to the process, and what they have done. */
+/** Processes that run `consumer.work` on jobs that are quick, slow, flaky, postponed, poison or fatal to the process, and what they have done. */
 import type { Env, Rng } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import { Consumer, type Run } from '@millrace/consumer-client'
@@ -12,6 +12,7 @@ import type { QueueClients } from './queue-clients.ts'
 import { JOBS, type QueueLoad, WORKERS_GROUP } from './queue-plan.ts'
 
 export const DEAD_LETTERS = `dlq.${WORKERS_GROUP}`
+const POSTPONED_ONE_IN = 30
 const RESTART_MS = 300
 /** `message.timestamp.after.max.ms`, less the drift of a clock. */
 const REJECTING_LAG_MS = 3_590_000
@@ -23,6 +24,8 @@ export class JobWorkers {
   readonly starts: JobStart[] = []
   /** The values of the jobs whose handler has returned. */
   readonly done = new Set<string>()
+  /** The highest attempt number that has failed, by value. */
+  readonly #failures = new Map<string, number>()
   readonly #cluster: SimCluster
   readonly #load: QueueLoad
   readonly #clients: QueueClients
@@ -65,20 +68,28 @@ export class JobWorkers {
   }
 
   #work(consumer: Consumer, env: Env, rng: Rng): Run {
-    const { world } = this.#cluster
+    const { world, checks } = this.#cluster
     const { lockMs, retryDelayMs } = this.#load
     const process = world.scheduler.owner!
     const machine = world.node(process.node)
     const workMsMax = pick(rng, [0, 20, 200])
     return consumer.work(
       JOBS,
-      async ({ partition, offset, value: bytes }) => {
+      async ({ partition, offset, value: bytes }, { number, postpone }) => {
         const value = String(bytes)
         this.starts.push({ partition, offset, atMs: world.nowMs, process })
+        const failures = this.#failures.get(value) ?? 0
+        if (number > failures + 1)
+          checks.violate(
+            'attempt-numbers',
+            `job ${value} starts attempt ${number}, after ${failures} have failed`,
+          )
         if (Number(value) % FATAL === 0 && !this.#clients.isCalm) this.#crash(machine)
         await pause(env, Number(value) % SLOW === 0 ? 1.5 * lockMs : rng.below(workMsMax + 1))
-        if (Number(value) % POISON === 0 || rng.below(15) === 0) throw new Error(`job ${value} fails`)
-        this.done.add(value)
+        if (rng.below(POSTPONED_ONE_IN) === 0) return postpone(pick(rng, [0, 500, retryDelayMs]))
+        if (Number(value) % POISON !== 0 && rng.below(15) !== 0) return void this.done.add(value)
+        this.#failures.set(value, Math.max(number, this.#failures.get(value) ?? 0))
+        throw new Error(`job ${value} fails`)
       },
       {
         concurrency: pick(rng, this.#clients.isCalm ? [8, 32] : [1, 4, 32]),

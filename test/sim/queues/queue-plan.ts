@@ -24,7 +24,7 @@ export interface QueueLoad extends ShareLimits {
   /** How many processes run `consumer.work`. */
   readonly workers: number
   readonly hasSchedules: boolean
-  /** The delay of one more attempt for a failed job; 0: there is none. From 3 s on, the job waits in a scheduler. */
+  /** The delay of one more attempt for a failed job; 0: there is none. Some jobs are also postponed for this long. */
   readonly retryDelayMs: number
   /** The most records that the writer sends at once. */
   readonly burstMax: number

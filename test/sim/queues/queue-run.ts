@@ -6,13 +6,14 @@
 import {
   changelogTopicOf,
   jobRetryTopic,
-  queueControlTopic,
   type Rng,
+  SCHEDULE_PARTITIONS,
   SCHEDULE_STORES,
   scheduleTopicOf,
 } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
+import { hashPartition } from '@millrace/producer-client'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { ambush, planClientFaults } from '../fault/client-faults.ts'
 import { worldTarget } from '../fault/fault-target.ts'
@@ -70,7 +71,7 @@ export class QueueRun implements Disposable {
     this.#tap.onCriticalMoment = (broker) => this.#maybeAmbush(broker)
     this.#clients = new QueueClients(cluster, load, this.#tap.writes)
     this.#workers = new JobWorkers(cluster, load, this.#clients)
-    this.#schedules = new ScheduleBook(world)
+    this.#schedules = new ScheduleBook(world, partitionsOf([JOBS]).length)
     if (load.hasSchedules)
       this.#clients.writers.push(
         this.#clients.add('planner', (env) => this.#schedules.run(env, cluster.bootstrap)),
@@ -114,6 +115,7 @@ export class QueueRun implements Disposable {
         drained.add(group)
       }
       if (subscriptions.has(WORKERS_GROUP)) this.#checkJobs()
+      if (this.#options.load.hasSchedules) this.#judgeSchedules()
     }
     for (const machine of [...this.#readers, monitor]) machine.kill()
     for (const group of isSetUp ? subscriptions.keys() : []) {
@@ -185,14 +187,35 @@ export class QueueRun implements Disposable {
       return lost === undefined ? null : `job ${lost.value} at offset ${lost.offset} is neither done nor dead`
     })
     this.#judged['jobs judged'] = jobs.length
-    if (!this.#areSchedulesWhole) return
+  }
+
+  /** A message depends on its partition of the jobs, its id's partition of the scheduler's topics, and the scheduler's coordinators. */
+  #judgeSchedules(): void {
+    const examiner = this.#examiner
+    const coordinators = [
+      coordinatorOf(GROUPS_TOPIC, scheduleTopicOf(JOBS)),
+      ...this.#partitionsOf(TRANSACTIONS_TOPIC),
+    ]
+    const whole = partitionsOf([JOBS]).filter((place) => this.#lostOf([place, ...coordinators]).length === 0)
+    const isChecked = ({ id, partition }: { id: string; partition: number }): boolean => {
+      const places = schedulerTopicsOf(JOBS).map((topic) => ({
+        topic,
+        partition: hashPartition(id, SCHEDULE_PARTITIONS),
+      }))
+      return whole.some((place) => place.partition === partition) && this.#lostOf(places).length === 0
+    }
     const deliveries = this.#tap.history.partitions.flatMap((history) =>
       history.topic === JOBS ? history.deliveries : [],
     )
     const seenMs = (value: string): number =>
       Math.min(...deliveries.filter((each) => each.value === value).map(({ fetch }) => fetch.receivedMs))
-    const values = jobs.map(({ value }) => value)
-    this.#schedules.judge(values, seenMs, (invariant, details) => examiner.violate(invariant, details))
+    const values = examiner.read(whole, 'read_committed').map(({ value }) => value)
+    this.#schedules.judge(
+      values,
+      seenMs,
+      (invariant, details) => examiner.violate(invariant, details),
+      isChecked,
+    )
   }
 
   /** Waits until the schedulers have read every call, and have nothing left to send. */
@@ -217,17 +240,21 @@ export class QueueRun implements Disposable {
   }
 
   /**
-   * A job of this partition may pass through the job retry topic, its scheduler and the dead-letter queue. A scheduler's
+   * A job of this partition may pass through the group's retry topics, their scheduler and the dead-letter queue. A scheduler's
    * transaction may hold it up.
    */
   #areJobsWhole(place: TopicPartition): boolean {
-    const ofRetries = [JOB_RETRIES, queueControlTopic(WORKERS_GROUP), ...schedulerTopicsOf(JOB_RETRIES)]
+    const names = [...this.#options.cluster.checks.facts.topics].map(({ name }) => name)
+    const ofRetries = [
+      ...names.filter((name) => name.startsWith(`retry.${WORKERS_GROUP}.`)),
+      ...schedulerTopicsOf(JOB_RETRIES),
+    ]
     const topics = [GROUPS_TOPIC, TRANSACTIONS_TOPIC, DEAD_LETTERS, ...ofRetries]
     const needed = topics.flatMap((topic) => this.#partitionsOf(topic))
     return this.#lostOf([place, ...needed]).length === 0
   }
 
-  /** A scheduled message may pass through any of the topics and groups of the workers and their schedulers. */
+  /** A scheduler's transactions span all of its partitions, and it runs in a worker, so any lost partition of theirs may stall it. */
   get #areSchedulesWhole(): boolean {
     const unrelated = [...SHARED_TOPICS, PROBE_TOPIC]
     const topics = [...this.#options.cluster.checks.facts.topics].filter(

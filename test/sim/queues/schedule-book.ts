@@ -10,6 +10,8 @@ import { JOBS } from './queue-plan.ts'
 /** One version of a scheduled message. Times are the simulator's. */
 interface Entry {
   readonly id: string
+  /** Of the jobs topic. */
+  readonly partition: number
   readonly value: string
   readonly dueMs: number
   isAcknowledged: boolean
@@ -24,10 +26,12 @@ const PAUSE_MS_MAX = 600
 
 export class ScheduleBook {
   readonly #world: World
+  readonly #partitionCount: number
   readonly #entries: Entry[] = []
 
-  constructor(world: World) {
+  constructor(world: World, partitionCount: number) {
     this.#world = world
+    this.#partitionCount = partitionCount
   }
 
   get counts(): Record<string, number> {
@@ -40,6 +44,7 @@ export class ScheduleBook {
   add(id: string, delayMs: number): Entry {
     const message = {
       id,
+      partition: this.#entries.length % this.#partitionCount,
       value: `${id}.${this.#entries.length}`,
       dueMs: Math.ceil(this.#world.nowMs) + delayMs,
     }
@@ -50,9 +55,9 @@ export class ScheduleBook {
 
   /** @returns whether the call was acknowledged */
   async schedule(producer: Producer, entry: Entry): Promise<boolean> {
-    const { id, value, dueMs } = entry
+    const { id, partition, value, dueMs } = entry
     const result = await unlessFailed(
-      producer.schedule(JOBS, { value }, { id, at: new Date(WALL_START_MS + dueMs) }),
+      producer.schedule(JOBS, { partition, value }, { id, at: new Date(WALL_START_MS + dueMs) }),
     )
     entry.isAcknowledged ||= result !== null
     return result !== null
@@ -82,14 +87,16 @@ export class ScheduleBook {
     return missing === undefined ? null : `${missing.value}, due at ${missing.dueMs} ms, is not sent`
   }
 
-  /** @param seenMs when a worker first got this value */
+  /** @param seenMs when a worker first got this value @param isWhole whether no lost partition may have affected the message */
   judge(
     sent: readonly string[],
     seenMs: (value: string) => number,
     violate: (invariant: string, details: string) => void,
+    isWhole: (entry: Entry) => boolean = () => true,
   ): void {
-    for (const { value, dueMs, withdrawnMs } of this.#entries) {
-      const { length } = sent.filter((each) => each === value)
+    for (const entry of this.#entries) {
+      const { value, dueMs, withdrawnMs } = entry
+      const { length } = isWhole(entry) ? sent.filter((each) => each === value) : []
       const what = `${value}, due at ${dueMs} ms,`
       if (length > 1) violate('scheduled-once', `${what} is sent ${length} times`)
       // Clocks read whole milliseconds.

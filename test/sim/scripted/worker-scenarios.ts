@@ -110,7 +110,7 @@ const timelyCancellation = onQueue(
   {},
   (queue) => {
     const { world, bootstrap } = queue.cluster
-    const book = new ScheduleBook(world)
+    const book = new ScheduleBook(world, 1)
     const planner = addMachine(queue, 'planner')
     const perform = <T>(task: (env: Env) => T | Promise<T>): T => world.perform(planner, task, CHANGE_MS)
     const producer = perform((env) => new Producer({ env, bootstrap }))
