@@ -130,7 +130,11 @@ export class ConsumerCore {
     throw new ConfigError(`${method} needs a group: new Consumer({ bootstrap, group: 'billing' })`)
   }
 
-  createGroupMember(plan: MemberPlan, serdesOf: ReaderPlan<unknown, unknown>['serdesOf']): GroupMember {
+  createGroupMember(
+    plan: MemberPlan,
+    serdesOf: ReaderPlan<unknown, unknown>['serdesOf'],
+    isBackground = this.#options.isBackground,
+  ): GroupMember {
     const offsetReset =
       this.#explicitOptions.offsetReset ?? (plan.subscribe.from === 'end' ? 'latest' : 'earliest')
     const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
@@ -142,7 +146,7 @@ export class ConsumerCore {
       lane: `group-${this.#nextLane++}`,
       rack: this.#options.rack,
       open: (readerPlan) =>
-        this.openReader({ ...readerPlan, serdesOf, shares }, { offsetReset, isolationLevel }),
+        this.openReader({ ...readerPlan, serdesOf, shares }, { offsetReset, isolationLevel, isBackground }),
     })
     for (const [member, earlier] of this.members) {
       // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
@@ -188,6 +192,7 @@ export class ConsumerCore {
     route: PlannedRoute,
     group: ResolvedGroupOptions,
     options: RunArguments['options'],
+    isBackground?: true,
   ): CommonRunPlan {
     const cluster = this.cluster
     const join: RunPlan['join'] = (work, read, signal) => {
@@ -195,7 +200,7 @@ export class ConsumerCore {
       const member = route.isShared
         ? { group: { ...group, group: retryGroup(group.group) }, subscribe: {} }
         : { group, subscribe: options }
-      return this.createGroupMember({ ...member, subscription, work, signal }, route.serdesOf)
+      return this.createGroupMember({ ...member, subscription, work, signal }, route.serdesOf, isBackground)
     }
     return {
       cluster,
@@ -218,7 +223,7 @@ export class ConsumerCore {
     const { cluster, group, topics, waitTimeout } = plan
     const startForwarder: SharePlan['startForwarder'] = (route, hasShortSession) =>
       new Run({
-        ...this.#planRun(route, toForwarderOptions(group, hasShortSession), {}),
+        ...this.#planRun(route, toForwarderOptions(group, hasShortSession), {}, true),
         findRoute: (topic) => plan.findRoute(topic) && route,
         spans: null,
         createInput: null,

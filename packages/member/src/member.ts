@@ -131,8 +131,9 @@ export class Member {
     for (const event of events) this.#handle(event)
     if (this.#phase !== 'new' && this.#phase !== 'closed') this.#advance()
     const { effects, wakeAtMs } = this.#outbox.takeEffects()
-    const isIdle = this.#commits.isIdle && this.#phase === 'active' && this.isSteady
-    const alignedAtMs = isIdle ? Math.ceil(wakeAtMs / IDLE_TIMER_GRID_MS) * IDLE_TIMER_GRID_MS : wakeAtMs
+    const alignedAtMs = this.#mayAlignTimer
+      ? Math.ceil(wakeAtMs / IDLE_TIMER_GRID_MS) * IDLE_TIMER_GRID_MS
+      : wakeAtMs
     const atMs = this.#phase === 'closed' ? Infinity : alignedAtMs
     if (atMs !== this.#timerAtMs || events.some(({ kind }) => kind === 'timer'))
       effects.push({ kind: 'timer', atMs })
@@ -188,6 +189,13 @@ export class Member {
       leaderEpoch: partition.epochAt(offset, read),
       metadata: formatCommitMetadata(this.#topics.commitFieldsOf(partition)),
     }
+  }
+
+  /** Whether the member is idle, and its session has room for heartbeats that are up to `IDLE_TIMER_GRID_MS` late. */
+  get #mayAlignTimer(): boolean {
+    if (!this.#commits.isIdle || this.#phase !== 'active' || !this.isSteady) return false
+    const { heartbeatIntervalMs, sessionTimeoutMs } = this.#protocol.timing
+    return heartbeatIntervalMs >= 2 * IDLE_TIMER_GRID_MS && sessionTimeoutMs >= 3 * heartbeatIntervalMs
   }
 
   #handle(event: MemberEvent): void {

@@ -4,7 +4,7 @@
  */
 import { rawTopic } from '@millrace/client'
 import { createDirectSink } from '../run/outcomes.ts'
-import type { PlannedRoute } from '../run/outcomes.ts'
+import type { OutcomeSink, OutcomeSinkHost, PlannedRoute } from '../run/outcomes.ts'
 import type { AnyMessage, Route } from '../run/route.ts'
 import type { Attempt } from '../run/run-options.ts'
 import { NO_PROGRESS } from './job-record.ts'
@@ -12,6 +12,8 @@ import type { JobStore } from './job-store.ts'
 
 const CONCURRENCY = 100
 const DRAIN_MS = 5000
+/** This long after its last record, the forwarder has committed it, and needs no timer for commits. */
+const IDLE_AFTER_MS = 1000
 
 /** @param stop ends the worker, because the retry topic has rejected a record for good */
 export function planForwarder(
@@ -19,6 +21,18 @@ export function planForwarder(
   store: JobStore,
   stop: (error: Error) => void,
 ): PlannedRoute {
+  let host: OutcomeSinkHost
+  let forwardedAtMs = -Infinity
+  const isIdle = (): boolean => host.cluster.env.clock.monoMs() - forwardedAtMs >= IDLE_AFTER_MS
+  const createSink = (given: OutcomeSinkHost): OutcomeSink => {
+    host = given
+    return {
+      ...createDirectSink(host),
+      get isIdle() {
+        return isIdle()
+      },
+    }
+  }
   const forward = async (message: AnyMessage, { number, signal }: Attempt): Promise<void> => {
     const job = {
       message,
@@ -28,6 +42,8 @@ export function planForwarder(
     }
     try {
       await store.put(job, { waitMs: 0, isScheduled: false }, signal)
+      if (isIdle()) host.onActive()
+      forwardedAtMs = host.cluster.env.clock.monoMs()
     } catch (error) {
       if (signal.aborted) throw error
       stop(error as Error)
@@ -44,7 +60,7 @@ export function planForwarder(
     topics: [],
     pattern: null,
     serdesOf: rawTopic,
-    outcomes: createDirectSink,
+    outcomes: createSink,
     settings: {
       ...settings,
       concurrency: CONCURRENCY,
