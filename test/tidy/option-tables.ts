@@ -93,7 +93,8 @@ function optionsOf(interfaceName: string, file: string): DeclaredOption[] {
     source,
   )?.[1]
   if (body === undefined) throw new Error(`${file} has no interface ${interfaceName}`)
-  return body.split(/^(?= {2}\/\*\*)/m).map((member) => {
+  const members = body.split(/^(?= {2}\/\*\*)/m).filter((member) => !member.includes('@unpublished'))
+  return members.map((member) => {
     const [, comment, name, optional, type] =
       /^ {2}\/\*\*(.*?)\*\/\s+readonly (\w+)(\?)?:(.*)$/s.exec(member) ?? []
     if (type === undefined || /^ {2}\w/m.test(type))

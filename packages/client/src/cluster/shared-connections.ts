@@ -14,24 +14,9 @@ import type { ClientOptions } from '../client-options.ts'
 import { ConnectionError } from '../errors.ts'
 import { abortable } from '../retry/call-scope.ts'
 import type { ClientSecurity } from '../security/client-security.ts'
+import type { ConnectionSharing, TrafficClass } from './connection-sharing.ts'
 import type { DialOptions, Link } from './link.ts'
 import { SharedConnection } from './shared-connection.ts'
-
-/**
- * Requests of different classes never share a connection. So neither records nor the throttling that they cause delay a heartbeat.
- * `group` is for heartbeats and commits, and `control` for all other small requests.
- */
-export type TrafficClass = 'control' | 'group' | 'produce' | 'fetch'
-
-/** What a consumer passes on to the clients that it creates. */
-export interface ConnectionSharing {
-  /** Stands for the process, or for the simulated machine. */
-  readonly process: object
-  /** Stands for the consumer. */
-  readonly owner: object
-  /** Whether `produce` lanes share too. A transform's output doesn't, so that it never waits behind another client's records. */
-  readonly includesProduce: boolean
-}
 
 interface ListedConnection {
   /** The security of the client that opened the connection, and that renews its SASL session. */
@@ -49,12 +34,12 @@ const THIS_PROCESS = {}
 const connectionsByScope = new WeakMap<object, Map<string, Set<ListedConnection>>>()
 
 /** The value of the option `sharing` for a new consumer. */
-export function createConnectionSharing({ env }: ClientOptions): ConnectionSharing {
-  const process = env ?? (isSimulating() ? nodeClientEnv() : THIS_PROCESS)
+export function createConnectionSharing(options: ClientOptions): ConnectionSharing {
+  const process = options.env ?? (isSimulating() ? nodeClientEnv() : THIS_PROCESS)
   return { process, owner: {}, includesProduce: false }
 }
 
-/** Clients with the same `scope` and `identity` are the same user of one process. Null if the client shares nothing. @unpublished */
+/** Clients with the same `scope` and `identity` are the same user of one process. Null if the client shares nothing. */
 export function identifyUser(options: ClientOptions): { scope: object; identity: string } | null {
   const { sharing, dial, bootstrap, tls, ssl, sasl, requestTimeoutMs } = options
   if (sharing === undefined || dial !== undefined) return null
