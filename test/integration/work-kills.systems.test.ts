@@ -79,7 +79,7 @@ it('20 workers on one partition lose no job, repeat none after its confirmation,
       offsets.map((offset) => ({ value: valueOf(offset) })),
     )
     await expect.poll(() => doneOffsets().has(offsets[50])).toBe(true)
-    // Two kills of the slow job's worker while it runs alone would make it a dead letter.
+    // Five kills of the slow job's worker would make it a dead letter.
     const slowPid = workers.lines('started').findLast(({ offset }) => offset === 0).pid
     const victims = workers.children.filter(({ pid }) => pid !== slowPid).slice(2 * round, 2 * round + 2)
     for (const victim of victims) await workers.replace(victim)
@@ -104,13 +104,7 @@ it('20 workers on one partition lose no job, repeat none after its confirmation,
     const [done, dead] = [doneOffsets(), await originsIn(reader, 'dlq.queue')]
     return all.filter((offset) => !done.has(offset) && !dead.has(offset))
   }
-  // A job that was delivered three times runs alone, so it can wait for the slow job in the worker that reads the retry topic.
-  const unfinishedUnmoved = async () => {
-    const moved = await originsIn(reader, 'retry.queue.0')
-    return (await unfinished()).filter((offset) => offset !== 0 && !moved.has(offset))
-  }
-  await expect.poll(unfinishedUnmoved).toEqual([])
-  expect(doneOffsets().has(0)).toBe(false)
+  await expect.poll(unfinished).toEqual([0])
   const seconds = (performance.now() - startedMs) / 1000
   workers.endSlowJob()
   await expect.poll(unfinished).toEqual([])
@@ -118,7 +112,9 @@ it('20 workers on one partition lose no job, repeat none after its confirmation,
     .poll(async () => (await admin.listGroupOffsets('queue'))[0].share)
     .toMatchObject({ lag: 0, discardedCount: 0 })
 
-  const [dead, moved] = [await originsIn(reader, 'dlq.queue'), await originsIn(reader, 'retry.queue.0')]
+  const hasCopies = (await admin.listTopics()).some(({ name }) => name === 'retry.queue.jobs.jobs')
+  const dead = await originsIn(reader, 'dlq.queue')
+  const moved = hasCopies ? await originsIn(reader, 'retry.queue.jobs.jobs') : new Set()
   const confirmedAtUs = new Map(
     workers
       .lines('confirmed')
@@ -133,7 +129,7 @@ it('20 workers on one partition lose no job, repeat none after its confirmation,
   console.log(
     `${sent} jobs in ${seconds.toFixed(1)} s on ${new Set(starts.map(({ pid }) => pid)).size} processes, with ${workerKills} workers and ${brokerKills} brokers killed: ` +
       `${doneOffsets().size} done, ${dead.size} dead letters, ${done.length - doneOffsets().size} done twice, ${workers.lines('lost').length} locks lost, ` +
-      `${moved.size} moved at their third delivery, ${confirmedAtUs.size} confirmed, ${repeated.length} delivered after their confirmation`,
+      `${moved.size} copied for another attempt, ${confirmedAtUs.size} confirmed, ${repeated.length} delivered after their confirmation`,
   )
   expect(repeated).toEqual([])
   expect([...dead].sort((one, other) => one - other)).toEqual(all.filter(isBad))

@@ -3,7 +3,7 @@
  * write. docs/internals/record-layouts.md has the layout.
  */
 import { messageOf, queueControlTopic } from '@millrace/base'
-import { BrokerError, delay } from '@millrace/client'
+import { BrokerError, ClosedError, delay } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { DeliveryHistory, REPORT_KINDS } from '@millrace/member'
 import type { DeliveryReport } from '@millrace/member'
@@ -125,7 +125,8 @@ export class QueueControl {
         for await (const record of read(name, { ...options, from }))
           if (applyRecord(record, paused, this.history)) this.#setPaused(paused)
       } catch (error) {
-        if (signal.aborted) break
+        // A closing consumer opens no more readers.
+        if (signal.aborted || error instanceof ClosedError) break
         const text = `a worker of group ${group} can't read ${name}, so it may miss a pause, and keeps trying: ${messageOf(error)}`
         cluster.warnings.warn(`work:control:read:${group}`, text, { error })
       }

@@ -76,7 +76,7 @@ volumeTest(
         let killCount = 0
         for (let round = 0; round < 6; round++) {
           await sim.waitFor(() => seen.done.length > (round + 1) * 500)
-          // Two kills of the slow job's worker while the job runs alone would make it a dead letter.
+          // Five kills of the slow job's worker would make it a dead letter.
           const victims = names.slice(3 * round, 3 * round + 3).filter((name) => name !== seen.slowWorker)
           const [{ partitions }] = await admin.describeTopics([
             round % 2 === 0 ? 'orders' : '__consumer_offsets',
@@ -91,28 +91,23 @@ volumeTest(
           const [done, dead] = [new Set(seen.done), await originsIn('dlq.billing')]
           return range(JOB_COUNT).filter((offset) => !done.has(offset) && !dead.has(offset))
         }
-        // A job that was delivered three times runs alone, so it can wait for the slow job in the worker that reads the retry topic.
-        const isOnlySlowJobLeft = async () => {
-          const moved = await originsIn('retry.billing.0')
-          return (await unfinished()).every((offset) => offset === 0 || moved.has(offset))
-        }
-        while (!(await isOnlySlowJobLeft())) await sim.sleep(1000)
-        const [seconds, heldUp] = [(Date.now() - startedMs) / 1000, await unfinished()]
-        expect(heldUp).toContain(0)
+        while ((await unfinished()).length > 1) await sim.sleep(1000)
+        const seconds = (Date.now() - startedMs) / 1000
+        expect(await unfinished()).toEqual([0])
         seen.isSlowJobOver = true
         while ((await unfinished()).length > 0) await sim.sleep(1000)
         await sim.waitFor(async () => (await admin.listGroupOffsets('billing'))[0].share.lag === 0)
 
         const [dead, moved, done] = [
           await originsIn('dlq.billing'),
-          await originsIn('retry.billing.0'),
+          await originsIn('retry.billing.jobs.orders'),
           new Set(seen.done),
         ]
         const repeated = seen.late.filter((offset) => !moved.has(offset))
         console.log(
           `${JOB_COUNT} jobs in ${seconds.toFixed(1)} s of virtual time, with ${killCount} workers and 6 brokers killed: ${done.size} done, ${dead.size} dead letters, ` +
-            `${seen.done.length - done.size} done twice, ${seen.lostCount} locks lost, ${moved.size} moved at their third delivery, ` +
-            `${heldUp.length - 1} of those unfinished when the slow job ended, ${repeated.length} delivered after their confirmation`,
+            `${seen.done.length - done.size} done twice, ${seen.lostCount} locks lost, ${moved.size} copied for another attempt, ` +
+            `${repeated.length} delivered after their confirmation`,
         )
         expect(repeated).toEqual([])
         expect(sorted([...dead])).toEqual(range(JOB_COUNT).filter(isBad))
