@@ -98,11 +98,9 @@ volumeTest(
         while ((await unfinished()).length > 0) await sim.sleep(1000)
         await sim.waitFor(async () => (await admin.listGroupOffsets('billing'))[0].share.lag === 0)
 
-        const [dead, moved, done] = [
-          await originsIn('dlq.billing'),
-          await originsIn('retry.billing.jobs.orders'),
-          new Set(seen.done),
-        ]
+        const hasCopies = (await admin.listTopics()).some(({ name }) => name === 'retry.billing.jobs.orders')
+        const moved = hasCopies ? await originsIn('retry.billing.jobs.orders') : new Set()
+        const [dead, done] = [await originsIn('dlq.billing'), new Set(seen.done)]
         const repeated = seen.late.filter((offset) => !moved.has(offset))
         console.log(
           `${JOB_COUNT} jobs in ${seconds.toFixed(1)} s of virtual time, with ${killCount} workers and 6 brokers killed: ${done.size} done, ${dead.size} dead letters, ` +
