@@ -490,10 +490,10 @@ declare class DiskError extends Error {
  * the simulator inline.
  */
 interface JobRunner {
-  run<Input, Output>(job: Job<Input, Output>, input: Input): Promise<Output>;
+  run<Input, Output>(job: Job$1<Input, Output>, input: Input): Promise<Output>;
 }
 /** A pure function with its module's URL, so that any thread can load it. Input and output are structured-cloned. */
-interface Job<Input, Output> {
+interface Job$1<Input, Output> {
   readonly pool: 'codec' | 'maintenance' | 'schemas';
   /** `file:` URL of a module that has the function as its default export. */
   readonly module: string;
@@ -542,7 +542,8 @@ interface TopicPartition {
 }
 /** `topic-partition`, as Kafka writes it. */
 export declare function partitionName({ topic, partition }: TopicPartition): string;
-/** The consumer group in which the workers of a share group read its retry topics. */
+/** Names the topics and groups that belong to the workers of a share group. */
+/** The consumer group in which workers read the retry topics that are named after a delay. */
 export declare function retryGroup(group: string): string;
 type VersionsText = `${number}+` | `${number}-${number}` | `${number}`;
 /** Inclusive; empty when `min > max`. */
@@ -3890,6 +3891,8 @@ declare const apis: {
   }>;
   readonly DescribeShareGroupOffsets: Api<"DescribeShareGroupOffsets", MessageTypes<{
     groups: Field$1<{
+      rangesMax: number;
+      rangesFrom: number;
       groupId: string;
       topics: {
         topicName: string;
@@ -3897,6 +3900,8 @@ declare const apis: {
       }[] | null;
     }[], readonly {
       readonly groupId: string;
+      readonly rangesFrom?: number | undefined;
+      readonly rangesMax?: number | undefined;
       readonly topics: readonly {
         readonly partitions: readonly number[];
         readonly topicName: string;
@@ -3910,6 +3915,13 @@ declare const apis: {
         topicName: string;
         topicId: Uuid;
         partitions: {
+          inFlightEndOffset: Offset;
+          availableCount: number;
+          ranges: {
+            firstOffset: number;
+            endOffset: number;
+            isAcquired: boolean;
+          }[];
           partitionIndex: number;
           startOffset: Offset;
           leaderEpoch: LeaderEpoch;
@@ -3930,13 +3942,20 @@ declare const apis: {
       readonly topics?: readonly {
         readonly partitions: readonly {
           readonly acquiredCount?: number | undefined;
+          readonly availableCount?: number | undefined;
           readonly deliveryCompleteCount?: number | undefined;
           readonly discardedCount?: number | undefined;
           readonly errorCode?: number | undefined;
           readonly errorMessage?: string | null | undefined;
+          readonly inFlightEndOffset?: Offset | undefined;
           readonly lag?: number | undefined;
           readonly leaderEpoch?: LeaderEpoch | undefined;
           readonly partitionIndex: number;
+          readonly ranges?: readonly {
+            readonly endOffset: number;
+            readonly firstOffset: number;
+            readonly isAcquired: boolean;
+          }[] | undefined;
           readonly startOffset?: Offset | undefined;
         }[];
         readonly topicId: Uuid;
@@ -4970,6 +4989,8 @@ declare const apis: {
       name: string;
       topicId: Uuid;
       partitions: {
+        rangesMax: number;
+        rangesFrom: number;
         id: number;
         partitionIndex: number;
         groupId: string;
@@ -4980,11 +5001,20 @@ declare const apis: {
         readonly groupId: string;
         readonly id: number;
         readonly partitionIndex: number;
+        readonly rangesFrom?: number | undefined;
+        readonly rangesMax?: number | undefined;
       }[];
       readonly topicId: Uuid;
     }[], false>;
   }, {
     partitions: Field$1<{
+      inFlightEndOffset: Offset;
+      availableCount: number;
+      ranges: {
+        firstOffset: number;
+        endOffset: number;
+        isAcquired: boolean;
+      }[];
       id: number;
       errorCode: number;
       logStartOffset: Offset;
@@ -4992,10 +5022,17 @@ declare const apis: {
       acquiredCount: number;
     }[], readonly {
       readonly acquiredCount?: number | undefined;
+      readonly availableCount?: number | undefined;
       readonly errorCode?: number | undefined;
       readonly highWatermark?: Offset | undefined;
       readonly id: number;
+      readonly inFlightEndOffset?: Offset | undefined;
       readonly logStartOffset?: Offset | undefined;
+      readonly ranges?: readonly {
+        readonly endOffset: number;
+        readonly firstOffset: number;
+        readonly isAcquired: boolean;
+      }[] | undefined;
     }[], false>;
   }>, {
     readonly broker: "partition-shard";
@@ -5982,7 +6019,7 @@ interface ClientEventFields {
   };
   /**
    * The broker has stored the acknowledgement of a job of `Consumer.work`. After `accept` or `reject`, it never delivers the record
-   * again. `movedTo` is the retry or dead-letter topic that has the job's copy, or null.
+   * again. `movedTo` is the retry or dead-letter topic that has the job's copy, or null. Copies have no such event.
    */
   readonly acknowledged: Omit<MessageFields, 'error'> & {
     readonly type: 'accept' | 'reject' | 'release';
@@ -6111,7 +6148,7 @@ interface ClientOptions {
   readonly dial?: Dial | undefined;
 }
 /** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
-type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log' | 'findBrokers' | 'retryPause' | 'onEvent'>]-?: NonNullable<ClientOptions[Key]>; };
+type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'sharing' | 'tls' | 'ssl' | 'sasl' | 'log' | 'findBrokers' | 'retryPause' | 'onEvent'>]-?: NonNullable<ClientOptions[Key]>; };
 /** The options that every asynchronous client call accepts. */
 interface CallOptions {
   /** Timeout for the whole call with its retries; default `apiTimeoutMs` of the client. */
@@ -6165,6 +6202,12 @@ declare class Warnings {
   /** Lets the warning be logged again if the problem returns. `process.emitWarning` still never repeats a warning. */
   clear(cause: string): void;
 }
+/** The types with which clients and lanes say what they may share. `SharedConnections` has the rule. */
+/**
+ * Requests of different classes never share a connection. So neither records nor the throttling that they cause delay a heartbeat.
+ * `group` is for heartbeats and commits, and `control` for all other small requests.
+ */
+type TrafficClass = 'control' | 'group' | 'produce' | 'fetch';
 type MetadataResponse = ResponseOf<'Metadata'>;
 /** A topic in the `MetadataCache`. */
 interface TopicMetadata {
@@ -6241,6 +6284,8 @@ interface ClusterOptions$1 extends ClientOptions {
 interface ClusterRequestOptions {
   /** A lane is a separate set of connections, so its requests never wait for another lane's. Default: the shared lane. */
   readonly lane?: string | undefined;
+  /** Lets `lane` share its connection with other lanes of this class. Leave it out if closing the lane must tell the broker something. */
+  readonly trafficClass?: TrafficClass | undefined;
   /** Default: `requestTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -6286,9 +6331,9 @@ declare class Cluster {
   /** Sends a request to one address, without retries. */
   request<Name extends ApiName>(endpoint: Endpoint, api: Name, body: RequestInputOf<Name>, options?: ClusterRequestOptions): Promise<ResponseOf<Name>>;
   /** An open connection to one address. */
-  link(endpoint: Endpoint, { lane, signal }?: ClusterRequestOptions): Promise<Link>;
+  link(endpoint: Endpoint, options?: ClusterRequestOptions): Promise<Link>;
   /** Sends a request to any reachable broker, without retries. Prefers brokers with an open connection. */
-  requestAny<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, { signal, timeoutMs }?: Omit<ClusterRequestOptions, 'lane'>): Promise<ResponseOf<Name>>;
+  requestAny<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, { signal, timeoutMs }?: Omit<ClusterRequestOptions, 'lane' | 'trafficClass'>): Promise<ResponseOf<Name>>;
   /** Marks the last response as possibly stale. Its broker may be isolated, so other brokers are asked first from now on. */
   doubtLastAnswer(): void;
   /** Sends a request to the active controller, without retries. If it is unknown, any broker forwards the request. */
@@ -7627,7 +7672,7 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   readonly checkCrc?: boolean | undefined;
   /** A compressed batch that decompresses to more bytes than this is rejected. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined;
-  /** Whether the consumer's runs also send the scheduled messages of their topics, and where they keep them. Default true. */
+  /** Whether the consumer's runs also send the scheduled messages of their topics, and where they keep them. Default true. Workers always schedule their own retries. */
   readonly scheduler?: boolean | SchedulerOptions | undefined;
 }
 /** Where a worker keeps its share of a topic's scheduled messages. */
@@ -8700,10 +8745,11 @@ export declare const aclPresets: {
    */
   readonly state: (group: AclResource) => PresetGrants;
   /**
-   * What `consumer.work` needs besides the other presets. It sets its share group's configs, and reads its retry topics in the
-   * consumer group `GROUP.retry`.
+   * What `consumer.work` needs besides the other presets: its share group's configs, its control topic, its job retry topics with their
+   * schedulers, and the consumer group `GROUP.retry`. For the group `*` or a group prefix, the topics need `isAskedFor`, as in `retries`.
+   * @param topics those of the queue. The worker may see their schedule topics, so that it can warn if it may not send their messages.
    */
-  readonly worker: (group: AclResource) => PresetGrants;
+  readonly worker: (group: AclResource, isAskedFor?: boolean, topics?: readonly AclResource[]) => PresetGrants;
   /** Finds new ACLs whose prefix for one group's retry topics would also match the topics of another group. */
   readonly overlaps: typeof findRetryOverlaps;
   /** What `producer.schedule` needs for a topic or a prefix, besides the ACLs of a producer. */
@@ -8781,150 +8827,16 @@ export declare function deadLetterTopic(group: string): string;
 export declare function retryTopic(group: string, delayMs: number): string;
 /** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
 export declare function redrivenTopic(group: string): string;
-/** Handles one message. The attempt succeeds if the function returns or resolves, and fails if it throws or rejects. */
-type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
-/** Handles a batch, which may span partitions. Messages with the same order key are in offset order. */
-type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
-/** The second argument of a batch handler. */
-interface BatchAttempt {
-  /** The attempt number, from 1, continued across retry topics. It restarts when a failed batch is split in half. */
-  readonly number: number;
-  /**
-   * Aborts when the attempt has run for `timeoutMs`, when a rebalance or `close` has waited `drainMs` for it, or when the
-   * partition or the job's lock is lost. Pass it to slow calls: an attempt that is still running one second after `timeoutMs` counts as failed, and
-   * is abandoned.
-   */
-  readonly signal: AbortSignal;
-}
-/** The second argument of a handler. */
-interface Attempt extends BatchAttempt {
-  /** Where the message was first stored. It stays the same through retries and redrives. A timer has no origin of its own. */
-  readonly origin: Origin;
-  /**
-   * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
-   * after a crash. A redrive to the source topic creates a new message, with a new id.
-   */
-  readonly id: string;
-}
-/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
-type Disposal = 'skip' | 'dead-letter' | {
-  readonly deadLetter: string;
-};
-/** How often and when a run retries a failed message. */
-interface RetryOptions {
-  /**
-   * How many times a message is tried before any retry topic, including the first attempt. Meanwhile, only messages with the same
-   * order key wait. Default 3.
-   */
+/** How `consumer.work` retries one job. Each option overrides the worker's `retry` option of the same name, and `attempts` also ends its `delaysMs`. */
+interface JobRetryOptions {
+  /** How many times the job is tried before `delaysMs`, including the first attempt. May be `Infinity`. */
   readonly attempts?: number | undefined;
-  /** The wait before the second attempt; doubles, with jitter. Default 200. */
+  /** The wait before the second attempt; doubles, with jitter. */
   readonly backoffMs?: number | undefined;
-  /** The maximum backoff between attempts. Default 30,000. */
+  /** The maximum backoff between attempts. */
   readonly backoffMaxMs?: number | undefined;
-  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
-  readonly when?: ((error: unknown) => boolean) | undefined;
-  /**
-   * Delays for further attempts after `attempts` is used up. For each delay, the message waits in the topic `retry.GROUP.DELAY`,
-   * and then gets one more attempt. Later messages with the same key don't wait for it, so they may be handled out of order.
-   * Default: none.
-   */
+  /** Delays for further attempts after `attempts` is used up, one attempt for each. */
   readonly delaysMs?: readonly number[] | undefined;
-  /**
-   * Returns the delay that an error requests, as with HTTP's `Retry-After`, or undefined. The whole run pauses for that long, and
-   * the failure does not count as an attempt. Called before `when`.
-   */
-  readonly afterMs?: ((error: unknown) => number | undefined) | undefined;
-  /**
-   * Caps `afterMs` delays. Once a message has been failing for this long, errors with a delay count as attempts
-   * too. Default 3,600,000.
-   */
-  readonly afterMaxMs?: number | undefined;
-}
-/** Rate limiting: how many messages a run may start. Retries count, and so does each message of a batch. */
-interface RateLimitOptions {
-  /** The most messages in any window of `perMs`. Also caps the batch size. */
-  readonly max: number;
-  /** The length of the rate limit's window. */
-  readonly perMs: number;
-}
-/** When a run's circuit breaker opens, and how it finds out that an outage is over. Give either `check` or `outageMaxMs`. */
-interface BreakerOptions {
-  /** How many failures in a row open the circuit breaker. Default 5. */
-  readonly failures?: number | undefined;
-  /** The maximum wait between probes. The wait starts at 100 ms and doubles. Default 5,000. */
-  readonly probeMaxMs?: number | undefined;
-  /**
-   * A health check of the handler's dependencies. The check fails if it throws, returns false or takes 10 s. By default there is
-   * none, and the circuit breaker tests for recovery by running the handler on other messages.
-   */
-  readonly check?: ((context: {
-    readonly signal: AbortSignal;
-  }) => unknown) | undefined;
-  /**
-   * An alternative to `check`. Without a health check, a message that always fails can look like an outage that never ends. So
-   * whenever no message has succeeded for this long, one message is treated as bad: its failures count until its attempts are
-   * used up. No default.
-   */
-  readonly outageMaxMs?: number | undefined;
-}
-/** The options that all kinds of run share. */
-interface HandlerOptions {
-  /** How many attempts run at once. A message that waits for a retry does not count. Default 1. */
-  readonly concurrency?: number | undefined;
-  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
-  readonly timeoutMs?: number | undefined;
-  /** How often and when a failed message is tried again. Default: three attempts, without retry topics. */
-  readonly retry?: RetryOptions | undefined;
-  /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
-  readonly rateLimit?: RateLimitOptions | undefined;
-  /** A circuit breaker, which pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
-  readonly breaker?: false | BreakerOptions | undefined;
-  /** How long a rebalance or `close` waits for unfinished messages. Default 25,000. */
-  readonly drainMs?: number | undefined;
-}
-/** Options of `consumer.run`. */
-interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
-  /**
-   * Which messages of a partition are handled sequentially, in offset order: all (`partition`, the default), those with equal
-   * keys (`key`), those for which a function returns the same value, or `none`. A null key or a null result leaves the message
-   * unordered.
-   */
-  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
-  /**
-   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
-   * message stays uncommitted.
-   */
-  readonly onFailure?: 'stop' | Disposal | undefined;
-  /** How many messages a partition may run ahead of its first unfinished message. Default 10,000. */
-  readonly aheadMax?: number | undefined;
-}
-/** Options of `consumer.work`. */
-interface WorkOptions extends HandlerOptions {
-  /** What happens to a job when its retries are used up. Default `dead-letter`. */
-  readonly onFailure?: Disposal | undefined;
-  /**
-   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
-   * later start at their beginning, and so do topics that are created while a worker runs.
-   */
-  readonly from?: 'beginning' | 'end' | undefined;
-  /** Aborting closes the run. */
-  readonly signal?: AbortSignal | undefined;
-}
-/** Options of `consumer.runBatches`. */
-interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
-  /** The most messages in one batch. Default 500. */
-  readonly batchSize?: number | undefined;
-  /** How long a batch that is not full waits for more messages. Default 100. */
-  readonly batchWaitMs?: number | undefined;
-}
-/** Why a run is throttled. */
-interface BrakeStatus {
-  /** The cause, in order of precedence: an open circuit breaker, a delay from `retry.afterMs`, or the rate limit. */
-  readonly reason: 'breaker' | 'retry-after' | 'rate-limit';
-  /** How long this reason has applied so far. */
-  readonly forMs: number;
-  /** The message of the latest error that caused the throttling; null for the rate limit. */
-  readonly error: string | null;
 }
 /** An object, a `Map`, fetch's `Headers`, or a consumed message's headers. Pass a list to repeat a header name. */
 type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>;
@@ -8949,6 +8861,8 @@ interface RecordFields<Value> {
    * always read again after an `await`.
    */
   readonly timestamp?: number | Date | undefined;
+  /** Overrides the `retry` options of `consumer.work` for this job. Stored in the header `millrace.retry`, which other readers ignore. */
+  readonly retry?: JobRetryOptions | undefined;
 }
 /** One record to send. The key is optional if the topic accepts null keys. */
 type ProducerRecord<Key, Value> = RecordFields<Value> & (null extends Key ? {
@@ -9083,7 +8997,7 @@ type Acks = 0 | 1 | 'all';
 export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 /** The codec that compresses a producer's batches. */
 type Compression = (typeof COMPRESSIONS)[number];
-/** Options of `producer.schedule`. Give one of `delayMs`, `at` and `cron`. */
+/** Options of `producer.schedule`. Give one of `delayMs`, `at`, `cron` and `everyMs`. With `deduplicateBy: 'id'`, the default is now. */
 interface ScheduleOptions extends CallOptions {
   /** Sends the message after this long. */
   readonly delayMs?: number | undefined;
@@ -9091,19 +9005,26 @@ interface ScheduleOptions extends CallOptions {
   readonly at?: Date | number | string | undefined;
   /** Sends the message at each occurrence of this cron expression. It has five fields, or six with seconds first. Needs `id`. */
   readonly cron?: string | undefined;
+  /** Sends the message at each multiple of this interval since 1970, so 3,600,000 means every full hour in UTC. From 100 ms to 366 days. Needs `id`. */
+  readonly everyMs?: number | undefined;
   /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string | undefined;
   /**
-   * Which occurrences of `cron` are sent after an outage of more than a minute: only the `latest` (default), `all` up to a limit of
-   * 1,000, or none with `skip`.
+   * Which occurrences of `cron` or `everyMs` are sent after an outage of more than a minute: only the `latest` (default), `all` up to a
+   * limit of 1,000, or none with `skip`.
    */
   readonly missed?: 'latest' | 'all' | 'skip' | undefined;
-  /** Names the message within its topic, in up to 200 bytes. It replaces an unsent message with this id. Default: a new unique id. */
+  /** Names the message within its topic, in up to 200 bytes. It replaces an unsent message with this id, but see `deduplicateBy`. Default: a new unique id. */
   readonly id?: string | undefined;
   /**
-   * For this long after a message with an `id` was sent, a call with the same id, key, value and `delayMs` or `at` is a duplicate,
-   * and is ignored. With 0, this call is never a duplicate. Default: one day with `at`, and 0 with `delayMs`, because a polling loop or
-   * an inactivity timer repeats its call on purpose.
+   * Which calls are duplicates, and are ignored. With `content` (default): those that repeat the id, key, value and `delayMs` or `at` of
+   * a sent message. With `id`: all whose id is unsent or was sent, so the first call wins.
+   */
+  readonly deduplicateBy?: 'content' | 'id' | undefined;
+  /**
+   * How long a sent message with an `id` is remembered, to find duplicates. With 0, this call is never the duplicate of a sent message.
+   * Default: one day with `at` or `deduplicateBy: 'id'`, and otherwise 0, because a polling loop or an inactivity timer repeats its
+   * call on purpose.
    */
   readonly deduplicateMs?: number | undefined;
 }
@@ -9111,7 +9032,7 @@ interface ScheduleOptions extends CallOptions {
 interface ScheduleResult {
   /** Pass it to `cancelScheduled`. */
   readonly id: string;
-  /** When the message or the next occurrence is due, in milliseconds since 1970. */
+  /** When the message or the next occurrence is due, in milliseconds since 1970. A duplicate gets its own time, although it is ignored. */
   readonly dueAt: number;
 }
 /**
@@ -9201,8 +9122,8 @@ export declare class Producer {
   sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   /**
-   * Sends a record later: after `delayMs`, `at` a time, or on a `cron` schedule. The record is serialized now. Any consumer that
-   * has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
+   * Sends a record later: after `delayMs`, `at` a time, on a `cron` schedule, or `everyMs`. The record is serialized now. Any consumer
+   * that has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
    *
    * @returns the message's id and due time, once the call is stored
    * @throws ConfigError for an invalid time, cron expression or time zone; BrokerError `MESSAGE_TOO_LARGE`; the errors of `send`
@@ -9210,12 +9131,13 @@ export declare class Producer {
    * ```ts
    * await producer.schedule(reminders, { key: 'ada', value }, { delayMs: 3 * 86_400_000, id: 'trial-ada' })
    * await producer.schedule(reports, { value }, { cron: '0 9 * * MON', timeZone: 'Europe/Berlin', id: 'weekly' })
+   * await producer.schedule(invoices, { value }, { id: 'order-7', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
   schedule(topic: string, record: ProducerRecord<RawInput, RawInput>, options: ScheduleOptions): Promise<ScheduleResult>;
   schedule<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options: ScheduleOptions): Promise<ScheduleResult>;
   /**
-   * Cancels the scheduled message or cron schedule with this id, if there is one. If this call resolves before the due time, the
+   * Cancels the scheduled message or recurring schedule with this id, if there is one. If this call resolves before the due time, the
    * message is never sent, even if no worker is running.
    *
    * @throws ConfigError; the errors of `send`
@@ -9256,6 +9178,163 @@ export declare class Producer {
    */
   close(options?: CallOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+/** Handles one message. The attempt succeeds if the function returns or resolves, and fails if it throws or rejects. */
+type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
+/** Handles a batch, which may span partitions. Messages with the same order key are in offset order. */
+type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
+/** The second argument of a batch handler. */
+interface BatchAttempt {
+  /** The attempt number, from 1, continued across retry topics. It restarts when a failed batch is split in half. */
+  readonly number: number;
+  /**
+   * Aborts when the attempt has run for `timeoutMs`, when a rebalance or `close` has waited `drainMs` for it, or when the
+   * partition or the job's lock is lost. Pass it to slow calls: an attempt that is still running one second after `timeoutMs` counts as failed, and
+   * is abandoned.
+   */
+  readonly signal: AbortSignal;
+}
+/** The second argument of a handler. */
+interface Attempt extends BatchAttempt {
+  /** Where the message was first stored. It stays the same through retries and redrives. A timer has no origin of its own. */
+  readonly origin: Origin;
+  /**
+   * Identifies the message or timer within the group, as a key for idempotent side effects. It is the same in every attempt, also
+   * after a crash. A redrive to the source topic creates a new message, with a new id.
+   */
+  readonly id: string;
+}
+/** The second argument of a worker's handler. */
+interface JobAttempt extends Attempt {
+  /**
+   * Runs the job again after this long, without using up an attempt. Call it, and then return from the handler. It has no effect if
+   * the handler throws.
+   */
+  readonly postpone: (delayMs: number) => void;
+}
+/** Handles one job. The attempt succeeds if the function returns or resolves, and fails if it throws or rejects. */
+type JobHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: JobAttempt) => unknown;
+/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
+type Disposal = 'skip' | 'dead-letter' | {
+  readonly deadLetter: string;
+};
+/** How often and when a run retries a failed message. */
+interface RetryOptions {
+  /**
+   * How many times a message is tried before any retry topic, including the first attempt. Meanwhile, only messages with the same
+   * order key wait. Default 3.
+   */
+  readonly attempts?: number | undefined;
+  /** The wait before the second attempt; doubles, with jitter. Default 200. */
+  readonly backoffMs?: number | undefined;
+  /** The maximum backoff between attempts. Default 30,000. For `work` with a `backoffMs` of at least that and limited `attempts`, 32 times `backoffMs`. */
+  readonly backoffMaxMs?: number | undefined;
+  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
+  readonly when?: ((error: unknown) => boolean) | undefined;
+  /**
+   * Delays for further attempts after `attempts` is used up. For each delay, the message waits in the topic `retry.GROUP.DELAY`,
+   * and then gets one more attempt. Later messages with the same key don't wait for it, so they may be handled out of order.
+   * Default: none.
+   */
+  readonly delaysMs?: readonly number[] | undefined;
+  /**
+   * Returns the delay that an error requests, as with HTTP's `Retry-After`, or undefined. The whole run pauses for that long, and
+   * the failure does not count as an attempt. Called before `when`.
+   */
+  readonly afterMs?: ((error: unknown) => number | undefined) | undefined;
+  /**
+   * Caps `afterMs` delays. Once a message has been failing for this long, errors with a delay count as attempts
+   * too. Default 3,600,000.
+   */
+  readonly afterMaxMs?: number | undefined;
+}
+/** Rate limiting: how many messages a run may start. Retries count, and so does each message of a batch. */
+interface RateLimitOptions {
+  /** The most messages in any window of `perMs`. Also caps the batch size. */
+  readonly max: number;
+  /** The length of the rate limit's window. */
+  readonly perMs: number;
+}
+/** When a run's circuit breaker opens, and how it finds out that an outage is over. Give either `check` or `outageMaxMs`. */
+interface BreakerOptions {
+  /** How many failures in a row open the circuit breaker. Default 5. */
+  readonly failures?: number | undefined;
+  /** The maximum wait between probes. The wait starts at 100 ms and doubles. Default 5,000. */
+  readonly probeMaxMs?: number | undefined;
+  /**
+   * A health check of the handler's dependencies. The check fails if it throws, returns false or takes 10 s. By default there is
+   * none, and the circuit breaker tests for recovery by running the handler on other messages.
+   */
+  readonly check?: ((context: {
+    readonly signal: AbortSignal;
+  }) => unknown) | undefined;
+  /**
+   * An alternative to `check`. Without a health check, a message that always fails can look like an outage that never ends. So
+   * whenever no message has succeeded for this long, one message is treated as bad: its failures count until its attempts are
+   * used up. No default.
+   */
+  readonly outageMaxMs?: number | undefined;
+}
+/** The options that all kinds of run share. */
+interface HandlerOptions {
+  /** How many attempts run at once. A message that waits for a retry does not count. Default 1. */
+  readonly concurrency?: number | undefined;
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. `work` has no limit unless you change that. */
+  readonly timeoutMs?: number | undefined;
+  /** How often and when a failed message is tried again. Default: three attempts, without retry topics. */
+  readonly retry?: RetryOptions | undefined;
+  /** At most `max` messages start in any `perMs`, in this run. Default: no limit. */
+  readonly rateLimit?: RateLimitOptions | undefined;
+  /** A circuit breaker, which pauses the run while everything fails. Failures during such an outage use up no attempts. Default false. */
+  readonly breaker?: false | BreakerOptions | undefined;
+  /** How long a rebalance or `close` waits for unfinished messages. Default 25,000. */
+  readonly drainMs?: number | undefined;
+}
+/** Options of `consumer.run`. */
+interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
+  /**
+   * Which messages of a partition are handled sequentially, in offset order: all (`partition`, the default), those with equal
+   * keys (`key`), those for which a function returns the same value, or `none`. A null key or a null result leaves the message
+   * unordered.
+   */
+  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
+  /**
+   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
+   * message stays uncommitted.
+   */
+  readonly onFailure?: 'stop' | Disposal | undefined;
+  /** How many messages a partition may run ahead of its first unfinished message. Default 10,000. */
+  readonly aheadMax?: number | undefined;
+}
+/** Options of `consumer.work`. */
+interface WorkOptions extends HandlerOptions {
+  /** What happens to a job when its retries are used up. Default `dead-letter`. */
+  readonly onFailure?: Disposal | undefined;
+  /**
+   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
+   * later start at their beginning, and so do topics that are created while a worker runs.
+   */
+  readonly from?: 'beginning' | 'end' | undefined;
+  /** Whether the topics are listed from the highest priority to the lowest. A free slot then goes to the first that has a job. Default false. */
+  readonly prioritized?: boolean | undefined;
+  /** Aborting closes the run. */
+  readonly signal?: AbortSignal | undefined;
+}
+/** Options of `consumer.runBatches`. */
+interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
+  /** The most messages in one batch. Default 500. */
+  readonly batchSize?: number | undefined;
+  /** How long a batch that is not full waits for more messages. Default 100. */
+  readonly batchWaitMs?: number | undefined;
+}
+/** Why a run is throttled. */
+interface BrakeStatus {
+  /** The cause, in order of precedence: an open circuit breaker, a delay from `retry.afterMs`, or the rate limit. */
+  readonly reason: 'breaker' | 'retry-after' | 'rate-limit';
+  /** How long this reason has applied so far. */
+  readonly forMs: number;
+  /** The message of the latest error that caused the throttling; null for the rate limit. */
+  readonly error: string | null;
 }
 /** A key-value state store that survives crashes and rebalances. Create one with `store`. */
 interface Store<Value, Input = Value> {
@@ -9354,7 +9433,7 @@ interface RunStatus {
   readonly brake: BrakeStatus | null;
   /**
    * The number of unfinished messages in this member's partitions, including those of retry topics. A message whose output is not
-   * committed yet counts as unfinished. Null if the number is currently unknown. For `work`, it covers the whole share group, as
+   * committed yet counts as unfinished. Null if the number is currently unknown. For `work`, it covers the whole share group and its stored retries, as
    * of an earlier call: each call fetches it in the background, at most every 5 s.
    */
   readonly lag: number | null;
@@ -9362,7 +9441,7 @@ interface RunStatus {
   readonly handled: number;
   /** The attempts that have failed. */
   readonly failed: number;
-  /** The messages that went to a retry topic. */
+  /** The messages that went to a retry topic. For `work`, the retries and postponed jobs that were stored. */
   readonly delayed: number;
   readonly deadLettered: number;
   readonly skipped: number;
@@ -9710,22 +9789,23 @@ interface ProcessOptions<Key, Value, Result> {
 }
 /** How many messages are scheduled for a topic, and whether they are sent in time. */
 interface ScheduleStatus {
-  /** The scheduled messages. A cron schedule counts once. It is an estimate while `unread` is above 0. */
+  /** The scheduled messages. A recurring schedule counts once. It is an estimate while `unread` is above 0. */
   readonly count: number;
-  /** The `schedule` and `cancelScheduled` calls that no worker has read yet. */
+  /** The calls, such as `schedule` and `cancelScheduled`, that no worker has read yet. */
   readonly unread: number;
   /** The earliest due time, in milliseconds since 1970; null if nothing is scheduled. */
   readonly nextDueAt: number | null;
   /** How long the earliest message is overdue, or 0. If thousands of calls are unread, the oldest counts as overdue too. */
   readonly overdueMs: number;
 }
-/** A message that is not sent yet, or a cron schedule. */
+/** A message that is not sent yet, or a recurring schedule. */
 interface ScheduledMessage {
   readonly id: string;
   /** When the message or the next occurrence is due, in milliseconds since 1970. */
   readonly dueAt: number;
   readonly cron: string | null;
   readonly timeZone: string | null;
+  readonly everyMs: number | null;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly MessageHeader[];
@@ -9736,8 +9816,10 @@ interface ListScheduledOptions extends CallOptions {
   readonly limit?: number | undefined;
   /** Lists only the message with this id. */
   readonly id?: string | undefined;
+  /** Lists only the messages whose id begins like this. */
+  readonly idPrefix?: string | undefined;
 }
-/** A topic's scheduled messages, to count and list. Get it from `consumer.scheduled`. */
+/** A topic's scheduled messages, to count, list, cancel and send early. Get it from `consumer.scheduled`. */
 export declare class ScheduledMessages {
   #private;
   /** The topic that the messages are for. */
@@ -9745,7 +9827,20 @@ export declare class ScheduledMessages {
   /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
   status(options?: CallOptions): Promise<ScheduleStatus>;
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
-  list({ limit, id, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
+  list({ limit, id, idPrefix, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
+  /**
+   * Makes a message due now, or adds one occurrence to a recurring schedule. It has no effect on a message that is sent, replaced or
+   * cancelled meanwhile. Resolves when the request is stored; a scheduler then sends the message.
+   *
+   * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
+   */
+  sendNow(id: string, options?: CallOptions): Promise<boolean>;
+  /**
+   * Like `producer.cancelScheduled`, but looks the id up first. A message that is already due may still be sent.
+   *
+   * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
+   */
+  cancel(id: string, options?: CallOptions): Promise<boolean>;
 }
 /**
  * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may
@@ -9814,6 +9909,116 @@ declare class Stream<Key, Value> {
   process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result>;
   /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
   to(topic: string | SinkTopic<Key, Value>): Stream<Key, Value>;
+}
+/**
+ * A job is `waiting` while it is due and no worker has it, and `active` while a worker holds its lock. A `delayed` job is scheduled,
+ * or waits for its next attempt. A `failed` one is a dead letter. `unknown` means that the broker does not tell whether the job is
+ * waiting, active or finished.
+ */
+type JobState = 'waiting' | 'active' | 'delayed' | 'failed' | 'unknown';
+/** An unfinished or failed job of a queue. */
+interface Job<Key = Buffer | null, Value = Buffer | null> {
+  /** The same as the handler's `attempt.id`. A scheduled job that was never sent has its schedule id instead. */
+  readonly id: string;
+  readonly state: JobState;
+  /** Reading it throws a `SerdeError` if it can't be decoded. */
+  readonly key: Key;
+  /** Reading it throws a `SerdeError` if it can't be decoded. */
+  readonly value: Value;
+  /** The bytes of key and value, also when they can't be decoded. */
+  readonly raw: RawMessage;
+  readonly headers: readonly MessageHeader[];
+  /** The timestamp of the job's first record, in milliseconds since 1970. For a job that was never sent, its due time. */
+  readonly timestamp: number;
+  /** The failed attempts as of the job's last stored retry. A worker's own short retries since then are not known. */
+  readonly failedAttempts: number;
+  /** The error of the last of those attempts. */
+  readonly lastError: {
+    readonly name: string;
+    readonly message: string;
+  } | null;
+  /** When a delayed job is due, in milliseconds since 1970; otherwise null. */
+  readonly dueAt: number | null;
+  /** Where a delayed job waits: the arguments for `consumer.scheduled(topic)` and its `sendNow(id)` or `cancel(id)`. Null for a wait of the worker's `delaysMs`. */
+  readonly schedule: {
+    readonly topic: string;
+    readonly id: string;
+    readonly isRecurring: boolean;
+  } | null;
+}
+/** Options of `consumer.jobs`. */
+interface JobsOptions {
+  /** The workers' share group. Default: the consumer's `group`. */
+  readonly group?: string | undefined;
+}
+/** How many jobs a queue has in each state. */
+interface JobCounts {
+  /**
+   * The jobs and retries that are due, and that no worker has. It can be too high by the transaction markers and aborted records
+   * in a partition's backlog: Millrace leaves out those in the first 256 KiB, and Apache Kafka none.
+   */
+  readonly waiting: number;
+  /** The jobs that workers hold. It is null on Apache Kafka, where they count as waiting. */
+  readonly active: number | null;
+  /**
+   * Scheduled jobs, and retries that are not due yet. While no worker runs, it is an estimate like `ScheduleStatus.count`.
+   * If over 1,000 of the group's retries wait for `delaysMs`, this includes those of its other topics.
+   */
+  readonly delayed: number;
+  /** The dead letters that wait for a redrive. If the group has over 1,000, this includes those of its other topics. */
+  readonly failed: number;
+}
+/** Options of `Jobs.list`. */
+interface ListJobsOptions extends CallOptions {
+  readonly state: 'waiting' | 'active' | 'delayed';
+  /** The most jobs to return, up to 10,000. Default: 100. */
+  readonly limit?: number | undefined;
+}
+/**
+ * The jobs of one topic and share group, to count, list and pause. Get it from `consumer.jobs`. A result is no atomic snapshot: a
+ * job that changes its state during a call can be missed, or counted twice. If ACLs hide the topic's scheduled jobs, calls leave them
+ * out, with a warning.
+ *
+ * @example
+ * ```ts
+ * const jobs = consumer.jobs(emails)
+ * const { waiting, active, delayed, failed } = await jobs.counts()
+ * for (const { id, value } of await jobs.list({ state: 'active' })) console.log(id, value.to)
+ * ```
+ */
+export declare class Jobs<Key = Buffer | null, Value = Buffer | null> {
+  #private;
+  readonly topic: string;
+  readonly group: string;
+  /** Takes a few small requests, however long the queue is. In a group that has never run, all of the topic's records wait. */
+  counts(options?: CallOptions): Promise<JobCounts>;
+  /**
+   * Lists waiting and active jobs in the order in which they, or their retries, entered the queue. That reads about `limit`
+   * records of each partition. Lists delayed jobs by due time, which reads all of them.
+   *
+   * Apache Kafka and Millrace 0.5.0 tell only where a partition's first unfinished job is. There, `waiting` lists the jobs from
+   * that one on, with the state `unknown`.
+   *
+   * @throws MillraceError `UNSUPPORTED_VERSION` if those brokers may have active jobs to list
+   * @throws ConfigError for invalid options
+   */
+  list(options: ListJobsOptions): Promise<Job<Key, Value>[]>;
+  /**
+   * Finds a job by its `attempt.id`, which is `TOPIC/PARTITION/OFFSET`, or a scheduled job that was not sent yet by its schedule id.
+   * Unless the job is still in its first delivery, this reads the queue's unfinished retries and its dead letters.
+   *
+   * @returns null if there is no such job, or it is finished
+   */
+  get(id: string, options?: CallOptions): Promise<Job<Key, Value> | null>;
+  /**
+   * Stops all workers of the group from taking this topic's jobs and retries, until `resume`. Active jobs finish, and producers
+   * can still add jobs. The pause is stored in the cluster, so it outlasts restarts. Workers of 0.5.0 ignore it.
+   */
+  pause(options?: CallOptions): Promise<void>;
+  /** Ends a pause. It does nothing if the queue is not paused. */
+  resume(options?: CallOptions): Promise<void>;
+  /** Whether the whole queue is paused. A single worker's own `pause()` does not count. */
+  isPaused(options?: CallOptions): Promise<boolean>;
 }
 /** Options of `consumer.runScheduler`. Those that you leave out come from the consumer's option `scheduler`. */
 interface RunSchedulerOptions extends SchedulerOptions {
@@ -9978,9 +10183,9 @@ export declare class Consumer {
    * await mailer.done
    * ```
    */
-  work(topics: OneOrMore<string>, handler: Handler<Buffer | null, Buffer | null>, options?: WorkOptions): Run;
-  work<const Topics extends SeveralTopics>(topics: Topics, handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: WorkOptions): Run;
-  work<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: WorkOptions): Run;
+  work(topics: OneOrMore<string>, handler: JobHandler<Buffer | null, Buffer | null>, options?: WorkOptions): Run;
+  work<const Topics extends SeveralTopics>(topics: Topics, handler: JobHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: WorkOptions): Run;
+  work<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<JobHandler<Key, Value>>, options?: WorkOptions): Run;
   /**
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
@@ -10041,10 +10246,17 @@ export declare class Consumer {
   runScheduler(topic: string | {
     readonly name: string;
   }, options?: RunSchedulerOptions): Run;
-  /** A topic's scheduled messages, to count and list. */
+  /** A topic's scheduled messages, to count, list, cancel and send early. */
   scheduled(topic: string | {
     readonly name: string;
   }): ScheduledMessages;
+  /**
+   * The jobs of a queue, to count, list and pause. It needs no worker.
+   *
+   * @throws ConfigError if neither the options nor the consumer name a group
+   * @example const { waiting, active } = await consumer.jobs(emails, { group: 'mailer' }).counts()
+   */
+  jobs<Key = Buffer | null, Value = Buffer | null>(topic: string | ConsumedTopic<Key, Value>, options?: JobsOptions): Jobs<Key, Value>;
   /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
@@ -10779,4 +10991,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };

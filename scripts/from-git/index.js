@@ -17,6 +17,7 @@ export const {
   GroupReader,
   HandlerError,
   HeldLettersError,
+  Jobs,
   Message,
   MessageBatch,
   MillraceError,
