@@ -127,7 +127,11 @@ export class JobLedger {
     const [fromMs, byMs] =
       postponedMs === null ? (waitAfter(this.#retryOf(job), number) ?? [0, 0]) : [postponedMs, postponedMs]
     job.dueFromAt = nowAt + fromMs
-    job.dueByAt = Math.max(nowAt + byMs, job.faults.size > 0 ? job.dueByAt : 0)
+    // A wait may begin only when it can be stored.
+    job.dueByAt = Math.max(
+      nowAt + byMs + Math.max(0, this.#calmFromMs - nowMs),
+      job.faults.size > 0 ? job.dueByAt : 0,
+    )
   }
 
   onDeadLetter(job: Job): void {
@@ -137,8 +141,11 @@ export class JobLedger {
   }
 
   onFault(durationMs: number, isCrash: boolean): void {
-    const endMs = this.#options.now().nowMs + durationMs
+    const { nowMs } = this.#options.now()
+    const endMs = nowMs + durationMs
     this.#faults.push({ isCrash, endMs })
+    for (const job of this.jobs.values())
+      if (nowMs < (job.last?.endedMs ?? -Infinity) + HELD_MS) job.dueByAt += durationMs + RECOVERY_MS
     this.#calmFromMs = Math.max(this.#calmFromMs, endMs + RECOVERY_MS)
     this.#markHeldJobs()
   }
