@@ -2,10 +2,11 @@
 import { assert } from '@millrace/base'
 import { probeFetches } from '../invariant/fetch-probe.ts'
 import { probeMoves } from '../invariant/move-probe.ts'
-import type { ScriptedScenario } from './scripted-cluster.ts'
+import { requireServing, type ScriptedScenario } from './scripted-cluster.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 
 const SEVEN_SHARDS = { controllers: 1, shards: [7] } as const
+const SLOW_EVENT_MS = 40
 
 const wakeUps: ScriptedScenario = {
   id: 'shards-wake-fetches',
@@ -36,6 +37,34 @@ const deaths: ScriptedScenario = {
         if (rng.below(5) === 0) machine.threads[rng.below(machine.threads.length)]?.terminate()
       },
     })
+  },
+}
+
+const deathDuringStart: ScriptedScenario = {
+  id: 'shards-die-during-start',
+  title: "a broker does not go on without a shard that has died at any step of the broker's start",
+  shape: SEVEN_SHARDS,
+  script(cluster) {
+    const { world } = cluster
+    const broker = cluster.brokers[0]!
+    for (let delayMs = 0, hadStarted = false; !hadStarted; delayMs += SLOW_EVENT_MS) {
+      broker.kill()
+      broker.start()
+      world.runUntil(() => broker.machine.threads.length === 7, 10_000, 'the launch of the shards')
+      const [, slow, dying] = broker.machine.threads
+      slow!.setEventMs(SLOW_EVENT_MS)
+      world.runFor(delayMs)
+      hadStarted = broker.running !== null
+      broker.killThread(dying!)
+      world.runFor(2 * SLOW_EVENT_MS)
+      slow!.setEventMs(0)
+      requireServing(cluster)
+      world.runUntil(
+        () => broker.machine.threads.length === 7,
+        10_000,
+        `seven shards after a death at ${delayMs} ms`,
+      )
+    }
   },
 }
 
@@ -90,6 +119,7 @@ export const shardScenarios: readonly ScriptedScenario[] = [
   movesUnderFetches,
   wakeUps,
   deaths,
+  deathDuringStart,
   moves,
   movesWithSlowFollower,
   firewall,

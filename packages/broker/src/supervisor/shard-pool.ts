@@ -64,6 +64,12 @@ export class ShardPool {
     await Promise.all(added.map((slot) => throwIfShardDied(slot.callQueued((shard) => shard.open()))))
   }
 
+  /** From here on a shard that dies is started again. @throws ShardDiedError if one has died since it opened its partitions */
+  becomeRunning(): void {
+    if (this.#startFailure !== null) throw new ShardDiedError('a shard died while the broker was starting')
+    this.state = 'running'
+  }
+
   /** What has made the broker's start fail. A shard's calls may fail before its thread has ended and reported why. */
   async causeOf(error: unknown): Promise<unknown> {
     if (error instanceof ShardDiedError) await this.#firstDeath.promise

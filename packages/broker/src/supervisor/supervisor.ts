@@ -296,8 +296,7 @@ export class Supervisor {
     try {
       await this.#register()
       await this.#startShards()
-      // From here on a shard that dies is started again.
-      this.#pool.state = 'running'
+      this.#pool.becomeRunning()
       this.#housekeeping.start()
       if (this.#options.config.scalesShards === true) this.#startScaler()
       this.#options.space?.onChange(() => this.#publishDiskState())
