@@ -17,3 +17,8 @@ export function jobRetryTopic(group: string, topic: string): string {
 export function queueControlTopic(group: string): string {
   return `retry.${group}.control`
 }
+
+/** Whether the name is that of a job retry topic or a control topic. `retry.mail.jobs.5000` is a delay topic of the group `mail.jobs`. */
+export function belongsToWorkers(topic: string): boolean {
+  return /^retry\..+\.(?:control$|jobs\.(?!\d+$|redriven$))/.test(topic)
+}

@@ -1,6 +1,6 @@
 /** Parses the `topics` argument of a consumer's methods: names, typed topics and patterns. */
 import { isRegExp } from 'node:util/types'
-import { belongsToScheduler } from '@millrace/base'
+import { belongsToScheduler, belongsToWorkers } from '@millrace/base'
 import { ConfigError, rawTopic, type TypedPattern } from '@millrace/client'
 import type { TopicMatcher } from '@millrace/member'
 import type { ConsumedTopic } from './topic-types.ts'
@@ -48,14 +48,22 @@ export function parseSubscription<Key, Value>(
     | ConsumedTopic<Key, Value>
   )[]
   if (patterns.length === 0) return { serdes: serdesByTopic(method, named), pattern: null }
-  // Unlike `test`, `search` keeps no state in a pattern with the flag g. A scheduler's topics hold messages that are not due yet.
-  const matches = (topic: string): boolean =>
-    patterns.some((pattern) => topic.search(pattern) >= 0) && !belongsToScheduler(topic)
+  const matches = (topic: string): boolean => patterns.some((pattern) => matchesTopic(pattern, topic))
   return {
     serdes: named.length === 0 ? new Map() : serdesByTopic(method, named),
     pattern: Object.assign(matches, { source: patterns.join() }),
-    patternSerdesOf: (topic) => typed.find(({ pattern }) => topic.search(pattern) >= 0),
+    patternSerdesOf: (topic) => typed.find(({ pattern }) => matchesTopic(pattern, topic)),
   }
+}
+
+/**
+ * A scheduler's topics hold messages that are not due yet. A job retry topic's name ends in that of its source, so a pattern for
+ * the source would read each retried job again.
+ */
+function matchesTopic(pattern: RegExp, topic: string): boolean {
+  // Unlike `test`, `search` keeps no state in a pattern with the flag g.
+  if (topic.search(pattern) < 0 || belongsToScheduler(topic)) return false
+  return !belongsToWorkers(topic) || pattern.source.includes('retry')
 }
 
 function isTypedPattern(topic: unknown): boolean {
