@@ -133,5 +133,9 @@ function isPlainData(value: unknown, depth: number): boolean {
   if (value instanceof Uint8Array) return true
   const isContainer = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
   if (!isContainer || depth > OPTIONS_DEPTH_MAX) return false
-  return Object.values(value as object).every((each) => isPlainData(each, depth + 1))
+  if (Array.isArray(value)) return value.every((each) => isPlainData(each, depth + 1))
+  // JSON leaves out a secret that is not enumerable, and a getter may return another one each time.
+  return Object.values(Object.getOwnPropertyDescriptors(value)).every(
+    (each) => each.enumerable === true && 'value' in each && isPlainData(each.value, depth + 1),
+  )
 }

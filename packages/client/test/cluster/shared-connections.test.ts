@@ -58,6 +58,9 @@ async function rig(nativeWire = NATIVE_WIRE_VERSION) {
 
 describe('two clients', () => {
   const token = () => 'token'
+  const hidden = (value) => ({
+    sasl: Object.defineProperty({ mechanism: 'oauthbearer' }, 'token', { value }),
+  })
 
   it.each([
     ['without security', {}, {}, 1],
@@ -72,6 +75,7 @@ describe('two clients', () => {
       { sasl: { mechanism: 'oauthbearer', token } },
       2,
     ],
+    ['with token callbacks that are hidden from logs', hidden(() => 'ada'), hidden(() => 'bob'), 2],
     ['with and without TLS', {}, { bootstrap: 'SSL://any:9092' }, 2],
     [
       'with different certificates',
