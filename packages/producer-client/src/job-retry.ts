@@ -1,6 +1,7 @@
 /** The retry options of one job, and the header that carries them to the workers. docs/internals/record-layouts.md has its layout. */
 import { messageOf } from '@millrace/base'
-import { ConfigError, requireBetween } from '@millrace/client'
+import { ConfigError, requireBetween, warnOfUnknownOptions } from '@millrace/client'
+import type { Warnings } from '@millrace/client'
 import type { RecordHeaderInput } from '@millrace/record'
 
 /** How `consumer.work` retries one job. Each option overrides the worker's `retry` option of the same name, and `attempts` also ends its `delaysMs`. */
@@ -28,15 +29,24 @@ const INT32_MAX = 2 ** 31 - 1
 const DELAYS_MAX = 16
 const DELAY_MS_MAX = 366 * 24 * 3_600_000
 
-/** Returns the headers with these options in place of any earlier ones. @throws ConfigError that names the option */
+/**
+ * Returns the headers with these options in place of any earlier ones. A record may be the application's own object, whose field
+ * `retry` means something else. That causes only a warning.
+ * @throws ConfigError for an option with an invalid value
+ */
 export function withJobRetry(
   headers: readonly RecordHeaderInput[] | undefined,
-  retry: JobRetryOptions,
-): RecordHeaderInput[] {
-  requireObject(retry)
-  const unknown = Object.keys(retry).find((name) => !OPTION_NAMES.includes(name))
-  if (unknown !== undefined)
-    throw new ConfigError(`a job's retry has no option ${unknown}: it has ${OPTION_NAMES.join(', ')}`)
+  retry: JobRetryOptions | null,
+  warnings: Pick<Warnings, 'warn'> | undefined,
+): readonly RecordHeaderInput[] | undefined {
+  if (retry === null) return headers
+  if (!isObject(retry)) {
+    warnings?.warn('retry:type', "a record's retry must be an object such as { attempts: 5 }, and is ignored")
+    return headers
+  }
+  if (warnings !== undefined) warnOfUnknownOptions(warnings, "a record's retry", retry, OPTION_NAMES)
+  const names = Object.keys(retry)
+  if (names.length > 0 && !names.some((name) => OPTION_NAMES.includes(name))) return headers
   const options = pickValidOptions(retry)
   const value = JSON.stringify(options.attempts === Infinity ? { ...options, attempts: UNLIMITED } : options)
   return [...(headers ?? []).filter(({ key }) => key !== RETRY_HEADER), { key: RETRY_HEADER, value }]
@@ -54,7 +64,7 @@ export function decodeJobRetry(headers: readonly RecordHeaderInput[]): JobRetryO
   try {
     const text = typeof value === 'string' ? value : Buffer.from(value ?? []).toString()
     const fields = JSON.parse(text) as JobRetryOptions
-    requireObject(fields)
+    if (!isObject(fields)) throw new ConfigError('it is not an object')
     const isUnlimited = (fields.attempts as unknown) === UNLIMITED
     return pickValidOptions(isUnlimited ? { ...fields, attempts: Infinity } : fields)
   } catch (error) {
@@ -62,9 +72,8 @@ export function decodeJobRetry(headers: readonly RecordHeaderInput[]): JobRetryO
   }
 }
 
-function requireObject(retry: unknown): void {
-  if (typeof retry !== 'object' || retry === null || Array.isArray(retry))
-    throw new ConfigError(`retry must be an object such as { attempts: 5 }, not ${JSON.stringify(retry)}`)
+function isObject(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** Leaves out undefined options, so that the result can be spread over the worker's options. */

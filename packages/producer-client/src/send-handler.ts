@@ -210,7 +210,7 @@ export class SendHandler {
     this.#roundTripCheck.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
-    if (record.retry !== undefined) headers = withJobRetry(headers, record.retry)
+    if (record.retry !== undefined) headers = withJobRetry(headers, record.retry, this.#cluster.warnings)
     if (ids !== undefined) {
       headers &&= ids.stripSchemaHeaders(headers)
       const fields = { key, value }
@@ -339,7 +339,8 @@ export function encodeForLater(
   const { key, value, headers } = copyRecordBytes({
     key: encodeField(typed.key, givenKey, 'key', name),
     value: encodeField(typed.value, record.value, 'value', name),
-    headers: record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry),
+    headers:
+      record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry, cluster?.warnings),
   })
   const partition = record.partition === undefined ? undefined : validatePartition(record.partition)
   const encoded = {

@@ -36,8 +36,6 @@ it.each([retry, { attempts: Infinity }, { delaysMs: [] }, {}])(
 )
 
 it.each([
-  [3, 'retry must be an object'],
-  [{ backoff: 1 }, "a job's retry has no option backoff"],
   [{ attempts: 0 }, 'retry.attempts must be'],
   [{ backoffMs: '1' }, 'retry.backoffMs must be'],
   [{ backoffMaxMs: -1 }, 'retry.backoffMaxMs must be'],
@@ -50,6 +48,20 @@ it.each([
   const { producer } = await producerRig()
   await expect(producer.send('flights', { value: '1', retry: options })).rejects.toThrow(text)
   expect(() => Producer.encode('flights', { value: '1', retry: options })).toThrow(text)
+})
+
+it.each([
+  [null, []],
+  [3, ['retry must be an object']],
+  [{ retries: 1 }, ['retries']],
+])("a record whose field retry is the application's own %j is sent as it is", async (own, expected) => {
+  const warnings = []
+  const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
+  const { cluster, producer } = await producerRig({ log })
+  await cluster.until(producer.send('flights', { value: '1', retry: own }))
+  const [record] = readRecords(cluster.partition('flights').batches[0].bytes, { maxDecompressedBytes: 1e6 })
+  expect(record.headers).toEqual([])
+  expect(warnings).toEqual(expected.map((text) => expect.stringContaining(text)))
 })
 
 it('a worker ignores the fields of a newer release', () => {
