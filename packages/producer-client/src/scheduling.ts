@@ -22,4 +22,4 @@ export type {
   ScheduledRecord,
   ScheduleTiming,
 } from './schedule/schedule-record.ts'
-export { ensureScheduleTopic } from './schedule/schedule-topic.ts'
+export { describeLimits, ensureScheduleTopic } from './schedule/schedule-topic.ts'

@@ -1,6 +1,6 @@
 /**
  * Waits until a topic needs its first scheduler. A scheduler costs four state topics, a group and transactions. A few calls that are
- * not due soon are just as safe in the schedule topic, which has no retention.
+ * not due soon are just as safe in the schedule topic, for as long as it has no retention.
  */
 import {
   callWaitsUntilMs,
@@ -11,14 +11,16 @@ import {
   WAITING_CALLS_MAX,
 } from '@millrace/base'
 import type { TimerId } from '@millrace/base'
-import { listOffsets } from '@millrace/client'
+import { delay, listOffsets } from '@millrace/client'
 import type { DeadLetterHost } from '@millrace/handlers'
+import { describeLimits } from '@millrace/producer-client/scheduling'
 import { OffsetOutOfRangeError } from '@millrace/reader'
 
 /** A scheduler starts this long before the first message is due. */
 const LEAD_MS = 60_000
 /** The wall clock is read this often, because it may jump. */
 const CLOCK_CHECK_MS = 5000
+const RETENTION_CHECK_MS = 300_000
 const FETCH_WAIT_MS = 10_000
 const FOLLOWED_TOPICS_MAX = 10_000
 
@@ -42,10 +44,31 @@ export async function waitForFirstNeed(
   target: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const { cluster } = host
-  const { clock, timers } = cluster.env
   const topic = scheduleTopicOf(target)
   if (await hasDeletedCalls(host, topic, signal)) return
+  const ended = new AbortController()
+  const waiting = AbortSignal.any([signal, ended.signal])
+  try {
+    await Promise.race([followCalls(host, topic, waiting), waitForRetention(host, topic, waiting)])
+  } finally {
+    ended.abort()
+  }
+}
+
+/** Resolves if the topic's configs let the broker delete calls, which only a scheduler's state then keeps. */
+async function waitForRetention(
+  { cluster }: DeadLetterHost,
+  topic: string,
+  signal: AbortSignal,
+): Promise<void> {
+  while ((await describeLimits(cluster, topic, cluster.scope({ signal }))).retentionProblem === null)
+    await delay(cluster.env.timers, RETENTION_CHECK_MS, signal)
+}
+
+/** Resolves when a call is due soon, or too many are waiting. */
+async function followCalls(host: DeadLetterHost, topic: string, signal: AbortSignal): Promise<void> {
+  const { cluster } = host
+  const { clock, timers } = cluster.env
   const needed = new AbortController()
   const calls = { count: 0, bytes: 0, firstDueMs: Infinity, lastStoredMs: -Infinity }
   const check = (): void => {

@@ -1,4 +1,4 @@
-/** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. Before the topic's first scheduler starts, only workers of this process count. */
+/** What `Consumer.scheduled` returns. It sees the scheduler's committed state, and the calls that no worker has read yet. */
 import { getOrInsert, SCHEDULE_PARTITIONS, SCHEDULE_STORES, sumField } from '@millrace/base'
 import { requireBetween, TimeoutError, withinScope } from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
@@ -30,7 +30,7 @@ import type { StoredMessage } from './stored-entries.ts'
 export interface ScheduleStatus {
   /** The scheduled messages. A recurring schedule counts once. It is an estimate while `unread` is above 0. */
   readonly count: number
-  /** The calls, such as `schedule` and `cancelScheduled`, that no worker has read yet. */
+  /** The calls, such as `schedule` and `cancelScheduled`, that no worker has read yet. Until the topic's first scheduler starts, only workers of this process count. */
   readonly unread: number
   /** The earliest due time, in milliseconds since 1970; null if nothing is scheduled. */
   readonly nextDueAt: number | null

@@ -54,6 +54,16 @@ it.each([
   }),
 )
 
+it('starts the scheduler if retention could delete the waiting calls', () =>
+  withSchedules(async ({ sim, admin, consumer, schedule, warnings }) => {
+    await schedule('a', { delayMs: DAY })
+    await admin.alterConfigs([{ type: 'topic', name: SCHEDULE_TOPIC, set: { 'retention.ms': String(HOUR) } }])
+    consumer().work(orders, ignore)
+    await sim.sleep(3000)
+    expect(await schedulerTopics(admin)).toHaveLength(5)
+    expect(warnings).toEqual([expect.stringContaining('set retention.ms=-1')])
+  }))
+
 it('counts the calls that a worker of the same process has followed as read', () =>
   withSchedules(async ({ sim, admin, consumer, schedule, scheduled }) => {
     await schedule('a', { delayMs: DAY })
