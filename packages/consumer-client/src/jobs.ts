@@ -53,6 +53,7 @@ const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 10_000
 /** The topics of a group share its dead-letter and delay topics. Up to this many records are read to tell whose they are. */
 const READ_RECORDS_MAX = 1000
+const SCHEDULE_ID_BYTES_MAX = 200
 const CONCURRENT_READS_MAX = 4
 const CALL_OPTION_NAMES = ['timeoutMs', 'signal']
 
@@ -91,7 +92,10 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     this.#retryTopic = jobRetryTopic(group, this.topic)
   }
 
-  /** Takes a few small requests, however long the queue is. In a group that has never run, all of the topic's records wait. */
+  /**
+   * Lists the cluster's topics, and reads up to 1,000 dead letters and delayed retries each, but no waiting job. In a group that has
+   * never run, all of the topic's records wait.
+   */
   counts(options: CallOptions = {}): Promise<JobCounts> {
     return this.#call(options, async (records, signal) => {
       const [described, schedules, inDelayTopics, failed] = await Promise.all([
@@ -159,7 +163,8 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     return await this.#call(options, async (records, signal) => {
       const origin = this.#parseId(id)
       const sent = origin === null ? null : await this.#findSent(records, origin, signal)
-      const job = sent ?? (await this.#findScheduled(this.topic, { id, signal }))
+      const mayBeScheduled = Buffer.byteLength(id) <= SCHEDULE_ID_BYTES_MAX
+      const job = sent ?? (mayBeScheduled ? await this.#findScheduled(this.topic, { id, signal }) : null)
       return job && (await decodeJob(this.#host.cluster, this.#serdes, job, signal))
     })
   }

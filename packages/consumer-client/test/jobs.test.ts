@@ -27,7 +27,7 @@ describe('a queue whose group has never run', () => {
         const jobs = rig.consumer().jobs(name)
         expect(await jobs.counts()).toEqual(NONE)
         for (const state of ['waiting', 'active', 'delayed']) expect(await jobs.list({ state })).toEqual([])
-        for (const id of [`${name}/0/0`, `${name}/9/0`, 'other/0/0', 'x'])
+        for (const id of [`${name}/0/0`, `${name}/9/0`, 'other/0/0', 'x', 'x'.repeat(201)])
           expect(await jobs.get(id)).toBeNull()
       }
       expect(await rig.admin.listGroups()).toEqual([])
