@@ -2,13 +2,14 @@
 import type { Admin, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
 import { groupPositions, type OffsetChange, planOffsetChanges } from '@millrace/client/offset-plan'
+import { retriedTopicOf } from '@millrace/operations/lag'
 import { usageError } from '../program/cli-error.ts'
 import { selectTopicPartitions } from '../partitions/selection.ts'
 import type { StartPosition } from '../records/start-position.ts'
 import type { TopicChoice } from './topic-choice.ts'
 
 export interface ResetPlanOptions {
-  /** If empty, all topics for which the group has committed an offset are reset. */
+  /** If empty, all topics for which the group has committed an offset are reset, except its job retry topics. */
   readonly topics: readonly TopicChoice[]
   readonly to?: StartPosition | undefined
   readonly shiftBy?: number | undefined
@@ -23,10 +24,10 @@ export async function planReset(
   { topics, to, shiftBy, type }: ResetPlanOptions,
 ): Promise<OffsetChange[]> {
   const committed = await admin.listGroupOffsets(group, { type })
-  const all = [...new Set(committed.map(({ topic }) => topic))].map((topic) => ({
-    topic,
-    partition: undefined,
-  }))
+  // Rewinding a job retry topic would run a job once more for each retry that it has had.
+  const all = [...new Set(committed.map(({ topic }) => topic))]
+    .filter((topic) => retriedTopicOf(group, topic) === null)
+    .map((topic) => ({ topic, partition: undefined }))
   const partitions = await resolvePartitions(admin, topics.length > 0 ? topics : all)
   if (partitions.length === 0)
     throw usageError(

@@ -178,6 +178,8 @@ test("a queue's jobs can be listed and paused, and its retry topics are no queue
   expect(await scrape(`{topic="${retries}"}`)).not.toHaveProperty('millrace_scheduled_messages')
   await cli('queue', 'resume', 'printer', 'prints')
   expect((await json('queue', 'list', 'printer')).queues).toMatchObject([{ pausedTopics: [] }])
+  const { changes } = await json('group', 'reset-offsets', 'printer', '--to', 'earliest')
+  expect(changes.map(({ topic }) => topic)).toEqual(['prints'])
   expect((await cli('queue', 'pause', 'pritner', 'prints')).stderr).toContain('there is no such group')
 })
 
