@@ -14,8 +14,8 @@ export interface FailureTopic {
   readonly name: string
   /** The delay of a retry topic; null for a dead-letter topic. */
   readonly delayMs: number | null
-  /** Whether it keeps records for at least as long as its sources do. */
-  readonly outlastsSources?: boolean
+  /** The only topic whose records it gets. It keeps them for at least as long. */
+  readonly source?: string
   /** These replace the values that are derived from the sources. */
   readonly partitions?: number
   readonly configs?: Readonly<Record<string, string>>
@@ -44,8 +44,8 @@ export async function createFailureTopics(
 ): Promise<void> {
   if (missing.length === 0) return
   const { configs, ...shape } = await deriveTopicSettings(admin, sources, options)
-  for (const { delayMs, outlastsSources, configs: given, ...topic } of missing) {
-    const leastMs = outlastsSources === true ? await findRetentionMs(admin, sources, options) : 0
+  for (const { delayMs, source, configs: given, ...topic } of missing) {
+    const leastMs = source === undefined ? 0 : await findRetentionMs(admin, sources, options)
     const own = retentionConfigs(Math.max(leastMs, (delayMs ?? Infinity) + RETRY_RETENTION_MS))
     const kind = delayMs === null ? 'dead-letter' : 'retry'
     await createTopic(admin, kind, { ...shape, ...topic, configs: { ...configs, ...own, ...given } }, options)
@@ -197,7 +197,7 @@ async function findClusterReplicationFactor(admin: Admin, options: CallOptions):
   const [offsets] = isVisible ? await emptyIfRejected(admin.describeTopics([OFFSETS_TOPIC], options)) : []
   const factor =
     offsets === undefined
-      ? Math.min(USUAL_REPLICATION_FACTOR, (await admin.describeCluster(options)).brokers.length)
+      ? Math.min(USUAL_REPLICATION_FACTOR, (await admin.listBrokers(options)).length)
       : smallestReplicaCount(offsets)
   return factor > 1 ? factor : undefined
 }

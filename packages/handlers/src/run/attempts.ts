@@ -86,7 +86,7 @@ export class Attempts {
 
   start(task: MessageTask, nowMs: number): void {
     const { kind, message } = task.jobs[0]!
-    const attempt = new RunningAttempt(attemptNumber(task), message)
+    const attempt = new RunningAttempt(attemptNumber(task), message, kind.route.isShared)
     const running: TrackedAttempt = {
       task,
       attempt,
@@ -206,6 +206,7 @@ export class Attempts {
     if (last !== running) this.#running[(last.index = running.index)] = last
     running.index = -1
     this.#cancelTimer(running)
+    running.task.jobs[0]!.postponedMs = RunningAttempt.postponedMsOf(running.attempt)
     const hasSendWaited = this.#schemaWaits.count !== running.schemaWaitCount
     this.#options.onSettled(
       running.task,

@@ -12,6 +12,8 @@ export interface Route {
   readonly isTransform: boolean
   /** Set for `consumer.work`, which reads its topics in a share group, and any `retry.GROUP.DELAY` topics in the consumer group `GROUP.retry`. */
   readonly isShared?: true
+  /** The worker whose retries this run forwards. New topics get the settings of that worker's topics. */
+  readonly forwardsFor?: Route
   /** Whether the run is stateful (stores, timers, an aggregate, a join or a pipeline). Stateful runs read no retry topics. */
   readonly hasState: boolean
   /** The topics subscribed to by name. */

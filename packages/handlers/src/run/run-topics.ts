@@ -110,7 +110,7 @@ export class RunTopics {
       try {
         await this.#cluster.refresh([topic.name])
         if (this.#cluster.metadata.topicError(topic.name) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-          await this.#createMissingTopics([topic], closing)
+          await this.#createMissingTopics(this.#withRedriveTopic(topic), closing)
       } finally {
         this.#creations.delete(topic.name)
       }
@@ -151,6 +151,13 @@ export class RunTopics {
     await this.#writer.close()
   }
 
+  /** All workers watch for the redrive topic, whatever their own delays, and then find the group's other delay topics. */
+  #withRedriveTopic(topic: FailureTopic): FailureTopic[] {
+    const isDelayTopic = (retryDelayMs(this.#group, topic.name) ?? 0) > 0
+    const needed = isDelayTopic && this.#route.isShared === true ? this.#route.settings.copyTopics : []
+    return [...needed.filter(({ delayMs }) => delayMs === 0), topic]
+  }
+
   #describe(name: string): FailureTopic {
     return { name, delayMs: retryDelayMs(this.#group, name) }
   }
@@ -176,7 +183,9 @@ export class RunTopics {
   async #createMissingTopics(needed: readonly FailureTopic[], signal: AbortSignal): Promise<string[]> {
     const { admin } = this.#writer
     const names = (await admin.listTopics({ signal })).map(({ name }) => name)
-    const sources = names.filter((name) => handlesTopic(this.#route, name))
+    const route = this.#route.forwardsFor ?? this.#route
+    const only = needed[0]?.source
+    const sources = names.filter((name) => (only === undefined ? handlesTopic(route, name) : name === only))
     const missing = needed.filter(({ name }) => !names.includes(name))
     await createFailureTopics(admin, sources, missing, { signal })
     return names

@@ -16,8 +16,9 @@ export class RunningAttempt implements JobAttempt {
   /** Undefined if the message can't be postponed. */
   #postponedMs: number | null | undefined
 
-  constructor(number: number, message: AnyMessage) {
+  constructor(number: number, message: AnyMessage, mayPostpone = false) {
     this.number = number
+    if (mayPostpone) this.#postponedMs = null
     this.#message = message
   }
 
@@ -33,10 +34,6 @@ export class RunningAttempt implements JobAttempt {
 
   static hasSignal(attempt: RunningAttempt): boolean {
     return attempt.#controller !== null
-  }
-
-  static allowPostponing(attempt: RunningAttempt): void {
-    attempt.#postponedMs = null
   }
 
   static postponedMsOf(attempt: RunningAttempt): number | null {

@@ -107,17 +107,17 @@ export class JobReader {
 
   /** @returns whether the job is finished */
   #applyHistory(job: ShareJob): boolean {
-    const { history } = this.#options
+    const { cluster, history } = this.#options
     const recordId = job.lock.deliveryCount > 1 ? job.recordId : ''
     const own = Array.from({ length: job.lock.deliveryCount - 1 }, (_, at) => deliveryId(recordId, at + 1))
-    const { failures, isFinished } = history.progressOf(own)
+    const { failures, isFinished } = history.progressOf(own, cluster.env.clock.wallMs())
     const { crashes, kept } = history.judge([...job.progress.deliveries, ...own])
     job.failures = Math.max(job.failures, failures)
     job.crashes = crashes
     job.progress = { ...job.progress, deliveries: kept }
     if (crashes < FATAL_CRASHES) return isFinished
     const { message } = job
-    const text = `the process has died, or blocked its event loop, ${crashes} times while its handler had the message at offset ${message.offset} of ${partitionName(message)}, the last two times with no other suspect`
+    const text = `the process has died, or blocked its event loop, ${crashes} times while its handler had the message at offset ${message.offset} of ${partitionName(message)}, the last time with no other suspect`
     job.kind = withProblem(job.kind, new MillraceError('HANDLER_CRASHED', text))
     return isFinished
   }

@@ -59,7 +59,7 @@ export class JobStore {
   async put(job: StoredJob, { waitMs, isScheduled }: JobWait, signal: AbortSignal): Promise<string> {
     const { cluster, group, topics } = this.#options
     const name = jobRetryTopic(group, job.message.topic)
-    const topic: FailureTopic = { name, delayMs: 0, outlastsSources: true }
+    const topic: FailureTopic = { name, delayMs: 0, source: job.message.topic }
     const dueAt = Math.ceil(cluster.env.clock.wallMs() + waitMs)
     if (!this.startsAtBeginning)
       await topics.writeTo(topic, signal, () => this.#awaitStartOffsets(name, signal))

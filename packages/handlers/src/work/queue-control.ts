@@ -25,6 +25,8 @@ export interface QueueControlOptions {
   readonly onPausesChanged: () => void
 }
 
+export type OwnReport = Omit<DeliveryReport, 'worker' | 'at'>
+
 const PAUSED_PREFIX = 'paused/'
 /** All reports have this key, so compaction removes them when they are old enough. */
 const REPORTS_KEY = 'deliveries'
@@ -33,6 +35,9 @@ const REPORTS_PER_RECORD_MAX = 2000
 /** Running workers notice the topic at their next heartbeat, which is 5 s away by default. */
 const DISCOVERY_MS = 6000
 const RESTART_MS = 1000
+const WORKER_ID_BYTES = 9
+/** A starting worker waits this long to learn of pauses. Most queues have none, and must not depend on this one partition. */
+const CATCH_UP_MS = 15_000
 
 /** A worker's view of the control topic. */
 export class QueueControl {
@@ -41,6 +46,7 @@ export class QueueControl {
   readonly #topic: FailureTopic
   readonly #closing = new AbortController()
   readonly #writes = new Set<Promise<void>>()
+  #workerId: string | null = null
   #paused = new Set<string>()
   #batch: { readonly reports: DeliveryReport[]; readonly written: Promise<void> } | null = null
   #following: { readonly topicId: string; readonly stop: AbortController; caughtUp: Promise<void> } | null =
@@ -64,13 +70,23 @@ export class QueueControl {
     this.#following = null
     if (topicId === undefined) return Promise.resolve(this.#setPaused(new Set()))
     const [stop, caughtUp] = [new AbortController(), Promise.withResolvers<void>()]
+    const { cluster, group } = this.#options
+    const timer = cluster.env.timers.after(CATCH_UP_MS, () => {
+      const text = `a worker of group ${group} can't read ${this.#topic.name} yet, so it takes jobs even if its queue is paused`
+      cluster.warnings.warn(`work:control:late:${group}`, text)
+      caughtUp.resolve()
+    })
+    void caughtUp.promise.then(() => cluster.env.timers.cancel(timer))
     this.#following = { topicId, stop, caughtUp: caughtUp.promise }
     void this.#follow(stop.signal, caughtUp.resolve)
     return caughtUp.promise
   }
 
   /** Applies the report here at once. Resolves when other workers can read it, or after a warning if they never will. */
-  report(report: DeliveryReport): Promise<void> {
+  report(given: OwnReport): Promise<void> {
+    const { clock, entropy } = this.#options.cluster.env
+    this.#workerId ??= Buffer.from(entropy.bytes(WORKER_ID_BYTES)).toString('base64url')
+    const report = { ...given, worker: this.#workerId, at: Math.floor(clock.wallMs()) }
     this.history.add(report)
     if (this.#batch === null || this.#batch.reports.length >= REPORTS_PER_RECORD_MAX) {
       const reports: DeliveryReport[] = []
@@ -228,6 +244,7 @@ function parseReports(text: string): DeliveryReport[] {
   const isReport = (each: Partial<DeliveryReport> | null): each is DeliveryReport =>
     REPORT_KINDS.includes(each?.kind as never) &&
     typeof each?.record === 'string' &&
-    [each.deliveryCount, each.failures].every(Number.isSafeInteger)
+    typeof each.worker === 'string' &&
+    [each.deliveryCount, each.failures, each.at].every(Number.isSafeInteger)
   return Array.isArray(parsed) ? parsed.filter(isReport) : []
 }

@@ -16,11 +16,7 @@ const DRAIN_MS = 5000
 const IDLE_AFTER_MS = 1000
 
 /** @param stop ends the worker, because the retry topic has rejected a record for good */
-export function planForwarder(
-  { settings }: Route,
-  store: JobStore,
-  stop: (error: Error) => void,
-): PlannedRoute {
+export function planForwarder(worker: Route, store: JobStore, stop: (error: Error) => void): PlannedRoute {
   let host: OutcomeSinkHost
   let forwardedAtMs = -Infinity
   const isIdle = (): boolean => host.cluster.env.clock.monoMs() - forwardedAtMs >= IDLE_AFTER_MS
@@ -51,7 +47,9 @@ export function planForwarder(
       await new Promise((_, reject) => signal.addEventListener('abort', () => reject(error as Error)))
     }
   }
+  const { settings } = worker
   return {
+    forwardsFor: worker,
     handler: forward,
     isBatch: false,
     isTransform: false,

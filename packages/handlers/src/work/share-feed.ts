@@ -5,7 +5,7 @@
  */
 import { partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import { mayStartBeside, SUSPECT_CRASHES } from '@millrace/member'
+import { SUSPECT_CRASHES } from '@millrace/member'
 import type { AcquisitionLock, JobSource, LockLoss, PartitionQueue } from '@millrace/member'
 import { AcknowledgeType } from '@millrace/protocol'
 import { ShareConsumer } from '@millrace/reader'
@@ -14,6 +14,7 @@ import type { MessageJob } from '../run/message-job.ts'
 import type { JobCounts, RunSource, SourceHost } from '../run/run-source.ts'
 import type { RunTopics } from '../run/run-topics.ts'
 import { originId } from '../run/running-attempt.ts'
+import { CrashedJobs } from './crashed-jobs.ts'
 import { JobReader } from './job-reader.ts'
 import type { ReadJob } from './job-reader.ts'
 import type { QueueControl } from './queue-control.ts'
@@ -35,6 +36,8 @@ const MOVE_WAIT_MS = 5000
 /** How long a due job may wait for a slot, and how long for the throttle, before it is left to other workers. */
 const START_WAIT_MS = 500
 const THROTTLE_WAIT_MS = 30_000
+/** How long a suspect waits for its turn to start. */
+const TURN_WAIT_MS = 4000
 const REVIEW_INTERVAL_MS = 500
 /** If a review is this late, the event loop was blocked. */
 const BLOCKED_MS = 2000
@@ -62,8 +65,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
   /** The jobs that wait for a report, a schema or a validator, and those that the scheduler has not taken yet, oldest first. */
   readonly #preparing = new Set<ShareJob>()
   readonly #ready = new Set<ShareJob>()
-  /** The jobs with a crash that were allowed to start. */
-  readonly #crashed = new Set<ShareJob>()
+  readonly #crashed: CrashedJobs
   readonly #moving = new Set<ShareJob>()
   readonly #unreadable = new Map<AcquisitionLock, ReaderWait>()
   /** By the cause of the warning. */
@@ -92,6 +94,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
       isCrowded: () => this.#queue.isOverBudget || this.#waitingCount >= WAITING_JOBS_MAX / 2,
       onLeaving: (job) => this.#onLeaving(job),
     })
+    this.#crashed = new CrashedJobs(this.outcomes)
     const { onSkipped } = this.outcomes
     this.#reader = new JobReader({ ...options, cluster, history: options.control.history, onSkipped })
     // Nothing is committed here, so any number of jobs may overtake a slow one.
@@ -106,6 +109,11 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
   /** Returns the jobs that are not running, waits `drainMs` for the others, and leaves the group. Never rejects. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close())
+  }
+
+  onPausesChanged(): void {
+    if (this.#jobs.size > 0) this.#reviewSoon()
+    this.consumer.onPausesChanged()
   }
 
   /* ------------------------------------------------ for the run */
@@ -194,11 +202,12 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
     if (job === undefined) return
     this.#jobs.delete(lock)
     this.#moving.delete(job)
-    if (this.#crashed.delete(job)) this.#reviewSoon()
-    if (loss === null) return this.outcomes.onConfirmed(job)
-    const nowMs = this.#cluster.env.clock.monoMs()
-    const wasBlocked = nowMs <= this.#blockedUntilMs || nowMs >= this.#reviewAtMs + BLOCKED_MS
-    this.outcomes.onLockLost(job, loss, wasBlocked)
+    const nowMs = loss === null ? 0 : this.#cluster.env.clock.monoMs()
+    const wasBlocked =
+      loss !== null && (nowMs <= this.#blockedUntilMs || nowMs >= this.#reviewAtMs + BLOCKED_MS)
+    if (this.#crashed.delete(job, wasBlocked)) this.#reviewSoon()
+    if (loss === null) this.outcomes.onConfirmed(job)
+    else this.outcomes.onLockLost(job, loss, wasBlocked)
   }
 
   onError(error: Error): void {
@@ -226,20 +235,16 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
     }
     if (this.#isPaused || this.#closing !== null || this.#options.topics.isPaused(lock.partition.topic))
       return outcomes.giveBack(job)
-    if (this.#tryAdmit(read, nowMs)) return
+    if (this.#tryAdmit(read, nowMs) === 'added') return
     this.#held.set(job, read)
     if (job.dueAtMs > nowMs) this.#reviewAtMs = Math.min(this.#reviewAtMs, job.dueAtMs)
   }
 
-  /** @returns false if the job may not start yet */
-  #tryAdmit({ job, restore }: ReadJob, nowMs: number): boolean {
-    if (job.dueAtMs > nowMs) return false
+  #tryAdmit({ job, restore }: ReadJob, nowMs: number): ReturnType<CrashedJobs['tryAdd']> | 'not-due' {
+    if (job.dueAtMs > nowMs) return 'not-due'
     const hasCrashed = job.crashes > 0 && job.kind.problem === null
-    if (hasCrashed) {
-      const others = job.crashes < SUSPECT_CRASHES ? [] : [...this.#crashed].map(({ crashes }) => crashes)
-      if (!mayStartBeside(job.crashes, others, job.kind.route.settings.concurrency)) return false
-      this.#crashed.add(job)
-    }
+    const verdict = hasCrashed ? this.#crashed.tryAdd(job) : 'added'
+    if (verdict !== 'added') return verdict
     const restored = restore()
     const isSuspect = hasCrashed && job.crashes >= SUSPECT_CRASHES
     if (isSuspect || typeof restored === 'function') void this.#prepare(job, restored, isSuspect)
@@ -247,7 +252,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
       job.message = restored
       this.#ready.add(job)
     }
-    return true
+    return verdict
   }
 
   async #prepare(job: ShareJob, restored: ReturnType<ReadJob['restore']>, isSuspect: boolean): Promise<void> {
@@ -263,7 +268,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
         'suspect',
         `was in a worker at ${job.crashes} crashes, so it runs beside fewer such jobs. If it keeps crashing its workers, onFailure applies`,
       )
-      await this.outcomes.report(job, 'started')
+      await this.#crashed.announce(job)
     }
     try {
       job.message =
@@ -324,6 +329,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
     const { scheduler, throttle, topics } = this.#options
     // The locks that have expired meanwhile are reported right after this call.
     if (nowMs >= this.#reviewAtMs + BLOCKED_MS) this.#blockedUntilMs = nowMs + REVIEW_INTERVAL_MS
+    else this.#crashed.review(nowMs)
     this.#reviewAtMs = this.#jobs.size === 0 ? Infinity : nowMs + REVIEW_INTERVAL_MS
     if (this.#held.size > 0 && !this.#isPaused && this.#closing === null) this.#reviewHeldJobs(nowMs)
     const isThrottled = (throttle?.core.blockedUntilMs ?? -Infinity) > nowMs && this.outcomes.storesWaits
@@ -342,9 +348,12 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
   #reviewHeldJobs(nowMs: number): void {
     for (const [job, read] of this.#held) {
       if (this.#options.topics.isPaused(job.lock.partition.topic)) continue
-      if (this.#tryAdmit(read, nowMs)) this.#held.delete(job)
-      else if (job.dueAtMs > nowMs) this.#reviewAtMs = Math.min(this.#reviewAtMs, job.dueAtMs)
-      else if (nowMs >= job.dueAtMs + START_WAIT_MS) this.outcomes.passOn(job)
+      const verdict = this.#tryAdmit(read, nowMs)
+      const waitedMs = nowMs - job.dueAtMs
+      if (verdict === 'added') this.#held.delete(job)
+      else if (verdict === 'not-due') this.#reviewAtMs = Math.min(this.#reviewAtMs, job.dueAtMs)
+      else if (verdict === 'no-room' && waitedMs >= START_WAIT_MS) this.outcomes.passOn(job)
+      else if (waitedMs >= TURN_WAIT_MS) this.outcomes.giveBack(job)
     }
     this.#wake()
   }

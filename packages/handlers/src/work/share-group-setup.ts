@@ -1,5 +1,5 @@
 /** Prepares a share group before a worker joins it: checks the brokers, sets the group's configs, and finds its delivery limit. */
-import { messageOf } from '@millrace/base'
+import { jobRetryTopic, messageOf } from '@millrace/base'
 import { BrokerError, delay, findCoordinator, isRetriable, MillraceError, versionOf } from '@millrace/client'
 import type { Admin, Cluster, ConfigEntry, IsolationLevel } from '@millrace/client'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
@@ -181,8 +181,11 @@ async function findUnreadTopics({ admin, group, topics, signal }: ShareGroupSetu
 /** Sets the start offsets of the existing topics that the group has never read. */
 async function startAtEnd(setup: ShareGroupSetup, isNew: boolean): Promise<void> {
   const { cluster, admin, group, topics, isolationLevel, signal } = setup
-  await cluster.refresh(topics)
-  const queries = (await findUnreadTopics(setup)).flatMap((topic) =>
+  // A deleted group of the same name may have left its job retry topics.
+  const listed = isNew ? (await admin.listTopics({ signal })).map(({ name }) => name) : []
+  const left = topics.map((topic) => jobRetryTopic(group, topic)).filter((name) => listed.includes(name))
+  await cluster.refresh([...topics, ...left])
+  const queries = (await findUnreadTopics({ ...setup, topics: [...topics, ...left] })).flatMap((topic) =>
     (cluster.metadata.topic(topic)?.partitions ?? []).map(({ partition }) => ({
       topic,
       partition,

@@ -1,6 +1,6 @@
 /** A job whose record this member has acquired from a share group. */
 import { crc32c } from '@millrace/base'
-import type { AcquisitionLock, DeliveryReport } from '@millrace/member'
+import type { AcquisitionLock } from '@millrace/member'
 import type { AcquiredRecord } from '@millrace/reader'
 import type { MessageTask } from '../run/attempts.ts'
 import { MessageJob } from '../run/message-job.ts'
@@ -8,6 +8,7 @@ import type { JobHandling } from '../run/message-job.ts'
 import type { AnyMessage } from '../run/route.ts'
 import { RunningAttempt } from '../run/running-attempt.ts'
 import { NO_PROGRESS } from './job-record.ts'
+import type { OwnReport } from './queue-control.ts'
 
 export class ShareJob extends MessageJob {
   readonly lock: AcquisitionLock
@@ -93,7 +94,7 @@ export class ShareJob extends MessageJob {
     return this.#controller.signal
   }
 
-  toReport(kind: DeliveryReport['kind']): DeliveryReport {
+  toReport(kind: OwnReport['kind']): OwnReport {
     return { kind, record: this.recordId, deliveryCount: this.lock.deliveryCount, failures: this.failures }
   }
 
@@ -112,13 +113,11 @@ export class ShareJob extends MessageJob {
   override callHandler(attempt: RunningAttempt): unknown {
     this.attempt = attempt
     this.runningSinceMs = Infinity
-    RunningAttempt.allowPostponing(attempt)
     return super.callHandler(attempt)
   }
 
   override onAttemptEnded(): void {
     if (this.attempt === null) return
-    this.postponedMs = RunningAttempt.postponedMsOf(this.attempt)
     this.hasSeenSignal ||= RunningAttempt.hasSignal(this.attempt)
     this.attempt = null
   }

@@ -63,7 +63,7 @@ export class ShareRun implements RunInput {
       ...plan,
       write: (topic, record, signal) =>
         topics.writeTo(topic, signal, (writer) => writer.write(topic.name, record, { signal })),
-      onPausesChanged: () => this.source.consumer.onPausesChanged(),
+      onPausesChanged: () => this.source.onPausesChanged(),
     })
     this.#topics = new QueueTopics(group, host.handling.route.topics, plan.isPrioritized, this.#control)
     this.#store = new JobStore(plan)

@@ -93,6 +93,28 @@ describe('suspects', () => {
       expect(suspectWarnings(rig)).toHaveLength(2)
     }))
 
+  it('that only ran beside a poison job go on side by side', () =>
+    inSimulation(async (rig) => {
+      await rig.send(10)
+      const done = new Set()
+      let [hasCrashed, crashes] = [false, 0]
+      const handler = async ({ offset }, attempt) => {
+        hasCrashed ||= offset === 5
+        await (offset === 5 ? never(attempt) : rig.sim.sleep(MINUTE))
+        done.add(offset)
+      }
+      startMachine(rig, 'worker', handler, { concurrency: 20 })
+      for (const endMs = Date.now() + 3 * MINUTE; done.size < 9 || crashes < 5; await rig.sim.sleep(100)) {
+        expect(Date.now()).toBeLessThan(endMs)
+        if (!hasCrashed) continue
+        await rig.sim.kill('worker')
+        ;[hasCrashed, crashes] = [false, crashes + 1]
+        await rig.sim.restart('worker')
+      }
+      await rig.sim.sleep(2000)
+      expect(await rig.letters()).toMatchObject([{ failure: { origin: { offset: 5 } } }])
+    }))
+
   it('that have no worker yet hold up no other job, and all run in the end', () =>
     inSimulation(async (rig) => {
       await crashTwice(rig, 8)

@@ -24,6 +24,22 @@ it('a pause stops the jobs and retries of one topic in all workers, including th
     expect(rig.warnings).toEqual([])
   }))
 
+it('a worker starts with a warning while the control topic has no leader', () =>
+  inSimulation(
+    async (rig) => {
+      const [{ partitions }] = await rig.admin.describeTopics(['orders'])
+      const nodeId = (partitions[0].leader % 3) + 1
+      await rig.admin.createTopics([{ name: 'retry.billing.control', assignments: [[nodeId]] }])
+      await rig.send(1)
+      await rig.admin.listGroupOffsets('billing')
+      await rig.sim.kill(nodeId)
+      const { done } = startWorker(rig)
+      await rig.sim.waitFor(() => done.length === 1)
+      expect(rig.warnings).toContainEqual(expect.stringContaining('even if its queue is paused'))
+    },
+    { brokers: 3 },
+  ))
+
 it('a pause ends when the control topic is deleted', () =>
   inSimulation(async (rig) => {
     await rig.consumer().jobs(orders).pause()

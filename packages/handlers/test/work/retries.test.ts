@@ -272,6 +272,52 @@ it('a forwarder takes the session timeout of its consumer if the brokers require
     { config: { 'group.min.session.timeout.ms': 20_000 } },
   ))
 
+it('a worker finds a delay topic that another has created while it was closing', () =>
+  inSimulation(async (rig) => {
+    const handler = (_, { number }) => number === 1 && rig.sim.sleep(500).then(fail)
+    await rig.send(1)
+    const canary = startWorker(rig, handler, { retry: { attempts: 1, delaysMs: [5000] } })
+    await rig.sim.waitFor(() => canary.run.status().running === 1)
+    const other = startWorker(rig, handler)
+    await other.run.ready
+    await canary.run.close()
+    await rig.sim.waitFor(() => other.done.length === 1, { timeoutMs: 30_000 })
+  }))
+
+it('each retry topic gets the settings of its source, whichever run creates it', () =>
+  inSimulation(async (rig) => {
+    const configs = { 'max.message.bytes': '5000000' }
+    await rig.admin.createTopics([{ name: 'large', partitions: 2, configs }])
+    const { client } = startWorker(rig)
+    const run = client.work('large', fail, { retry: { attempts: 1, delaysMs: [5000, 6000] } })
+    await rig.producer.sendMany(
+      'large',
+      [0, 1].map((partition) => ({ partition, value: '1' })),
+    )
+    await rig.sim.waitFor(() => run.status().deadLettered === 2)
+    const resources = ['5000', '6000', '0', 'jobs.large'].map((end) => ({
+      type: 'topic',
+      name: `retry.billing.${end}`,
+    }))
+    const described = await rig.admin.describeConfigs(resources, { names: Object.keys(configs) })
+    expect(described.map(({ configs: [{ value }] }) => value)).toEqual(resources.map(() => '5016384'))
+  }))
+
+it('a worker that has no job retry topics can postpone a delayed retry', () =>
+  inSimulation(async (rig) => {
+    const numbers = []
+    const handler = (_, { number, postpone }) => {
+      if (numbers.push(number) === 1) fail()
+      if (numbers.length === 2) postpone(5000)
+    }
+    await rig.send(1)
+    const run = rig
+      .consumer({ group: 'g'.repeat(220) })
+      .work(orders, handler, { retry: { attempts: 1, delaysMs: [1] } })
+    await rig.sim.waitFor(() => run.status().handled === 1)
+    expect([numbers, rig.warnings]).toEqual([[1, 2, 2], [expect.stringContaining('Shorten the name')]])
+  }))
+
 it('a foreign record in a job retry topic becomes a dead letter without being run', () =>
   inSimulation(async (rig) => {
     await rig.sim.createTopic('retry.billing.jobs.orders')

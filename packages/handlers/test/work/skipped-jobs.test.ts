@@ -68,6 +68,20 @@ it("from: 'end' warns if it skips the jobs of a topic that was recreated while n
     expect(rig.warnings).toEqual([expect.stringContaining('has no start offset in orders')])
   }))
 
+it("from: 'end' does not repeat the retries of a deleted group with the same name", () =>
+  inSimulation(async (rig) => {
+    await rig.send(1)
+    let calls = 0
+    const handler = (_, { postpone }) => calls++ === 0 && postpone(0)
+    const first = rig.consumer().work(orders, handler)
+    await rig.sim.waitFor(() => first.status().handled === 1)
+    await first.close()
+    await rig.admin.deleteGroups(['billing'])
+    rig.consumer().work(orders, handler, { from: 'end' })
+    await rig.sim.sleep(5000)
+    expect(calls).toBe(2)
+  }))
+
 it('a new group waits for a listed broker that may lack its configs, and would start it at the end', () =>
   inSimulation(
     async (rig) => {

@@ -114,7 +114,7 @@ export class ShareSession {
     return this.#epoch !== ShareSessionEpoch.OPEN
   }
 
-  /** Whether an idle fetch is in flight. The session then has no locks, so ending it is harmless. */
+  /** Whether an idle fetch is in flight. The session then has no locks, so ending it costs at most the delivery of a record that is on its way. */
   get isIdle(): boolean {
     return this.#sent?.isIdle === true
   }
