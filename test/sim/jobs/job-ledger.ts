@@ -58,9 +58,9 @@ interface Fault {
 }
 
 /** A due job starts within this time if a worker has a free slot. Workers need up to 5 s to notice a new topic. */
-export const START_BOUND_MS = 10_000
+const START_BOUND_MS = 10_000
 /** Time for the clients to reconnect, and for a scheduler's group to replace a dead member. */
-export const RECOVERY_MS = 20_000
+const RECOVERY_MS = 20_000
 /** After an attempt, the job may be in a worker for this long: during a short backoff, and until its outcome is stored. */
 export const HELD_MS = 5000
 /** Time for a write on a healthy cluster, and for the workers to read it. */
