@@ -1,5 +1,5 @@
 /** Owns a consumer's connections and options, and opens and closes the readers, group members and runs that share them. */
-import { retryGroup } from '@millrace/base'
+import { jobRetryTopic, retryGroup } from '@millrace/base'
 import {
   ClosedError,
   Cluster,
@@ -41,7 +41,14 @@ import type {
   SharePlan,
   WorkOptions,
 } from '@millrace/handlers'
-import { handlesTopic, requireCompatibleRuns, Run, RunTopics, ShareRun } from '@millrace/handlers'
+import {
+  handlesTopic,
+  requireCompatibleRuns,
+  Run,
+  RunTopics,
+  ShareRun,
+  topicNameProblem,
+} from '@millrace/handlers'
 import { planRun, planScheduler, ScheduledMessages } from '@millrace/streams'
 import { Schedulers } from './schedulers.ts'
 
@@ -177,9 +184,10 @@ export class ConsumerCore {
     const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
     const findRoute: RunPlan['findRoute'] = (topic) =>
       [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic))
-    const plan = { ...this.#planRun(route, group, options), findRoute }
+    const plan = this.#planRun(route, group, options)
     const run = new Run({
       ...plan,
+      findRoute,
       createInput: route.isShared ? (host) => new ShareRun(this.#planShare(plan, options), host) : null,
       onClosed: () => this.#onRunClosed(run),
     })
@@ -219,12 +227,14 @@ export class ConsumerCore {
     }
   }
 
-  #planShare(plan: CommonRunPlan & Pick<RunPlan, 'findRoute'>, options: RunArguments['options']): SharePlan {
+  #planShare(plan: CommonRunPlan, options: RunArguments['options']): SharePlan {
     const { cluster, group, topics, waitTimeout } = plan
     const startForwarder: SharePlan['startForwarder'] = (route, hasShortSession) =>
       new Run({
         ...this.#planRun(route, toForwarderOptions(group, hasShortSession), {}, true),
-        findRoute: (topic) => plan.findRoute(topic) && route,
+        // The group's other workers may handle other topics, and any forwarder may get their retries.
+        findRoute: (topic) =>
+          topicNameProblem(jobRetryTopic(group.group, topic)) === null ? route : undefined,
         spans: null,
         createInput: null,
         onClosed: () => undefined,
@@ -234,6 +244,7 @@ export class ConsumerCore {
       group: group.group,
       topics,
       from: options.from === 'end' ? 'end' : 'beginning',
+      process: this.#clientOptions.sharing!.process,
       isPrioritized: (options as WorkOptions).prioritized === true,
       fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },
       giveUpMs: waitTimeout.giveUpMs,

@@ -114,7 +114,7 @@ export interface BreakerOptions {
 export interface HandlerOptions {
   /** How many attempts run at once. A message that waits for a retry does not count. Default 1. */
   readonly concurrency?: number | undefined
-  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. `work` has no limit unless you change that. */
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`; for `work`, none unless you change that. */
   readonly timeoutMs?: number | undefined
   /** How often and when a failed message is tried again. Default: three attempts, without retry topics. */
   readonly retry?: RetryOptions | undefined

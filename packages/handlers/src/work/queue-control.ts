@@ -68,9 +68,13 @@ export class QueueControl {
       return this.#following?.caughtUp ?? Promise.resolve()
     this.#following?.stop.abort()
     this.#following = null
+    const { cluster, group } = this.#options
+    if (this.#paused.size > 0) {
+      const text = `the topic ${this.#topic.name} was deleted, which ends the pause of ${[...this.#paused].join(', ')}`
+      cluster.warnings.warn(`work:control:deleted:${group}`, text)
+    }
     if (topicId === undefined) return Promise.resolve(this.#setPaused(new Set()))
     const [stop, caughtUp] = [new AbortController(), Promise.withResolvers<void>()]
-    const { cluster, group } = this.#options
     const timer = cluster.env.timers.after(CATCH_UP_MS, () => {
       const text = `a worker of group ${group} can't read ${this.#topic.name} yet, so it takes jobs even if its queue is paused`
       cluster.warnings.warn(`work:control:late:${group}`, text)

@@ -27,6 +27,8 @@ export interface ShareFeedOptions extends SourceHost {
   readonly topics: QueueTopics
   readonly runTopics: RunTopics
   readonly control: QueueControl
+  /** Stands for the process, or for the simulated machine. */
+  readonly process: object
   /** Called when the cached metadata has changed. */
   readonly onMetadata: () => void
 }
@@ -93,8 +95,9 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
       consumer: this.consumer,
       isCrowded: () => this.#queue.isOverBudget || this.#waitingCount >= WAITING_JOBS_MAX / 2,
       onLeaving: (job) => this.#onLeaving(job),
+      onTooLarge: (job) => this.#keep(job),
     })
-    this.#crashed = new CrashedJobs(this.outcomes)
+    this.#crashed = new CrashedJobs(this.outcomes, options.process)
     const { onSkipped } = this.outcomes
     this.#reader = new JobReader({ ...options, cluster, history: options.control.history, onSkipped })
     // Nothing is committed here, so any number of jobs may overtake a slow one.
@@ -305,6 +308,18 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
     this.#cluster.warnings.warn(`work:unreadable:${topic}:${partition}:${lock.offset}`, message, { error })
   }
 
+  /** Lets a job whose copy was rejected wait and run in this worker after all. */
+  #keep(left: ShareJob): void {
+    const { lock, record, failures, dueAtMs } = left
+    const read = this.#reader.read(lock, record, dueAtMs)
+    const job = Object.assign(read.job, { feed: this, failures, dueAtMs, isTooLarge: true })
+    this.#moving.delete(left)
+    this.#crashed.delete(left, false)
+    this.#jobs.set(lock, job)
+    this.#held.set(job, read)
+    this.#reviewSoon()
+  }
+
   #onLeaving(job: ShareJob): void {
     this.#held.delete(job)
     this.#preparing.delete(job)
@@ -339,6 +354,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
       if (job.attempt !== null) this.#watchAttempt(job, nowMs)
       else if (!job.isWaiting || this.#preparing.has(job)) continue
       else if (topics.isPaused(job.lock.partition.topic)) this.outcomes.giveBack(job)
+      else if (job.isTooLarge) continue
       // Without a store, a job would forget its failed attempts.
       else if (nowMs >= job.dueAtMs + patienceMs && (this.outcomes.storesWaits || job.task === null))
         this.outcomes.giveBack(job)
@@ -352,6 +368,7 @@ export class ShareFeed implements RunSource, JobSource, ShareWork {
       const waitedMs = nowMs - job.dueAtMs
       if (verdict === 'added') this.#held.delete(job)
       else if (verdict === 'not-due') this.#reviewAtMs = Math.min(this.#reviewAtMs, job.dueAtMs)
+      else if (job.isTooLarge) continue
       else if (verdict === 'no-room' && waitedMs >= START_WAIT_MS) this.outcomes.passOn(job)
       else if (waitedMs >= TURN_WAIT_MS) this.outcomes.giveBack(job)
     }

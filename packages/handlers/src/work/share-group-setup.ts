@@ -129,6 +129,7 @@ export async function configureShareGroup(
     cluster.metadata.brokers.map((broker) => waitForConfigs(setup, broker, Object.keys(wanted), valueOf)),
   )
   const startsAtBeginning = valueOf(OFFSET_RESET) === 'earliest'
+  if (isNew && startsAtBeginning) await skipLeftRetries(setup)
   if (setup.setsOffsets && startsAtBeginning) await startAtEnd(setup, isNew)
   const deliveryLimit = Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
   return { deliveryLimit, startsAtBeginning }
@@ -178,14 +179,34 @@ async function findUnreadTopics({ admin, group, topics, signal }: ShareGroupSetu
   return topics.filter((topic) => !read.has(topic))
 }
 
+/** A deleted group of the same name may have left its job retry topics. Most of their retries have long been finished. */
+async function skipLeftRetries(setup: ShareGroupSetup): Promise<void> {
+  const { cluster, admin, group, topics, signal } = setup
+  const names = topics.map((topic) => jobRetryTopic(group, topic))
+  const left = (await admin.listTopics({ signal })).filter(({ name }) => names.includes(name))
+  const queries = left.flatMap(({ name: topic, partitions }) =>
+    Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'end' as const })),
+  )
+  if (queries.length === 0) return
+  const ends = (await admin.listOffsets(queries, { signal })).filter(({ offset }) => offset > 0)
+  // A worker has start offsets before it stores a retry. So if there are still none, no worker of the new group has stored these.
+  if (ends.length === 0 || (await findUnreadTopics(setup)).length < topics.length) return
+  try {
+    await admin.alterGroupOffsets(group, ends, { type: 'share', signal })
+  } catch (error) {
+    // Another worker has joined meanwhile, after the same check.
+    if (error instanceof BrokerError && error.code === 'NON_EMPTY_GROUP') return
+    throw error
+  }
+  const text = `group ${group} is new, so it skips the retries that an earlier group has left in ${left.map(({ name }) => name).join(', ')}. To run them, reset the group's offsets in those topics`
+  cluster.warnings.warn(`work:left:${group}`, text)
+}
+
 /** Sets the start offsets of the existing topics that the group has never read. */
 async function startAtEnd(setup: ShareGroupSetup, isNew: boolean): Promise<void> {
   const { cluster, admin, group, topics, isolationLevel, signal } = setup
-  // A deleted group of the same name may have left its job retry topics.
-  const listed = isNew ? (await admin.listTopics({ signal })).map(({ name }) => name) : []
-  const left = topics.map((topic) => jobRetryTopic(group, topic)).filter((name) => listed.includes(name))
-  await cluster.refresh([...topics, ...left])
-  const queries = (await findUnreadTopics({ ...setup, topics: [...topics, ...left] })).flatMap((topic) =>
+  await cluster.refresh(topics)
+  const queries = (await findUnreadTopics(setup)).flatMap((topic) =>
     (cluster.metadata.topic(topic)?.partitions ?? []).map(({ partition }) => ({
       topic,
       partition,

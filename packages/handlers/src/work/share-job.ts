@@ -33,6 +33,8 @@ export class ShareJob extends MessageJob {
   movedTo: string | null = null
   /** Whether the copy is still being written. */
   isCopying = false
+  /** Whether the job retry topic has rejected the job's copy, so that it must stay in this worker. */
+  isTooLarge = false
   /** Whether the handler has looked at a signal. It may then have returned without doing its work. */
   hasSeenSignal = false
   earlierThrottleKey: object | null = null

@@ -13,6 +13,7 @@ import type { DeliveryReport, FinalAcknowledgement, LockLoss } from '@millrace/m
 import { AcknowledgeType, errorInfo } from '@millrace/protocol'
 import type { ShareConsumer } from '@millrace/reader'
 import { HandlerError } from '../errors.ts'
+import { isTooLarge } from '../failures/copy-writer.ts'
 import { describeError } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
 import type { JobOutcomes, PlannedCopy, RetryWait } from '../run/job-outcomes.ts'
@@ -32,6 +33,8 @@ export interface ShareOutcomesOptions {
   readonly isCrowded: () => boolean
   /** Called when a job will not run in this worker any more. */
   readonly onLeaving: (job: ShareJob) => void
+  /** Called when a job that was leaving has to stay. */
+  readonly onTooLarge: (job: ShareJob) => void
   readonly stop: (error: Error) => void
 }
 
@@ -115,7 +118,7 @@ export class ShareOutcomes implements JobOutcomes<ShareJob> {
     job.dueAtMs = atMs
     if (cause !== 'postponed') job.lastError = describeError(error)
     if (job.isWithdrawn) return onLeaving(job)
-    if (this.store === null) return
+    if (this.store === null || job.isTooLarge) return
     const isLasting = cause !== 'backoff' || waitMs >= CROWDED.waitMs || job.failures >= CROWDED.failures
     const isScheduled = waitMs >= SCHEDULED_WAIT_MS || (isLasting && isCrowded())
     if (isScheduled || cause !== 'backoff') void this.#store(job, { waitMs, isScheduled }, 0, onStored)
@@ -127,7 +130,7 @@ export class ShareOutcomes implements JobOutcomes<ShareJob> {
   giveBack(job: ShareJob): void {
     const waitMs = Math.max(0, job.dueAtMs - this.#options.cluster.env.clock.monoMs())
     const isUnchanged = this.store === null || (job.failures === job.knownFailures && waitMs === 0)
-    if (!isUnchanged || job.lock.deliveryCount + 1 >= this.moveCount)
+    if (!job.isTooLarge && (!isUnchanged || job.lock.deliveryCount + 1 >= this.moveCount))
       return void this.#store(job, { waitMs, isScheduled: false })
     this.#withdraw(job, createLeavingError(job))
     void this.report(job, 'survived')
@@ -155,6 +158,11 @@ export class ShareOutcomes implements JobOutcomes<ShareJob> {
       )
       onStored?.()
     } catch (cause) {
+      if (isTooLarge(cause) && !job.lock.hasEnded && this.store !== null) {
+        const text = `a job of topic ${message.topic} stays in its worker until it is finished, because ${messageOf(cause)}`
+        this.#options.cluster.warnings.warn(`work:too-large:${message.topic}`, text)
+        return this.#options.onTooLarge(job)
+      }
       this.acknowledge(job, AcknowledgeType.RELEASE)
       // After the close has timed out, the broker releases the record.
       if (this.#ending.signal.aborted) return

@@ -31,6 +31,8 @@ export interface SharePlan
     Pick<QueueLagOptions, 'countScheduled'> {
   readonly from: 'beginning' | 'end'
   readonly isPrioritized: boolean
+  /** Stands for the process, or for the simulated machine. */
+  readonly process: object
   readonly topics: RunTopics
   /** Starts a run that reads the retry topics of the consumer's workers, in the group `GROUP.retry`. */
   readonly startForwarder: (route: PlannedRoute, hasShortSession: boolean) => Run
@@ -73,6 +75,7 @@ export class ShareRun implements RunInput {
       consumer: { ...plan, topics: this.#topics, prepare: (signal) => this.#prepare(signal) },
       topics: this.#topics,
       runTopics: topics,
+      process: plan.process,
       control: this.#control,
       onMetadata: () => this.#onMetadata(),
     })

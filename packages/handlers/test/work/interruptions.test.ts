@@ -115,6 +115,29 @@ describe('suspects', () => {
       expect(await rig.letters()).toMatchObject([{ failure: { origin: { offset: 5 } } }])
     }))
 
+  it("of another queue in the same process don't share the fate of a poison job", () =>
+    inSimulation(async (rig) => {
+      await rig.sim.createTopic('exports')
+      await rig.producer.send('exports', { value: '1' })
+      await rig.send(1)
+      let [hasCrashed, isDone] = [false, false]
+      const crash = (_, attempt) => rig.sim.sleep(5000).then(() => ((hasCrashed = true), never(attempt)))
+      rig.sim.start('worker', () => {
+        rig
+          .consumer({ group: 'exporter' })
+          .work('exports', () => rig.sim.sleep(30_000).then(() => (isDone = true)))
+        return startWorker(rig, crash).run.done
+      })
+      for (let crashes = 0; crashes < 5 || !isDone; await rig.sim.sleep(100)) {
+        if (!hasCrashed) continue
+        await rig.sim.kill('worker')
+        ;[hasCrashed, crashes] = [false, crashes + 1]
+        await rig.sim.restart('worker')
+      }
+      await rig.sim.sleep(2000)
+      expect([(await rig.letters()).length, await rig.letters('dlq.exporter')]).toEqual([1, []])
+    }))
+
   it('that have no worker yet hold up no other job, and all run in the end', () =>
     inSimulation(async (rig) => {
       await crashTwice(rig, 8)

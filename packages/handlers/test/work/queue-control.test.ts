@@ -49,6 +49,7 @@ it('a pause ends when the control topic is deleted', () =>
     expect(done).toEqual([])
     await rig.admin.deleteTopics(['retry.billing.control'])
     await rig.sim.waitFor(() => done.length === 1, { timeoutMs: 10_000 })
+    expect(rig.warnings).toContainEqual(expect.stringContaining('ends the pause of orders'))
   }))
 
 it('a worker whose group was deleted during an outage prepares it again, and skips no job', () =>

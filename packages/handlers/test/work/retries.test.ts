@@ -318,11 +318,38 @@ it('a worker that has no job retry topics can postpone a delayed retry', () =>
     expect([numbers, rig.warnings]).toEqual([[1, 2, 2], [expect.stringContaining('Shorten the name')]])
   }))
 
+it('workers of one group that handle different topics forward the retries of each other', () =>
+  inSimulation(async (rig) => {
+    await rig.sim.createTopic('other')
+    const handler = (_, { number }) => number === 1 && fail()
+    const retry = { attempts: 1, delaysMs: [10_000] }
+    const workers = ['orders', 'other'].map((topics) => startWorker(rig, handler, { topics, retry }))
+    for (const name of ['orders', 'other']) await rig.producer.send(name, { value: '1' })
+    await rig.sim.waitFor(() => workers.every(({ done }) => done.length === 1), { timeoutMs: 12_000 })
+  }))
+
+it('a job that has outgrown its retry topic waits in its worker, with a warning', () =>
+  inSimulation(async (rig) => {
+    const { calls, handler, gaps } = failing()
+    await rig.admin.createTopics([
+      { name: 'retry.billing.jobs.orders', configs: { 'max.message.bytes': '200' } },
+    ])
+    await rig.send(1)
+    const { run } = startWorker(rig, handler, { retry: { backoffMs: 5000 } })
+    await rig.sim.waitFor(() => run.status().deadLettered === 1)
+    expect(calls.map(({ number }) => number)).toEqual([1, 2, 3])
+    expect(Math.min(...gaps())).toBeGreaterThan(3.9)
+    expect(rig.warnings).toContainEqual(
+      expect.stringContaining('Raise max.message.bytes of retry.billing.jobs.orders'),
+    )
+  }))
+
 it('a foreign record in a job retry topic becomes a dead letter without being run', () =>
   inSimulation(async (rig) => {
+    const { run, done } = startWorker(rig)
+    await run.ready
     await rig.sim.createTopic('retry.billing.jobs.orders')
     await rig.producer.send('retry.billing.jobs.orders', { value: '1' })
-    const { run, done } = startWorker(rig)
     await rig.sim.waitFor(() => run.status().deadLettered === 1)
     expect(done).toEqual([])
   }))

@@ -68,7 +68,10 @@ it("from: 'end' warns if it skips the jobs of a topic that was recreated while n
     expect(rig.warnings).toEqual([expect.stringContaining('has no start offset in orders')])
   }))
 
-it("from: 'end' does not repeat the retries of a deleted group with the same name", () =>
+it.each([
+  ['end', 2],
+  ['beginning', 3],
+])("from: '%s' does not repeat the retries of a deleted group with the same name", (from, total) =>
   inSimulation(async (rig) => {
     await rig.send(1)
     let calls = 0
@@ -77,10 +80,11 @@ it("from: 'end' does not repeat the retries of a deleted group with the same nam
     await rig.sim.waitFor(() => first.status().handled === 1)
     await first.close()
     await rig.admin.deleteGroups(['billing'])
-    rig.consumer().work(orders, handler, { from: 'end' })
+    rig.consumer().work(orders, handler, { from })
     await rig.sim.sleep(5000)
-    expect(calls).toBe(2)
-  }))
+    expect([calls, rig.warnings]).toEqual([total, [expect.stringContaining('an earlier group has left')]])
+  }),
+)
 
 it('a new group waits for a listed broker that may lack its configs, and would start it at the end', () =>
   inSimulation(

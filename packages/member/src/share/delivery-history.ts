@@ -32,7 +32,7 @@ export interface DeliveryReport {
 /** One crash may have any cause. After two, a job may share a worker with fewer other suspects. */
 export const SUSPECT_CRASHES = 2
 export const GRADUAL_CRASHES = 3
-/** With this many, a job is its worker's only suspect, so one more crash shows that it is the cause. */
+/** With this many, a job is its process's only suspect, so one more crash shows that it is the cause. */
 const SOLE_SUSPECT_CRASHES = 4
 export const FATAL_CRASHES = SOLE_SUSPECT_CRASHES + 1
 /** A reset of the group's offsets starts the delivery counts again, so an old report must not finish a job that is to be repeated. */
@@ -102,13 +102,19 @@ export class DeliveryHistory {
  * Whether a worker may start a job beside those that it is running. Jobs that are not suspects never wait. A sole suspect also waits for
  * jobs with one crash, because one of them may be about to cause its second.
  *
- * @param others the crashes of each started job that has any
+ * @param own the crashes of each job with any that the worker has started
+ * @param all the same for all workers of the process, which crash together
  */
-export function mayStartBeside(crashes: number, others: readonly number[], concurrency: number): boolean {
+export function mayStartBeside(
+  crashes: number,
+  own: readonly number[],
+  concurrency: number,
+  all = own,
+): boolean {
   if (crashes < SUSPECT_CRASHES) return true
-  if (crashes >= SOLE_SUSPECT_CRASHES) return others.length === 0
-  const suspects = others.filter((count) => count >= SUSPECT_CRASHES)
-  return suspects.every((count) => count < SOLE_SUSPECT_CRASHES) && suspects.length < concurrency / 2
+  if (crashes >= SOLE_SUSPECT_CRASHES) return all.length === 0
+  const suspectCount = own.filter((count) => count >= SUSPECT_CRASHES).length
+  return all.every((count) => count < SOLE_SUSPECT_CRASHES) && suspectCount < concurrency / 2
 }
 
 function setBounded<Value>(map: Map<string, Value>, key: string, value: Value): void {
