@@ -9279,7 +9279,7 @@ interface BreakerOptions {
 interface HandlerOptions {
   /** How many attempts run at once. A message that waits for a retry does not count. Default 1. */
   readonly concurrency?: number | undefined;
-  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. `work` has no limit unless you change that. */
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`; for `work`, none unless you change that. */
   readonly timeoutMs?: number | undefined;
   /** How often and when a failed message is tried again. Default: three attempts, without retry topics. */
   readonly retry?: RetryOptions | undefined;
@@ -9791,7 +9791,7 @@ interface ProcessOptions<Key, Value, Result> {
 interface ScheduleStatus {
   /** The scheduled messages. A recurring schedule counts once. It is an estimate while `unread` is above 0. */
   readonly count: number;
-  /** The calls, such as `schedule` and `cancelScheduled`, that no worker has read yet. */
+  /** The calls, such as `schedule` and `cancelScheduled`, that no worker has read yet. Until the topic's first scheduler starts, only workers of this process count. */
   readonly unread: number;
   /** The earliest due time, in milliseconds since 1970; null if nothing is scheduled. */
   readonly nextDueAt: number | null;
@@ -9990,7 +9990,10 @@ export declare class Jobs<Key = Buffer | null, Value = Buffer | null> {
   #private;
   readonly topic: string;
   readonly group: string;
-  /** Takes a few small requests, however long the queue is. In a group that has never run, all of the topic's records wait. */
+  /**
+   * Lists the cluster's topics, and reads up to 1,000 dead letters and delayed retries each, but no waiting job. In a group that has
+   * never run, all of the topic's records wait.
+   */
   counts(options?: CallOptions): Promise<JobCounts>;
   /**
    * Lists waiting and active jobs in the order in which they, or their retries, entered the queue. That reads about `limit`
