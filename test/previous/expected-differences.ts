@@ -31,6 +31,20 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
       // It expects a pipeline to stop at a RegExp.
       tests: of('steps/stateless-steps', 'stops at the record, if value that reaches the step k'),
     },
+    {
+      sentence: 'dead-lettered after five crashes instead of four',
+      tests: of('work/work', 'that kills the process becomes a dead letter'),
+    },
+    {
+      sentence: 'A backoff keeps its attempt number and due time through a deploy',
+      // It expects a closing worker to release a job whose backoff is now stored.
+      tests: of('work/work', 'releases those that wait for a retry'),
+    },
+    {
+      sentence: 'The consumers of a process [share connections]',
+      // It needs the assignment that its seed gave. With the seeds 2 to 5, it fails in 0.5.0 too.
+      tests: of('run/deploys', 'a passed-on retry visits each partition'),
+    },
   ],
   '0.4.0': [
     {

@@ -116,8 +116,10 @@ export class RunTopics {
       }
     }
     return this.#withTopicRetries(topic, signal, async () => {
+      const mayBeMissing =
+        this.#cluster.metadata.topic(topic.name) === undefined && !this.#isCreatedAtStart(topic)
       // All writes await the same creation, which keeps them in order.
-      if (this.#creations.has(topic.name) || this.#cluster.metadata.topic(topic.name) === undefined)
+      if (mayBeMissing || this.#creations.has(topic.name))
         await abortable(getOrInsert(this.#creations, topic.name, create), signal)
       await write(this.#writer)
     })
@@ -149,6 +151,12 @@ export class RunTopics {
     this.#closing.abort()
     await this.#watch.close()
     await this.#writer.close()
+  }
+
+  /** If such a topic is missing, somebody has deleted it, and the failed write warns of that. */
+  #isCreatedAtStart({ name, delayMs }: FailureTopic): boolean {
+    const { isShared, settings } = this.#route
+    return (isShared !== true || delayMs === null) && settings.copyTopics.some((topic) => topic.name === name)
   }
 
   /** All workers watch for the redrive topic, whatever their own delays, and then find the group's other delay topics. */

@@ -191,9 +191,7 @@ it('a run that cannot write a letter keeps trying, and warns once in each outage
   watched(async ({ consumer, cluster, put, advance, until, warnings }) => {
     const run = consumer({ unknownTopicTimeoutMs: 20 }).run('flights', fail, ONCE)
     await until(run.ready)
-    put(['x'])
-    await advance(500)
-    for (const count of [2, 3]) {
+    for (const count of [1, 2]) {
       cluster.topics.delete('dlq.billing')
       put(['x'])
       await advance(1500)

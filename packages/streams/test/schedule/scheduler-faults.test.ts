@@ -4,7 +4,7 @@ import { ConfigError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { CronSchedule } from '../../../producer-client/src/schedule/cron-schedule.ts'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { DAY, HOUR, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
 
 function startWorker(sim) {
@@ -122,9 +122,10 @@ it('creates its dead-letter topic for a stored schedule that this runtime cannot
     await startScheduler()
     await schedule('a', { id: 'tick', cron: '*/5 * * * * *' })
     await sim.sleep(500)
-    using _ = vi.spyOn(CronSchedule, 'parse').mockImplementation(() => {
+    const parse = vi.spyOn(CronSchedule, 'parse').mockImplementation(() => {
       throw new ConfigError('unknown time zone')
     })
+    onTestFinished(() => parse.mockRestore())
     await sim.sleep(7000)
     expect(await letters(`dlq.${SCHEDULE_TOPIC}`)).toMatchObject([
       { failure: { message: 'unknown time zone' } },
