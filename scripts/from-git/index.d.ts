@@ -9131,7 +9131,7 @@ export declare class Producer {
    * ```ts
    * await producer.schedule(reminders, { key: 'ada', value }, { delayMs: 3 * 86_400_000, id: 'trial-ada' })
    * await producer.schedule(reports, { value }, { cron: '0 9 * * MON', timeZone: 'Europe/Berlin', id: 'weekly' })
-   * await producer.schedule(invoices, { value }, { id: 'order-7', deduplicateBy: 'id' }) // now, and only once
+   * await producer.schedule(reports, { value }, { id: 'report-2031', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
   schedule(topic: string, record: ProducerRecord<RawInput, RawInput>, options: ScheduleOptions): Promise<ScheduleResult>;
@@ -9983,7 +9983,7 @@ interface ListJobsOptions extends CallOptions {
  * ```ts
  * const jobs = consumer.jobs(emails)
  * const { waiting, active, delayed, failed } = await jobs.counts()
- * for (const { id, value } of await jobs.list({ state: 'active' })) console.log(id, value.to)
+ * for (const { id, value } of await jobs.list({ state: 'active' })) console.log(id, value)
  * ```
  */
 export declare class Jobs<Key = Buffer | null, Value = Buffer | null> {

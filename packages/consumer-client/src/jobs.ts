@@ -66,7 +66,7 @@ const CALL_OPTION_NAMES = ['timeoutMs', 'signal']
  * ```ts
  * const jobs = consumer.jobs(emails)
  * const { waiting, active, delayed, failed } = await jobs.counts()
- * for (const { id, value } of await jobs.list({ state: 'active' })) console.log(id, value.to)
+ * for (const { id, value } of await jobs.list({ state: 'active' })) console.log(id, value)
  * ```
  */
 export class Jobs<Key = Buffer | null, Value = Buffer | null> {

@@ -175,7 +175,7 @@ export class Producer {
    * ```ts
    * await producer.schedule(reminders, { key: 'ada', value }, { delayMs: 3 * 86_400_000, id: 'trial-ada' })
    * await producer.schedule(reports, { value }, { cron: '0 9 * * MON', timeZone: 'Europe/Berlin', id: 'weekly' })
-   * await producer.schedule(invoices, { value }, { id: 'order-7', deduplicateBy: 'id' }) // now, and only once
+   * await producer.schedule(reports, { value }, { id: 'report-2031', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
   schedule(
