@@ -15,7 +15,7 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'commits-highest-finished',
     trap: 56,
-    foundBy: 'handlers seed 1',
+    foundBy: 'handlers seed 2',
     title: 'H1: A run commits the highest finished offset, although earlier messages are unfinished',
     edits: [
       {

@@ -44,7 +44,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'complete-before-markers',
     trap: 0,
-    foundBy: 'transactions seed 11',
+    foundBy: 'transactions seed 15',
     title: 'The Complete record is written while a marker is still missing',
     edits: [
       {
@@ -70,7 +70,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'batch-not-verified',
     trap: 46,
-    foundBy: 'transactions seed 6',
+    foundBy: 'transactions seed 4',
     title: "An old client's batch is taken although its partition is not in a transaction (KAFKA-14402)",
     edits: [
       {

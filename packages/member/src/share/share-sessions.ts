@@ -119,7 +119,10 @@ export class ShareSessions {
     for (const session of available) {
       if (free <= 0) break
       if (!mayFetch(session)) continue
-      if (quietMs >= IDLE_AFTER_MS && session.isOpen && session.lockCount === 0) {
+      // Lower levels take a waiting fetch as proof that there is nothing. That is wrong if jobs have arrived while nobody asked.
+      const isStale =
+        session.fetchedAtMs < this.#freeSinceMs && sessions.some(({ level }) => level > session.level)
+      if (!isStale && quietMs >= IDLE_AFTER_MS && session.isOpen && session.lockCount === 0) {
         session.fetchTurn = ++this.#fetchTurn
         requests.push(session.startIdleFetch(nowMs, Math.min(quietMs, IDLE_WAIT_MS_MAX)))
         continue
@@ -133,7 +136,7 @@ export class ShareSessions {
         backlogCount > 0 ? Math.ceil(places / backlogCount) : Math.floor(places / sessions.length)
       const maxRecords = Math.min(free, isProbe ? 1 : Math.max(1, fairCount))
       const lingers = session.hasBacklog && session.hasUnsentAcknowledgements && !session.isFlushDue(nowMs)
-      const isInHurry = lingers || (backlogCount > 0 && sessions.length > 1)
+      const isInHurry = lingers || isStale || (backlogCount > 0 && sessions.length > 1)
       const maxWaitMs = isInHurry ? 0 : this.#waitMs(nowMs, session, places, sessions.length)
       free -= maxRecords
       session.fetchTurn = ++this.#fetchTurn

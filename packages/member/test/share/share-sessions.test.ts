@@ -101,6 +101,23 @@ describe('fetches', () => {
   })
 })
 
+it.each([100, 40_000])(
+  'after %i ms without a place, a lower level waits until the higher one has responded',
+  (pauseMs) => {
+    const { sessions } = rig([])
+    const partitions = [0, 1].map((level) => ({ ...partitionOf(level), level }))
+    const exchange = (nowMs) =>
+      sessions
+        .poll(nowMs, 4)
+        .map(({ level }) => (sessions.of(1, level).onResponse(nowMs, () => 0, []), level))
+    sessions.setPartitions(new Map([[1, partitions]]))
+    for (const nowMs of [0, 1, 2]) exchange(nowMs)
+    sessions.poll(3, 0)
+    expect(exchange(pauseMs)).toEqual([0])
+    expect(exchange(pauseMs)).toContain(1)
+  },
+)
+
 describe('acknowledgements', () => {
   it('are merged into ascending ranges, and confirmed only by the response', () => {
     const { sessions, acquire, respond, ended } = rig()
