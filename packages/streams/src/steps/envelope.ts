@@ -17,6 +17,11 @@ export class Envelope implements StreamRecord<unknown, unknown> {
   readonly watermarkMs: number
   /** Null if the id is the message's origin. */
   ownId: string | null = null
+  /**
+   * Names a sequence of results whose order matters, such as a key's updates. A sort keeps the order of its records that have the
+   * same time. Null if the id decides.
+   */
+  series: string | null = null
   #value: unknown = UNCHANGED
 
   constructor(message: AnyMessage, stateKey: string | null, time: number, watermarkMs: number) {
@@ -65,6 +70,7 @@ export class Envelope implements StreamRecord<unknown, unknown> {
     const changed = new Envelope(this.message, this.stateKey, time, watermarkMs)
     changed.#value = value
     changed.ownId = id
+    changed.series = this.series
     return changed
   }
 

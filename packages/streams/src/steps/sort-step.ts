@@ -27,8 +27,9 @@ export class SortStep extends Step {
     const { draft, table, key } = this.viewOf(context, record.requireKey())
     // An invalid value must fail now, while it can still become a dead letter.
     if (record.message.raw.value !== null) void record.value
+    const rank = record.series === null ? record.id : `${record.series}@${context.task.nextSequence()}`
     // Each number is preceded by its length, so that offset 9 sorts before offset 10.
-    let id = toEntryPrefix(record.id.replaceAll(/\d+/g, (digits) => digits.length.toString(36) + digits))
+    let id = toEntryPrefix(rank.replaceAll(/\d+/g, (digits) => digits.length.toString(36) + digits))
     // Ids repeat if a topic is recreated.
     while (draft.get(table, `${id}:${key}`).value !== null) id += '~'
     draft.set(table, `${id}:${key}`, serializeRecord(context, record, this.name), record.time + 1)

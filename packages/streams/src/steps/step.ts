@@ -35,6 +35,8 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
   partitionCountOf(topic: string): number
+  /** Two numbers with a dot between them, which rise with each call, also from one owner of the partition to the next. */
+  nextSequence(): string
   /** Reports a store error to the task before it is thrown to the handler, which might swallow it. */
   onError(error: unknown): void
 }

@@ -22,12 +22,13 @@ export type RecordFields = [
   time: number,
   watermark: number | null,
   isChanged: 0 | 1,
+  series?: string,
 ]
 
 type StoredHeader = [key: string, value: string | null]
 
-export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged }: Envelope): RecordFields {
-  return [
+export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged, series }: Envelope): RecordFields {
+  const fields: RecordFields = [
     message.topic,
     message.partition,
     message.offset,
@@ -36,6 +37,8 @@ export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged }: Env
     watermarkMs - time,
     isUnchanged ? 0 : 1,
   ]
+  if (series !== null) fields.push(series)
+  return fields
 }
 
 /** @throws SerdeError */
@@ -87,7 +90,7 @@ export function deserializeRecord(
 export function restoreRecord(
   context: StepContext,
   { keySerde, graceMs }: Step,
-  [topic, partition, offset, id, time, watermark, isChanged]: RecordFields,
+  [topic, partition, offset, id, time, watermark, isChanged, series]: RecordFields,
   contents: RecordContents,
 ): MaybeAsync<Envelope> {
   const source = {
@@ -99,6 +102,7 @@ export function restoreRecord(
   return andThen(context.restore(source, new StoredRecord(offset, time, contents)), (message) => {
     const record = new Envelope(message, contents.key, time, time + (watermark ?? -Infinity) - graceMs)
     record.ownId = id
+    record.series = series ?? null
     return isChanged ? record.withValue(parseStateJson(contents.value!.toString())) : record
   })
 }

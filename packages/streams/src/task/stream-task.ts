@@ -78,6 +78,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   /** The bytes of results that can't be committed yet, because an earlier job is unfinished. */
   #waitingBytes = 0
   #loggedCount = 0
+  /** The number of the checkpoint that was restored, and of the calls of `nextSequence` since. */
+  readonly #sequence = { checkpoint: 0, count: 0 }
   /** The output of the open change set, and the memory that it holds. */
   #openOutput = { records: [] as OutputRecord[], bytes: 0 }
   readonly #repartitionTopic: string | undefined
@@ -158,6 +160,10 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
 
   partitionCountOf(topic: string): number {
     return this.#host.stateTopics.partitionCountOf(topic)
+  }
+
+  nextSequence(): string {
+    return `${this.#sequence.checkpoint}.${this.#sequence.count++}`
   }
 
   /** Each input's watermark as of the jobs that are in the output buffer. Entries that are due hold back that of the output. */
@@ -294,6 +300,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       clocks.map(({ clock }) => clock.producers.trustedMs),
     ).floors
     this.tables = tables
+    this.#sequence.checkpoint = checkpoint?.sequence ?? 0
     this.#eventTimeMs = partitions[0]!.stored.statistics?.eventTime ?? -Infinity
     this.#input = new TaskInputs({
       task: this,
