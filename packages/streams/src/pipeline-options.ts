@@ -62,6 +62,17 @@ export interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum
   readonly order?: RecordOrder | undefined
 }
 
+/** Options of a stream's `aggregate` without a window. */
+export interface TotalOptions<Item, Sum> extends Pick<
+  StreamAggregateOptions<Item, Sum>,
+  'initial' | 'add' | 'serde' | 'order'
+> {
+  /** Leave it out. A key's total is kept for ever, and no record is late. */
+  readonly window?: undefined
+  /** How long records wait for older ones, with the order `event-time`. Still older ones are added at once. Default 1,000. */
+  readonly graceMs?: number | undefined
+}
+
 /** Options of a stream's `join`. */
 export interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<
   JoinOptions<never, never, never, Kind>,

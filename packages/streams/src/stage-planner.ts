@@ -10,6 +10,7 @@ import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
 import type { Stage, StageInput } from './steps/stage.ts'
 import { SinkStep } from './steps/stateless-steps.ts'
 import type { Step } from './steps/step.ts'
+import { TotalStep } from './steps/total-step.ts'
 import { WindowStep } from './steps/window-step.ts'
 import type { TimeSource } from './time/time-settings.ts'
 
@@ -21,7 +22,7 @@ export interface Branch {
   readonly tail: Pick<Step, 'next'>
   readonly keySerde: Serde<unknown, never>
   readonly lagMs: number
-  /** The name of an earlier window step that emits several results per window. */
+  /** The name of an earlier aggregate whose results replace each other, unless a `process` has followed it. */
   readonly revisingStep: string | null
 }
 
@@ -69,9 +70,10 @@ export class StagePlanner {
   /** Appends a step that takes the records of these branches. @throws ConfigError */
   add(step: Step, ...branches: readonly Branch[]): Branch {
     const revisingStep = branches.find((each) => each.revisingStep !== null)?.revisingStep ?? null
-    if (step instanceof WindowStep && revisingStep !== null)
+    const isAggregate = step instanceof WindowStep || step instanceof TotalStep
+    if (isAggregate && revisingStep !== null)
       throw new ConfigError(
-        `the step ${step.name} would count each update or correction of ${revisingStep} again: give ${revisingStep} a longer graceMs instead of emit or allowedLatenessMs`,
+        `the step ${step.name} would count each update or correction of ${revisingStep} again: emit the differences in a process between them, or give ${revisingStep} a window without emit and allowedLatenessMs`,
       )
     for (const [side, { tail }] of branches.entries()) tail.next = { step, side }
     step.keySerde = branches[0]!.keySerde
@@ -82,7 +84,8 @@ export class StagePlanner {
       tail: step,
       keySerde: step.keySerde,
       lagMs: step.lagMs + step.holdMs,
-      revisingStep: step instanceof WindowStep && step.revisesResults ? step.name : revisingStep,
+      revisingStep:
+        isAggregate && step.revisesResults ? step.name : step instanceof KeyedStep ? null : revisingStep,
     }
   }
 

@@ -139,13 +139,13 @@ export interface CalendarWindow extends WindowLateness {
 export interface Aggregation<Item, Sum> {
   /** `{ sizeMs }`, `{ sizeMs, advanceMs }`, `{ gapMs }` or `{ calendar, timeZone }`, each with optional `graceMs` and `allowedLatenessMs`. */
   readonly window: TimeWindows | SessionWindows | CalendarWindow
-  /** Returns the initial aggregate of a window. */
+  /** Returns the aggregate of no records. */
   readonly initial: () => Sum
   /** Returns the aggregate with the record added. It may change and return `sum`. */
   readonly add: (sum: Sum, message: Item) => NoInfer<Sum>
   /** Merges the aggregates of two sessions. Required for session windows. */
   readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined
-  /** How aggregates are stored while their window is open. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
+  /** How aggregates are stored. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
   readonly serde?: Serde<NoInfer<Sum>> | undefined
   /** `final`, the default: one result when a window closes. `updates`: one for each record. */
   readonly emit?: 'final' | 'updates' | undefined

@@ -9,6 +9,7 @@ import type {
   ProcessOptions,
   SourceOptions,
   StreamAggregateOptions,
+  TotalOptions,
 } from './pipeline-options.ts'
 import type { StreamJoinOptions, StreamRecord, TableJoinOptions } from './pipeline-options.ts'
 import type { Branch, StagePlanner } from './stage-planner.ts'
@@ -23,6 +24,7 @@ import { FunctionStep, MergeStep, SinkStep } from './steps/stateless-steps.ts'
 import type { Step } from './steps/step.ts'
 import { TableJoinStep } from './steps/table-join-step.ts'
 import type { AnyTableJoinOptions } from './steps/table-join-step.ts'
+import { TotalStep } from './steps/total-step.ts'
 import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps/window-step.ts'
 import type { AnyAggregation } from './steps/window-step.ts'
 
@@ -125,8 +127,26 @@ export class Stream<Key, Value> {
   aggregate<Sum>(
     name: string,
     options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>,
-  ): Stream<Key, WindowResult<Sum>> {
+  ): Stream<Key, WindowResult<Sum>>
+  /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
+  aggregate<Sum>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, Sum>
+  aggregate(
+    name: string,
+    options: StreamAggregateOptions<never, unknown> | TotalOptions<never, unknown>,
+  ): Stream<Key, unknown> {
     return this.#appendNamed('aggregate', name, (planner, branch) => {
+      if (!hasWindow(options)) {
+        requireKnownOptions('aggregate without a window', options, [
+          'window',
+          'initial',
+          'add',
+          'serde',
+          'order',
+          'graceMs',
+        ])
+        const input = ordered(planner, branch, name, options.order ?? 'arrival', options.graceMs)
+        return planner.add(new TotalStep(name, options), input)
+      }
       requireKnownOptions('aggregate', options, [...AGGREGATE_OPTION_NAMES, 'order'])
       requireKnownOptions('window', options.window, WINDOW_OPTION_NAMES)
       const input = ordered(planner, branch, name, options.order ?? 'arrival', options.window.graceMs)
@@ -201,6 +221,10 @@ export class Stream<Key, Value> {
       return add(planner, branch)
     })
   }
+}
+
+function hasWindow(options: unknown): options is { readonly window: object } {
+  return (options as { readonly window?: unknown } | null | undefined)?.window !== undefined
 }
 
 function ordered(

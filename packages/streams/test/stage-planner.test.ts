@@ -8,6 +8,7 @@ const orders = stream(events)
 const id = ({ key }) => key
 const combine = (left, right) => [left, right]
 const windowed = (window, options) => orders.aggregate('w', listing(window, options))
+const counting = { initial: () => 0, add: (count) => count + 1 }
 const storing = (prefix, count) => ({
   ...passOn,
   order: 'arrival',
@@ -69,6 +70,10 @@ it.each([
         .keyBy('k', id)
         .aggregate('x', listing()),
   ],
+  ['correction of w again', () => windowed(undefined, { emit: 'updates' }).aggregate('x', counting)],
+  ['correction of t again', () => orders.aggregate('t', counting).aggregate('x', listing())],
+  ['without a window has no option emit', () => orders.aggregate('t', { ...counting, emit: 'final' })],
+  ['without a window needs an object', () => orders.aggregate('t')],
   ['join takes a stream', () => orders.join('j', prices, { withinMs: 1, combine })],
   ['join has no option within', () => orders.join('j', stream(prices), { within: 1, combine })],
   ['combine must be a function', () => orders.join('j', stream(prices), { withinMs: 1 })],

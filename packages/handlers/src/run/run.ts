@@ -147,12 +147,13 @@ export class Run implements AsyncDisposable {
    * Looks up a key's committed value in one of the transform's stores. If another member owns the key's partition, the result
    * names that member instead. Waits if this member is still restoring the partition.
    *
+   * @param store a store, or the name of a pipeline's aggregate without a window
    * @param key the key in the form that you would pass to a producer of the first input topic, or its serialized bytes
    * @throws ConfigError; SerdeError; TimeoutError
    * @example const found = await run.query(balances, 'ada')
    */
-  async query<Value>(
-    store: Store<Value, never>,
+  async query<Value = unknown>(
+    store: Store<Value, never> | string,
     key: unknown,
     options: QueryOptions = {},
   ): Promise<QueryResult<Value>> {

@@ -77,6 +77,10 @@ export interface WatermarkStatus extends TopicPartition {
 
 export interface RunStateAccess {
   status(): StateStatus
-  query<Value>(store: Store<Value, never>, key: unknown, options: QueryOptions): Promise<QueryResult<Value>>
+  query<Value>(
+    store: Store<Value, never> | string,
+    key: unknown,
+    options: QueryOptions,
+  ): Promise<QueryResult<Value>>
   queryWindows(key: unknown, options: WindowQueryOptions): Promise<QueryResult<WindowResult<unknown>[]>>
 }

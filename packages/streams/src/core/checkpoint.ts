@@ -7,7 +7,7 @@ import type { TaskPosition } from './change-log.ts'
 import { NEW_CLOCK } from './input-clock.ts'
 import type { ClockStart, NewestRecord } from './input-clock.ts'
 import { isSameTotals, NO_TOTALS } from './row-hash.ts'
-import { DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE } from './stored-shape.ts'
+import { DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE } from './stored-shape.ts'
 import type { StoredShape } from './stored-shape.ts'
 
 export interface Checkpoint {
@@ -239,7 +239,7 @@ export function findAbandonedStore(
     ),
   ]
   const owesResults = (name: string): boolean =>
-    name.startsWith('_') && shapes.get(name) !== DEDUPLICATION_SHAPE && shapes.get(name) !== TABLE_JOIN_SHAPE
+    name.startsWith('_') && ![DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE].includes(shapes.get(name)!)
   return (
     checkpoint?.stores.find(
       ([name, { keys }]) => keys > 0 && owesResults(name) && !known.includes(name),

@@ -17,6 +17,7 @@ export const PIPELINE_SHAPE = 'a pipeline' as StoredShape
 export const DEDUPLICATION_SHAPE = 'a deduplication' as StoredShape
 export const TABLE_JOIN_SHAPE = 'a table join' as StoredShape
 export const SCHEDULER_SHAPE = 'a scheduler' as StoredShape
+export const TOTALS_SHAPE = 'running totals' as StoredShape
 export const SORT_SHAPE = 'a sort' as StoredShape
 
 export function joinShape(kind: 'inner' | 'left', topics: readonly string[], withinMs: number): StoredShape {

@@ -1,7 +1,6 @@
 /** The step of `Consumer.aggregate` and `Stream.aggregate`. */
-import { messageOf } from '@millrace/base'
-import { ConfigError, isPlainJsonSerde, requireBetween } from '@millrace/client'
-import type { Serde, Warnings } from '@millrace/client'
+import { ConfigError, requireBetween } from '@millrace/client'
+import type { Warnings } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { alignedWindows, FixedWindows } from '../core/fixed-windows.ts'
 import { SessionWindows } from '../core/session-windows.ts'
@@ -16,21 +15,14 @@ import type {
   SessionWindows as Sessions,
   TimeWindows,
 } from '../state-options.ts'
+import { Aggregates } from './aggregates.ts'
 import { CALENDAR_UNITS, CalendarWindows, WEEKDAYS } from './calendar-windows.ts'
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
-import {
-  requireDuration,
-  requireFunction,
-  requireSync,
-  resolveChoice,
-  resolveGrace,
-} from './option-checks.ts'
-import { requireJsonKeeps, requireSameData, stateJson } from './state-json.ts'
+import { requireDuration, requireFunction, resolveChoice, resolveGrace } from './option-checks.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
-import { requireStoreSerde } from './store.ts'
-import { decodeValue, encodeValue, toIdPart } from './stored-form.ts'
+import { toIdPart } from './stored-form.ts'
 import { keyMessage } from './stored-record.ts'
 
 export type AnyAggregation = Aggregation<never, unknown>
@@ -71,7 +63,7 @@ export class WindowStep extends Step {
   /** @param writesJson whether the results go straight to a JSON topic @throws ConfigError */
   constructor(name: string, options: AnyAggregation, { hasBy = false, writesJson = false } = {}) {
     super(name)
-    this.#aggregates = new Aggregates(name, options, writesJson)
+    this.#aggregates = new Aggregates(`sum of a window${name && ` of the step ${name}`}`, options, writesJson)
     const window: GivenWindow = (options.window as GivenWindow | undefined) ?? {}
     const emitsUpdates = (this.#emitsUpdates =
       resolveChoice('emit', options.emit, ['final', 'updates']) === 'updates')
@@ -133,7 +125,7 @@ export class WindowStep extends Step {
     }
     return this.#windows
       .find(query, timeMs, taskWatermarkMs - this.lagMs)
-      .map((window) => aggregates.resultOf(window))
+      .map((window) => resultOf(aggregates, window))
   }
 
   /** A result's event time is the last millisecond of its window. An update has the time of the record that caused it. */
@@ -190,54 +182,8 @@ function resolveWindows(
   }
 }
 
-/** Applies the application's functions to serialized aggregates. */
-class Aggregates {
-  readonly #options: AnyAggregation
-  readonly #serde: Serde<unknown>
-  readonly #label: string
-
-  constructor(step: string, options: AnyAggregation, writesJson: boolean) {
-    const { initial, add, serde = stateJson } = options
-    requireFunction('initial', initial, '() => 0')
-    requireFunction('add', add, '(count) => count + 1')
-    requireStoreSerde('the option serde', serde)
-    this.#options = { ...options }
-    this.#label = step === '' ? 'sum of a window' : `sum of a window of the step ${step}`
-    this.#serde = isPlainJsonSerde(serde) ? stateJson : serde
-    if (options.serde !== undefined) return
-    const first = requireSync('initial', initial())
-    try {
-      requireSameData(first)
-      if (writesJson) requireJsonKeeps(first)
-    } catch (error) {
-      throw new ConfigError(`JSON can't hold what initial returns: ${messageOf(error)}`)
-    }
-  }
-
-  add(sum: string | null, item: unknown, warnings: Warnings): string {
-    const { initial, add } = this.#options
-    return this.#encode('add', add(sum === null ? initial() : this.#decode(sum), item as never), warnings)
-  }
-
-  merge(earlier: string, later: string, warnings: Warnings): string {
-    const { merge } = this.#options
-    return this.#encode('merge', merge!(this.#decode(earlier), this.#decode(later)), warnings)
-  }
-
-  resultOf({ startMs, endMs, sum }: StoredWindow): WindowResult<unknown> {
-    return { start: startMs, end: endMs, value: this.#decode(sum) }
-  }
-
-  #encode(callback: string, sum: unknown, warnings: Warnings): string {
-    if (sum === undefined) throw new TypeError(`${callback} has returned nothing: return the new sum`)
-    const stored = encodeValue(this.#serde, requireSync(callback, sum), this.#label, warnings)
-    if (stored === null) throw new TypeError('the serde has turned a sum into null')
-    return stored
-  }
-
-  #decode(stored: string): unknown {
-    return decodeValue(this.#serde, stored, this.#label)
-  }
+function resultOf(aggregates: Aggregates, { startMs, endMs, sum }: StoredWindow): WindowResult<unknown> {
+  return { start: startMs, end: endMs, value: aggregates.decode(sum) }
 }
 
 class AggregateAttempt implements WindowAttempt {
@@ -269,8 +215,8 @@ class AggregateAttempt implements WindowAttempt {
 
   emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {
     this.#context.onRead(window.sum)
-    const result = this.#aggregates.resultOf(window)
-    const replaces = replaced?.map((each) => this.#aggregates.resultOf(each))
+    const result = resultOf(this.#aggregates, window)
+    const replaces = replaced?.map((each) => resultOf(this.#aggregates, each))
     ;(this.results ??= []).push([
       replaces === undefined ? result : { ...result, replaces },
       window.revision ?? 0,

@@ -20,6 +20,7 @@ import { hashPartition } from '@millrace/producer-client'
 import { toTimestampMs } from '../steps/option-checks.ts'
 import type { Stage, StageStore } from '../steps/stage.ts'
 import { decodeValue, encodeKey, storeSerdeOf, toRecordBytes, toStored } from '../steps/stored-form.ts'
+import { TotalStep } from '../steps/total-step.ts'
 import { WindowStep } from '../steps/window-step.ts'
 import type { StreamTask } from './stream-task.ts'
 
@@ -38,10 +39,11 @@ interface QueriedStore extends StageStore {
 /** @throws ConfigError; SerdeError; TimeoutError if the partition is not restored within the query's timeout */
 export async function queryStore<Value>(
   host: QueryHost,
-  store: Store<Value, never>,
+  store: Store<Value, never> | string,
   key: unknown,
   options: QueryOptions,
 ): Promise<QueryResult<Value>> {
+  if (typeof store === 'string') return (await queryTotal(host, store, key, options)) as QueryResult<Value>
   const found = storesOf(host).find(({ name }) => name === (store as Partial<typeof store> | undefined)?.name)
   if (found === undefined)
     throw new ConfigError("query takes one of the run's stores, and a key: query(balances, 'ada')")
@@ -55,6 +57,23 @@ export async function queryStore<Value>(
   })
 }
 
+async function queryTotal(
+  host: QueryHost,
+  name: string,
+  key: unknown,
+  options: QueryOptions,
+): Promise<QueryResult<unknown>> {
+  const found = storesOf(host).find(({ step }) => step instanceof TotalStep && step.name === name)
+  if (found === undefined)
+    throw new ConfigError(
+      `query takes one of the run's stores, or the name of an aggregate without a window, and ${name} is neither`,
+    )
+  return await queryTask(host, found, key, options, (task, stateKey) => {
+    const entry = task.findEntry(found.index, stateKey)?.stored ?? null
+    return entry === null ? undefined : (found.step as TotalStep).totalOf(entry)
+  })
+}
+
 /** @throws the same errors as `queryStore` */
 export async function queryWindows(
   host: QueryHost,
@@ -65,7 +84,10 @@ export async function queryWindows(
     store.step instanceof WindowStep ? { ...store, step: store.step } : [],
   )
   const [found, other] = all.filter(({ step }) => step.name === (options.step ?? step.name))
-  if (all.length === 0) throw new ConfigError('queryWindows needs an aggregate, or a pipeline with a window')
+  if (all.length === 0)
+    throw new ConfigError(
+      'queryWindows needs an aggregate, or a pipeline with a window. Read a running total with query(name, key)',
+    )
   if (found === undefined || other !== undefined)
     throw new ConfigError(
       `the option step must name one of the pipeline's aggregates: ${all.map(({ step }) => step.name).join(', ')}`,
