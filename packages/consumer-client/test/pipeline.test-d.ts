@@ -84,6 +84,11 @@ numbered.merge(stream(texts))
 byCustomer.joinTable('priced', plans, { kind: 'left', combine: (_usage, plan) => plan.cents })
 // @ts-expect-error a new key is a string
 byCustomer.keyBy('units', ({ value }) => value.units)
+const byUnits = byCustomer.keyBy('units', ({ value }) => value.units, { serde: usage.key })
+expectTypeOf(byUnits).toEqualTypeOf<Stream<number, Usage>>()
+byUnits.joinTable('used', usage, { combine: () => 1 })
+// @ts-expect-error the serde takes numbers
+byCustomer.keyBy('units', ({ value }) => value.id, { serde: int32() })
 // @ts-expect-error an object is no id
 byCustomer.deduplicate('seen', { id: ({ value }) => value, withinMs: 1 })
 // @ts-expect-error add must return the type of initial

@@ -22,6 +22,7 @@ const NOT_PERMITTED = 42_205
 export class CachedSchemaId {
   readonly #session: RegistrySession
   readonly #subjectSchema: SubjectSchema
+  readonly #fallback: SubjectSchema | null
   #cached: {
     readonly outcome: WriteTarget | Error
     readonly cacheKey: object
@@ -31,7 +32,9 @@ export class CachedSchemaId {
   /** Whether the id may be that of another schema than the serde's. */
   readonly #converts: boolean
 
-  constructor(session: RegistrySession, wanted: SubjectSchema) {
+  /** @param fallback if set, the wanted subject is only read, and a schema that it lacks is registered in this one */
+  constructor(session: RegistrySession, wanted: SubjectSchema, fallback: SubjectSchema | null = null) {
+    this.#fallback = fallback
     this.#session = session
     this.#subjectSchema = wanted
     this.#converts = wanted.useLatestVersion === true || wanted.useSchemaId !== undefined
@@ -77,7 +80,7 @@ export class CachedSchemaId {
   async #fetchAndCacheId(api: RegistryApi, signal: AbortSignal): Promise<void> {
     const target = this.#converts
       ? fetchWriteTarget(api, this.#subjectSchema, signal)
-      : this.#fetchId(api, signal)
+      : this.#fetchIdWithFallback(api, signal)
     const outcome = await target.catch((error: unknown) => {
       if (!(error instanceof RegistryError)) return error as Error
       // The registry's mode caused this rejection, not the schema, so a later attempt may succeed. Rethrow the error without its
@@ -107,8 +110,15 @@ export class CachedSchemaId {
     if (isOutdated && this.#cached?.outcome === target) this.#cached = null
   }
 
-  async #fetchId(api: RegistryApi, signal: AbortSignal): Promise<WriteTarget> {
-    const { subject, schema, normalize, autoRegister } = this.#subjectSchema
+  async #fetchIdWithFallback(api: RegistryApi, signal: AbortSignal): Promise<WriteTarget> {
+    const wanted = this.#subjectSchema
+    if (this.#fallback === null || !wanted.autoRegister) return await this.#fetchId(api, wanted, signal)
+    const found = await nullIfNotFound(this.#fetchId(api, { ...wanted, autoRegister: false }, signal))
+    return found ?? (await this.#fetchId(api, this.#fallback, signal))
+  }
+
+  async #fetchId(api: RegistryApi, wanted: SubjectSchema, signal: AbortSignal): Promise<WriteTarget> {
+    const { subject, schema, normalize, autoRegister } = wanted
     const options = { normalize, signal }
     // Fail before registering if the latest version has write rules. Our new version could lack the tags that tell other
     // producers which fields to encrypt.
@@ -117,7 +127,7 @@ export class CachedSchemaId {
     const planner = new SubjectPlanner(api, (type) => SCHEMA_FORMATS[type], signal)
     const planned = await planner.plan(subject, schema, normalize).catch(rethrowWithImportHint)
     const register = async (): Promise<Pick<SchemaVersion, 'id' | 'ruleSet'>> => {
-      const warnings = await reviewAutoRegistration(api, this.#subjectSchema, { planned, latest }, signal)
+      const warnings = await reviewAutoRegistration(api, wanted, { planned, latest }, signal)
       const stored = await registerImports(api, planned, options).catch(rethrowWithImportHint)
       const registered = await api.registerWithDetails(subject, stored, options)
       for (const text of warnings) this.#session.warn(text)

@@ -66,16 +66,18 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
     return { ...this.#options, subject, schema, recordName, normalize, autoRegister }
   }
 
-  writerAt({ cluster, topic, field }: SerdeSite): SchemaWriter<Out, In> {
+  writerAt({ cluster, topic, field, like }: SerdeSite): SchemaWriter<Out, In> {
     const session = this.#sessionOf(cluster)
     const wanted = this.schemaAt(topic, field)
     // A serde without a schema encodes only null, which needs no id.
     if (wanted === null)
       return { serde: this.#producerSerde, stamp: () => true, lookUp: () => Promise.resolve() }
     const ids = getOrInsert(this.#ids, session, () => new Map<string, CachedSchemaId>())
-    const id = ids.get(wanted.subject) ?? new CachedSchemaId(session, wanted)
+    const model = like === undefined ? wanted : this.schemaAt(like, field)!
+    const name = like === undefined ? wanted.subject : `${wanted.subject}\0${model.subject}`
+    const id = ids.get(name) ?? new CachedSchemaId(session, model, like === undefined ? null : wanted)
     if (ids.size >= SUBJECTS_MAX) ids.clear()
-    ids.set(wanted.subject, id)
+    ids.set(name, id)
     return {
       serde: this.#producerSerde,
       stamp: (encoded) => id.writeId(encoded),

@@ -1,4 +1,5 @@
 /** What applications pass to, and get from, the steps of a `stream`. */
+import type { Serde } from '@millrace/client'
 import type { Attempt, Output, Store } from '@millrace/handlers'
 import type { Aggregation, JoinOptions, StateAttempt, Timer, WindowedOptions } from './state-options.ts'
 
@@ -43,6 +44,12 @@ export interface SourceOptions<Item> {
 
 /** With `event-time`, records wait until the watermark has passed them. With `arrival`, partitions interleave in any order. */
 type RecordOrder = 'event-time' | 'arrival'
+
+/** Options of a stream's `keyBy`. */
+export interface KeyByOptions<Key, KeyInput = Key> {
+  /** Encodes the new key. To join a topic, pass its key serde, such as `customers.key`. Default: the key is a string. */
+  readonly serde: Serde<Key, KeyInput>
+}
 
 /** Options of a stream's `deduplicate`. */
 export interface DeduplicateOptions<Item> {

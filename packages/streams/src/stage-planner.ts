@@ -4,6 +4,8 @@ import { ConfigError, string } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { ConsumedTopic } from '@millrace/reader'
 import { PIPELINE_SHAPE, REPARTITION_SHAPE, TRANSFORM_SHAPE } from './core/stored-shape.ts'
+import { KeyEncoder } from './steps/key-encoder.ts'
+import type { KeyedTopic, KeyNeighbors } from './steps/key-encoder.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
@@ -40,6 +42,7 @@ export class StagePlanner {
   readonly #group: string
   readonly #isPipeline: boolean
   readonly #names = new Set<string>()
+  readonly #sinks: KeyedTopic[] = []
 
   constructor(group: string, isPipeline: boolean) {
     this.#group = group
@@ -76,6 +79,7 @@ export class StagePlanner {
         `the step ${step.name} would count each update or correction of ${revisingStep} again: emit the differences in a process between them, or give ${revisingStep} a window without emit and allowedLatenessMs`,
       )
     for (const [side, { tail }] of branches.entries()) tail.next = { step, side }
+    if (step instanceof SinkStep) this.#sinks.push(step.topic)
     step.keySerde = branches[0]!.keySerde
     step.lagMs = Math.max(...branches.map(({ lagMs }) => lagMs)) + step.graceMs
     return {
@@ -90,11 +94,18 @@ export class StagePlanner {
   }
 
   /** Ends the branch's stage with a change of key, and begins the next stage. @throws ConfigError */
-  repartition(name: string, keyOf: (item: never) => unknown, branch: Branch): Branch {
+  repartition(
+    name: string,
+    keyOf: (item: never) => unknown,
+    branch: Branch,
+    serde?: Branch['keySerde'],
+  ): Branch {
     const topic = changelogTopicOf(this.#group, this.#isPipeline ? REPARTITION_PREFIX + name : '_by')
-    const upstream = this.#endStage(this.add(new RepartitionStep(name, topic, keyOf), branch))
-    const input = { topic, time: undefined, isTable: false, upstream, next: null }
-    const next = startBranch(input, string(), branch.revisingStep)
+    const keyEncoder =
+      serde === undefined ? undefined : new KeyEncoder(name, topic, serde, () => this.#neighborsOf(topic))
+    const upstream = this.#endStage(this.add(new RepartitionStep(name, topic, keyOf, keyEncoder), branch))
+    const input = { topic, time: undefined, isTable: false, upstream, keyEncoder, next: null }
+    const next = startBranch(input, serde ?? string(), branch.revisingStep)
     return this.#isPipeline ? this.add(new ForwardedStep(name), next) : next
   }
 
@@ -112,6 +123,14 @@ export class StagePlanner {
     const loop = this.stages.flatMap(({ outputs }) => outputs).find((topic) => this.sources.has(topic))
     if (loop !== undefined)
       throw new ConfigError(`${loop} is both read and written by this run: name another topic in to`)
+  }
+
+  #neighborsOf(repartitionTopic: string): KeyNeighbors {
+    const { inputs } = this.stages.find((stage) =>
+      stage.inputs.some(({ topic }) => topic === repartitionTopic),
+    )!
+    const met = inputs.flatMap(({ topic }) => this.sources.get(topic) ?? [])
+    return { met, all: [...this.sources.values(), ...this.#sinks] }
   }
 
   #endStage({ inputs, steps, tail, lagMs }: Branch): Stage {

@@ -6,6 +6,7 @@ import { parseSubscription } from '@millrace/reader'
 import type { ConsumedTopic, Message } from '@millrace/reader'
 import type {
   DeduplicateOptions,
+  KeyByOptions,
   ProcessOptions,
   SourceOptions,
   StreamAggregateOptions,
@@ -99,8 +100,21 @@ export class Stream<Key, Value> {
   }
 
   /** Changes the key. Records pass through the repartition topic `store.GROUP._by-NAME`. */
-  keyBy(name: string, keyOf: (record: StreamRecord<Key, Value>) => string): Stream<string, Value> {
-    return this.#appendNamed('keyBy', name, (planner, branch) => planner.repartition(name, keyOf, branch))
+  keyBy(name: string, keyOf: (record: StreamRecord<Key, Value>) => string): Stream<string, Value>
+  keyBy<NewKey, KeyInput = NewKey>(
+    name: string,
+    keyOf: (record: StreamRecord<Key, Value>) => NoInfer<NonNullable<KeyInput>>,
+    options: KeyByOptions<NewKey, KeyInput>,
+  ): Stream<NewKey, Value>
+  keyBy(
+    name: string,
+    keyOf: (record: never) => unknown,
+    options: Partial<KeyByOptions<unknown, never>> = {},
+  ): unknown {
+    return this.#appendNamed('keyBy', name, (planner, branch) => {
+      requireKnownOptions('keyBy', options, ['serde'])
+      return planner.repartition(name, keyOf, branch, options.serde)
+    })
   }
 
   /** Adds the records of another stream, which must be co-partitioned with this one. */

@@ -30,6 +30,8 @@ export interface SerdeSite {
   readonly cluster: Cluster
   readonly topic: string
   readonly field: 'key' | 'value'
+  /** A topic whose schema id a writer should use. Its subject is only read: a schema that it lacks is registered for `topic`. */
+  readonly like?: string | undefined
 }
 
 /** A caller that waits for a schema lookup. The lookup is retried until it has a result or all callers have aborted. */

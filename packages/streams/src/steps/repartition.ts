@@ -10,6 +10,7 @@ import type { AnyMessage } from '@millrace/handlers'
 import { hashPartition } from '@millrace/producer-client'
 import { Message } from '@millrace/reader'
 import type { Envelope } from './envelope.ts'
+import type { KeyEncoder } from './key-encoder.ts'
 import { andThen } from './maybe-async.ts'
 import { requireFunction, requireSync } from './option-checks.ts'
 import { Step } from './step.ts'
@@ -49,28 +50,42 @@ export interface ForwardedRecord {
 export class RepartitionStep extends Step {
   readonly topic: string
   readonly #keyOf: (item: never) => unknown
+  readonly #encoder: KeyEncoder | undefined
 
   /** @throws ConfigError */
-  constructor(name: string, topic: string, keyOf: (item: never) => unknown) {
+  constructor(name: string, topic: string, keyOf: (item: never) => unknown, encoder?: KeyEncoder) {
     super(name)
     requireFunction(name === '' ? 'by' : 'the second argument of keyBy', keyOf, '({ value }) => value.origin')
     this.topic = topic
     this.#keyOf = keyOf
+    this.#encoder = encoder
   }
 
-  onRecord(context: StepContext, record: Envelope): void {
+  onRecord(context: StepContext, record: Envelope): unknown {
+    const option = this.name === '' ? 'by' : 'keyBy'
+    const key = requireSync(option, this.#keyOf(this.itemOf(record)))
+    if (this.#encoder === undefined && typeof key === 'string') return this.#write(context, record, key)
+    return andThen(this.#encoder?.encode(context, key) ?? null, (encoded) => {
+      if (encoded !== null) return this.#write(context, record, encoded)
+      const { message } = record
+      const remedy = this.#encoder
+        ? 'a key'
+        : option === 'by'
+          ? 'a string'
+          : 'a string, or give keyBy a serde'
+      const text = `${option} has returned ${key === null ? 'null' : typeof key} for the message at offset ${message.offset} of ${partitionName(message)}: return ${remedy}`
+      throw new MillraceError('MISSING_KEY', text)
+    })
+  }
+
+  #write(context: StepContext, record: Envelope, newKey: string | Buffer): void {
     const { message, time, watermarkMs } = record
     const { partition, offset, timestamp } = message
     const option = this.name === '' ? 'by' : 'keyBy'
-    const newKey = requireSync(option, this.#keyOf(this.itemOf(record)))
-    if (typeof newKey !== 'string') {
-      const text = `${option} has returned ${newKey === null ? 'null' : typeof newKey} for the message at offset ${offset} of ${partitionName(message)}: return a string`
-      throw new MillraceError('MISSING_KEY', text)
-    }
     const group = context.groupWatermarkMs - time
     const header: ByHeader | KeyByHeader =
       option === 'by'
-        ? [partition, watermarkMs, timestamp, offset, timestamp, time, newKey, group]
+        ? [partition, watermarkMs, timestamp, offset, timestamp, time, newKey as string, group]
         : [fieldsOf(record), group]
     const { key, value } =
       option === 'by' ? message.raw : { key: newKey, value: valueBytesOf(context, record, this.name) }

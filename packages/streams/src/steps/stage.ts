@@ -1,12 +1,15 @@
 /** A stage is the steps between two changes of key. Each partition number of its input topics is one stream task. */
 import type { StoredShape } from '../core/stored-shape.ts'
 import type { TimeSource } from '../time/time-settings.ts'
+import type { KeyEncoder } from './key-encoder.ts'
 import type { Step, StepLink, StoreSpec } from './step.ts'
 
 export interface StageInput extends TimeSource {
   readonly topic: string
   /** For a repartition topic, the stage that writes it. */
   readonly upstream: Stage | null
+  /** Set for the repartition topic of a `keyBy` with a serde. */
+  readonly keyEncoder?: KeyEncoder | undefined
   /** The first step. */
   next: StepLink | null
 }

@@ -1,6 +1,6 @@
 /** One operator of a stage. A record passes all steps of its stage in one attempt, unless a step buffers it. */
 import { raw } from '@millrace/client'
-import type { RawInput, Serde, Warnings } from '@millrace/client'
+import type { Cluster, RawInput, SchemaWait, Serde } from '@millrace/client'
 import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
 import type { ProducerRecord } from '@millrace/producer-client'
 import type { Message } from '@millrace/reader'
@@ -23,7 +23,7 @@ export interface StoreSpec {
 
 /** The part of a stream task that steps may use. */
 export interface TaskView extends Pick<Route, 'serdesOf'> {
-  readonly cluster: { readonly warnings: Warnings }
+  readonly cluster: Cluster
   /** One table and one floor per store of the stage. */
   readonly tables: readonly StateTable[]
   readonly floors: readonly number[]
@@ -59,6 +59,7 @@ export interface StepContext {
   /** Writes bytes that nobody changes any more to an internal topic. */
   write(topic: string, record: ProducerRecord<RawInput, RawInput>, bytes: number): void
   restore(...args: ConstructorParameters<typeof Message<unknown, unknown>>): MaybeAsync<AnyMessage>
+  createSchemaWait(): SchemaWait
   raiseFloor(tableIndex: number, floorMs: number): void
   reportLate(record: Envelope, step: string, reason: LateRecord['reason'], error?: unknown): unknown
 }

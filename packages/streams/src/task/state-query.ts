@@ -8,6 +8,7 @@ import {
   TimeoutError,
   withinScope,
 } from '@millrace/client'
+import type { Cluster, Serde } from '@millrace/client'
 import type {
   OutcomeSinkHost,
   QueryOptions,
@@ -105,6 +106,31 @@ function storesOf({ stages }: QueryHost): QueriedStore[] {
   return stages.flatMap((stage) => stage.stores.map((store, index) => ({ ...store, stage, index })))
 }
 
+async function stateKeyOf(
+  cluster: Cluster,
+  scope: ReturnType<Cluster['scope']>,
+  { inputs }: Stage,
+  serde: Serde<unknown, never>,
+  key: unknown,
+): Promise<string | null> {
+  const encoder = inputs.find(({ keyEncoder }) => keyEncoder?.serde === serde)?.keyEncoder
+  if (isBytes(key)) return toStored(key)
+  if (encoder === undefined) {
+    if (registrationOf(serde) === undefined) return encodeKey(serde, key as never)
+    throw new ConfigError(
+      "the topic's keys have a registry's schema, so query needs a key's bytes, such as message.raw.key",
+    )
+  }
+  let cause: Error | undefined
+  const createTimeoutError = (): Error =>
+    new TimeoutError(`the schema id of the key is not known yet${cause ? `: ${cause.message}` : ''}`)
+  const encoded = await withinScope(cluster.env, scope, createTimeoutError, async (signal) => {
+    const wait = { signal, onFailure: (error: Error) => void (cause = error) }
+    return await encoder.encode({ task: { cluster }, createSchemaWait: () => wait }, key)
+  })
+  return encoded === null ? null : toStored(encoded)
+}
+
 async function queryTask<Value>(
   host: QueryHost,
   { stage, step: { keySerde } }: QueriedStore,
@@ -113,14 +139,10 @@ async function queryTask<Value>(
   read: (task: StreamTask, stateKey: string) => Value | undefined,
 ): Promise<QueryResult<Value>> {
   const { cluster, group, topics, taskOf } = host
-  if (!isBytes(key) && registrationOf(keySerde) !== undefined)
-    throw new ConfigError(
-      "the topic's keys have a registry's schema, so query needs a key's bytes, such as message.raw.key",
-    )
-  const stateKey = isBytes(key) ? toStored(key) : encodeKey(keySerde, key as never)
+  const scope = cluster.scope(options)
+  const stateKey = await stateKeyOf(cluster, scope, stage, keySerde, key)
   if (stateKey === null)
     throw new ConfigError('query needs a key, because messages without one have no state')
-  const scope = cluster.scope(options)
   const createTimeoutError = (): Error => new TimeoutError(`the state of group ${group} is not restored yet`)
   const partitionCount = await withinScope(cluster.env, scope, createTimeoutError, () =>
     host.partitionCountOf(stage),

@@ -1,7 +1,7 @@
 /** One attempt at a job of a stream task. It collects the steps' state changes, output and late records. */
 import { inspect } from 'node:util'
 import { messageOf } from '@millrace/base'
-import type { Cluster } from '@millrace/client'
+import type { SchemaWait } from '@millrace/client'
 import { addTypeHint, AttemptOutput, restoreMessage, TIME_HEADER } from '@millrace/handlers'
 import type { AnyMessage, Attempt, Output, OutputRecord, OutputStamper } from '@millrace/handlers'
 import type { TableSlot } from '../core/state-table.ts'
@@ -18,7 +18,6 @@ import type { StageOutput } from '../time/stage-output.ts'
 import type { StatePlan } from './state-plan.ts'
 
 export interface AttemptTask extends TaskView {
-  readonly cluster: Cluster
   readonly plan: StatePlan
   readonly stage: Stage
   readonly stageOutput: StageOutput
@@ -110,7 +109,11 @@ export class StepAttempt implements StepContext, OutputStamper {
 
   restore(...[source, record]: Parameters<StepContext['restore']>): MaybeAsync<AnyMessage> {
     const message = restoreMessage(this.task.cluster, source, record)
-    return typeof message === 'function' ? message(this.#collector.createSchemaWait()) : message
+    return typeof message === 'function' ? message(this.createSchemaWait()) : message
+  }
+
+  createSchemaWait(): SchemaWait {
+    return this.#collector.createSchemaWait()
   }
 
   raiseFloor(tableIndex: number, floorMs: number): void {
