@@ -48,6 +48,17 @@ const merged = byCustomer.merge(stream(texts))
 expectTypeOf(merged).toEqualTypeOf<Stream<string, Usage | string>>()
 merged.filter((record): record is StreamRecord<string, string> => typeof record.value === 'string').to(texts)
 
+type Bid = { kind: 'bid'; price: number }
+type Sale = { kind: 'sale'; item: string }
+const market = stream(topic('market', { key: string(), value: nullable(json<Bid | Sale>()) }))
+const isBid = (value: { kind: string } | null): value is Bid => value?.kind === 'bid'
+const present = market.filterValues((value) => value !== null)
+expectTypeOf(present).toEqualTypeOf<Stream<string, Bid | Sale>>()
+expectTypeOf(present.filterValues((value) => value.kind === 'bid')).toEqualTypeOf<Stream<string, Bid>>()
+expectTypeOf(market.filterValues((value) => value?.kind === 'sale')).toEqualTypeOf<Stream<string, Sale>>()
+expectTypeOf(market.filterValues(isBid)).toEqualTypeOf<Stream<string, Bid>>()
+expectTypeOf(present.filterValues(({ kind }) => Promise.resolve(kind === 'bid'))).toEqualTypeOf(present)
+
 byCustomer
   .join('noted', stream(texts), { withinMs: 1, combine: ({ units }, text) => text.repeat(units) })
   .to(texts)

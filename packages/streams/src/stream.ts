@@ -87,6 +87,14 @@ export class Stream<Key, Value> {
     return this.#append(() => new FunctionStep('filter', keeps))
   }
 
+  /** Like `filter`, but `keeps` gets only the value, so that a condition such as `value.kind === 'bid'` narrows its type. */
+  filterValues<Kept extends Value>(keeps: (value: Value) => value is Kept): Stream<Key, Kept>
+  filterValues(keeps: (value: Value) => boolean | Promise<boolean>): Stream<Key, Value>
+  filterValues(keeps: (value: Value) => boolean | Promise<boolean>): Stream<Key, Value> {
+    requireFunction('the argument of filterValues', keeps, '(value) => value !== null')
+    return this.filter(({ value }) => keeps(value))
+  }
+
   /** Replaces each record's value. `valueOf` may be asynchronous. */
   map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>> {
     return this.#append(() => new FunctionStep('map', valueOf))
@@ -103,7 +111,7 @@ export class Stream<Key, Value> {
   keyBy(name: string, keyOf: (record: StreamRecord<Key, Value>) => string): Stream<string, Value>
   keyBy<NewKey, KeyInput = NewKey>(
     name: string,
-    keyOf: (record: StreamRecord<Key, Value>) => NoInfer<NonNullable<KeyInput>>,
+    keyOf: (record: StreamRecord<Key, Value>) => NoInfer<KeyInput>,
     options: KeyByOptions<NewKey, KeyInput>,
   ): Stream<NewKey, Value>
   keyBy(

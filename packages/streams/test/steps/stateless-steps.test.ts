@@ -140,6 +140,17 @@ it('a slow step between stateful steps changes no result, with concurrency', () 
     expect(await late()).toEqual([])
   }))
 
+it('filterValues passes the value alone, and awaits the result', () =>
+  withPipeline(async ({ put, start, values }) => {
+    await put(at(1, 2, 3))
+    start(
+      source()
+        .filterValues((value) => Promise.resolve(value !== 2))
+        .to(results),
+    )
+    expect(await values(2)).toEqual([1, 3])
+  }))
+
 it('copies undecoded bytes and tombstones, and drops the schema header of a replaced key', () =>
   withPipeline(async ({ sim, producer, consumer, start }) => {
     const headers = { __key_schema_id: 'k', __value_schema_id: 'v' }
