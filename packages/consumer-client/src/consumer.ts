@@ -385,12 +385,17 @@ export class Consumer {
   }
 
   /**
-   * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once.
+   * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once. If the stream branches, pass
+   * the end of each branch in a list.
    *
    * @throws ConfigError for invalid steps or options
    * @example consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))
    */
-  pipeline<Key, Value>(steps: Stream<Key, Value>, options: PipelineOptions = {}): Run {
+  pipeline<Key, Value>(
+    // oxlint-disable-next-line typescript/no-explicit-any -- a stream both takes and returns its types, so `unknown` would match none
+    steps: Stream<Key, Value> | readonly Stream<any, any>[],
+    options: PipelineOptions = {},
+  ): Run {
     return this.#core.startRun('pipeline', steps, null, options)
   }
 

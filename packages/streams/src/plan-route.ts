@@ -30,7 +30,7 @@ import { StatelessSink } from './task/stateless-sink.ts'
 import { resolveTimeSettings, TIME_OPTION_NAMES } from './time/time-settings.ts'
 
 export interface RunCall extends Omit<RunArguments, 'subscription'> {
-  /** Topics, or the stream of a pipeline. */
+  /** Topics, or the ends of a pipeline. */
   readonly topics: unknown
 }
 
@@ -91,7 +91,8 @@ export function planRun(
     const sources = route.topics.map((name) =>
       planner.source({ name, ...route.serdesOf(name) }, { time: options.time, isTable: false }),
     )
-    planner.finish(planSingleStep(planner, sources, call))
+    planSingleStep(planner, sources, call)
+    planner.finish()
   }
   if (method === 'aggregate')
     warnOfUnknownOptions(cluster.warnings, 'window', options.window, WINDOW_OPTION_NAMES)
@@ -114,14 +115,14 @@ export function planRun(
 }
 
 function planPipeline(planner: StagePlanner, { topics, options }: RunCall): RunArguments['subscription'] {
-  const branch = Stream.plan(topics, planner, 'pipeline')
-  if (!(branch.tail instanceof SinkStep || branch.tail instanceof KeyedStep))
+  const ends = [topics].flat().map((end) => Stream.plan(end, planner, 'pipeline').tail)
+  if (ends.length === 0 || !ends.every((end) => end instanceof SinkStep || end instanceof KeyedStep))
     throw new ConfigError(
       "a pipeline must end with to or process, or its results would be lost: stream(orders).to('results')",
     )
   if ((options as AnyOptions | null)?.time !== undefined)
     throw new ConfigError('each input of a pipeline has its own event time: write stream(orders, { time })')
-  planner.finish(branch)
+  planner.finish()
   return { serdes: planner.sources, pattern: null }
 }
 

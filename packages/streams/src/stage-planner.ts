@@ -6,6 +6,8 @@ import type { ConsumedTopic } from '@millrace/reader'
 import { PIPELINE_SHAPE, REPARTITION_SHAPE, TRANSFORM_SHAPE } from './core/stored-shape.ts'
 import { KeyEncoder } from './steps/key-encoder.ts'
 import type { KeyedTopic, KeyNeighbors } from './steps/key-encoder.ts'
+import { StageGraph } from './stage-graph.ts'
+import { addLink } from './steps/branch-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
@@ -16,11 +18,14 @@ import { TotalStep } from './steps/total-step.ts'
 import { WindowStep } from './steps/window-step.ts'
 import type { TimeSource } from './time/time-settings.ts'
 
-/** The part of a stage that has been planned so far. */
+/** The records that leave a step or an input. Any number of steps may take them. */
 export interface Branch {
-  readonly inputs: readonly StageInput[]
-  readonly steps: readonly Step[]
-  /** The last step or input, whose records the next step gets. */
+  /** The input that is reached by following each step's first side back. */
+  readonly input: StageInput
+  /** The source topics that the records derive from. */
+  readonly origins: ReadonlySet<string>
+  /** Whether a key's records may come from several partitions. */
+  readonly isInterleaved: boolean
   readonly tail: Pick<Step, 'next'>
   readonly keySerde: Serde<unknown, never>
   readonly lagMs: number
@@ -28,11 +33,13 @@ export interface Branch {
   readonly revisingStep: string | null
 }
 
+type Source = ConsumedTopic<unknown, unknown> & TimeSource
+
 /** Begins the last part of the name of a pipeline's repartition topic. */
 export const REPARTITION_PREFIX = '_by-'
 
 const STEP_NAME = /^[A-Za-z0-9][\w-]{0,47}$/
-/** The statistics of all stores must fit into the commit metadata. */
+/** The statistics of a stage's stores must fit into the commit metadata. */
 const STORES_MAX = 32
 
 export class StagePlanner {
@@ -42,6 +49,10 @@ export class StagePlanner {
   readonly #group: string
   readonly #isPipeline: boolean
   readonly #names = new Set<string>()
+  readonly #graph = new StageGraph<StageInput>()
+  readonly #sourceBranches = new Map<string, Branch>()
+  /** Each step comes after those whose records it takes. */
+  readonly #steps = new Map<Step, Branch>()
   readonly #sinks: KeyedTopic[] = []
 
   constructor(group: string, isPipeline: boolean) {
@@ -52,12 +63,16 @@ export class StagePlanner {
   /** @throws ConfigError */
   source(topic: ConsumedTopic<unknown, unknown>, { time, isTable }: TimeSource): Branch {
     if (time !== undefined) requireFunction('time', time, '({ value }) => value.createdAt')
-    if (this.sources.has(topic.name))
-      throw new ConfigError(
-        `a pipeline can read ${topic.name} only once: use process to treat its records in several ways`,
-      )
+    const known = this.#sourceBranches.get(topic.name)
+    if (known !== undefined) {
+      requireSameSource({ ...this.sources.get(topic.name)!, ...known.input }, { ...topic, time, isTable })
+      return known
+    }
+    const input = { topic: topic.name, time, isTable, upstream: null, next: null }
+    const branch = this.#addInput(input, topic.key, null)
     this.sources.set(topic.name, topic)
-    return startBranch({ topic: topic.name, time, isTable, upstream: null, next: null }, topic.key, null)
+    this.#sourceBranches.set(topic.name, branch)
+    return branch
   }
 
   /** @throws ConfigError */
@@ -78,22 +93,30 @@ export class StagePlanner {
       throw new ConfigError(
         `the step ${step.name} would count each update or correction of ${revisingStep} again: emit the differences in a process between them, or give ${revisingStep} a window without emit and allowedLatenessMs`,
       )
-    for (const [side, { tail }] of branches.entries()) tail.next = { step, side }
+    const [first, second] = branches
+    if (second !== undefined) this.#requireNoCycle(step, first!, second)
+    for (const [side, { input, tail }] of branches.entries()) {
+      if (side > 0) this.#graph.connect(first!.input, input)
+      addLink(tail, { step, side })
+    }
     if (step instanceof SinkStep) this.#sinks.push(step.topic)
     step.keySerde = branches[0]!.keySerde
     step.lagMs = Math.max(...branches.map(({ lagMs }) => lagMs)) + step.graceMs
-    return {
-      inputs: branches.flatMap(({ inputs }) => inputs),
-      steps: [...branches.flatMap(({ steps }) => steps), step],
+    const branch = {
+      input: first!.input,
+      origins: new Set(branches.flatMap(({ origins }) => [...origins])),
+      isInterleaved: first!.isInterleaved || second !== undefined,
       tail: step,
       keySerde: step.keySerde,
       lagMs: step.lagMs + step.holdMs,
       revisingStep:
         isAggregate && step.revisesResults ? step.name : step instanceof KeyedStep ? null : revisingStep,
     }
+    this.#steps.set(step, branch)
+    return branch
   }
 
-  /** Ends the branch's stage with a change of key, and begins the next stage. @throws ConfigError */
+  /** Changes the key of the branch's records, which takes them to another stage. @throws ConfigError */
   repartition(
     name: string,
     keyOf: (item: never) => unknown,
@@ -103,23 +126,19 @@ export class StagePlanner {
     const topic = changelogTopicOf(this.#group, this.#isPipeline ? REPARTITION_PREFIX + name : '_by')
     const keyEncoder =
       serde === undefined ? undefined : new KeyEncoder(name, topic, serde, () => this.#neighborsOf(topic))
-    const upstream = this.#endStage(this.add(new RepartitionStep(name, topic, keyOf, keyEncoder), branch))
-    const input = { topic, time: undefined, isTable: false, upstream, keyEncoder, next: null }
-    const next = startBranch(input, serde ?? string(), branch.revisingStep)
+    this.add(new RepartitionStep(name, topic, keyOf, keyEncoder), branch)
+    const input = { topic, time: undefined, isTable: false, upstream: null, keyEncoder, next: null }
+    const next = this.#addInput(input, serde ?? string(), branch)
     return this.#isPipeline ? this.add(new ForwardedStep(name), next) : next
   }
 
   /** @throws ConfigError */
-  finish(branch: Branch): void {
-    this.#endStage(branch)
+  finish(): void {
+    for (const inputs of this.#graph.list()) this.stages.push(this.#createStage(inputs))
     const stores = this.stages.flatMap((stage) => stage.stores.map(({ name }) => name))
     const duplicate = stores.find((name, at) => stores.indexOf(name) !== at)
     if (duplicate !== undefined)
       throw new ConfigError(`two steps have a store named ${duplicate}: rename one`)
-    if (stores.length > STORES_MAX)
-      throw new ConfigError(
-        `a pipeline may have ${STORES_MAX} stores, and its steps need ${stores.length}: split it in two`,
-      )
     const loop = this.stages.flatMap(({ outputs }) => outputs).find((topic) => this.sources.has(topic))
     if (loop !== undefined)
       throw new ConfigError(`${loop} is both read and written by this run: name another topic in to`)
@@ -133,8 +152,35 @@ export class StagePlanner {
     return { met, all: [...this.sources.values(), ...this.#sinks] }
   }
 
-  #endStage({ inputs, steps, tail, lagMs }: Branch): Stage {
+  /** @param writer for a repartition topic, the branch that is written to it */
+  #addInput(input: StageInput, keySerde: Branch['keySerde'], writer: Branch | null): Branch {
+    this.#graph.addInput(input, writer?.input ?? null)
+    return {
+      input,
+      origins: writer?.origins ?? new Set([input.topic]),
+      isInterleaved: writer !== null,
+      tail: input,
+      keySerde,
+      lagMs: 0,
+      revisingStep: writer?.revisingStep ?? null,
+    }
+  }
+
+  #requireNoCycle({ name }: Step, first: Branch, second: Branch): void {
+    const isFirst = this.#graph.isUpstream(first.input, second.input)
+    if (isFirst || this.#graph.isUpstream(second.input, first.input))
+      throw new ConfigError(
+        `the step ${name} would wait for itself, because only one of its streams has passed a keyBy since they were together: add keyBy('NAME', ({ key }) => key) to the ${isFirst ? 'first' : 'second'} stream`,
+      )
+  }
+
+  /** The stages upstream of this one must exist. */
+  #createStage(inputs: readonly StageInput[]): Stage {
     const isPipeline = this.#isPipeline
+    const branches = [...this.#steps].filter(([, { input }]) => inputs.includes(input))
+    const steps = branches.map(([step]) => step)
+    for (const input of inputs)
+      input.upstream = this.stages.find((stage) => stage.repartitionTopics.includes(input.topic)) ?? null
     const stores: Stage['stores'][number][] = []
     for (const step of steps) {
       step.firstTable = stores.length
@@ -146,11 +192,17 @@ export class StagePlanner {
           keyPrefix: isPipeline ? `${store.name}/` : '',
         })
     }
-    const forwardsForBy = !isPipeline && tail instanceof RepartitionStep
-    const stage: Stage = {
+    if (stores.length > STORES_MAX)
+      throw new ConfigError(
+        `the steps that read ${inputs[0]!.topic} may have ${STORES_MAX} stores, and need ${stores.length}: put a keyBy before some of them`,
+      )
+    const repartitionTopics = steps.flatMap((step) => (step instanceof RepartitionStep ? step.topic : []))
+    const forwardsForBy = !isPipeline && repartitionTopics.length > 0
+    return {
       name: isPipeline ? inputs[0]!.topic : '',
       inputs,
       outputs: steps.flatMap((step) => (step instanceof SinkStep ? step.topic.name : [])),
+      repartitionTopics,
       shape: isPipeline
         ? PIPELINE_SHAPE
         : forwardsForBy
@@ -159,13 +211,25 @@ export class StagePlanner {
       hasHandlers: steps.some((step) => step instanceof KeyedStep),
       stores,
       checkpointStore: forwardsForBy ? '_source-checkpoint' : '_checkpoint',
-      lagMs,
+      lagMs: Math.max(...branches.map(([, { lagMs }]) => lagMs)),
     }
-    this.stages.push(stage)
-    return stage
   }
 }
 
-function startBranch(input: StageInput, keySerde: Branch['keySerde'], revisingStep: string | null): Branch {
-  return { inputs: [input], steps: [], tail: input, keySerde, lagMs: 0, revisingStep }
+/** A group reads each topic once, and a partition has one event time. */
+function requireSameSource(known: Source, given: Source): void {
+  if (known.isTable !== given.isTable)
+    throw new ConfigError(
+      `${given.name} can't be both a stream and a table, because their event times advance differently: use join instead of joinTable, or copy the topic with a transform`,
+    )
+  const difference =
+    known.time !== given.time
+      ? 'time function'
+      : known.key !== given.key || known.value !== given.value
+        ? 'serdes'
+        : null
+  if (difference !== null)
+    throw new ConfigError(
+      `a pipeline reads ${given.name} once, so each use needs the same ${difference}: define ${given.isTable ? 'the topic and time' : 'the stream'} once, and use the variable several times`,
+    )
 }

@@ -61,15 +61,17 @@ export function stream<Key = Buffer | null, Value = Buffer | null>(
 }
 
 /**
- * The steps of a pipeline so far. Each method returns a new stream. A step that has state or a topic takes a name, under which these
- * are stored: keep it when you change the pipeline.
+ * The steps of a pipeline so far. Each method returns a new stream, and a stream that is used several times branches. A step that has
+ * state or a topic takes a name, under which these are stored: keep it when you change the pipeline.
  */
 export class Stream<Key, Value> {
   readonly #plan: Plan
 
   /** @internal Use `stream`. @unpublished */
   constructor(plan: Plan) {
-    this.#plan = plan
+    const planned = new WeakMap<StagePlanner, Branch>()
+    // However many branches use this stream, a run has its steps once.
+    this.#plan = (planner) => planned.get(planner) ?? planned.set(planner, plan(planner)).get(planner)!
   }
 
   /** @internal @unpublished */
@@ -127,17 +129,18 @@ export class Stream<Key, Value> {
 
   /** Adds the records of another stream, which must be co-partitioned with this one. */
   merge<Other>(other: Stream<Key, Other>): Stream<Key, Value | Other> {
-    return new Stream((planner) =>
-      planner.add(new MergeStep('merge'), this.#plan(planner), Stream.plan(other, planner, 'merge')),
-    )
+    return new Stream((planner) => {
+      const [first, second] = [this.#plan(planner), Stream.plan(other, planner, 'merge')]
+      const mayShareIds = [...first.origins].some((topic) => second.origins.has(topic))
+      return planner.add(new MergeStep(mayShareIds), first, second)
+    })
   }
 
   /** Keeps only the first of a key's records with the same id. */
   deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value> {
     return this.#appendNamed('deduplicate', name, (planner, branch) => {
       requireKnownOptions('deduplicate', options, ['id', 'withinMs', 'graceMs', 'order'])
-      const isInterleaved = branch.inputs.length > 1 || branch.inputs[0]!.upstream !== null
-      const order = options.order ?? (isInterleaved ? 'event-time' : 'arrival')
+      const order = options.order ?? (branch.isInterleaved ? 'event-time' : 'arrival')
       return planner.add(
         new DeduplicateStep(name, options),
         ordered(planner, branch, name, order, options.graceMs),

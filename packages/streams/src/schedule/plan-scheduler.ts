@@ -41,7 +41,8 @@ export function planScheduler(
   )
   const step = new SchedulerStep(target, cluster.env.clock, cluster.warnings)
   const planner = new StagePlanner(name, false)
-  planner.finish(planner.add(step, planner.source(rawTopic(name), { time: undefined, isTable: false })))
+  planner.add(step, planner.source(rawTopic(name), { time: undefined, isTable: false }))
+  planner.finish()
   // Without auto-creation, a cron schedule can't bring a deleted topic back.
   const settings = {
     ...resolveTransformSettings({ allowAutoTopicCreation: false, outputBytesMax: OUTPUT_BYTES_MAX }),

@@ -1,4 +1,4 @@
-/** A stage is the steps between two changes of key. Each partition number of its input topics is one stream task. */
+/** A stage is the steps that are connected without a change of key. Each partition number of its input topics is one stream task. */
 import type { StoredShape } from '../core/stored-shape.ts'
 import type { TimeSource } from '../time/time-settings.ts'
 import type { KeyEncoder } from './key-encoder.ts'
@@ -6,8 +6,8 @@ import type { Step, StepLink, StoreSpec } from './step.ts'
 
 export interface StageInput extends TimeSource {
   readonly topic: string
-  /** For a repartition topic, the stage that writes it. */
-  readonly upstream: Stage | null
+  /** For a repartition topic, the stage that writes it. `StagePlanner` sets this and `next`. */
+  upstream: Stage | null
   /** Set for the repartition topic of a `keyBy` with a serde. */
   readonly keyEncoder?: KeyEncoder | undefined
   /** The first step. */
@@ -28,6 +28,7 @@ export interface Stage {
   readonly inputs: readonly StageInput[]
   /** The topics that the stage is known to write. */
   readonly outputs: readonly string[]
+  readonly repartitionTopics: readonly string[]
   /** Whether the application's handlers may write further topics. */
   readonly hasHandlers: boolean
   /** Identifies the operator and its window settings in checkpoints. A task rejects state written with a different value. */
@@ -35,6 +36,6 @@ export interface Stage {
   /** The stores of earlier steps come first. */
   readonly stores: readonly StageStore[]
   readonly checkpointStore: string
-  /** How far the watermark of the stage's output is behind that of its input. */
+  /** How far the watermark of the stage's slowest branch is behind that of its input. */
   readonly lagMs: number
 }

@@ -11,7 +11,17 @@ import { toRecordBytes } from './stored-form.ts'
 type ResultTopic = Topic<unknown, unknown, unknown, unknown>
 
 export class MergeStep extends Step {
-  onRecord(context: StepContext, record: Envelope): unknown {
+  readonly #mayShareIds: boolean
+
+  /** @param mayShareIds whether both sides derive from one topic, so that a record can arrive on both */
+  constructor(mayShareIds: boolean) {
+    super('merge')
+    this.#mayShareIds = mayShareIds
+  }
+
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    // No other step has this envelope, because each branch gets its own.
+    if (this.#mayShareIds) record.ownId = `${record.id}#${side}`
     return this.forward(context, record)
   }
 }

@@ -82,7 +82,6 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly #sequence = { checkpoint: 0, count: 0 }
   /** The output of the open change set, and the memory that it holds. */
   #openOutput = { records: [] as OutputRecord[], bytes: 0 }
-  readonly #repartitionTopic: string | undefined
 
   constructor(host: TaskHost<StreamTask>, feedHost: FeedHost, stage: Stage, partition: number) {
     this.partition = partition
@@ -96,9 +95,6 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       : String(partition)
     this.#host = host
     this.#feedHost = feedHost
-    this.#repartitionTopic = host.plan.stages
-      .flatMap(({ inputs }) => inputs)
-      .find(({ upstream }) => upstream === stage)?.topic
     this.queue = feedHost.addQueue(partitionName({ topic: stage.inputs[0]!.topic, partition }), this)
     this.account = new TaskCommitUnit(this, host)
     this.restore = new StateRestorer(host, stage, this, this.#closing.signal)
@@ -504,7 +500,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   }
 
   readonly #mayBeRejected = ({ topic, bytes }: OutputRecord): boolean =>
-    topic !== this.#repartitionTopic || bytes > SHARED_RECORD_BYTES_MAX
+    !this.stage.repartitionTopics.includes(topic) || bytes > SHARED_RECORD_BYTES_MAX
 
   #sealChangeSet(job: StateJob | null): void {
     const { log } = this.account

@@ -1,0 +1,144 @@
+import { json, stream, topic } from '@millrace/consumer-client'
+import { expect, it } from 'vitest'
+import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
+import { events, results } from '../state-rig.ts'
+
+const tagged = (tag, input) => input.map(({ value }) => [tag, value]).to(results)
+const sameKey = ({ key }) => key
+const combine = (left, right) => [left, right]
+
+it('runs the steps before a branch once for each record, and every branch', () =>
+  withPipeline(async ({ put, drain, values }) => {
+    const seen = []
+    const shared = source().map(({ value }) => (seen.push(value), value))
+    await put(at(1, 2))
+    await drain([
+      tagged('one', shared),
+      tagged(
+        'other',
+        shared.map(async ({ value }) => -value),
+      ),
+      tagged('again', source()),
+    ])
+    expect(seen).toEqual([1, 2])
+    expect((await values()).join(' ')).toBe('one,1 other,-1 again,1 one,2 other,-2 again,2')
+  }))
+
+it('repartitions each branch by its own key', () =>
+  withPipeline(
+    async ({ put, start, advance, written }) => {
+      const input = source()
+      const counted = (name, keyOf) =>
+        input
+          .keyBy(name, keyOf)
+          .aggregate(`${name}-list`, listing(undefined, { order: 'event-time' }))
+          .to(results)
+      await put([
+        ['a', 1],
+        ['b', 2],
+        ['c', 3],
+      ])
+      await advance()
+      start([counted('all', () => 'all'), counted('parity', ({ value }) => String(value % 2))])
+      const lists = (await written(3)).map(([key, { value }]) => [key, value])
+      expect(Object.fromEntries(lists)).toEqual({ all: [1, 2, 3], 0: [2], 1: [1, 3] })
+    },
+    { partitions: 3 },
+  ))
+
+it.each([
+  ['no keyBy', (input) => [input, input]],
+  ['a keyBy on each side', (input) => [input.keyBy('l', sameKey), input.keyBy('r', sameKey)]],
+])('branches meet again after %s', (_name, split) =>
+  withPipeline(async ({ put, start, advance, values }) => {
+    const [left, right] = split(source())
+    const describe = ({ value, id }) => ({ value, id })
+    await put(at(1, 2))
+    await advance()
+    start([
+      left.join('pairs', right, { withinMs: 5, combine }).map(describe).to(results),
+      left
+        .merge(right)
+        .process('sorted', { onRecord: (record, { emit }) => emit(describe(record)) })
+        .to(results),
+    ])
+    const all = await values(8)
+    expect(all.map(({ value }) => String(value)).sort()).toEqual('1 1 1,1 1,2 2 2 2,1 2,2'.split(' '))
+    expect(new Set(all.map(({ id }) => id)).size).toBe(8)
+  }),
+)
+
+it('lets two lookups share a table', () =>
+  withPipeline(async ({ producer, put, start, advance, values }) => {
+    const lookUp = (name) =>
+      source()
+        .keyBy(`by-${name}`, () => name)
+        .joinTable(name, prices, { time, combine })
+        .to(results)
+    await producer.sendMany(
+      prices,
+      ['x', 'y'].map((key) => ({ key, value: { at: 0, key } })),
+    )
+    await put(at(1))
+    await advance()
+    start([lookUp('x'), lookUp('y')])
+    expect((await values(2)).map(([value, { key }]) => key + value).sort()).toEqual(['x1', 'y1'])
+  }))
+
+it.each([
+  ['decoded', (input) => input],
+  ['mapped', (input) => input.map(({ value }) => value)],
+])('a branch that changes a %s value changes it for no other', (_name, prepare) =>
+  withPipeline(async ({ put, start, advance, values }) => {
+    const shared = prepare(source())
+    const changing = shared.filter(({ value }) => value.items.push('changed') === 0)
+    await put(at({ at: 1, items: [] }))
+    await advance()
+    start([changing.to(results), shared.to(results), shared.process('p', passOn).to(results)])
+    expect((await values(2)).map(({ items }) => items)).toEqual([[], []])
+  }),
+)
+
+it('copies collections, dates, bytes and cycles for each branch', () =>
+  withPipeline(async ({ put, drain }) => {
+    const create = () => {
+      const value = {
+        set: new Set([[1]]),
+        map: new Map([['k', {}]]),
+        date: new Date(1),
+        bytes: Buffer.of(1),
+        url: new URL('a:b'),
+      }
+      return Object.assign(value, { self: value })
+    }
+    const shared = source().map(create)
+    const seen = []
+    const change = ({ value }) => {
+      for (const list of value.self.set) list.pop()
+      value.map.get('k').isChanged = true
+      value.date.setTime(2)
+      value.bytes.fill(2)
+    }
+    await put(at(1))
+    await drain(
+      [change, ({ value }) => seen.push(value)].map((onRecord, at) =>
+        shared.process(`p${at}`, { onRecord, order: 'arrival' }),
+      ),
+    )
+    expect(seen).toEqual([create()])
+  }))
+
+it('reports a record without a key in the branch that needs one, and passes it to the others', () =>
+  withPipeline(async ({ producer, start, values, late }) => {
+    const input = stream(topic(events.name, { value: json() }), { time })
+    await producer.send(topic(events.name, { value: json() }), { value: 1 })
+    start([
+      input
+        .map(async ({ value }) => value)
+        .aggregate('w', listing())
+        .to('results'),
+      input.keyBy('k', () => 'a').to(results),
+    ])
+    expect(await values(1)).toEqual([1])
+    expect(await late(1)).toMatchObject([{ step: 'w', reason: 'failed', value: '1' }])
+  }))
