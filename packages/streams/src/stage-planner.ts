@@ -211,9 +211,27 @@ export class StagePlanner {
       hasHandlers: steps.some((step) => step instanceof KeyedStep),
       stores,
       checkpointStore: forwardsForBy ? '_source-checkpoint' : '_checkpoint',
-      lagMs: Math.max(...branches.map(([, { lagMs }]) => lagMs)),
+      ...lagsOf(branches),
     }
   }
+}
+
+function lagsOf(branches: readonly (readonly [Step, Branch])[]): Pick<Stage, 'lagMs' | 'leads'> {
+  const largestLagMs = (counts: (step: Step) => boolean): number =>
+    Math.max(...branches.flatMap(([step, { lagMs }]) => (counts(step) ? lagMs : [])))
+  const lagMs = largestLagMs(() => true)
+  const leads = new Map<string, number>()
+  for (const [step] of branches)
+    if (step instanceof RepartitionStep) leads.set(step.topic, lagMs - step.lagMs)
+  for (const [step] of branches) {
+    if (!(step instanceof SinkStep)) continue
+    const { name } = step.topic
+    // The handlers of a `process` step may write to any of the application's topics.
+    const mayWrite = (other: Step): boolean =>
+      other instanceof KeyedStep || (other instanceof SinkStep && other.topic.name === name)
+    leads.set(name, lagMs - largestLagMs(mayWrite))
+  }
+  return { lagMs, leads: new Map([...leads].filter(([, leadMs]) => leadMs > 0)) }
 }
 
 /** A group reads each topic once, and a partition has one event time. */

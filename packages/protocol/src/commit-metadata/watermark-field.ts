@@ -31,6 +31,8 @@ export interface CommittedWatermark {
   /** The inputs of the run's other stages, if it has any. */
   readonly siblings?: readonly string[] | undefined
   readonly outputs: readonly string[]
+  /** How far the watermark of some output topics is ahead of `outputMs`, because the slowest branch does not write them. */
+  readonly leads?: ReadonlyMap<string, number> | undefined
   /** The other topics that the watermark depends on. A reader that finds its own input here is part of a cycle. */
   readonly upstream: readonly string[]
   /** The groups of the runs that write the input topic, beginning with the one whose watermark is lowest. */
@@ -39,6 +41,7 @@ export interface CommittedWatermark {
 
 const FIELD =
   /^(?:(?:-?\d{1,16})?,){2}[a-z]+,\d{1,9},(?:(?:-?\d{1,16})?,){3}\d{1,16}(?:,[\da-z.*+]*){3},[^,]*(?:,|$)/
+const LEAD = /([\da-z]+)\+(\d{1,16})(?:\.|$)/g
 
 /** A short, stable name for a topic: its FNV-1a hash in base 36. */
 export function topicHash(topic: string): string {
@@ -55,6 +58,7 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
   const number = (at: number): number => (parts[at] === '' ? -Infinity : Number(parts[at]))
   const list = (at: number, separator = '.'): string[] => parts[at]!.split(separator).filter(Boolean)
   const [inputs, siblings] = parts[8]!.split('+').map((hashes) => hashes.split('.').filter(Boolean))
+  const leads = [...(parts[12] ?? '').matchAll(LEAD)].map(([, hash, ms]) => [hash!, Number(ms)] as const)
   return {
     outputMs: number(0),
     inputMs: number(1),
@@ -67,6 +71,7 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
     inputs: inputs!,
     ...(siblings && { siblings }),
     outputs: list(9),
+    ...(leads.length > 0 && { leads: new Map(leads) }),
     upstream: list(10),
     writers: list(11, '/').map((group) => group.replaceAll(/%(?:25|2C|2F|3B)/g, decodeURIComponent)),
   }
@@ -83,5 +88,6 @@ export function formatWatermark(field: CommittedWatermark): string {
     field.inputs.join('.') + (field.siblings?.length ? `+${field.siblings.join('.')}` : ''),
     ...[field.outputs, field.upstream].map((hashes) => hashes.join('.')),
     field.writers.map((group) => group.replaceAll(/[%,/;]/g, encodeURIComponent)).join('/'),
+    ...(field.leads?.size ? [[...field.leads].map(([hash, ms]) => `${hash}+${time(ms)}`).join('.')] : []),
   ].join()
 }

@@ -28,6 +28,12 @@ it('keeps its stored form, rounds times down, and ignores what a later release a
   expect([TEXT, `${TEXT},new,values`].map(parseWatermark)).toEqual([FIELD, FIELD])
 })
 
+it('appends the leads of faster branches, where earlier releases ignore them', () => {
+  const field = { ...FIELD, leads: new Map(Object.entries({ a1: 5, b2: 86_400_000 })) }
+  expect(formatWatermark(field)).toBe(`${TEXT},a1+5.b2+86400000`)
+  expect(parseWatermark(formatWatermark(field))).toEqual(field)
+})
+
 it.each(['backlog', 'producers', 'idle', 'writer', 'transaction'])(
   'stores unknown times and empty lists as nothing (%s)',
   (reason) => {

@@ -64,14 +64,14 @@ export class GroupCommits {
     )
   }
 
-  /** The lowest watermark among all partitions of these topics. */
-  watermarkOf(inputs: Iterable<string>): GroupWatermark {
+  /** The lowest watermark among all partitions of these topics. @param output the hash of the topic that it is for */
+  watermarkOf(inputs: Iterable<string>, output = ''): GroupWatermark {
     let lowest: GroupWatermark | null = null
     for (const hash of this.#expand(inputs)) {
-      const found = lowestOfTopic(this.#byTopicHash.get(hash) ?? [])
+      const found = lowestOfTopic(this.#byTopicHash.get(hash) ?? [], output)
       if (lowest === null || found.watermarkMs < lowest.watermarkMs) lowest = found
     }
-    return lowest ?? lowestOfTopic([])
+    return lowest ?? lowestOfTopic([], output)
   }
 
   #expand(hashes: Iterable<string>): Set<string> {
@@ -83,10 +83,15 @@ export class GroupCommits {
   }
 }
 
-function lowestOfTopic(commits: readonly PartitionWatermark[]): GroupWatermark {
+function lowestOfTopic(commits: readonly PartitionWatermark[], output: string): GroupWatermark {
   if (commits.length === 0) return { watermarkMs: -Infinity, slowest: null }
   const { topic } = commits[0]!
-  const times = new Map(commits.map(({ partition, watermark }) => [partition, watermark?.outputMs]))
+  const times = new Map(
+    commits.map(({ partition, watermark }) => [
+      partition,
+      watermark && watermark.outputMs + (watermark.leads?.get(output) ?? 0),
+    ]),
+  )
   const count = commits.reduce(
     (most, { watermark }) => Math.max(most, watermark?.partitionCount ?? 0),
     commits.length,

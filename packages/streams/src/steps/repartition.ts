@@ -82,7 +82,7 @@ export class RepartitionStep extends Step {
     const { message, time, watermarkMs } = record
     const { partition, offset, timestamp } = message
     const option = this.name === '' ? 'by' : 'keyBy'
-    const group = context.groupWatermarkMs - time
+    const group = context.groupWatermarkOf(this.topic) - time
     const header: ByHeader | KeyByHeader =
       option === 'by'
         ? [partition, watermarkMs, timestamp, offset, timestamp, time, newKey as string, group]

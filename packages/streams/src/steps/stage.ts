@@ -38,4 +38,6 @@ export interface Stage {
   readonly checkpointStore: string
   /** How far the watermark of the stage's slowest branch is behind that of its input. */
   readonly lagMs: number
+  /** The topics that only faster branches write, each with how much less it lags. */
+  readonly leads: ReadonlyMap<string, number>
 }

@@ -48,10 +48,10 @@ export interface StepContext {
   readonly attempt: Attempt
   /** The task's watermark when the job was queued, before any grace period. */
   readonly taskWatermarkMs: number
-  /** A watermark that all tasks of the stage have committed. */
-  readonly groupWatermarkMs: number
   /** The timer that is firing, for error messages. */
   timerName: string | null
+  /** A watermark that all tasks of the stage have committed for a topic that it writes. */
+  groupWatermarkOf(topic: string): number
   /** Notes a stored value that the application's code gets, for error messages. */
   onRead(stored: string): void
   /** Returns the output, whose records get this event time from now on. */

@@ -77,7 +77,7 @@ export class RunState implements OutcomeSink {
       inputs.flatMap(({ topic, upstream }) => (upstream ? [] : topic)),
     )
     const time = new EventTime(host, settings, sources, !plan.policy.hasEventTime)
-    const outputOf = ({ inputs, outputs }: Stage): StageOutput =>
+    const outputOf = ({ inputs, outputs, leads }: Stage): StageOutput =>
       new StageOutput(
         group,
         settings,
@@ -86,6 +86,7 @@ export class RunState implements OutcomeSink {
         plan.stages.flatMap((other) =>
           other.inputs === inputs ? [] : other.inputs.map(({ topic }) => topic),
         ),
+        leads,
       )
     const stageOutputs = new Map(plan.stages.map((stage) => [stage, outputOf(stage)]))
     this.#host = host

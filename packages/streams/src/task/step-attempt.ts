@@ -67,7 +67,11 @@ export class StepAttempt implements StepContext, OutputStamper {
     this.#due = due
   }
 
-  get groupWatermarkMs(): number {
+  groupWatermarkOf(topic: string): number {
+    return this.#groupWatermarkMs + this.task.stageOutput.leadMsOf(topic)
+  }
+
+  get #groupWatermarkMs(): number {
     const { stage, stageOutput } = this.task
     const due = this.#due
     const dueMs = due === null ? Infinity : due.slot.dueMs + stage.stores[due.tableIndex]!.step.lagMs
@@ -95,7 +99,7 @@ export class StepAttempt implements StepContext, OutputStamper {
   }
 
   outputAt(timeMs: number, watermarkMs: number): Output {
-    this.#time = new OutputTime(this.task.stageOutput, this.groupWatermarkMs, timeMs, watermarkMs)
+    this.#time = new OutputTime(this.task.stageOutput, this.#groupWatermarkMs, timeMs, watermarkMs)
     return this.#collector.output
   }
 

@@ -152,6 +152,7 @@ export class EventTime implements TimeHost {
       inputs,
       siblings: this.#watch.hashesOf(stage.siblingTopics),
       outputs: stage.outputs,
+      leads: stage.leadsByHash,
       upstream: [...upstream].filter((hash) => !inputs.includes(hash)).slice(0, 2 * LISTED_TOPICS_MAX),
       writers: [...new Set([clock.slowestWriter, ...clock.writers])].flatMap((writer) =>
         writer !== null && (length += writer.group.length) <= WRITERS_LENGTH_MAX ? writer.group : [],
@@ -255,7 +256,7 @@ export class EventTime implements TimeHost {
   /** Learns what the other members know: the group's watermarks, each topic's newest record, and further writers. */
   #onOwnCommits(commits: GroupCommits): void {
     for (const stage of new Set([...this.#inputs].map(({ options }) => options.stage)))
-      stage.groupWatermarkMs = commits.watermarkOf(this.#watch.hashesOf(stage.inputTopics)).watermarkMs
+      stage.onCommits(commits, this.#watch.hashesOf(stage.inputTopics))
     this.#newestByTopic.clear()
     for (const { topic, watermark } of commits.all) {
       if (watermark === undefined) continue

@@ -2,6 +2,7 @@
 import { formatTimeHeader, TIME_HEADER } from '@millrace/handlers'
 import type { OutputRecord, OutputStamper } from '@millrace/handlers'
 import { ANY_TOPIC, topicHash } from '@millrace/protocol'
+import type { GroupCommits } from '../core/group-watermark.ts'
 import type { TimeSettings } from './time-settings.ts'
 
 /** Limits each list of topics in the commit metadata. */
@@ -22,6 +23,9 @@ export class StageOutput {
   outputs: readonly string[] = []
   /** The lowest watermark that the stage's partitions have committed, in all members. */
   groupWatermarkMs = -Infinity
+  /** `Stage.leads`, as far as the commit metadata has room for them. */
+  readonly leadsByHash: ReadonlyMap<string, number>
+  readonly #leads: ReadonlyMap<string, number>
   readonly #hashes = new Map<string, string>()
 
   constructor(
@@ -30,7 +34,10 @@ export class StageOutput {
     inputTopics: readonly string[] | null,
     outputTopics: readonly string[],
     siblingTopics: readonly string[] = [],
+    leads: ReadonlyMap<string, number> = new Map(),
   ) {
+    this.#leads = new Map([...leads].slice(0, LISTED_TOPICS_MAX))
+    this.leadsByHash = new Map([...this.#leads].map(([topic, leadMs]) => [topicHash(topic), leadMs]))
     this.group = group
     this.settings = settings
     this.inputTopics = inputTopics
@@ -49,6 +56,19 @@ export class StageOutput {
   /** For a stage that can't commit its watermark. Readers would wait for that as long as its records name it as their writer. */
   omitTimeHeader(): void {
     this.settings = { ...this.settings, timeHeader: false }
+  }
+
+  leadMsOf(topic: string): number {
+    return this.#leads.get(topic) ?? 0
+  }
+
+  /** A member of another deploy may have committed other leads, so the result is one to which this member can add any of its own. */
+  onCommits(commits: GroupCommits, inputs: readonly string[]): void {
+    this.groupWatermarkMs = [...this.leadsByHash].reduce(
+      (lowestMs, [hash, leadMs]) =>
+        Math.min(lowestMs, commits.watermarkOf(inputs, hash).watermarkMs - leadMs),
+      commits.watermarkOf(inputs).watermarkMs,
+    )
   }
 
   hashOf(topic: string): string {
@@ -89,7 +109,7 @@ export class OutputTime implements OutputStamper {
         timeMs,
         writerTimeMs,
         watermarkMs,
-        groupWatermarkMs,
+        groupWatermarkMs: groupWatermarkMs + this.#stage.leadMsOf(topic),
         topicHash: this.#stage.hashOf(topic),
         group,
       })

@@ -180,7 +180,7 @@ export class WriterWatch {
     const fedBy = inputs[0]?.options.fedBy
     if (fedBy)
       return group === this.#options.group
-        ? { ...commits.watermarkOf(this.hashesOf(fedBy.topics)), upstream: [] }
+        ? { ...commits.watermarkOf(this.hashesOf(fedBy.topics), topicHash(topic)), upstream: [] }
         : 'absent'
     const lineage = commits.lineageOf(
       topic,
@@ -192,7 +192,7 @@ export class WriterWatch {
     const hashes = [...lineage.inputs]
     const visible = hashes.every((hash) => commits.hasTopic(hash)) ? null : await this.#listTopicHashes()
     const counted = hashes.filter((hash) => commits.hasTopic(hash) || visible!.has(hash))
-    return { ...commits.watermarkOf(counted), upstream: [...lineage.upstream] }
+    return { ...commits.watermarkOf(counted, topicHash(topic)), upstream: [...lineage.upstream] }
   }
 
   async #listTopicHashes(): Promise<ReadonlySet<string>> {

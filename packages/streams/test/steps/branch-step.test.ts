@@ -142,3 +142,61 @@ it('reports a record without a key in the branch that needs one, and passes it t
     expect(await values(1)).toEqual([1])
     expect(await late(1)).toMatchObject([{ step: 'w', reason: 'failed', value: '1' }])
   }))
+
+const DAY_MS = 86_400_000
+const sessions = (input) => input.aggregate('sessions', listing({ gapMs: DAY_MS }))
+
+it("does not delay the windows after a keyBy by a sibling's sessions", () =>
+  withPipeline(async ({ put, start, advance, values }) => {
+    await put(at(1, 2))
+    await advance(10)
+    start([
+      sessions(source()).to('prices'),
+      source().keyBy('k', sameKey).aggregate('w', listing()).to(results),
+    ])
+    expect(await values(1)).toEqual([{ start: 0, end: 10, value: [1, 2] }])
+  }))
+
+it.each([
+  [0, (slow) => slow.process('p', { onRecord() {}, order: 'arrival' })],
+  [0, (slow) => slow.to(prices)],
+  [1, (slow) => slow.to('sessions')],
+])("a run that reads a branch's output waits only for the branches that may write it (%#)", (count, end) =>
+  withPipeline(async ({ sim, consumer, put, start, advance, values }) => {
+    await sim.createTopic('sessions')
+    await put(at(1, 2))
+    await advance(10, [events])
+    start([end(sessions(source())), source().to(prices)])
+    start(
+      stream(prices).aggregate('w', listing()).to(results),
+      { idleMs: 10_000 },
+      consumer({ group: 'reader' }),
+    )
+    await sim.sleep(5000)
+    expect(await values()).toHaveLength(count)
+    await advance(DAY_MS + 10, [events])
+    expect((await values(1))[0]).toMatchObject({ start: 0, end: 10 })
+  }),
+)
+
+it('closes no window early while a deploy adds a slow branch', () =>
+  withPipeline(
+    async ({ sim, put, start, advance, values, late }) => {
+      const fast = source()
+        .keyBy('k', sameKey)
+        .aggregate('w', listing({ sizeMs: 100 }, { order: 'event-time' }))
+        .to(results)
+      start(fast)
+      start([fast, sessions(source()).to('prices')])
+      for (const value of [10, 20, 30]) {
+        await put([...'abcd'].map((key) => [key, value]))
+        await advance(value)
+        await sim.sleep(3000)
+      }
+      expect(await values()).toEqual([])
+      await advance(100)
+      expect((await values(4)).map(({ value }) => String(value))).toEqual(Array(4).fill('10,20,30'))
+      expect(await late()).toEqual([])
+    },
+    { partitions: 2 },
+  ))
