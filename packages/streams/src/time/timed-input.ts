@@ -15,6 +15,8 @@ import type { ClockSettings, ClockStart, NewestRecord, WriterStamp } from '../co
 import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import type { ReferenceClock } from '../core/reference-clock.ts'
 import { TimestampLookahead } from '../core/timestamp-lookahead.ts'
+import { WriterStates } from '../core/writer-state.ts'
+import type { ReadProgress } from '../core/writer-state.ts'
 import { toTimestampMs } from '../steps/option-checks.ts'
 import type { StageOutput } from './stage-output.ts'
 import type { TimeSource } from './time-settings.ts'
@@ -57,21 +59,15 @@ export interface TimeHost {
 const LOOKAHEAD_MESSAGES = 1000
 const LOOKAHEAD_BYTES = 1024 * 1024
 const SHORT_LOOKAHEAD_MESSAGES = 8
-/** A writer's time is unrelated if it is this far behind, for this many messages in a row. */
+/** A writer's time is unrelated if it stays this far behind. */
 const UNRELATED_MS = 3_600_000
-const UNRELATED_MESSAGES = 10
 /** How long a topic without records is not idle, while a run may turn out to be its writer. */
 const FIRST_RECORD_WAIT_MS = 60_000
 
 export class TimedInput {
   readonly options: TimedInputOptions
   readonly clock: InputClock
-  /** The writers that depend on this topic themselves. Their records count as a producer's, or time could never advance. */
-  readonly cyclicWriters = new Set<string>()
-  /** The writers whose time is useless here, because it stays far behind what `time` extracts. They count as producers too. */
-  readonly unrelatedWriters = new Set<string>()
-  /** The groups whose outputs are still unknown, because a handler names a topic only by writing to it. */
-  readonly possibleWriters = new Set<string>()
+  readonly writers: WriterStates
   /** Changes when the watermark should be committed, even without a new record. */
   report = ''
   admittedCount = 0
@@ -84,7 +80,6 @@ export class TimedInput {
   #head: TimedJob | null = null
   #timestampMs = 0
   #unprovenCount = 0
-  readonly #unrelatedCounts = new Map<string, number>()
 
   constructor(host: TimeHost, options: TimedInputOptions) {
     const { feed, stage, start, fedBy, isTable } = options
@@ -97,6 +92,7 @@ export class TimedInput {
       { idleMs, ignoresDelay: isTable, confirmsDelay: options.confirmsDelay },
       host.reference.monoMs,
     )
+    this.writers = new WriterStates(this.clock)
     this.#host = host
     this.#startedAtMs = host.reference.monoMs
     this.#topicHash = topicHash(feed.topic)
@@ -115,6 +111,16 @@ export class TimedInput {
       position >= readableEnd &&
       feed.unreadOffset === Infinity
     )
+  }
+
+  get progress(): ReadProgress {
+    const { cursor, unreadOffset } = this.options.feed
+    return {
+      monoMs: this.#host.reference.monoMs,
+      readOffset: Math.min(this.#head?.offset ?? Infinity, unreadOffset, cursor.position),
+      endOffset: cursor.readableEnd,
+      isCaughtUp: this.isCaughtUp,
+    }
   }
 
   get reason(): WatermarkReason {
@@ -139,12 +145,7 @@ export class TimedInput {
     // A service that passes headers on has copied this one from another topic, so it says nothing about this record.
     if (header === null || (header.topicHash !== '' && header.topicHash !== this.#topicHash)) return
     job.message = Message.forwarded(message, message, header.timeMs, TIME_HEADER)
-    if (
-      header.group !== '' &&
-      !this.cyclicWriters.has(header.group) &&
-      !this.unrelatedWriters.has(header.group)
-    )
-      job.stamp = header
+    if (header.group !== '' && !this.writers.countsAsProducer(header.group)) job.stamp = header
     else this.#timestampMs = header.timeMs
   }
 
@@ -207,20 +208,21 @@ export class TimedInput {
 
   /** @param isReportDue whether an idle partition should commit its watermark now */
   onTick(newestOfTopic: NewestRecord | undefined, isReportDue: boolean): void {
-    const { clock, isCaughtUp } = this
+    const { clock } = this
+    const { isCaughtUp, readOffset } = this.progress
     const { feed, sharesDelay, isTable } = this.options
     const { cursor } = feed
     const { monoMs, nowMs: wallMs, requestCount } = this.#host.reference
     const [earlierMs, wasIdle] = [clock.watermarkMs, clock.producers.isIdle]
     const isEmpty = newestOfTopic === undefined && cursor.readableEnd === 0
     const awaitsWriter =
-      isEmpty && this.possibleWriters.size > 0 && monoMs - this.#startedAtMs < FIRST_RECORD_WAIT_MS
+      isEmpty && this.writers.hasPossible && monoMs - this.#startedAtMs < FIRST_RECORD_WAIT_MS
     const isSilent = !awaitsWriter && isCaughtUp && cursor.heldBack.offset < 0
     if (!isSilent && !isTable) this.#idle.onBusy()
     clock.onTick({
       monoMs,
       wallMs,
-      readOffset: Math.min(this.#head?.offset ?? Infinity, feed.unreadOffset, cursor.position),
+      readOffset,
       isCaughtUp: isSilent,
       idleUntilMs: isSilent ? this.#idle.onCaughtUp(cursor.readableEndAtMs) : null,
       newestOfTopic: newestOfTopic !== undefined && sharesDelay() ? newestOfTopic : null,
@@ -246,10 +248,7 @@ export class TimedInput {
       job.timeMs - Math.max(writerTimeMs, watermarkMs) > UNRELATED_MS &&
       job.timeMs <= this.#timestampMs + IDLE_MS_DEFAULT
     job.trust = 'trusted'
-    if (!isFarBehind) return void this.#unrelatedCounts.delete(group)
-    const count = (this.#unrelatedCounts.get(group) ?? 0) + 1
-    this.#unrelatedCounts.set(group, count)
-    if (count >= UNRELATED_MESSAGES) this.unrelatedWriters.add(group)
+    this.writers.onRecord(group, isFarBehind)
   }
 
   #judge({ timeMs, offset }: TimedJob): TimedJob['trust'] {

@@ -11,8 +11,8 @@ import type { OutcomeSinkHost } from '@millrace/handlers'
 import { ANY_TOPIC, parseCommitMetadata, topicHash } from '@millrace/protocol'
 import { GroupCommits } from '../core/group-watermark.ts'
 import type { GroupWatermark } from '../core/group-watermark.ts'
-import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import type { WriterClock } from '../core/writer-clock.ts'
+import type { WriterWarning } from '../core/writer-state.ts'
 import { LISTED_TOPICS_MAX } from './stage-output.ts'
 import type { TimedInput } from './timed-input.ts'
 
@@ -48,8 +48,6 @@ export class WriterWatch {
   readonly #writers = new Map<string, Map<string, KnownWriter>>()
   readonly #polls = new Map<string, Promise<boolean>>()
   readonly #deniedUntilMs = new Map<string, number>()
-  /** For a writer without commits, its partition's end offset after the writer's last record was read. */
-  readonly #lastEnds = new WeakMap<WriterClock, { readonly heardAtMs: number; readonly endOffset: number }>()
   #visibleTopics = { hashes: new Set<string>(), atMs: -Infinity }
 
   constructor(options: WriterWatchOptions) {
@@ -141,29 +139,23 @@ export class WriterWatch {
   }
 
   async #findUpdates(group: string, commits: GroupCommits | null): Promise<Update[]> {
-    const { cluster, namedTopics } = this.#options
+    const { namedTopics } = this.#options
     const byTopic = Map.groupBy(this.#options.inputs, ({ options }) => options.feed.topic)
     const updates: Update[] = []
     for (const topic of new Set([...namedTopics, ...byTopic.keys()])) {
       const inputs = byTopic.get(topic) ?? []
-      const mayWrite = group !== this.#options.group && commits?.mayBecomeWriterOf(topic)
-      for (const { possibleWriters } of inputs) possibleWriters[mayWrite ? 'add' : 'delete'](group)
       const found = await this.#watermarkOf(topic, group, commits, inputs)
-      if (typeof found === 'string') {
-        this.#writers.get(topic)?.delete(group)
-        for (const input of inputs) this.#maybeRemoveWriter(input, group, found)
-        continue
-      }
-      this.#remember(topic, group, found)
-      for (const input of inputs) {
-        const { clock, cyclicWriters, unrelatedWriters, options } = input
-        if (unrelatedWriters.has(group)) {
-          this.#removeUnrelatedWriter(input, group)
-          continue
-        }
-        const writer = clock.addWriter(group, cluster.env.clock.monoMs())
-        cyclicWriters.delete(group)
-        if (writer.isNews(found.watermarkMs))
+      if (typeof found === 'string') this.#writers.get(topic)?.delete(group)
+      else this.#remember(topic, group, found)
+      for (const { clock, writers, progress, options } of inputs) {
+        const warning = writers.onFinding(
+          group,
+          { kind: typeof found === 'string' ? found : 'writes' },
+          progress,
+        )
+        if (warning !== null) this.#warn(warning, topic, group)
+        const writer = clock.findWriter(group)
+        if (typeof found !== 'string' && writer?.isNews(found.watermarkMs))
           updates.push({ partition: options.feed, writer, watermarkMs: found.watermarkMs })
       }
     }
@@ -175,7 +167,7 @@ export class WriterWatch {
     group: string,
     commits: GroupCommits | null,
     inputs: readonly TimedInput[],
-  ): Promise<Omit<KnownWriter, 'sinceMs'> | 'denied' | 'absent' | 'cyclic'> {
+  ): Promise<Omit<KnownWriter, 'sinceMs'> | 'denied' | 'absent' | 'possible' | 'cyclic'> {
     if (commits === null) return 'denied'
     const fedBy = inputs[0]?.options.fedBy
     if (fedBy)
@@ -186,7 +178,8 @@ export class WriterWatch {
       topic,
       inputs.some(({ clock }) => clock.findWriter(group) !== undefined),
     )
-    if (lineage === null) return 'absent'
+    if (lineage === null)
+      return group !== this.#options.group && commits.mayBecomeWriterOf(topic) ? 'possible' : 'absent'
     if (lineage.upstream.has(topicHash(topic))) return 'cyclic'
     // An input without commits holds the watermark back, unless it was deleted or is hidden from this client.
     const hashes = [...lineage.inputs]
@@ -219,33 +212,12 @@ export class WriterWatch {
     cluster.warnings.warn(cause, text)
   }
 
-  #removeUnrelatedWriter({ clock, options: { feed } }: TimedInput, name: string): void {
+  #warn(warning: WriterWarning, topic: string, writer: string): void {
     const { cluster, group } = this.#options
-    const writer = clock.findWriter(name)
-    if (writer !== undefined) clock.removeWriter(writer, false)
-    const text = `group ${group} does not wait for group ${name}, which writes ${feed.topic}, because that run's event time is far behind the times in its records. Give that run the option time too`
-    cluster.warnings.warn(`time:unrelated:${feed.topic}:${name}`, text)
-  }
-
-  /** Waits for silence, because the headers of a backlog still carry watermarks, and a record can be visible before its commit. */
-  #maybeRemoveWriter(input: TimedInput, name: string, why: 'denied' | 'absent' | 'cyclic'): void {
-    const { cluster, group } = this.#options
-    const { topic } = input.options.feed
-    const writer = input.clock.findWriter(name)
-    if (why === 'cyclic') input.cyclicWriters.add(name)
-    if (writer === undefined) return
-    const { cursor, unreadOffset } = input.options.feed
-    // Other writers may keep the partition from ever being caught up, so the end of the moment must do.
-    if (cursor.readableEnd >= 0 && this.#lastEnds.get(writer)?.heardAtMs !== writer.heardAtMs)
-      this.#lastEnds.set(writer, { heardAtMs: writer.heardAtMs, endOffset: cursor.readableEnd })
-    const isRead =
-      Math.min(unreadOffset, cursor.position) >= (this.#lastEnds.get(writer)?.endOffset ?? Infinity)
-    const isSilent =
-      (why === 'denied' ? input.isCaughtUp : isRead) &&
-      cluster.env.clock.monoMs() - writer.heardAtMs >= IDLE_MS_DEFAULT
-    if (why === 'cyclic' || isSilent) input.clock.removeWriter(writer, why === 'denied')
-    if (why === 'cyclic' || (why === 'absent' && !isSilent)) return
-    const text = `group ${group} sees no committed watermark of group ${name}, which has written to ${topic}, so it does not wait for that group while it is silent. Unless that run is retired, allow this client to describe its group and its input topics`
-    cluster.warnings.warn(`time:unseen:${topic}:${name}`, text)
+    const texts = {
+      unrelated: `does not wait for group ${writer}, which writes ${topic}, because that run's event time is far behind the times in its records. Give that run the option time too`,
+      unseen: `sees no committed watermark of group ${writer}, which has written to ${topic}, so it does not wait for that group while it is silent. Unless that run is retired, allow this client to describe its group and its input topics`,
+    }
+    cluster.warnings.warn(`time:${warning}:${topic}:${writer}`, `group ${group} ${texts[warning]}`)
   }
 }
