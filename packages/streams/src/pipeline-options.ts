@@ -21,16 +21,17 @@ export interface LateRecord extends StreamRecord<unknown, unknown> {
   readonly step: string
   /**
    * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
-   * kept failing after the step had buffered it, and `onFailure` is not `stop`.
+   * kept failing after the step had buffered it, and `onFailure` is not `stop`. `removed`: a deploy has removed
+   * the step that had buffered it, and changed the steps around that one.
    */
-  readonly reason: 'late' | 'future' | 'no-row' | 'failed'
+  readonly reason: 'late' | 'future' | 'no-row' | 'failed' | 'removed'
 }
 
 /** Options of `consumer.pipeline`. */
 export interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
   /** How many partitions may wait for an asynchronous step at once. Default 1. */
   readonly concurrency?: number | undefined
-  /** The names of former steps whose open windows, timers and buffered records may be left behind. Default: none. */
+  /** The names of former steps whose open windows, timers and unmatched join records are deleted, with a warning. Default: none. */
   readonly removedSteps?: readonly string[] | undefined
   /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined

@@ -11,6 +11,7 @@ import { addLink } from './steps/branch-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
+import { toPipelineStore } from './steps/stage.ts'
 import type { Stage, StageInput } from './steps/stage.ts'
 import { SinkStep } from './steps/stateless-steps.ts'
 import type { Step } from './steps/step.ts'
@@ -185,12 +186,11 @@ export class StagePlanner {
     for (const step of steps) {
       step.firstTable = stores.length
       for (const store of step.stores)
-        stores.push({
-          ...store,
-          step,
-          changelog: isPipeline ? '_state' : store.name,
-          keyPrefix: isPipeline ? `${store.name}/` : '',
-        })
+        stores.push(
+          isPipeline
+            ? toPipelineStore(store, step)
+            : { ...store, step, changelog: store.name, keyPrefix: '' },
+        )
     }
     if (stores.length > STORES_MAX)
       throw new ConfigError(

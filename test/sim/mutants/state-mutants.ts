@@ -61,7 +61,7 @@ export const stateMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/streams/src/core/partition-state.ts',
-        find: ' || !this.matchesTopicIds(topicIds)',
+        find: ' && each[1] === topicId',
         replace: '',
       },
       { file: RESTORE, find: 'mismatch === null && !isAhead', replace: 'mismatch === null' },

@@ -7,7 +7,7 @@ import type { TaskPosition } from './change-log.ts'
 import { NEW_CLOCK } from './input-clock.ts'
 import type { ClockStart, NewestRecord } from './input-clock.ts'
 import { isSameTotals, NO_TOTALS } from './row-hash.ts'
-import { DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE } from './stored-shape.ts'
+import { DEDUPLICATION_SHAPE, SORT_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE } from './stored-shape.ts'
 import type { StoredShape } from './stored-shape.ts'
 
 export interface Checkpoint {
@@ -24,6 +24,8 @@ export interface Checkpoint {
   readonly floors?: readonly (readonly [store: string, floorMs: number | null])[]
   /** The operator of each of a pipeline's stores. */
   readonly shapes?: readonly (readonly [store: string, shape: StoredShape])[]
+  /** Where each of a pipeline's buffers is, for a deploy that removes it. Release 0.5.0 drops this field. */
+  readonly places?: readonly StorePlace[] | undefined
   readonly partitionCount?: number
   readonly newest: readonly [timeMs: number | null, writtenMs: number | null]
   readonly lateCount: number
@@ -36,6 +38,23 @@ export interface Checkpoint {
 }
 
 type StoreTtl = readonly [name: string, ttlMs: number]
+type StorePlace = readonly [name: string, place: BufferPlace]
+
+/** The steps around a buffer and its step, as `BufferPlaces` describes them. */
+export interface BufferPlace {
+  readonly before: string
+  readonly after: string
+  /** The other branches that take the same records as the buffer. */
+  readonly beside: readonly string[]
+}
+
+/** An internal store that still owes results, although the run no longer has its step. */
+export interface AbandonedStore {
+  readonly name: string
+  readonly keys: number
+  /** For a buffer, the name of the step that it sorted for. */
+  readonly bufferOf: string | null
+}
 
 /** An input partition with the group's committed offset. */
 export interface InputStart {
@@ -61,6 +80,7 @@ export interface StateLayout {
   }[]
   /** The stores of the pipeline's other stages. */
   readonly otherStores: readonly string[]
+  readonly places?: readonly StorePlace[]
   readonly ttls: readonly StoreTtl[]
 }
 
@@ -88,9 +108,12 @@ export type StateMismatch =
       readonly found: StateTotals
     }
 
+/** These steps emit a result only when a record arrives. */
+const PASSIVE_SHAPES = [DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE]
+
 export function createCheckpoint(
   position: TaskPosition,
-  { shape, inputs, stores, ttls, graceMs, partitionCount }: StateLayout,
+  { shape, inputs, stores, places = [], ttls, graceMs, partitionCount }: StateLayout,
   earlier: Checkpoint | null,
   totals: ReadonlyMap<string, StateTotals>,
   { newestMs, delayMs }: NewestRecord,
@@ -115,6 +138,7 @@ export function createCheckpoint(
       earlier?.shapes,
       stores.flatMap((store) => (store.shape ? [[store.name, store.shape] as const] : [])),
     ),
+    places: places.length === 0 ? earlier?.places : updated(earlier?.places, places),
     partitionCount,
     newest: [newestMs, newestMs + delayMs],
     lateCount: position.lateCount,
@@ -221,30 +245,30 @@ function findStepMismatch(
   return moved ? { kind: 'moved', store: moved[0] } : null
 }
 
-/** Finds an internal store that still owes results, although the run no longer has its step. */
-export function findAbandonedStore(
+/** @param checkpoint without `shapes`, only the names tell the kinds of the stores */
+export function findAbandonedStores(
   checkpoint:
     | (Pick<Checkpoint, 'shapes'> & {
         readonly stores: readonly (readonly [string, Pick<StateTotals, 'keys'>])[]
       })
     | null,
   { stores }: Pick<StateLayout, 'stores'>,
-  removedSteps: readonly string[],
-): string | null {
+): AbandonedStore[] {
   const shapes = new Map(checkpoint?.shapes)
-  const known = [
-    ...stores.map(({ name }) => name),
-    ...removedSteps.flatMap((step) =>
-      ['', '-buffer', '-timers', '-clock-timers'].map((suffix) => `_${step}${suffix}`),
-    ),
-  ]
-  const owesResults = (name: string): boolean =>
-    name.startsWith('_') && ![DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE].includes(shapes.get(name)!)
-  return (
-    checkpoint?.stores.find(
-      ([name, { keys }]) => keys > 0 && owesResults(name) && !known.includes(name),
-    )?.[0] ?? null
-  )
+  return (checkpoint?.stores ?? []).flatMap(([name, { keys }]) => {
+    const shape = shapes.get(name)
+    const owesResults = keys > 0 && name.startsWith('_') && !PASSIVE_SHAPES.includes(shape!)
+    if (!owesResults || stores.some((store) => store.name === name)) return []
+    const bufferOf = (shape ?? SORT_SHAPE) === SORT_SHAPE ? /^_(.+)-buffer$/.exec(name)?.[1] : undefined
+    return { name, keys, bufferOf: bufferOf ?? null }
+  })
+}
+
+/** Whether only the step's own code could produce the store's results, and the application has not given them up. */
+export function needsItsStep({ name, bufferOf }: AbandonedStore, removedSteps: readonly string[]): boolean {
+  const isOf = (step: string): boolean =>
+    [`_${step}`, `_${step}-timers`, `_${step}-clock-timers`].includes(name)
+  return bufferOf === null && !removedSteps.some(isOf)
 }
 
 /** The input's offset in the checkpoint; −1 if the checkpoint lacks the topic, or the topic has been recreated since. */

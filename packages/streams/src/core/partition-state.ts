@@ -37,16 +37,22 @@ export class PartitionState {
     return this.tables.reduce((sum, table) => sum + table.unsavedCount, 0)
   }
 
+  /** Whether the tables are those of exactly these stores, in this order. */
   matchesTopicIds(topicIds: ReadonlyMap<string, string>): boolean {
-    return this.tables.every(({ name, topicId }) => topicIds.get(name) === topicId)
+    const names = [...topicIds.keys()]
+    return (
+      names.length === this.tables.length &&
+      this.tables.every(({ name, topicId }, at) => names[at] === name && topicIds.get(name) === topicId)
+    )
   }
 
   /** Resumes from a file of an earlier owner. @returns false if the file is empty, corrupt or belongs to other topics */
   resumeFromFile(file: StateFile): boolean {
     const saved = parseFileMetadata(file.metadata)
-    const known = this.tables.map(({ name }) => saved?.find(([each]) => each === name))
-    const topicIds = new Map(saved?.map(([name, topicId]) => [name, topicId]))
-    if (saved?.length !== this.tables.length || !this.matchesTopicIds(topicIds)) return false
+    const known = this.tables.map(({ name, topicId }) =>
+      saved?.find((each) => each[0] === name && each[1] === topicId),
+    )
+    if (saved?.length !== this.tables.length || known.includes(undefined)) return false
     this.#attach(file)
     for (const [at, table] of this.tables.entries()) {
       ;[, , table.endOffset, table.totals] = known[at]!

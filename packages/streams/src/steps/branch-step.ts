@@ -12,6 +12,11 @@ export function addLink(tail: Pick<Step, 'next'>, link: StepLink): void {
   else tail.next = { step: new BranchStep([tail.next, link]), side: 0 }
 }
 
+/** The steps that take the records of a step or an input. */
+export function linksOf({ next }: Pick<Step, 'next'>): readonly StepLink[] {
+  return next === null ? [] : next.step instanceof BranchStep ? next.step.links : [next]
+}
+
 class BranchStep extends Step {
   readonly links: StepLink[]
 

@@ -4,6 +4,8 @@ import type { TimeSource } from '../time/time-settings.ts'
 import type { KeyEncoder } from './key-encoder.ts'
 import type { Step, StepLink, StoreSpec } from './step.ts'
 
+export const PIPELINE_CHANGELOG = '_state'
+
 export interface StageInput extends TimeSource {
   readonly topic: string
   /** For a repartition topic, the stage that writes it. `StagePlanner` sets this and `next`. */
@@ -40,4 +42,8 @@ export interface Stage {
   readonly lagMs: number
   /** The topics that only faster branches write, each with how much less it lags. */
   readonly leads: ReadonlyMap<string, number>
+}
+
+export function toPipelineStore(store: StoreSpec, step: Step): StageStore {
+  return { ...store, step, changelog: PIPELINE_CHANGELOG, keyPrefix: `${store.name}/` }
 }

@@ -81,7 +81,7 @@ export abstract class Step {
   next: StepLink | null = null
   keySerde: Serde<unknown, never> = raw()
   firstTable = 0
-  /** How far the step's watermark is behind the task's. */
+  /** How far the step's watermark is behind the task's. −Infinity for a removed step, whose entries are all due. */
   lagMs = 0
 
   constructor(name = '') {

@@ -5,16 +5,29 @@
  * transactions, including one whose offsets are committed but whose changelog marker is not yet written.
  */
 import { changelogTopicOf } from '@millrace/base'
-import { listOffsets } from '@millrace/client'
+import { delay, listOffsets } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import { Message } from '@millrace/reader'
-import { findLayoutMismatch, findStoreMismatch, parseCheckpoint } from '../core/checkpoint.ts'
-import type { Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
+import {
+  findAbandonedStores,
+  findLayoutMismatch,
+  findStoreMismatch,
+  needsItsStep,
+  parseCheckpoint,
+} from '../core/checkpoint.ts'
+import type { AbandonedStore, Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
 import type { PartitionState } from '../core/partition-state.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { PIPELINE_SHAPE } from '../core/stored-shape.ts'
+import { reportsRecords, withRemovedSteps } from '../steps/removed-steps.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { StateCache, StateHolder } from './state-cache.ts'
+import {
+  createStateMismatchError,
+  describeAbandonedStore,
+  warnOfDiscardedStore,
+  warnOfMisplacedBuffer,
+} from './state-errors.ts'
 import type { StatePlan } from './state-plan.ts'
 import type { StateTopics } from './state-topics.ts'
 
@@ -27,6 +40,8 @@ export interface RestoreHost extends Pick<OutcomeSinkHost, 'cluster' | 'group' |
 }
 
 export interface RestoreResult {
+  /** The task's stage, with the stores of removed steps that the task must empty. */
+  readonly stage: Stage
   /** The layout with the offsets at which the task resumes. */
   readonly layout: StateLayout
   readonly checkpoint: Checkpoint | null
@@ -43,6 +58,7 @@ interface RestoredStore {
 export const DUE_HEADER = 'due'
 /** The search for the last checkpoint starts with this many trailing offsets, and widens by this factor. */
 const TAIL_OFFSETS = 32
+const DEPLOY_WAIT_MS = 300_000
 
 /** The stages of a pipeline share one checkpoint topic. */
 export function checkpointKeyOf({ name }: Stage): string {
@@ -54,7 +70,7 @@ export class StateRestorer {
   read = 0
   total = 0
   readonly #host: RestoreHost
-  readonly #stage: Stage
+  #stage: Stage
   readonly #holder: StateHolder
   readonly #signal: AbortSignal
 
@@ -65,19 +81,55 @@ export class StateRestorer {
     this.#signal = signal
   }
 
-  /** @throws the signal's reason; StateFileError; a reader's non-retriable error */
+  /** @throws the signal's reason; StateFileError; a reader's non-retriable error; MillraceError `STATE_MISMATCH` */
   async run(committed: StateLayout): Promise<RestoreResult> {
-    const { cache, plan } = this.#host
+    const { plan } = this.#host
     const stage = this.#stage
-    const [checkpointEnd, ...ends] = await this.#fetchEndOffsets([
-      stage.checkpointStore,
-      ...stage.stores.map(({ changelog }) => changelog),
-    ])
+    const changelogs = (): string[] => this.#stage.stores.map(({ changelog }) => changelog)
+    const [checkpointEnd, ...ends] = await this.#fetchEndOffsets([stage.checkpointStore, ...changelogs()])
     const checkpoint = await this.#readLastCheckpoint(checkpointEnd!)
     const layout = plan.policy.resumeAt(committed, checkpoint)
-    const startMismatch = findLayoutMismatch(checkpoint, layout)
-    if (startMismatch !== null || ends.length === 0)
-      return { layout, checkpoint, tables: [], mismatch: startMismatch }
+    const mismatch = findLayoutMismatch(checkpoint, layout)
+    if (mismatch !== null) return { stage, layout, checkpoint, tables: [], mismatch }
+    const abandoned = plan.isPipeline ? findAbandonedStores(checkpoint, layout) : []
+    if (abandoned.length === 0)
+      return { stage, layout, checkpoint, ...(await this.#restoreTables(checkpoint, ends)) }
+    await this.#addRemovedSteps(abandoned, checkpoint!)
+    return {
+      stage: this.#stage,
+      layout: { ...layout, stores: this.#stage.stores },
+      checkpoint,
+      ...(await this.#restoreTables(checkpoint, await this.#fetchEndOffsets(changelogs()))),
+    }
+  }
+
+  async #addRemovedSteps(abandoned: readonly AbandonedStore[], checkpoint: Checkpoint): Promise<void> {
+    const host = this.#host
+    const blocking = abandoned.find((store) => needsItsStep(store, host.plan.removedSteps))
+    if (blocking !== undefined) await this.#waitForNewerMember(blocking.name)
+    this.#stage = withRemovedSteps(this.#stage, abandoned, checkpoint)
+    await host.stateTopics.prepareDrain(this.#signal)
+    for (const { step } of this.#stage.stores)
+      if (reportsRecords(step)) warnOfMisplacedBuffer(host, step.name)
+    for (const store of abandoned)
+      if (store.bufferOf === null) warnOfDiscardedStore(host, store, this.#holder.partition)
+  }
+
+  /** A step is missing either because it was removed, or because a rolling deploy is adding it. Only time can tell. */
+  async #waitForNewerMember(store: string): Promise<never> {
+    const { cluster, group } = this.#host
+    const [problem, remedy] = describeAbandonedStore(store)
+    const text = `group ${group} pauses partition ${this.#holder.partition}, because ${problem}. That is normal while a deploy adds the step. Otherwise the run stops in ${DEPLOY_WAIT_MS / 60_000} minutes. ${remedy}`
+    cluster.warnings.warn(`state:step:${store}`, text)
+    await delay(cluster.env.timers, DEPLOY_WAIT_MS, this.#signal)
+    throw createStateMismatchError(group, problem, remedy)
+  }
+
+  async #restoreTables(
+    checkpoint: Checkpoint | null,
+    ends: readonly number[],
+  ): Promise<Pick<RestoreResult, 'tables' | 'mismatch'>> {
+    if (ends.length === 0) return { tables: [], mismatch: null }
     const releaseSlot = await this.#host.turn()
     try {
       for (;;) {
@@ -86,11 +138,11 @@ export class StateRestorer {
         const isAhead = state.tables.some(({ endOffset }, at) => endOffset > ends[at]!)
         if (!isAhead) await this.#readStores(state, ends)
         const mismatch = findStoreMismatch(checkpoint, state.tables)
-        if (mismatch === null && !isAhead) return { layout, checkpoint, tables: state.tables, mismatch }
-        cache.discard(this.#holder)
+        if (mismatch === null && !isAhead) return { tables: state.tables, mismatch }
+        this.#host.cache.discard(this.#holder)
         // A cached state may have missed tombstones that compaction has since removed. So a mismatch is final only after
         // a full restore.
-        if (!isCached) return { layout, checkpoint, tables: [], mismatch }
+        if (!isCached) return { tables: [], mismatch }
       }
     } finally {
       releaseSlot()

@@ -207,9 +207,11 @@ export class RunState implements OutcomeSink {
           : [],
       ),
       stores: this.#plan.stages.flatMap((stage) =>
-        stage.stores.map(({ name }, at) => {
-          const totals = running.flatMap((task) => (task.stage === stage ? task.tables[at]!.totals : []))
-          return { name, keys: sumField(totals, 'keys'), bytes: sumField(totals, 'bytes') }
+        stage.stores.map((store, at) => {
+          const totals = running.flatMap((task) =>
+            task.stage.stores[at] === store ? task.tables[at]!.totals : [],
+          )
+          return { name: store.name, keys: sumField(totals, 'keys'), bytes: sumField(totals, 'bytes') }
         }),
       ),
       memoryBytes: this.#taskHost.cache.memoryBytes,

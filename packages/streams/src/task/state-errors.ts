@@ -3,8 +3,8 @@ import { shellWord, changelogTopicOf, targetOfScheduleTopic } from '@millrace/ba
 import { MillraceError, partitionName } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import type { OffsetOutOfRangeError } from '@millrace/reader'
-import { checkpointedOffset, findAbandonedStore } from '../core/checkpoint.ts'
-import type { Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
+import { checkpointedOffset, findAbandonedStores } from '../core/checkpoint.ts'
+import type { AbandonedStore, Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
 import type { StateTable } from '../core/state-table.ts'
 import type { StoredShape } from '../core/stored-shape.ts'
 import type { Stage } from '../steps/stage.ts'
@@ -166,7 +166,7 @@ export function warnOfSkippedWork(
     const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`
     cluster.warnings.warn(`state:moved:${name}`, text)
   }
-  if (stage.name === '' && findAbandonedStore(checkpoint, layout, []) !== null)
+  if (stage.name === '' && findAbandonedStores(checkpoint, layout).length > 0)
     cluster.warnings.warn(
       'state:timers',
       `group ${group} has timers, which do not fire until its transform has onTimer again`,
@@ -175,9 +175,26 @@ export function warnOfSkippedWork(
 
 export function describeAbandonedStore(store: string): [problem: string, remedy: string] {
   return [
-    `its store ${store} has open windows, timers or buffered records, but this member's pipeline lacks that step`,
+    `its store ${store} has open windows, timers or join records, but this member's pipeline lacks that step`,
     "Deploy the step again, or give them up by listing the step's name in the option removedSteps",
   ]
+}
+
+export function warnOfDiscardedStore(
+  { cluster, group }: WarningContext,
+  { name, keys }: AbandonedStore,
+  partition: number,
+): void {
+  const entries = name.endsWith('-timers')
+    ? 'keys with timers'
+    : 'entries, such as open windows or join records,'
+  const text = `group ${group} gives up ${keys} ${entries} in partition ${partition} of its store ${name}, because that step is in removedSteps. They produce no results`
+  cluster.warnings.warn(`state:removed:${group}:${name}:${partition}`, text)
+}
+
+export function warnOfMisplacedBuffer({ cluster, group }: WarningContext, step: string): void {
+  const text = `group ${group} reports the records that the removed step ${step} had buffered as late, because it can't tell where in the pipeline that step was`
+  cluster.warnings.warn(`state:removed:${group}:${step}`, text)
 }
 
 export function createInputLostError(group: string, error: OffsetOutOfRangeError): MillraceError {
@@ -207,6 +224,7 @@ export function warnOfLateRecord(
     future: ['is too far ahead of the clock', "Correct its producer's clock, or raise futureMaxMs"],
     'no-row': ['has no row', "Give the table's rows earlier times, or use kind: 'left'"],
     failed: [`has failed (${error})`, 'Fix that step, or the later one that threw'],
+    removed: ['was left behind', 'Remove a step that sorts in a deploy that keeps the steps around it'],
   }[reason]
   const shownTime = new Date(time).toJSON() ?? time
   const text = `group ${group}: ${what} ${problem}${step && ` in the step ${step}`}, with the time ${shownTime}. ${remedy}`

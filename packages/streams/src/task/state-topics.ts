@@ -5,9 +5,11 @@ import type { Cluster, TopicMetadata } from '@millrace/client'
 import { createStateTopics, mayWriteTopic, originId, tryDescribeConfigs } from '@millrace/handlers'
 import type { Origin, OutcomeSinkHost, RunTopics } from '@millrace/handlers'
 import { parseCommitMetadata } from '@millrace/protocol'
-import { findAbandonedStore } from '../core/checkpoint.ts'
+import { findAbandonedStores, needsItsStep } from '../core/checkpoint.ts'
 import { REPARTITION_PREFIX } from '../stage-planner.ts'
+import { PIPELINE_CHANGELOG } from '../steps/stage.ts'
 import {
+  warnOfDiscardedStore,
   createPartitionsAddedError,
   createStateMismatchError,
   describeAbandonedStore,
@@ -121,7 +123,7 @@ export class StateTopics {
         own.filter((name) => !existing.has(name)),
         signal,
       )
-      await this.#prepareLateTopic(existing, signal)
+      if (this.#plan.hasLateRecords) await this.#prepareLateTopic(existing, signal)
       const found = await this.#fetchMetadata(own, signal)
       this.#requireSamePartitionCount(found)
       for (const { name, topicId } of found) this.#ids.set(name, topicId)
@@ -130,6 +132,20 @@ export class StateTopics {
       )
       await this.#readConfigs(signal)
       await this.#checkRepartitionRetention(signal)
+    })
+  }
+
+  /** Finds the topics that a task needs to empty the stores of removed steps. The run may have no stores of its own. */
+  async prepareDrain(signal: AbortSignal): Promise<void> {
+    const changelog = changelogTopicOf(this.#group, PIPELINE_CHANGELOG)
+    if (this.#ids.has(changelog)) return
+    await this.#topics.withRetries('find the topics of its former steps', signal, async () => {
+      const existing = new Set((await this.#topics.admin.listTopics({ signal })).map(({ name }) => name))
+      await this.#prepareLateTopic(existing, signal)
+      const found = await this.#fetchMetadataIfExists(changelog, signal)
+      if (found === undefined)
+        throw createStateMismatchError(this.#group, `the topic ${changelog} was deleted`)
+      this.#ids.set(changelog, found.topicId)
     })
   }
 
@@ -202,8 +218,8 @@ export class StateTopics {
   }
 
   async #prepareLateTopic(existing: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
-    const { hasLateRecords, onLate, isPipeline } = this.#plan
-    if (!hasLateRecords || onLate !== undefined) return
+    const { onLate, isPipeline } = this.#plan
+    if (onLate !== undefined) return
     const name = changelogTopicOf(this.#group, '_late')
     try {
       if (!existing.has(name)) await this.#create([name], signal)
@@ -250,13 +266,23 @@ export class StateTopics {
   async #requireNoAbandonedStage(signal: AbortSignal): Promise<void> {
     if (this.#formerTopics.length === 0) return
     const { stages, removedSteps } = this.#plan
-    const stores = (await this.#topics.admin.listGroupOffsets(this.#group, { signal, type: 'consumer' }))
-      .filter(({ topic }) => this.#formerTopics.includes(topic))
-      .flatMap(({ metadata }) => parseCommitMetadata(metadata).statistics?.stores ?? [])
-      .map((store) => [store.name, store] as const)
     const current = { stores: stages.flatMap((stage) => stage.stores) }
-    const abandoned = findAbandonedStore({ stores }, current, removedSteps)
-    if (abandoned !== null) throw createStateMismatchError(this.#group, ...describeAbandonedStore(abandoned))
+    const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal, type: 'consumer' })
+    const abandoned = commits.flatMap(({ topic, partition, metadata }) => {
+      const stores = this.#formerTopics.includes(topic)
+        ? parseCommitMetadata(metadata).statistics?.stores
+        : []
+      return findAbandonedStores({ stores: stores?.map((store) => [store.name, store]) ?? [] }, current).map(
+        (store) => ({ ...store, topic, partition }),
+      )
+    })
+    for (const store of abandoned) {
+      if (store.bufferOf !== null) throw this.#createStrandedError(store)
+      if (needsItsStep(store, removedSteps))
+        throw createStateMismatchError(this.#group, ...describeAbandonedStore(store.name))
+    }
+    for (const store of abandoned)
+      warnOfDiscardedStore({ cluster: this.#cluster, group: this.#group }, store, store.partition)
   }
 
   async #findStrandedRecord(signal: AbortSignal): Promise<Origin | null> {
@@ -272,7 +298,7 @@ export class StateTopics {
     return null
   }
 
-  #createStrandedError({ topic }: Origin): MillraceError {
+  #createStrandedError({ topic }: Pick<Origin, 'topic'>): MillraceError {
     return createStateMismatchError(
       this.#group,
       `${topic} has unread records, but the pipeline no longer has that keyBy`,

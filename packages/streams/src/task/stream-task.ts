@@ -6,17 +6,18 @@
  * Invariant: a finished job's writes are visible at once, but enter the output buffer only after those of all earlier jobs.
  */
 import { StateFileError, changelogTopicOf } from '@millrace/base'
-import { delay, MillraceError, partitionName } from '@millrace/client'
+import { MillraceError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { FeedHost, OutputRecord, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
 import type { JobSource, PartitionQueue } from '@millrace/member'
 import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
 import { estimateWriteBytes } from '../core/change-log.ts'
-import { checkpointedClock, findAbandonedStore } from '../core/checkpoint.ts'
+import { checkpointedClock } from '../core/checkpoint.ts'
 import type { StateLayout } from '../core/checkpoint.ts'
 import type { StateTable, TableSlot } from '../core/state-table.ts'
 import { WriteBuffer } from '../core/write-buffer.ts'
+import { BufferPlaces } from '../steps/buffer-place.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import { encodeFailureRecord, getOutputRecords } from './job-results.ts'
@@ -25,7 +26,6 @@ import type { RestoreResult } from './restore.ts'
 import type { StateHolder } from './state-cache.ts'
 import {
   createStateMismatchError,
-  describeAbandonedStore,
   warnOfChangedTtls,
   warnOfLateRecord,
   warnOfMisplacedKey,
@@ -44,11 +44,11 @@ import type { PartitionOwner } from './task-partition.ts'
 const CHANGE_SET_SHARE = 1 / 16
 /** A repartition topic does not reject a record this small, so such records can share a change set. */
 const SHARED_RECORD_BYTES_MAX = 4096
-const DEPLOY_WAIT_MS = 300_000
 
 export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly partition: number
-  readonly stage: Stage
+  /** The restore adds the stores of removed steps. */
+  stage: Stage
   readonly stageOutput: StageOutput
   readonly cluster: Cluster
   readonly plan: StatePlan
@@ -233,6 +233,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       otherStores: plan.stages.flatMap((other) =>
         other === stage ? [] : other.stores.map(({ name }) => name),
       ),
+      places: new BufferPlaces(stage).list(),
       ttls: stage.stores.flatMap(({ name, ttlMs = Infinity }) =>
         ttlMs < Infinity ? [[name, ttlMs] as const] : [],
       ),
@@ -240,29 +241,16 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     try {
       const restored = await this.restore.run(layout)
       if (this.isClosed) return
+      this.stage = restored.stage
       const mismatch =
         restored.mismatch ??
         (this.#wasRepartitionTopicRecreated(restored, layout) ? ({ kind: 'lost' } as const) : null)
-      const abandoned = plan.isPipeline
-        ? findAbandonedStore(restored.checkpoint, layout, plan.removedSteps)
-        : null
       if (mismatch !== null) this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
-      else if (abandoned === null) this.#becomeRunning(restored)
-      else await this.#waitForNewerMember(abandoned)
+      else this.#becomeRunning(restored)
     } catch (error) {
       if (error instanceof StateFileError) this.onError(error)
       else if (!this.isClosed) this.#host.stop(error as Error)
     }
-  }
-
-  /** A step is missing either because it was removed, or because a rolling deploy is adding it. Only time can tell. */
-  async #waitForNewerMember(store: string): Promise<never> {
-    const { cluster, group } = this.#host
-    const [problem, remedy] = describeAbandonedStore(store)
-    const text = `group ${group} pauses partition ${this.partition}, because ${problem}. That is normal while a deploy adds the step. Otherwise the run stops in ${DEPLOY_WAIT_MS / 60_000} minutes. ${remedy}`
-    cluster.warnings.warn(`state:step:${store}`, text)
-    await delay(cluster.env.timers, DEPLOY_WAIT_MS, this.#closing.signal)
-    throw createStateMismatchError(group, problem, remedy)
   }
 
   /** A recreated repartition topic has lost its unread records, so the state would be incomplete. */

@@ -180,7 +180,8 @@ export class TaskInputs {
   /** In a tie, the earlier step wins, because its results may still belong into the later step's window. */
   #firstDue(mayFireClockTimer: boolean): DueEntry | null {
     const { tables, stage, wallMs } = this.#options.task
-    const { watermarkMs } = this
+    // The entries of a removed step are due even before the watermark is known.
+    const watermarkMs = Math.max(this.watermarkMs, -Number.MAX_VALUE)
     let first: DueEntry | null = null
     let firstMs = Infinity
     for (let tableIndex = 0; tableIndex < tables.length; tableIndex++) {

@@ -3,9 +3,10 @@ import {
   checkpointedClock,
   checkpointedOffset,
   createCheckpoint,
-  findAbandonedStore,
+  findAbandonedStores,
   findLayoutMismatch,
   findStoreMismatch,
+  needsItsStep,
   parseCheckpoint,
   resumePosition,
 } from '../../src/core/checkpoint.ts'
@@ -192,16 +193,19 @@ it.each(['keys', 'bytes', 'checksum'])('reports a restored store that differs in
 })
 
 it.each([
-  ['_gone', 'a sort', 1, true],
+  ['_gone-buffer', 'a sort', 1, false],
+  ['_gone-buffer', 'windows of 1 ms', 1, true],
   ['_gone-timers', undefined, 1, true],
-  ['_gone', 'a sort', 0, false],
+  ['_gone', 'windows of 1 ms', 0, false],
   ['_gone', 'a deduplication', 1, false],
   ['_gone', 'a table join', 1, false],
   ['of-the-application', undefined, 1, false],
   ['_kept', 'a sort', 1, false],
   ...['', '-buffer', '-timers', '-clock-timers'].map((suffix) => [`_removed${suffix}`, undefined, 1, false]),
-])('the store %s (%s) with %i keys is abandoned: %s', (name, shape, keys, isAbandoned) => {
+])('the store %s (%s) with %i keys needs its step: %s', (name, shape, keys, isNeeded) => {
   const checkpoint = { ...CURRENT, stores: [[name, { ...TOTALS, keys }]], shapes: shape && [[name, shape]] }
   const layout = { ...LAYOUT, stores: [{ name: '_kept' }] }
-  expect(findAbandonedStore(checkpoint, layout, ['removed'])).toBe(isAbandoned ? name : null)
+  expect(findAbandonedStores(checkpoint, layout).some((store) => needsItsStep(store, ['removed']))).toBe(
+    isNeeded,
+  )
 })

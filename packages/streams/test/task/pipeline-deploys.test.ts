@@ -69,22 +69,6 @@ describe.each([
   )
 })
 
-it('pauses without a step that has open windows, unless it is in removedSteps, and keeps them for a rollback', () =>
-  withPipeline(async ({ sim, put, start, drain, advance, values, warnings }) => {
-    await put(at(1))
-    await drain(windowed(source()).to(results))
-    await put(at(2))
-    const paused = start(source().to(results))
-    await sim.waitFor(() => warnings.length > 0)
-    expect(await values()).toEqual([])
-    await paused.close()
-    await drain(source().to(results), { removedSteps: ['w'] })
-    await advance()
-    await drain(windowed(source()).to(results))
-    expect(await values()).toMatchObject([2, { value: [1] }])
-    expect(warnings).toEqual([expect.stringMatching(/pauses partition 0, because its store _w .* 5 minutes/)])
-  }))
-
 it.each([
   ['keyBy', source().keyBy('k', sameKey)],
   ['input', source().merge(source(prices))],
