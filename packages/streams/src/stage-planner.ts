@@ -8,6 +8,7 @@ import { KeyEncoder } from './steps/key-encoder.ts'
 import type { KeyedTopic, KeyNeighbors } from './steps/key-encoder.ts'
 import { StageGraph } from './stage-graph.ts'
 import { addLink } from './steps/branch-step.ts'
+import type { Envelope } from './steps/envelope.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { ForwardedStep, RepartitionStep } from './steps/repartition.ts'
@@ -47,6 +48,8 @@ export class StagePlanner {
   /** Upstream stages come first. */
   readonly stages: Stage[] = []
   readonly sources = new Map<string, ConsumedTopic<unknown, unknown>>()
+  /** The application's streams that were planned. One may have a further branch, which no run has planned so far. */
+  readonly streams: { readonly branch: Branch; hasUnplannedBranch(): boolean }[] = []
   readonly #group: string
   readonly #isPipeline: boolean
   readonly #names = new Set<string>()
@@ -131,6 +134,18 @@ export class StagePlanner {
     const input = { topic, time: undefined, isTable: false, upstream: null, keyEncoder, next: null }
     const next = this.#addInput(input, serde ?? string(), branch)
     return this.#isPipeline ? this.add(new ForwardedStep(name), next) : next
+  }
+
+  /**
+   * Prepares two branches for the step `name`, in which they meet. If one's stage feeds the other's, the step's stage would wait for
+   * itself. So that branch is repartitioned too, with the keys that it has.
+   */
+  colocate(name: string, first: Branch, second: Branch): [Branch, Branch] {
+    const moved = (branch: Branch, other: Branch): Branch =>
+      this.#graph.isUpstream(branch.input, other.input)
+        ? this.repartition(name, ({ key }: Envelope) => key, branch, other.keySerde)
+        : branch
+    return [moved(first, second), moved(second, first)]
   }
 
   /** @throws ConfigError */

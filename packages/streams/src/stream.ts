@@ -65,13 +65,15 @@ export function stream<Key = Buffer | null, Value = Buffer | null>(
  * state or a topic takes a name, under which these are stored: keep it when you change the pipeline.
  */
 export class Stream<Key, Value> {
-  readonly #plan: Plan
+  readonly #addSteps: Plan
+  /** However many branches use this stream, a run has its steps once. */
+  readonly #branches = new WeakMap<StagePlanner, Branch>()
+  /** How many of the streams that continue this one no run has planned. */
+  #unplannedCount = 0
 
   /** @internal Use `stream`. @unpublished */
-  constructor(plan: Plan) {
-    const planned = new WeakMap<StagePlanner, Branch>()
-    // However many branches use this stream, a run has its steps once.
-    this.#plan = (planner) => planned.get(planner) ?? planned.set(planner, plan(planner)).get(planner)!
+  constructor(addSteps: Plan) {
+    this.#addSteps = addSteps
   }
 
   /** @internal @unpublished */
@@ -129,7 +131,7 @@ export class Stream<Key, Value> {
 
   /** Adds the records of another stream, which must be co-partitioned with this one. */
   merge<Other>(other: Stream<Key, Other>): Stream<Key, Value | Other> {
-    return new Stream((planner) => {
+    return this.#continue((planner) => {
       const [first, second] = [this.#plan(planner), Stream.plan(other, planner, 'merge')]
       const mayShareIds = [...first.origins].some((topic) => second.origins.has(topic))
       return planner.add(new MergeStep(mayShareIds), first, second)
@@ -190,7 +192,10 @@ export class Stream<Key, Value> {
     return this.#appendNamed('join', name, (planner, branch) => {
       const right = Stream.plan(other, planner, 'join')
       requireKnownOptions('join', options, JOIN_OPTION_NAMES)
-      return planner.add(new JoinStep(name, options as AnyJoinOptions), branch, right)
+      return planner.add(
+        new JoinStep(name, options as AnyJoinOptions),
+        ...planner.colocate(name, branch, right),
+      )
     })
   }
 
@@ -202,11 +207,15 @@ export class Stream<Key, Value> {
   ): Stream<Key, Result> {
     return this.#appendNamed('joinTable', name, (planner, branch) => {
       requireKnownOptions('joinTable', options, ['combine', 'kind', 'graceMs', 'historyMs', 'time'])
-      const rows = planner.source(requireOneTopic('joinTable', table), { time: options.time, isTable: true })
+      const source = planner.source(requireOneTopic('joinTable', table), {
+        time: options.time,
+        isTable: true,
+      })
+      const [records, rows] = planner.colocate(name, branch, source)
       const buffer = new SortStep(name, options.graceMs)
       return planner.add(
         new TableJoinStep(buffer, options as AnyTableJoinOptions),
-        planner.add(buffer, branch),
+        planner.add(buffer, records),
         rows,
       )
     })
@@ -231,8 +240,27 @@ export class Stream<Key, Value> {
     return this.#append(() => new SinkStep(topic))
   }
 
+  #plan(planner: StagePlanner): Branch {
+    const known = this.#branches.get(planner)
+    if (known !== undefined) return known
+    const branch = this.#addSteps(planner)
+    this.#branches.set(planner, branch)
+    planner.streams.push({ branch, hasUnplannedBranch: () => this.#unplannedCount > 0 })
+    return branch
+  }
+
+  #continue<NewKey, Result>(addSteps: Plan): Stream<NewKey, Result> {
+    let isPlanned = false
+    this.#unplannedCount++
+    return new Stream((planner) => {
+      if (!isPlanned) this.#unplannedCount--
+      isPlanned = true
+      return addSteps(planner)
+    })
+  }
+
   #append<Result>(createStep: () => Step): Stream<Key, Result> {
-    return new Stream((planner) => planner.add(createStep(), this.#plan(planner)))
+    return this.#continue((planner) => planner.add(createStep(), this.#plan(planner)))
   }
 
   #appendNamed<NewKey, Result>(
@@ -240,7 +268,7 @@ export class Stream<Key, Value> {
     name: string,
     add: (planner: StagePlanner, branch: Branch) => Branch,
   ): Stream<NewKey, Result> {
-    return new Stream((planner) => {
+    return this.#continue((planner) => {
       const branch = this.#plan(planner)
       planner.claimName(method, name)
       return add(planner, branch)

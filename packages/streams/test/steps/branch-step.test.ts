@@ -68,6 +68,58 @@ it.each([
   }),
 )
 
+it.each([
+  ['first', (input) => [input.keyBy('k', sameKey), input]],
+  ['second', (input) => [input, input.keyBy('k', sameKey)]],
+])('joins a stream with itself if only the %s side has a keyBy', (_name, split) =>
+  withPipeline(
+    async ({ put, start, values }) => {
+      const [left, right] = split(source())
+      await put([...at(1, 2), ['b', 3]])
+      start(left.join('pairs', right, { withinMs: 5, combine }).to(results))
+      expect((await values(5)).map(String).sort()).toEqual('1,1 1,2 2,1 2,2 3,3'.split(' '))
+    },
+    { partitions: 3 },
+  ),
+)
+
+it('looks up one table before and after a keyBy, each time as of the record', () =>
+  withPipeline(
+    async ({ producer, put, start, advance, values }) => {
+      const lookUp = { time, kind: 'left', combine: (value, row) => [value, row?.name ?? 'none'] }
+      await producer.sendMany(prices, [
+        { key: 'a', value: { at: 0, name: 'Ada' } },
+        { key: 'b', value: { at: 0, name: 'Bob' } },
+        { key: 'b', value: { at: 2, name: 'Robert' } },
+      ])
+      await put(at(1, 2))
+      await advance()
+      start(
+        source()
+          .joinTable('from', prices, lookUp)
+          .keyBy('payee', () => 'b')
+          .joinTable('to', prices, lookUp)
+          .to(results),
+      )
+      expect((await values(2)).map(String)).toEqual(['1,Ada,Bob', '2,Ada,Robert'])
+    },
+    { partitions: 3 },
+  ))
+
+it('warns of a branch that no run has', () =>
+  withPipeline(async ({ sim, start, consumer, warnings }) => {
+    const [shared, forgetful] = [source(), source()]
+    const other = shared.to(prices)
+    forgetful.to(prices)
+    start(shared.to(results))
+    start(other, {}, consumer({ group: 'other' }))
+    start(forgetful.to(results), {}, consumer({ group: 'forgetful' }))
+    await sim.sleep(1)
+    expect(warnings).toEqual([
+      expect.stringContaining('forgetful does not run a branch that begins after the step filter'),
+    ])
+  }))
+
 it('lets two lookups share a table', () =>
   withPipeline(async ({ producer, put, start, advance, values }) => {
     const lookUp = (name) =>
