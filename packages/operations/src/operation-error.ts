@@ -3,6 +3,7 @@ import type { MillraceErrorCode } from '@millrace/client'
 type OperationErrorCode =
   | MillraceErrorCode
   | 'BROKERS_DOWN'
+  | 'COPY_INCOMPLETE'
   | 'NO_BUCKET'
   | 'PARTITIONS_WITHOUT_LEADER'
   | 'REASSIGNMENT_CANCELLED'

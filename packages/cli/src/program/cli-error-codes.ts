@@ -46,6 +46,10 @@ export const CLI_ERROR_CODES = {
     'Run `millrace cluster rebalance --cancel`.',
   ],
   CONFIRMATION_REQUIRED: ['An unclean election loses records.', 'Add `--yes` to accept that.'],
+  COPY_INCOMPLETE: [
+    "A group's topic is missing in the new cluster, or ends with other records than in the old one.",
+    'Stop the producers, let MirrorMaker catch up, and repeat the command.',
+  ],
   CORRUPTION_UNREPAIRED: [
     'A scrub has ended, and some corruption is not repaired.',
     '`millrace scrub status` lists the ranges and the remedy.',

@@ -328,6 +328,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         load: () => import('../commands/group-reset-offsets.ts'),
       },
       {
+        name: 'migrate',
+        summary: "translate a group's offsets exactly, after MirrorMaker has copied its topics",
+        load: () => import('../commands/group-migrate.ts'),
+      },
+      {
         name: 'reset',
         summary: "reset a stateful application: delete its state stores and its group's offsets",
         load: () => import('../commands/group-reset.ts'),

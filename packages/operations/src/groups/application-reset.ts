@@ -102,7 +102,7 @@ export function nonEmptyGroupError(group: string, members: number): OperationErr
 }
 
 /** @returns null if there is no such group */
-async function fetchMemberCount(admin: Admin, group: string): Promise<number | null> {
+export async function fetchMemberCount(admin: Admin, group: string): Promise<number | null> {
   const described = await ignoreErrorCodes(['GROUP_ID_NOT_FOUND'], admin.describeGroups([group]))
   return described?.[0]!.members.length ?? null
 }

@@ -14,6 +14,8 @@ export interface Checkpoint {
   readonly version: 1
   /** The partition's checkpoints are numbered from 1. The commit metadata stores this number. */
   readonly sequence: number
+  /** The id of the checkpoint topic that the run wrote to. Earlier releases don't store it. */
+  readonly topicId?: string | undefined
   /** Identifies the operator that wrote the entries. */
   readonly shape: StoredShape
   readonly inputs: readonly { readonly topic: string; readonly topicId: string; readonly offset: number }[]
@@ -64,12 +66,16 @@ export interface InputStart {
   readonly offset: number
   /** The checkpoint sequence number committed with the offset; null if another tool or client committed the offset. */
   readonly sequence: number | null
+  /** The topic id that was committed with the offset. MirrorMaker copies it, so it may be that of another cluster's topic. */
+  readonly committedTopicId: string | undefined
 }
 
 /** The operator, inputs and expiry settings that a partition's state depends on. */
 export interface StateLayout {
   readonly shape: StoredShape
   readonly inputs: readonly InputStart[]
+  /** Undefined if the brokers have no topic ids. */
+  readonly checkpointTopicId: string | undefined
   readonly partitionCount: number
   readonly graceMs: number
   /** `floorShiftMs` converts the `floorMs` of an earlier release to the store's floor. */
@@ -99,6 +105,8 @@ export type StateMismatch =
   | { readonly kind: 'topics'; readonly stored: readonly string[] }
   /** The group's offset is below the checkpoint's, so messages would be applied to the state twice. */
   | { readonly kind: 'rewound'; readonly input: InputStart; readonly offset: number }
+  /** The state or the offset was copied from another cluster, where the input's records have other offsets. */
+  | { readonly kind: 'copied'; readonly topic: string }
   /** The input has a new id, and an offset that was committed with an earlier checkpoint. Only a topic's restore does that. */
   | { readonly kind: 'restored'; readonly topic: string }
   | {
@@ -113,7 +121,7 @@ const PASSIVE_SHAPES = [DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE]
 
 export function createCheckpoint(
   position: TaskPosition,
-  { shape, inputs, stores, places = [], ttls, graceMs, partitionCount }: StateLayout,
+  { shape, inputs, stores, places = [], ttls, graceMs, partitionCount, checkpointTopicId }: StateLayout,
   earlier: Checkpoint | null,
   totals: ReadonlyMap<string, StateTotals>,
   { newestMs, delayMs }: NewestRecord,
@@ -123,6 +131,7 @@ export function createCheckpoint(
   return {
     version: 1,
     sequence: (earlier?.sequence ?? 0) + 1,
+    topicId: checkpointTopicId,
     shape,
     inputs: [
       ...inputs.map(({ topic, topicId }, at) => ({ topic, topicId, offset: position.offsets[at]! })),
@@ -212,6 +221,8 @@ export function findLayoutMismatch(checkpoint: Checkpoint | null, layout: StateL
   const { shape, inputs, partitionCount: count } = layout
   if (checkpoint !== null && checkpoint.shape !== shape)
     return { kind: 'shape', stored: checkpoint.shape, wanted: shape }
+  const copied = inputs.find((input) => isFromCopy(checkpoint, layout, input))
+  if (copied !== undefined) return { kind: 'copied', topic: copied.topic }
   if (inputs.some(({ sequence }) => (sequence ?? 0) > (checkpoint?.sequence ?? 0))) return { kind: 'lost' }
   if (checkpoint === null) return null
   const stored = checkpoint.inputs.map(({ topic }) => topic)
@@ -226,6 +237,24 @@ export function findLayoutMismatch(checkpoint: Checkpoint | null, layout: StateL
   if (partitionCount !== count)
     return { kind: 'partitions', topic: inputs[0]!.topic, count, stored: partitionCount }
   return findStepMismatch(checkpoint, layout)
+}
+
+/**
+ * Whether the input's offset can't be related to the state. An input with a new id is either a new topic, all of whose records are
+ * unread, or a copy. It is a copy if the offset or the checkpoint was written for another topic too. Its offset then counts only if
+ * it names the input's new id, as after `millrace group migrate` or a topic's restore.
+ */
+function isFromCopy(checkpoint: Checkpoint | null, layout: StateLayout, input: InputStart): boolean {
+  if (input.committedTopicId === input.topicId) return false
+  if (input.committedTopicId !== undefined && input.sequence !== null) return true
+  if (checkpoint?.topicId === undefined || checkpoint.topicId === layout.checkpointTopicId) return false
+  const hasRead = checkpoint.inputs.some(({ topic, offset }) => topic === input.topic && offset > 0)
+  return hasNewId(checkpoint, input) && (hasRead || input.offset > 0)
+}
+
+/** Whether the checkpoint has offsets of other topics than the task reads. Until it is replaced, it can't vouch for theirs. */
+export function isOutdated(checkpoint: Checkpoint | null, { inputs }: StateLayout): boolean {
+  return checkpoint !== null && inputs.some((input) => hasNewId(checkpoint, input))
 }
 
 function hasNewId({ inputs }: Checkpoint, { topic, topicId }: InputStart): boolean {

@@ -59,6 +59,7 @@ export const DUE_HEADER = 'due'
 /** The search for the last checkpoint starts with this many trailing offsets, and widens by this factor. */
 const TAIL_OFFSETS = 32
 const DEPLOY_WAIT_MS = 300_000
+const ANOTHER_TOPIC_ID = 'unknown'
 
 /** The stages of a pipeline share one checkpoint topic. */
 export function checkpointKeyOf({ name }: Stage): string {
@@ -179,8 +180,10 @@ export class StateRestorer {
     for (let count = TAIL_OFFSETS; endOffset > 0; count *= TAIL_OFFSETS) {
       const offset = Math.max(0, endOffset - count)
       let last: Checkpoint | null = null
+      let endsWithMarker = true
       await using reader = this.#openReader(this.#stage.checkpointStore, offset, endOffset)
-      for await (const { raw } of reader) {
+      for await (const { raw, offset: recordOffset } of reader) {
+        endsWithMarker = recordOffset < endOffset - 1
         const found = parseCheckpoint(String(raw.value))
         const isOfOtherStage =
           this.#stage.shape === PIPELINE_SHAPE &&
@@ -188,7 +191,9 @@ export class StateRestorer {
           String(raw.key) !== checkpointKeyOf(this.#stage)
         if (!isOfOtherStage) last = found ?? last
       }
-      if (last !== null || offset === 0) return last
+      // Earlier releases don't name the checkpoint's topic. But they write in transactions, whose markers a copy lacks.
+      if (last !== null) return endsWithMarker ? last : { topicId: ANOTHER_TOPIC_ID, ...last }
+      if (offset === 0) break
     }
     return null
   }

@@ -46,7 +46,13 @@ export function createRestoreError(
       return createStateMismatchError(
         group,
         `the state of partition ${partition} is gone: topics named ${changelogTopicOf(group, '*')} were deleted, or have lost records`,
-        'If a deploy has just added by, undo that',
+        'If they are copies, let MirrorMaker complete them. If a deploy has just added by, undo that',
+      )
+    case 'copied':
+      return createStateMismatchError(
+        group,
+        `it was copied from another cluster, and its offset in ${partitionName({ topic: mismatch.topic, partition })} may not be the one that its state belongs to`,
+        `To go on, copy all topics ${changelogTopicOf(group, '*')}, stop MirrorMaker and the workers, and run millrace group migrate ${shellWord(group)} --from OLD_CLUSTER --execute`,
       )
     case 'shape':
       return createStateMismatchError(
@@ -97,11 +103,12 @@ export function createRestoreError(
         return createStateMismatchError(
           group,
           `the store ${name} in ${changelogPartition} has ${difference}: a deploy has changed the keyBy or the first topic before its step, or the topic has lost records or has another writer`,
-          'Undo such a change',
+          'Undo such a change. If the topic is a copy, let MirrorMaker complete it',
         )
       return createStateMismatchError(
         group,
         `${changelogPartition} has ${difference}: the topic was deleted, has lost records, or something else writes to it`,
+        'If it is a copy, let MirrorMaker complete it',
       )
     }
   }
@@ -160,7 +167,9 @@ export function warnOfSkippedWork(
   checkpoint: Checkpoint | null,
 ): void {
   for (const input of layout.inputs) {
-    const offset = checkpointedOffset(checkpoint, input)
+    // Without a checkpoint, the group may have been copied from another cluster without its state.
+    const offset =
+      checkpoint === null && input.committedTopicId === undefined ? 0 : checkpointedOffset(checkpoint, input)
     if (input.sequence !== null || offset < 0 || input.offset <= offset) continue
     const name = partitionName({ topic: input.topic, partition })
     const text = `the offset of group ${group} in ${name} was moved to ${input.offset}, so its state lacks the messages from offset ${offset} up to there`

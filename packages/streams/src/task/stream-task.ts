@@ -5,7 +5,7 @@
  * Life cycle: waits for all its inputs → restores → runs → closes when it loses any input.
  * Invariant: a finished job's writes are visible at once, but enter the output buffer only after those of all earlier jobs.
  */
-import { StateFileError, changelogTopicOf } from '@millrace/base'
+import { StateFileError, changelogTopicOf, ZERO_UUID } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { FeedHost, OutputRecord, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
@@ -219,6 +219,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
 
   async #restoreState(): Promise<void> {
     const { stage, plan } = this
+    const checkpointTopicId = this.#host.stateTopics.topicIdOf(stage.checkpointStore)
     const layout: StateLayout = {
       shape: stage.shape,
       inputs: this.partitions.map(({ feed: { topic, cursor, storedOffset }, stored }) => ({
@@ -226,7 +227,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         topicId: cursor.topicId ?? '',
         offset: storedOffset,
         sequence: stored.checkpoint ?? null,
+        committedTopicId: stored.topic?.split(':').at(-1),
       })),
+      checkpointTopicId: checkpointTopicId === ZERO_UUID ? undefined : checkpointTopicId,
       partitionCount: this.partitionCountOf(stage.inputs[0]!.topic),
       graceMs: stage.stores[0]?.step.graceMs ?? 0,
       stores: stage.stores.map((store) => (plan.isPipeline ? store : { ...store, shape: undefined })),
@@ -256,8 +259,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   /** A recreated repartition topic has lost its unread records, so the state would be incomplete. */
   #wasRepartitionTopicRecreated({ checkpoint }: RestoreResult, { inputs }: StateLayout): boolean {
     return inputs.some(
-      ({ topic, topicId }, at) =>
+      ({ topic, topicId, committedTopicId }, at) =>
         this.stage.inputs[at]!.upstream !== null &&
+        committedTopicId !== topicId &&
         checkpoint?.inputs.some((stored) => stored.topic === topic && stored.topicId !== topicId),
     )
   }

@@ -19,7 +19,7 @@ import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { PartitionCursor } from '@millrace/reader'
 import { ChangeLog, lastWritesByTable } from '../core/change-log.ts'
 import type { ChangeSet, TaskPosition } from '../core/change-log.ts'
-import { createCheckpoint, resumePosition } from '../core/checkpoint.ts'
+import { createCheckpoint, isOutdated, resumePosition } from '../core/checkpoint.ts'
 import type { Checkpoint, StateLayout } from '../core/checkpoint.ts'
 import type { StateTable, StateWrite } from '../core/state-table.ts'
 import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
@@ -135,7 +135,7 @@ export class TaskCommitUnit extends CommitUnit {
           }
     }
     const inputOffsets = endOffset === Infinity ? uncappedOffsets : uncappedOffsets.map(capOffset)
-    if (changeSets.length === 0)
+    if (changeSets.length === 0 && (this.#layout === null || !isOutdated(this.#checkpoint, this.#layout)))
       return { offsets: this.#toGroupOffsets(inputOffsets, this.#checkpoint, this.#task.statistics) }
 
     const writes = lastWritesByTable(changeSets)
@@ -207,6 +207,8 @@ export class TaskCommitUnit extends CommitUnit {
         const sequence = this.log === null ? stored.checkpoint : (checkpoint?.sequence ?? 0)
         const metadata = formatCommitMetadata({
           ...fields,
+          // Only a task whose state has matched the offset may tag it with this topic's id.
+          ...(this.log === null && { topic: stored.topic }),
           step: undefined,
           watermark: this.#task.plan.policy.hasEventTime ? watermark : undefined,
           checkpoint: sequence,
