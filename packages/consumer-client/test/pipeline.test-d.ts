@@ -78,6 +78,11 @@ byCustomer
   })
   .to(texts)
 
+byCustomer.map(({ value }) => (value.units > 0 ? value.id : null)).to(texts)
+byCustomer.map(() => null).to(texts)
+// @ts-expect-error only null is a tombstone
+byCustomer.map(({ value }) => (value.units > 0 ? value.id : undefined)).to(texts)
+
 const numbered = stream(usage).map(({ value }) => value.id)
 // @ts-expect-error the topic takes other values
 billing.to(texts)

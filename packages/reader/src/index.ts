@@ -39,7 +39,7 @@ export {
 export { LoopWork } from './group/loop-work.ts'
 export type { CustomAssignors, MemberDriver } from './group/member-driver.ts'
 export { MessageBatch } from './message-batch.ts'
-export { Message, type MessageHeader, type RawMessage } from './message.ts'
+export { Message, NULL_HEADER, type MessageHeader, type RawMessage } from './message.ts'
 export { WaitTimeout, connectWithRetries } from './wait-timeout.ts'
 export { requirePosition, type Position } from './position.ts'
 export { ProcessSpans, type Processable } from './process-spans.ts'

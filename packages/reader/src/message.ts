@@ -35,6 +35,19 @@ export interface MessageHeader {
   readonly value: Buffer | null
 }
 
+/**
+ * Marks a tombstone that a run wrote for a null result. If a serde rejects tombstones, it decodes the header's value instead, which
+ * is null in the writer's format. Without a value, the header stands for null itself.
+ */
+export const NULL_HEADER = 'millrace.null'
+
+/** The header `NULL_HEADER`, if the record is a tombstone. */
+export function nullHeaderOf(record: MessageRecord): MessageHeader | undefined {
+  const header =
+    record.valueBuffer() === null ? record.headers.findLast(({ key }) => key === NULL_HEADER) : undefined
+  return header && { key: header.key, value: header.value && asBuffer(header.value) }
+}
+
 const NOT_DECODED: unique symbol = Symbol('not decoded')
 
 /** Key and value as they are stored. */
@@ -206,6 +219,9 @@ export class Message<Key, Value, Name extends string = string> {
     try {
       return serde.decode(stored)
     } catch (error) {
+      const header = field === 'value' && stored === null ? nullHeaderOf(this.#record) : undefined
+      if (header !== undefined)
+        return header.value === null ? (null as T) : this.#decode(field, serde, header.value)
       throw new SerdeError(
         'decode',
         `${field} of ${this.topic}-${this.partition} at offset ${this.offset}`,

@@ -235,8 +235,8 @@ export class Stream<Key, Value> {
     })
   }
 
-  /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
-  to(topic: string | SinkTopic<Key, Value>): Stream<Key, Value> {
+  /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. Null is a tombstone. */
+  to(topic: string | SinkTopic<Key, Value> | SinkTopic<Key, Exclude<Value, null>>): Stream<Key, Value> {
     return this.#append(() => new SinkStep(topic))
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Serde } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
-import { Message } from '../message.ts'
+import { Message, nullHeaderOf } from '../message.ts'
 import type { MessageRecord, MessageSource } from '../message.ts'
 
 /** Limit on concurrent validations, because a validator may query a database and a batch has thousands of records. */
@@ -60,7 +60,7 @@ export async function createValidatedMessage<Key, Value>(
   record: MessageRecord,
 ): Promise<Message<Key, Value>> {
   const key = await validateField(source.key, record.keyBuffer())
-  const value = await validateField(source.value, record.valueBuffer())
+  const value = await validateField(source.value, record.valueBuffer() ?? nullHeaderOf(record)?.value ?? null)
   return new Message({ ...source, key, value }, record)
 }
 

@@ -2,6 +2,7 @@
 import { MillraceError, partitionName, SCHEMA_HEADERS } from '@millrace/client'
 import { originId } from '@millrace/handlers'
 import type { AnyMessage } from '@millrace/handlers'
+import { NULL_HEADER } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import type { StreamRecord } from '../pipeline-options.ts'
 
@@ -52,12 +53,14 @@ export class Envelope implements StreamRecord<unknown, unknown> {
     return (name) => this.message.header(name)
   }
 
-  /** The message's headers, without those that name the schema of a key or value that is encoded again. */
+  /** The message's headers, without those that describe a key or value that is encoded again. */
   headersFor(keepsKey: boolean, keepsValue: boolean): MessageHeader[] {
     const { headers } = this.message
     if (headers.length === 0) return headers
     return headers.filter(
-      ({ key }) => (keepsKey || key !== SCHEMA_HEADERS.key) && (keepsValue || key !== SCHEMA_HEADERS.value),
+      ({ key }) =>
+        (keepsKey || key !== SCHEMA_HEADERS.key) &&
+        (keepsValue || (key !== SCHEMA_HEADERS.value && key !== NULL_HEADER)),
     )
   }
 

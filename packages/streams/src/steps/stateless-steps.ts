@@ -1,12 +1,14 @@
 /** The steps that keep no state. */
 import { ConfigError, isPlainJsonSerde, json, raw, topic } from '@millrace/client'
 import type { Topic } from '@millrace/client'
+import type { MessageHeader } from '@millrace/reader'
 import type { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
 import { Step } from './step.ts'
 import type { StepContext } from './step.ts'
 import { toRecordBytes } from './stored-form.ts'
+import { tombstoneHeadersOf } from './tombstone.ts'
 
 type ResultTopic = Topic<unknown, unknown, unknown, unknown>
 
@@ -54,6 +56,7 @@ export class SinkStep extends Step {
   /** Whether values are written as JSON without a schema. */
   readonly writesJson: boolean
   readonly #rawTopic: ResultTopic
+  #tombstoneHeaders: MessageHeader[] | null = null
 
   /** `keepsKeyBytes` ignores the topic's key serde. `allowsNaN` lets JSON write NaN and infinities as null. @throws ConfigError */
   constructor(to: unknown, { keepsKeyBytes = false, allowsNaN = false } = {}) {
@@ -82,10 +85,18 @@ export class SinkStep extends Step {
     // Tombstones and undecoded bytes have no JSON form.
     const keepsValue =
       this.writesJson && record.isUnchanged && (message.raw.value === null || Buffer.isBuffer(record.value))
-    const [to, value] = keepsValue ? [this.#rawTopic, message.raw.value] : [this.topic, record.value]
+    const value = keepsValue ? message.raw.value : record.value
+    // An input's own null, such as the JSON text, stays what it is.
+    const isNullResult = !keepsValue && value === null && (!record.isUnchanged || message.raw.value === null)
+    let headers = record.headersFor(keepsKey, keepsValue)
+    if (isNullResult)
+      headers = [
+        ...headers,
+        ...(this.#tombstoneHeaders ??= tombstoneHeadersOf(context.task.cluster, this.topic)),
+      ]
     context
       .outputAt(time, watermarkMs)
-      .send(to, { key, value, headers: record.headersFor(keepsKey, keepsValue) })
+      .send(keepsValue || isNullResult ? this.#rawTopic : this.topic, { key, value, headers })
     return this.forward(context, record)
   }
 }
