@@ -45,6 +45,7 @@ const TABLES = [
   ['`keyBy` of a stream', 'KeyByOptions', PIPELINE_OPTIONS],
   ['`deduplicate` of a stream', 'DeduplicateOptions', PIPELINE_OPTIONS],
   ['`aggregate` of a stream', 'StreamAggregateOptions', PIPELINE_OPTIONS],
+  ['`aggregate` without a window', 'TotalOptions', PIPELINE_OPTIONS],
   ['`join` of a stream', 'StreamJoinOptions', PIPELINE_OPTIONS],
   ['`joinTable` of a stream', 'TableJoinOptions SourceOptions', PIPELINE_OPTIONS],
   ['`process` of a stream', 'ProcessOptions', PIPELINE_OPTIONS],

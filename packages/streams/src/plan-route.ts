@@ -155,7 +155,7 @@ function planSingleStep(planner: StagePlanner, sources: readonly Branch[], call:
   }
   if (call.method === 'join') {
     if (sources.length !== 2) throw new ConfigError('join takes two different topics, and then its options')
-    const joined = planner.add(new JoinStep('', options, [...planner.sources.keys()]), ...sources)
+    const joined = planner.add(new JoinStep('', options, { topics: [...planner.sources.keys()] }), ...sources)
     return planner.add(new SinkStep(to, { keepsKeyBytes: true, allowsNaN: true }), joined)
   }
   if (sources.length !== 1) throw new ConfigError('aggregate takes one topic: merge several in a pipeline')

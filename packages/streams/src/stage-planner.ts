@@ -31,6 +31,8 @@ export interface Branch {
   readonly tail: Pick<Step, 'next'>
   readonly keySerde: Serde<unknown, never>
   readonly lagMs: number
+  /** Whether the watermark waits for the results of an earlier left join or session window, also one before a `keyBy`. */
+  readonly isHeld: boolean
   /** The name of an earlier aggregate whose results replace each other, unless a `process` has followed it. */
   readonly revisingStep: string | null
 }
@@ -113,6 +115,7 @@ export class StagePlanner {
       tail: step,
       keySerde: step.keySerde,
       lagMs: step.lagMs + step.holdMs,
+      isHeld: step.holdMs > 0 || branches.some(({ isHeld }) => isHeld),
       revisingStep:
         isAggregate && step.revisesResults ? step.name : step instanceof KeyedStep ? null : revisingStep,
     }
@@ -178,6 +181,7 @@ export class StagePlanner {
       tail: input,
       keySerde,
       lagMs: 0,
+      isHeld: writer?.isHeld ?? false,
       revisingStep: writer?.revisingStep ?? null,
     }
   }

@@ -192,10 +192,9 @@ export class Stream<Key, Value> {
     return this.#appendNamed('join', name, (planner, branch) => {
       const right = Stream.plan(other, planner, 'join')
       requireKnownOptions('join', options, JOIN_OPTION_NAMES)
-      return planner.add(
-        new JoinStep(name, options as AnyJoinOptions),
-        ...planner.colocate(name, branch, right),
-      )
+      const sides = planner.colocate(name, branch, right)
+      const leadMs = sides[0].isHeld ? Math.max(0, sides[0].lagMs - sides[1].lagMs) : 0
+      return planner.add(new JoinStep(name, options as AnyJoinOptions, { leadMs }), ...sides)
     })
   }
 
@@ -213,6 +212,8 @@ export class Stream<Key, Value> {
       })
       const [records, rows] = planner.colocate(name, branch, source)
       const buffer = new SortStep(name, options.graceMs)
+      // No record that an earlier step still holds can change a lookup.
+      if (records.isHeld) buffer.dueByTopic = rows.input.topic
       return planner.add(
         new TableJoinStep(buffer, options as AnyTableJoinOptions),
         planner.add(buffer, records),

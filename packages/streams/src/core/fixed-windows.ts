@@ -1,6 +1,7 @@
 /**
  * Tumbling, hopping and calendar windows. An open window is stored under the key `START:KEY`, and is due at its end. With an
- * allowed lateness, it then moves to `cSTART:KEY`.
+ * allowed lateness, it then moves to `cSTART:KEY`. A window that emits updates keeps the highest time of its records in
+ * `tSTART:KEY`. That entry is due with the window, and is then deleted like one, also by earlier releases.
  */
 import { assert } from '@millrace/base'
 import { CLOSED, prefixOfEntry } from './windows.ts'
@@ -12,6 +13,8 @@ export interface WindowAssigner {
   nextStart(startMs: number): number
   endOf(startMs: number): number
 }
+
+const LATEST = 't'
 
 export function alignedWindows(sizeMs: number, advanceMs: number): WindowAssigner {
   return {
@@ -55,7 +58,13 @@ export class FixedWindows implements Windows {
       if (earlier === null && correctIfClosed(attempt, CLOSED + entryKey, startMs, endMs)) continue
       const sum = attempt.add(earlier)
       draft.set(table, storedKey, sum, endMs)
-      if (this.#settings.emitsUpdates) attempt.emit({ startMs, endMs, sum })
+      if (this.#settings.emitsUpdates)
+        attempt.emit({
+          startMs,
+          endMs,
+          sum,
+          latestMs: raiseLatest(attempt, LATEST + entryKey, timeMs, endMs),
+        })
     }
     return isCounted
   }
@@ -88,6 +97,18 @@ export class FixedWindows implements Windows {
     }
     return found
   }
+}
+
+/** @returns the highest time of the window's records */
+function raiseLatest(
+  { draft, table }: WindowAttempt,
+  entryKey: string,
+  timeMs: number,
+  endMs: number,
+): number {
+  const latestMs = Number(draft.get(table, entryKey).value ?? -Infinity)
+  if (timeMs > latestMs) draft.set(table, entryKey, String(timeMs), endMs)
+  return Math.max(timeMs, latestMs)
 }
 
 /** Also runs without an allowed lateness, because an earlier deployment may have had one. @returns whether the window was closed */

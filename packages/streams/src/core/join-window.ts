@@ -5,6 +5,9 @@
  *
  * When a record's window closes, the record moves to a lower-case key such as `l7.0:KEY`, and stays for another `withinMs`. An
  * out-of-order record whose own window is still open may need it.
+ *
+ * A left join's entry `.TIME:KEY` holds the range of indexes with unmatched records of that time, and emits them in the order of
+ * their arrival. Their own entries would be due in the order of their keys, 10 before 9. Earlier releases just delete it.
  */
 import { assert } from '@millrace/base'
 import { prefixOfEntry } from './windows.ts'
@@ -32,8 +35,11 @@ export class JoinWindow {
   readonly #withinMs: number
   readonly #bucketMs: number
   readonly #isLeftJoin: boolean
+  readonly #leadMs: number
 
-  constructor(withinMs: number, isLeftJoin: boolean) {
+  /** @param leadMs how far the right side's watermark is ahead of the step's. An unmatched record need not wait for its own side. */
+  constructor(withinMs: number, isLeftJoin: boolean, leadMs = 0) {
+    this.#leadMs = leadMs
     this.#withinMs = withinMs
     this.#bucketMs = Math.max(1, withinMs)
     this.#isLeftJoin = isLeftJoin
@@ -56,6 +62,7 @@ export class JoinWindow {
     const marker = isLeft && this.#isLeftJoin && partners.joined === 0 ? UNMATCHED : SETTLED
     draft.set(table, `${bucketId}.${count}:${key}`, marker + value, timeMs + this.#withinMs + 1)
     draft.set(table, `${bucketId}:${key}`, String(count + 1), this.#expiryOf(bucket))
+    if (marker === UNMATCHED && (count > 0 || this.#leadMs > 0)) this.#listUnmatched(attempt, timeMs, count)
     return partners.missed === 0
   }
 
@@ -66,6 +73,10 @@ export class JoinWindow {
     const prefix = prefixOfEntry(entryKey)
     assert(value !== null, 'a join entry that does not exist is due')
     draft.delete(table, entryKey)
+    if (prefix.startsWith('.')) {
+      this.#emitNextUnmatched(attempt, Number(prefix.slice(1)), value)
+      return -Infinity
+    }
     if (!prefix.includes('.')) {
       // A count that an earlier release stored is due before the bucket's last record has expired.
       const expiryMs = this.#expiryOf(Number(prefix.slice(1)))
@@ -81,6 +92,41 @@ export class JoinWindow {
       dueMs + this.#withinMs,
     )
     return dueMs
+  }
+
+  /** The first record of a bucket has not been listed if it was alone, as most are. */
+  #listUnmatched(view: KeyView, timeMs: number, index: number): void {
+    const range = view.draft.get(view.table, `.${timeMs}:${view.key}`).value
+    const first = range === null ? (this.#findUnmatched(view, timeMs, 0) ? 0 : index) : Number.parseInt(range)
+    this.#writeRange(view, timeMs, first, index)
+  }
+
+  #emitNextUnmatched(attempt: JoinAttempt, timeMs: number, range: string): void {
+    const [first, last] = range.split(',').map(Number) as [number, number]
+    for (let index = first; index <= last; index++) {
+      const found = this.#findUnmatched(attempt, timeMs, index)
+      if (found === null) continue
+      attempt.emit(found.value, null, timeMs)
+      attempt.draft.set(attempt.table, found.entryKey, EMITTED, timeMs + this.#withinMs + 1)
+      if (index < last) this.#writeRange(attempt, timeMs, index + 1, last)
+      return
+    }
+  }
+
+  #findUnmatched(
+    { draft, table, key }: KeyView,
+    timeMs: number,
+    index: number,
+  ): { entryKey: string; value: string } | null {
+    const entryKey = `L${Math.floor(timeMs / this.#bucketMs)}.${index}:${key}`
+    const { value, dueMs } = draft.get(table, entryKey)
+    return dueMs === timeMs + this.#withinMs + 1 && value!.startsWith(UNMATCHED)
+      ? { entryKey, value: value!.slice(1) }
+      : null
+  }
+
+  #writeRange({ draft, table, key }: KeyView, timeMs: number, first: number, last: number): void {
+    draft.set(table, `.${timeMs}:${key}`, `${first},${last}`, timeMs + this.#withinMs + 1 - this.#leadMs)
   }
 
   #expiryOf(bucket: number): number {

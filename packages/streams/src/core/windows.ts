@@ -16,6 +16,8 @@ export interface StoredWindow {
   readonly sum: string
   /** How often a closed session has been corrected. */
   readonly revision?: number
+  /** The highest time of its records. Set for an update of a fixed window. */
+  readonly latestMs?: number
 }
 
 /** The context for aggregating one record or closing one window. */

@@ -32,10 +32,10 @@ export class JoinStep extends Step {
   readonly #combine: AnyJoinOptions['combine']
   readonly #topics: readonly string[]
 
-  /** @param topics the two topics of `Consumer.join` @throws ConfigError */
-  constructor(name: string, options: AnyJoinOptions, topics: readonly string[] = ['two streams']) {
+  /** @param topics the two topics of `Consumer.join` @param leadMs see `JoinWindow` @throws ConfigError */
+  constructor(name: string, options: AnyJoinOptions, { topics = ['two streams'], leadMs = 0 } = {}) {
     super(name)
-    const withinMs = (this.holdMs = requireDuration('withinMs', options.withinMs))
+    const withinMs = requireDuration('withinMs', options.withinMs)
     const kind = resolveChoice('kind', options.kind, ['inner', 'left'])
     requireFunction('combine', options.combine, '(order, payment) => ({ order, payment })')
     // Earlier releases dropped a record when its window closed, so the partners of older records are gone.
@@ -43,7 +43,9 @@ export class JoinStep extends Step {
       { name: `_${name || 'join'}`, shape: joinShape(kind, topics, withinMs), floorShiftMs: withinMs },
     ]
     this.graceMs = resolveGrace(options.graceMs)
-    this.#window = new JoinWindow(withinMs, kind === 'left')
+    // A pair is no older than the record that completes it. Only an unmatched record leaves long after its time.
+    this.holdMs = kind === 'left' ? withinMs : 0
+    this.#window = new JoinWindow(withinMs, kind === 'left', leadMs)
     this.#combine = options.combine
     this.#topics = topics
   }
@@ -82,12 +84,12 @@ export class JoinStep extends Step {
     key: string,
     stored: string | null,
     side: number,
-  ): MaybeAsync<Pick<Envelope, 'id' | 'value'>> {
-    if (stored === null) return { id: '', value: null }
+  ): MaybeAsync<Pick<Envelope, 'id' | 'series' | 'value'>> {
+    if (stored === null) return { id: '', series: null, value: null }
     if (isSerializedRecord(stored)) return deserializeRecord(context, this, key, stored)
     const topic = this.#topics[side]!
     const what = `value of ${topic} that waits for a partner`
-    return { id: '', value: deserializeField(stored, context.task.serdesOf(topic).value, what) }
+    return { id: '', series: null, value: deserializeField(stored, context.task.serdesOf(topic).value, what) }
   }
 
   #emit(context: StepContext, key: string, pairs: readonly Pair[], watermarkMs: number): unknown {
@@ -98,6 +100,8 @@ export class JoinStep extends Step {
           andThen(this.#deserialize(context, key, storedRight, 1), (right) => {
             const value = requireSync('combine', this.#combine(left.value, right.value))
             const result = new Envelope(message, key, timeMs, Math.max(watermarkMs, timeMs))
+            if ((left.series ?? right.series) !== null)
+              result.series = `(${left.series ?? left.id}+${right.series ?? right.id})`
             return this.forward(context, result.withValue(value, `(${left.id}+${right.id})`))
           }),
         ),

@@ -97,9 +97,11 @@ export class KeyedStep extends Step {
 
   /** Passes the values that a handler call has emitted to the next step. */
   emit(context: StepContext, cause: Envelope, { id, emitted }: HandlerCall): unknown {
-    return eachInOrder(emitted ?? [], (value, index) =>
-      this.forward(context, cause.withValue(value, `${id}#${index}`)),
-    )
+    return eachInOrder(emitted ?? [], (value, index) => {
+      const result = cause.withValue(value, `${id}#${index}`)
+      if (cause.stateKey !== null) result.series = this.seriesOf(cause.stateKey)
+      return this.forward(context, result)
+    })
   }
 }
 

@@ -83,6 +83,8 @@ export abstract class Step {
   firstTable = 0
   /** How far the step's watermark is behind the task's. −Infinity for a removed step, whose entries are all due. */
   lagMs = 0
+  /** If set, the step's entries are also due when the watermark of this input alone is the grace period past them. */
+  dueByTopic: string | null = null
 
   constructor(name = '') {
     this.name = name
@@ -102,6 +104,11 @@ export abstract class Step {
 
   protected forward(context: StepContext, record: Envelope): unknown {
     return this.next?.step.onRecord(context, record, this.next.side)
+  }
+
+  /** The `Envelope.series` of the step's results for one key. */
+  protected seriesOf(key: string): string {
+    return `${this.name}/${key}`
   }
 
   protected viewOf({ draft, task }: StepContext, key: string): KeyView {

@@ -29,7 +29,7 @@ export class TotalStep extends Step {
     context.onRead(sum)
     draft.set(table, key, `${timeMs},${sum}`, Infinity)
     const total = record.withValue(this.#aggregates.decode(sum), record.ownId, timeMs)
-    total.series = `${this.name}/${key}`
+    total.series = this.seriesOf(key)
     return this.forward(context, total)
   }
 

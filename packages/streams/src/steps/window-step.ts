@@ -58,15 +58,13 @@ export class WindowStep extends Step {
   readonly revisesResults: boolean
   readonly #windows: Windows
   readonly #aggregates: Aggregates
-  readonly #emitsUpdates: boolean
 
   /** @param writesJson whether the results go straight to a JSON topic @throws ConfigError */
   constructor(name: string, options: AnyAggregation, { hasBy = false, writesJson = false } = {}) {
     super(name)
     this.#aggregates = new Aggregates(`sum of a window${name && ` of the step ${name}`}`, options, writesJson)
     const window: GivenWindow = (options.window as GivenWindow | undefined) ?? {}
-    const emitsUpdates = (this.#emitsUpdates =
-      resolveChoice('emit', options.emit, ['final', 'updates']) === 'updates')
+    const emitsUpdates = resolveChoice('emit', options.emit, ['final', 'updates']) === 'updates'
     const latenessMs = requireDuration('window.allowedLatenessMs', window.allowedLatenessMs ?? 0)
     // Every update already replaces the previous one, so the window simply stays open for the allowed lateness.
     const { windows, shape } = resolveWindows(window, options, {
@@ -75,7 +73,8 @@ export class WindowStep extends Step {
     })
     this.stores = [{ name: `_${name || 'windows'}`, shape: aggregateShape(shape, hasBy, emitsUpdates) }]
     this.graceMs = resolveGrace(window.graceMs) + (emitsUpdates ? latenessMs : 0)
-    this.holdMs = window.gapMs ?? 0
+    // An update leaves at once, and like a correction, it does not make later steps wait for the allowed lateness.
+    this.holdMs = emitsUpdates ? -latenessMs : (window.gapMs ?? 0)
     this.revisesResults = emitsUpdates || latenessMs > 0
     this.#windows = windows
   }
@@ -128,18 +127,22 @@ export class WindowStep extends Step {
       .map((window) => resultOf(aggregates, window))
   }
 
-  /** A result's event time is the last millisecond of its window. An update has the time of the record that caused it. */
+  /**
+   * A result's event time is the last millisecond of its window, and an update's is the highest of the window's records. So a
+   * result is never older than one that it replaces.
+   */
   #emit(context: StepContext, { key, results }: AggregateAttempt, cause: Envelope | null): unknown {
     const causeWatermarkMs = (cause?.watermarkMs ?? -Infinity) - this.graceMs - this.holdMs
     return andThen(keyMessage(context, this, key), (message) =>
-      eachInOrder(results!, ([result, revisionNumber]) => {
+      eachInOrder(results!, ([result, window]) => {
         const lastMs = this.#windows instanceof SessionWindows ? result.end : result.end - 1
-        const timeMs = this.#emitsUpdates ? cause!.time : lastMs
-        const revision = cause?.id ?? revisionNumber
+        const timeMs = window.latestMs ?? lastMs
+        const revision = cause?.id ?? window.revision ?? 0
         const id =
           this.name &&
           `${this.name}@${result.start}/${result.end}/${toIdPart(key)}${revision === 0 ? '' : `@${revision}`}`
         const record = new Envelope(message, key, timeMs, Math.max(causeWatermarkMs, timeMs))
+        if (this.revisesResults) record.series = this.seriesOf(key)
         return this.forward(context, record.withValue(result, id))
       }),
     )
@@ -190,7 +193,7 @@ class AggregateAttempt implements WindowAttempt {
   readonly draft: WriteBuffer
   readonly table: StateTable
   readonly key: string
-  results: [result: WindowResult<unknown>, revision: number][] | null = null
+  results: [result: WindowResult<unknown>, window: StoredWindow][] | null = null
   readonly #aggregates: Aggregates
   readonly #item: unknown
   readonly #context: StepContext
@@ -217,9 +220,6 @@ class AggregateAttempt implements WindowAttempt {
     this.#context.onRead(window.sum)
     const result = resultOf(this.#aggregates, window)
     const replaces = replaced?.map((each) => resultOf(this.#aggregates, each))
-    ;(this.results ??= []).push([
-      replaces === undefined ? result : { ...result, replaces },
-      window.revision ?? 0,
-    ])
+    ;(this.results ??= []).push([replaces === undefined ? result : { ...result, replaces }, window])
   }
 }

@@ -8,6 +8,7 @@ import type { AnyMessage, JobHandling } from '@millrace/handlers'
 import { hashPartition } from '@millrace/producer-client'
 import { Message } from '@millrace/reader'
 import { readForwarded } from '../steps/repartition.ts'
+import type { Step } from '../steps/step.ts'
 import { toRecordBytes } from '../steps/stored-form.ts'
 import type { EventTime } from '../time/event-time.ts'
 import { createFutureError } from '../time/timed-input.ts'
@@ -187,12 +188,18 @@ export class TaskInputs {
     for (let tableIndex = 0; tableIndex < tables.length; tableIndex++) {
       const { step, isDueByClock } = stage.stores[tableIndex]!
       if (isDueByClock && !mayFireClockTimer) continue
-      const slot = tables[tableIndex]!.firstDue(isDueByClock ? wallMs : watermarkMs - step.lagMs)
+      const slot = tables[tableIndex]!.firstDue(isDueByClock ? wallMs : this.#watermarkOf(step, watermarkMs))
       if (slot === undefined || slot.dueMs + step.lagMs >= firstMs) continue
       first = { tableIndex, slot }
       firstMs = slot.dueMs + step.lagMs
     }
     return first
+  }
+
+  #watermarkOf({ lagMs, graceMs, dueByTopic }: Step, taskWatermarkMs: number): number {
+    if (dueByTopic === null || !this.#options.time.knowsWriters) return taskWatermarkMs - lagMs
+    const { clock } = this.clocks.find(({ options }) => options.feed.topic === dueByTopic)!
+    return Math.max(taskWatermarkMs - lagMs, clock.watermarkMs - graceMs)
   }
 
   #createDueJob(due: DueEntry): StateJob {
