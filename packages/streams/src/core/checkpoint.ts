@@ -148,7 +148,8 @@ export function createCheckpoint(
       stores.flatMap((store) => (store.shape ? [[store.name, store.shape] as const] : [])),
     ),
     places: places.length === 0 ? earlier?.places : updated(earlier?.places, places),
-    partitionCount,
+    // The entries of removed stores still belong to the earlier count.
+    partitionCount: stores.length === 0 ? (earlier?.partitionCount ?? partitionCount) : partitionCount,
     newest: [newestMs, newestMs + delayMs],
     lateCount: position.lateCount,
     stores: updated(earlier?.stores, [...totals]),
@@ -234,7 +235,8 @@ export function findLayoutMismatch(checkpoint: Checkpoint | null, layout: StateL
       return { kind: 'restored', topic: input.topic }
   }
   const { partitionCount = count } = checkpoint
-  if (partitionCount !== count)
+  const hasState = layout.stores.some(({ name }) => checkpoint.stores.some(([each]) => each === name))
+  if (partitionCount !== count && hasState)
     return { kind: 'partitions', topic: inputs[0]!.topic, count, stored: partitionCount }
   return findStepMismatch(checkpoint, layout)
 }

@@ -21,6 +21,7 @@ import type { StateTable } from '../core/state-table.ts'
 import { PIPELINE_SHAPE } from '../core/stored-shape.ts'
 import { reportsRecords, withRemovedSteps } from '../steps/removed-steps.ts'
 import type { Stage } from '../steps/stage.ts'
+import { isKeyed } from './partition-counts.ts'
 import type { StateCache, StateHolder } from './state-cache.ts'
 import {
   createStateMismatchError,
@@ -62,7 +63,7 @@ const DEPLOY_WAIT_MS = 300_000
 const ANOTHER_TOPIC_ID = 'unknown'
 
 /** The stages of a pipeline share one checkpoint topic. */
-export function checkpointKeyOf({ name }: Stage): string {
+function checkpointKeyOf({ name }: Pick<Stage, 'name'>): string {
   return name === '' ? 'checkpoint' : `checkpoint/${name}`
 }
 
@@ -70,6 +71,8 @@ export class StateRestorer {
   /** Restore progress: the changelog offsets read so far, and the total number to read. */
   read = 0
   total = 0
+  /** The key of the task's checkpoints; null if their topic lacks the task's partition. */
+  checkpointKey: string | null
   readonly #host: RestoreHost
   #stage: Stage
   readonly #holder: StateHolder
@@ -78,18 +81,40 @@ export class StateRestorer {
   constructor(host: RestoreHost, stage: Stage, holder: StateHolder, signal: AbortSignal) {
     this.#host = host
     this.#stage = stage
+    this.checkpointKey = checkpointKeyOf({ name: stage.name && stage.inputs[0]!.topic })
     this.#holder = holder
     this.#signal = signal
   }
 
+  /**
+   * Whether the committed offsets name the task's last checkpoint. Those of a task that lacks its stage's first input don't,
+   * because a task with all inputs may take them over.
+   */
+  get sharesSequence(): boolean {
+    return this.checkpointKey === checkpointKeyOf(this.#stage)
+  }
+
   /** @throws the signal's reason; StateFileError; a reader's non-retriable error; MillraceError `STATE_MISMATCH` */
   async run(committed: StateLayout): Promise<RestoreResult> {
-    const { plan } = this.#host
+    const { plan, stateTopics } = this.#host
     const stage = this.#stage
+    if (
+      !isKeyed(stage) &&
+      !(await stateTopics.ensureCheckpointPartition(
+        stage.checkpointStore,
+        this.#holder.partition,
+        this.#signal,
+      ))
+    )
+      this.checkpointKey = null
     const changelogs = (): string[] => this.#stage.stores.map(({ changelog }) => changelog)
-    const [checkpointEnd, ...ends] = await this.#fetchEndOffsets([stage.checkpointStore, ...changelogs()])
-    const checkpoint = await this.#readLastCheckpoint(checkpointEnd!)
-    const layout = plan.policy.resumeAt(committed, checkpoint)
+    const [checkpointEnd = 0, ...ends] =
+      this.checkpointKey === null ? [] : await this.#fetchEndOffsets([stage.checkpointStore, ...changelogs()])
+    const checkpoint = await this.#readLastCheckpoint(checkpointEnd)
+    const inputs = committed.inputs.map((input) =>
+      this.sharesSequence ? input : { ...input, sequence: input.sequence && 0 },
+    )
+    const layout = plan.policy.resumeAt({ ...committed, inputs }, checkpoint)
     const mismatch = findLayoutMismatch(checkpoint, layout)
     if (mismatch !== null) return { stage, layout, checkpoint, tables: [], mismatch }
     const abandoned = plan.isPipeline ? findAbandonedStores(checkpoint, layout) : []
@@ -188,7 +213,7 @@ export class StateRestorer {
         const isOfOtherStage =
           this.#stage.shape === PIPELINE_SHAPE &&
           found?.shape === PIPELINE_SHAPE &&
-          String(raw.key) !== checkpointKeyOf(this.#stage)
+          String(raw.key) !== this.checkpointKey
         if (!isOfOtherStage) last = found ?? last
       }
       // Earlier releases don't name the checkpoint's topic. But they write in transactions, whose markers a copy lacks.

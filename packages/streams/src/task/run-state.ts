@@ -2,7 +2,7 @@
 import { messageOf, sumField } from '@millrace/base'
 import type { StateFileError } from '@millrace/base'
 import { abortable, ClosedError, MillraceError, partitionName } from '@millrace/client'
-import type { DeleteRecordsTarget } from '@millrace/client'
+import type { DeleteRecordsTarget, TopicPartition } from '@millrace/client'
 import { createJobError, TransformCommits } from '@millrace/handlers'
 import type {
   FeedHost,
@@ -20,10 +20,11 @@ import type { ChangeSet } from '../core/change-log.ts'
 import type { StateMismatch } from '../core/checkpoint.ts'
 import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
 import { nodeStateFiles } from '../sqlite/state-files.ts'
-import type { Stage } from '../steps/stage.ts'
+import type { Stage, StageInput } from '../steps/stage.ts'
 import { EventTime } from '../time/event-time.ts'
 import { StageOutput } from '../time/stage-output.ts'
 import type { TimeSettings } from '../time/time-settings.ts'
+import { isKeyed } from './partition-counts.ts'
 import { StateCache } from './state-cache.ts'
 import { createDiskError, createInputLostError, createRestoreError } from './state-errors.ts'
 import type { StateJob } from './state-job.ts'
@@ -39,6 +40,8 @@ const RESTORES_MAX = 3
 const TRIM_INTERVAL_MS = 10_000
 /** Warn if a task still has not been assigned all its input partitions after this long. */
 const MISSING_INPUT_WARN_MS = 30_000
+/** A task without state waits only this long for its other inputs. */
+const MISSING_INPUT_WAIT_MS = 1000
 /** The run stops with a disk error once a partition's state file has been found corrupt this many times. */
 const CORRUPTIONS_MAX = 3
 /** The approximate heap overhead of one uncommitted change set. */
@@ -56,6 +59,8 @@ export class RunState implements OutcomeSink {
   readonly #taskHost: TaskHost<StreamTask>
   /** The stream tasks, keyed by the name of their first input partition. */
   readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
+  /** The inputs with which a task without state restarts, because its others are missing or belong to another member. */
+  readonly #assignedInputs = new Map<string, readonly StageInput[]>()
   /** When a topic rejects a job's output, the error is kept here under the job's `identity` until the job runs again. */
   readonly #rejected = new Map<string, Error>()
   /** The mismatch that each partition's last restore found. */
@@ -165,16 +170,30 @@ export class RunState implements OutcomeSink {
       start.cursor.offsetReset = stage.inputs.some((input) => input.topic === topic && input.upstream)
         ? 'earliest'
         : 'error'
-    const name = taskName(stage, partition)
-    const sinceMs = this.#host.cluster.env.clock.monoMs()
-    const known = this.#tasks.get(name) ?? {
-      task: new StreamTask(this.#taskHost, feedHost, stage, partition),
-      sinceMs,
-    }
-    this.#tasks.set(name, known)
+    const task = this.#findOrCreateTask(stage, start.cursor, feedHost)
     const partitionsAddedError = this.#taskHost.stateTopics.checkPartitionCount(topic, partition)
     if (partitionsAddedError !== null) this.#host.stop(partitionsAddedError)
-    return known.task.addInput(this.#plan.policy.startOf(start))
+    return task.addInput(this.#plan.policy.startOf(start))
+  }
+
+  #findOrCreateTask(stage: Stage, { topic, partition }: TopicPartition, feedHost: FeedHost): StreamTask {
+    const name = taskName(stage, partition)
+    const hasTopic = (inputs: readonly StageInput[] = []): boolean =>
+      inputs.some((input) => input.topic === topic)
+    const known = this.#tasks.get(name)?.task
+    if (hasTopic(known?.stage.inputs)) return known!
+    known?.close()
+    const assigned = this.#assignedInputs.get(name)
+    this.#assignedInputs.delete(name)
+    const task = new StreamTask(
+      this.#taskHost,
+      feedHost,
+      stage,
+      partition,
+      hasTopic(assigned) ? assigned : undefined,
+    )
+    this.#tasks.set(name, { task, sinceMs: this.#host.cluster.env.clock.monoMs() })
+    return task
   }
 
   /** The whole assignment is needed, because the member drops and restarts partitions whose state doesn't match their offsets. */
@@ -258,20 +277,31 @@ export class RunState implements OutcomeSink {
 
   /** @returns whether the run is idle */
   #tick(): boolean {
-    const { cluster, group } = this.#host
-    const { clock } = cluster.env
+    const { clock } = this.#host.cluster.env
     let isIdle = this.uncommittedCount === 0
     for (const { task, sinceMs } of this.#tasks.values()) {
       if (!task.onTick()) isIdle = false
-      const { partitions, stage, partition } = task
-      if (partitions.length === stage.inputs.length || clock.monoMs() - sinceMs < MISSING_INPUT_WARN_MS)
-        continue
-      const text = `group ${group} can't handle partition ${partition}, because this member has it only of ${partitions.map(({ feed }) => feed.topic).join(', ')}. All members must read the same topics`
-      cluster.warnings.warn(`state:incomplete:${partition}`, text)
+      if (task.partitions.length < task.stage.inputs.length)
+        this.#onInputMissing(task, clock.monoMs() - sinceMs)
     }
     this.#taskHost.cache.trim()
     if (this.#trimOffsets.size > 0 && clock.monoMs() >= this.#trimAtMs) void this.#trimRepartitionTopic()
     return isIdle
+  }
+
+  #onInputMissing(task: StreamTask, waitedMs: number): void {
+    const { cluster, group } = this.#host
+    const { partitions, stage, partition } = task
+    if (waitedMs < (isKeyed(stage) ? MISSING_INPUT_WARN_MS : MISSING_INPUT_WAIT_MS)) return
+    if (!isKeyed(stage)) {
+      this.#assignedInputs.set(
+        task.name,
+        partitions.map(({ index }) => stage.inputs[index]!),
+      )
+      return task.close()
+    }
+    const text = `group ${group} can't handle partition ${partition}, because this member has it only of ${partitions.map(({ feed }) => feed.topic).join(', ')}. All members must read the same topics`
+    cluster.warnings.warn(`state:incomplete:${partition}`, text)
   }
 
   async #acquireRestoreSlot(): Promise<() => void> {
@@ -348,7 +378,7 @@ export class RunState implements OutcomeSink {
    * partition without knowing it sees the new owner's commits.
    */
   #onMismatch(task: StreamTask, mismatch: StateMismatch, sequence: number): void {
-    const name = taskName(task.stage, task.partition)
+    const name = task.name
     const mismatchId = `${mismatch.kind} ${sequence}`
     if (this.#mismatches.get(name) === mismatchId)
       return this.#host.stop(createRestoreError(this.#host.group, task.stage, task.partition, mismatch))
@@ -378,7 +408,7 @@ export class RunState implements OutcomeSink {
   }
 
   #onRunning(task: StreamTask): void {
-    this.#mismatches.delete(taskName(task.stage, task.partition))
+    this.#mismatches.delete(task.name)
     // The last owner may have ended before it deleted the records that it had read.
     if (this.#plan.policy.trimsSources) this.#planTrim(task)
   }
@@ -400,7 +430,7 @@ export class RunState implements OutcomeSink {
 
   #onClosed(task: StreamTask): void {
     const { outsideScheduler, reread } = this.#host
-    this.#tasks.delete(taskName(task.stage, task.partition))
+    this.#tasks.delete(task.name)
     this.commits.onDrop(task.account)
     this.#taskHost.cache.release(task)
     outsideScheduler(() => reread(task.account.cursors))

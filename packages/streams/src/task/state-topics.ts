@@ -2,17 +2,24 @@
 import { storeOfTopic, changelogTopicOf } from '@millrace/base'
 import { BrokerError, delay, isRetriable, MillraceError } from '@millrace/client'
 import type { Cluster, TopicMetadata } from '@millrace/client'
-import { createStateTopics, mayWriteTopic, originId, tryDescribeConfigs } from '@millrace/handlers'
+import {
+  createStateTopics,
+  mayAlterTopic,
+  mayWriteTopic,
+  originId,
+  tryDescribeConfigs,
+} from '@millrace/handlers'
 import type { Origin, OutcomeSinkHost, RunTopics } from '@millrace/handlers'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { findAbandonedStores, needsItsStep } from '../core/checkpoint.ts'
 import { REPARTITION_PREFIX } from '../stage-planner.ts'
 import { PIPELINE_CHANGELOG } from '../steps/stage.ts'
+import { countPartitions, isKeyed } from './partition-counts.ts'
 import {
-  warnOfDiscardedStore,
   createPartitionsAddedError,
   createStateMismatchError,
   describeAbandonedStore,
+  warnOfDiscardedStore,
 } from './state-errors.ts'
 import type { StatePlan } from './state-plan.ts'
 
@@ -24,12 +31,15 @@ const RECORD_OVERHEAD_BYTES = 128
 const SEGMENT_BYTES = 32 * 1024 * 1024
 /** Longer than a session timeout, so that a member of the earlier deploy has time to read the record. */
 const STRANDED_AFTER_MS = 60_000
+const LOOKUPS_MAX = 100
 
 export class StateTopics {
   /** Null if the run needs no topic for late records, or may not create it. */
   lateTopic: string | null = null
   /** The number of partitions of each stage's input topics. Empty before `prepare`. */
-  readonly #partitionCounts = new Map<string, number>()
+  #partitionCounts: ReadonlyMap<string, number> = new Map()
+  /** The inputs of the stages whose state depends on their partition count. */
+  readonly #keyedTopics: readonly string[]
   readonly #plan: StatePlan
   readonly #read: OutcomeSinkHost['read']
   readonly #cluster: Cluster
@@ -67,6 +77,7 @@ export class StateTopics {
     this.#group = group
     this.#topics = topics
     this.#inputTopics = inputs.flatMap(({ topic, upstream }) => (upstream === null ? topic : []))
+    this.#keyedTopics = plan.stages.filter(isKeyed).flatMap((stage) => stage.inputs.map(({ topic }) => topic))
     this.#storeTopics = [...new Set(stores)].map((name) => changelogTopicOf(group, name))
     this.#repartitionTopics = inputs.flatMap(({ topic, upstream }) => (upstream === null ? [] : topic))
   }
@@ -91,19 +102,9 @@ export class StateTopics {
   async prepare(signal: AbortSignal): Promise<void> {
     const topics = this.#topics
     const own = [...this.#storeTopics, ...this.#repartitionTopics]
-    await topics.withRetries('find its input topics', signal, async () => {
-      const found = await this.#fetchMetadata(this.#inputTopics, signal)
-      for (const { inputs } of this.#plan.stages) {
-        // A repartition topic must match the topics that it is joined with. Otherwise it is as large as its source.
-        const sources = found.filter(({ name }) => inputs.some(({ topic }) => topic === name))
-        const count =
-          sources.length > 0
-            ? requireCoPartitioned(sources)
-            : this.partitionCountOf(inputs[0]!.upstream!.inputs[0]!.topic)
-        for (const { topic } of inputs)
-          this.#partitionCounts.set(topic, this.#plan.policy.partitionCount ?? count)
-      }
-    })
+    const sources = await topics.withRetries('find its input topics', signal, () =>
+      this.#fetchMetadata(this.#inputTopics, signal),
+    )
     await topics.withRetries('find the topics of its state', signal, async () => {
       const { admin } = topics
       const existing = new Set((await admin.listTopics({ signal })).map(({ name }) => name))
@@ -113,7 +114,8 @@ export class StateTopics {
       const stranded = await this.#findStrandedRecord(signal)
       if (stranded !== null) throw this.#createStrandedError(stranded)
       await this.#requireNoAbandonedStage(signal)
-      this.#requireSamePartitionCount(
+      this.#adoptPartitionCounts(
+        sources,
         await this.#fetchMetadata(
           own.filter((name) => existing.has(name)),
           signal,
@@ -125,7 +127,7 @@ export class StateTopics {
       )
       if (this.#plan.hasLateRecords) await this.#prepareLateTopic(existing, signal)
       const found = await this.#fetchMetadata(own, signal)
-      this.#requireSamePartitionCount(found)
+      this.#adoptPartitionCounts(sources, found)
       for (const { name, topicId } of found) this.#ids.set(name, topicId)
       this.#inputIds = new Map(
         this.#inputTopics.map((name) => [name, this.#cluster.metadata.topic(name)?.topicId ?? '']),
@@ -150,7 +152,7 @@ export class StateTopics {
   }
 
   /**
-   * Checks that no input topic has gained partitions, and that no internal topic was deleted.
+   * Checks that no input topic with state has gained partitions, and that no internal topic was deleted.
    *
    * Call it after messages are handled and before they are committed. If their producer already used a higher partition count,
    * the brokers' metadata shows that count by then.
@@ -193,19 +195,59 @@ export class StateTopics {
    * @param partition a partition that is known to exist, even if the cached metadata lacks it
    */
   checkPartitionCount(topic: string, partition = 0): MillraceError | null {
-    if (this.#plan.policy.partitionCount !== null) return null
+    if (this.#plan.policy.partitionCount !== null || !this.#keyedTopics.includes(topic)) return null
     const count = Math.max(partition + 1, this.#cluster.metadata.topic(topic)?.partitions.length ?? 0)
     return count > this.partitionCountOf(topic)
       ? createPartitionsAddedError(this.#group, topic, count, this.partitionCountOf(topic))
       : null
   }
 
-  /** The stages of a pipeline share the changelog and checkpoint topics, which need a partition for each task of the largest. */
-  #wantedPartitionsOf(name: string): number {
-    return (
-      this.#partitionCounts.get(name) ??
-      (this.#storeTopics.includes(name) ? Math.max(...this.#partitionCounts.values()) : 1)
+  /**
+   * Adds partitions to a checkpoint topic, after the input of a stage without state has gained some.
+   * @returns false if this client may not, so that the task must do without a checkpoint
+   */
+  async ensureCheckpointPartition(store: string, partition: number, signal: AbortSignal): Promise<boolean> {
+    const name = changelogTopicOf(this.#group, store)
+    const { metadata, env, options, warnings } = this.#cluster
+    // `requireUnchanged` reports a deleted topic.
+    const isMissing = (): boolean => partition >= (metadata.topic(name)?.partitions.length ?? Infinity)
+    if (!isMissing()) return true
+    const isAdded = await this.#topics.withRetries('add partitions to its checkpoint topic', signal, () =>
+      this.#tryAddPartitions(name, partition + 1, signal),
     )
+    // Brokers learn of new partitions a little later than the controller.
+    for (let lookups = isAdded ? LOOKUPS_MAX : 1; lookups > 0; lookups--) {
+      await this.#topics.withRetries('find its checkpoint topic', signal, () =>
+        this.#fetchMetadata([name], signal),
+      )
+      if (!isMissing()) return true
+      await delay(env.timers, options.retryBackoffMs, signal)
+    }
+    const text = `group ${this.#group} can't add partitions to ${name}, so it won't notice if its offsets in the new partitions of its input are moved back. Give that topic as many partitions as the input`
+    warnings.warn(`state:checkpoint:${name}`, text)
+    return false
+  }
+
+  /** @returns false if the ACLs or a policy forbid it */
+  async #tryAddPartitions(name: string, totalPartitions: number, signal: AbortSignal): Promise<boolean> {
+    if (!(await mayAlterTopic(this.#cluster, name, signal))) return false
+    try {
+      await this.#topics.admin.createPartitions([{ name, totalPartitions }], { signal })
+      return true
+    } catch (error) {
+      if (!(error instanceof BrokerError) || isRetriable(error)) throw error
+      // Another task has added the partitions first.
+      return error.code === 'INVALID_PARTITIONS'
+    }
+  }
+
+  /** The topics of a pipeline's stores and checkpoints are shared, and need a partition for each task of the largest stage. */
+  #wantedPartitionsOf(
+    name: string,
+    inputs = this.#plan.isPipeline ? [...this.#partitionCounts.keys()] : this.#keyedTopics,
+  ): number {
+    if (!this.#storeTopics.includes(name)) return this.#partitionCounts.get(name) ?? 1
+    return Math.max(1, ...inputs.map((topic) => this.partitionCountOf(topic)))
   }
 
   async #create(names: readonly string[], signal: AbortSignal): Promise<void> {
@@ -317,17 +359,31 @@ export class StateTopics {
       : { 'cleanup.policy': 'compact', 'segment.bytes': String(SEGMENT_BYTES) }
   }
 
-  #requireSamePartitionCount(own: readonly TopicMetadata[]): void {
+  /** @param own those of the run's internal topics that exist */
+  #adoptPartitionCounts(sources: readonly TopicMetadata[], own: readonly TopicMetadata[]): void {
+    const { stages, policy, isPipeline } = this.#plan
+    const existing = [...sources, ...own].map(
+      ({ name, partitions }) => [name, policy.partitionCount ?? partitions.length] as const,
+    )
+    this.#partitionCounts = countPartitions(stages, new Map(existing))
     for (const { name, partitions } of own) {
-      const wanted = this.#wantedPartitionsOf(name)
+      const wanted = this.#wantedPartitionsOf(name, this.#keyedTopics)
       // A pipeline's checkpoints record each stage's partition count, so its shared topics may be larger.
-      const isShared = this.#plan.isPipeline && this.#storeTopics.includes(name)
-      if (partitions.length === wanted || (isShared && partitions.length > wanted)) continue
-      const input = this.#inputTopics.find((topic) => this.partitionCountOf(topic) === wanted)
+      const isShared = isPipeline && this.#storeTopics.includes(name)
+      const isOfSource = stages.some(
+        (stage) =>
+          !isPipeline && !isKeyed(stage) && storeOfTopic(this.#group, name) === stage.checkpointStore,
+      )
+      if (partitions.length === wanted || (isShared && partitions.length > wanted) || isOfSource) continue
+      const input = [...this.#inputTopics, ...this.#repartitionTopics].find(
+        (topic) => this.#keyedTopics.includes(topic) && this.partitionCountOf(topic) === wanted,
+      )
       throw createStateMismatchError(
         this.#group,
         `${input} has ${wanted} partitions, but ${name} has ${partitions.length}, so keys are not where their state is`,
-        isShared ? `If ${input} is a new input, add partitions to ${name}` : undefined,
+        isShared
+          ? `If ${input} is a new input, or had no steps with state, add partitions to ${name}`
+          : undefined,
       )
     }
   }
@@ -386,12 +442,4 @@ export class StateTopics {
       throw error
     }
   }
-}
-
-function requireCoPartitioned(inputs: readonly TopicMetadata[]): number {
-  const count = inputs[0]!.partitions.length
-  if (inputs.every(({ partitions }) => partitions.length === count)) return count
-  const counts = inputs.map(({ name, partitions }) => `${name} has ${partitions.length}`).join(', ')
-  const text = `topics that share state need the same number of partitions, or a key's records would not meet: ${counts}. Copy one with a transform into a topic of the other's size, and read that copy. In a pipeline, add keyBy`
-  throw new MillraceError('PARTITIONS_DIFFER', text)
 }

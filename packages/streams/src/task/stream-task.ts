@@ -46,6 +46,8 @@ const CHANGE_SET_SHARE = 1 / 16
 const SHARED_RECORD_BYTES_MAX = 4096
 
 export class StreamTask implements JobSource, PartitionOwner, StateHolder {
+  /** The name of the partition of the stage's first input. */
+  readonly name: string
   readonly partition: number
   /** The restore adds the stores of removed steps. */
   stage: Stage
@@ -83,9 +85,17 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   /** The output of the open change set, and the memory that it holds. */
   #openOutput = { records: [] as OutputRecord[], bytes: 0 }
 
-  constructor(host: TaskHost<StreamTask>, feedHost: FeedHost, stage: Stage, partition: number) {
+  /** @param inputs fewer than the stage's only if it has no state */
+  constructor(
+    host: TaskHost<StreamTask>,
+    feedHost: FeedHost,
+    stage: Stage,
+    partition: number,
+    inputs = stage.inputs,
+  ) {
+    this.name = partitionName({ topic: stage.inputs[0]!.topic, partition })
     this.partition = partition
-    this.stage = stage
+    this.stage = { ...stage, inputs }
     this.stageOutput = host.stageOutputs.get(stage)!
     this.cluster = host.cluster
     this.plan = host.plan
@@ -95,9 +105,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       : String(partition)
     this.#host = host
     this.#feedHost = feedHost
-    this.queue = feedHost.addQueue(partitionName({ topic: stage.inputs[0]!.topic, partition }), this)
+    this.queue = feedHost.addQueue(this.name, this)
     this.account = new TaskCommitUnit(this, host)
-    this.restore = new StateRestorer(host, stage, this, this.#closing.signal)
+    this.restore = new StateRestorer(host, this.stage, this, this.#closing.signal)
   }
 
   get isRestoring(): boolean {
@@ -234,7 +244,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       graceMs: stage.stores[0]?.step.graceMs ?? 0,
       stores: stage.stores.map((store) => (plan.isPipeline ? store : { ...store, shape: undefined })),
       otherStores: plan.stages.flatMap((other) =>
-        other === stage ? [] : other.stores.map(({ name }) => name),
+        other.stores === stage.stores ? [] : other.stores.map(({ name }) => name),
       ),
       places: new BufferPlaces(stage).list(),
       ttls: stage.stores.flatMap(({ name, ttlMs = Infinity }) =>

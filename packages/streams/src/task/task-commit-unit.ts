@@ -25,7 +25,8 @@ import type { StateTable, StateWrite } from '../core/state-table.ts'
 import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
 import type { Stage } from '../steps/stage.ts'
 import { toRecordBytes } from '../steps/stored-form.ts'
-import { checkpointKeyOf, DUE_HEADER } from './restore.ts'
+import { DUE_HEADER } from './restore.ts'
+import type { StateRestorer } from './restore.ts'
 import type { StatePlan } from './state-plan.ts'
 import type { TaskPartition } from './task-partition.ts'
 
@@ -36,6 +37,7 @@ export interface CommittableTask {
   readonly partitions: readonly TaskPartition[]
   readonly tables: readonly StateTable[]
   readonly statistics: StateStatistics
+  readonly restore: Pick<StateRestorer, 'checkpointKey' | 'sharesSequence'>
   describeWatermarks(): (CommittedWatermark | undefined)[]
   describeNextDue(): number | undefined
   /** Moves the results of all committable jobs to the output buffer. */
@@ -43,7 +45,7 @@ export interface CommittableTask {
   onCommitted(): void
 }
 
-type TaskCommitUnitOptions = Pick<OutcomeSinkHost, 'group' | 'offsetDetailsOf'> & {
+type TaskCommitUnitOptions = Pick<OutcomeSinkHost, 'cluster' | 'group' | 'offsetDetailsOf'> & {
   readonly commits: { readonly hasShortMetadata: boolean }
 }
 
@@ -191,7 +193,9 @@ export class TaskCommitUnit extends CommitUnit {
       for (const { baseOffset, recordCount } of ranges)
         endOffsets.set(changelog, Math.max(endOffsets.get(changelog) ?? 0, baseOffset + recordCount))
     })
-    const record = { key: checkpointKeyOf(stage), value: JSON.stringify(checkpoint), partition }
+    const key = this.#task.restore.checkpointKey
+    if (key === null) return sends
+    const record = { key, value: JSON.stringify(checkpoint), partition }
     return [...sends, transaction.send(changelogTopicOf(group, stage.checkpointStore), record)]
   }
 
@@ -204,13 +208,20 @@ export class TaskCommitUnit extends CommitUnit {
     return inputOffsets.flatMap(
       ({ input: { feed, stored }, offset, leaderEpoch, watermark, metadata: fields }, at) => {
         if (offset < 0) return []
-        const sequence = this.log === null ? stored.checkpoint : (checkpoint?.sequence ?? 0)
+        const ownSequence = this.#task.restore.sharesSequence ? (checkpoint?.sequence ?? 0) : 0
+        const sequence = this.log === null ? stored.checkpoint : ownSequence
+        // The check before this commit may have found new partitions, which must hold the group's watermark back.
+        const known = this.#options.cluster.metadata.topic(feed.topic)?.partitions.length ?? 0
+        const counted = watermark && {
+          ...watermark,
+          partitionCount: Math.max(watermark.partitionCount, known),
+        }
         const metadata = formatCommitMetadata({
           ...fields,
           // Only a task whose state has matched the offset may tag it with this topic's id.
           ...(this.log === null && { topic: stored.topic }),
           step: undefined,
-          watermark: this.#task.plan.policy.hasEventTime ? watermark : undefined,
+          watermark: this.#task.plan.policy.hasEventTime ? counted : undefined,
           checkpoint: sequence,
           statistics: at === 0 && hasStatistics ? statistics : undefined,
           due: this.log === null ? stored.due : finiteOrUndefined(checkpoint?.nextDueMs),

@@ -5,7 +5,7 @@ import { results } from '../state-rig.ts'
 
 const sorting = (input, name = 'p', more = {}) => input.process(name, { ...passOn, graceMs: 50, ...more })
 const tenfold = (input) => input.map(({ value }) => value * 10)
-const keyed = source().keyBy('k', () => 'a')
+const keyed = () => source().keyBy('k', () => 'a')
 const arrival = { order: 'arrival' }
 
 /** The earlier pipeline buffers 1 to 3, and the later one finds 4 and 5 in its input at once. */
@@ -26,16 +26,16 @@ describe('the records of a removed buffer continue from its place, in order and 
 
   it.each([
     ['its step is removed', sorting(source()), source(), ones],
-    ['it is listed in removedSteps', sorting(keyed), keyed, ones, { removedSteps: ['p'] }],
+    ['it is listed in removedSteps', sorting(keyed()), keyed(), ones, { removedSteps: ['p'] }],
     [
       'it is between two maps',
-      tenfold(sorting(tenfold(keyed))),
-      tenfold(tenfold(keyed)),
+      tenfold(sorting(tenfold(keyed()))),
+      tenfold(tenfold(keyed())),
       tens.map((n) => n * 10),
     ],
     ['its step is renamed', sorting(tenfold(source())), sorting(tenfold(source()), 'q'), tens],
     ['its step stops sorting', sorting(source()), tenfold(sorting(source(), 'p', arrival)), tens],
-    ['it was the first step', sorting(keyed), tenfold(keyed), tens],
+    ['it was the first step', sorting(keyed()), tenfold(keyed()), tens],
     ['a table goes with it', joined, source(), ones],
     [
       'a window follows',
@@ -146,7 +146,7 @@ it.each([
 it('removedSteps does not give up the buffer of a step that is removed with its keyBy', () =>
   withPipeline(async ({ put, start, drain }) => {
     await put(at(1))
-    await drain(sorting(keyed).to(results))
+    await drain(sorting(keyed()).to(results))
     await expect(start(source().to(results), { removedSteps: ['p'] }).done).rejects.toThrow(
       /_by-k has unread/,
     )
