@@ -135,6 +135,21 @@ it('runs a pipeline with the most stores, and the longest names', () =>
     expect(await values(1)).toEqual([1])
   }))
 
+it('commits the watermarks of a stage with the most stores, and dozens of branches', () =>
+  withPipeline(async ({ sim, put, start, advance, values }) => {
+    const input = source()
+    const slow = input
+      .aggregate('s'.repeat(48), listing({ gapMs: 86_400_000 }))
+      .process('p', storing('p'.repeat(62), 16))
+      .process('q', storing('q'.repeat(62), 15))
+    const fast = range(24).map((i) => input.keyBy(`k${i}`, id).aggregate(`w${i}`, listing()).to(results))
+    for (const i of range(24)) await sim.createTopic(`out-${i}`)
+    await put(at(1))
+    await advance(10)
+    start([...fast, ...range(24).map((i) => slow.to(`out-${i}`))])
+    expect(await values(24)).toHaveLength(24)
+  }))
+
 it.each([
   ['a window', 7, (input) => input.aggregate('first', listing({ sizeMs: 5, graceMs: 7 }))],
   [
