@@ -31,6 +31,7 @@ export default defineCommand<Options>({
     'millrace dead-letters redrive billing',
     "millrace dead-letters redrive billing --error 'card declined' --execute",
     'millrace dead-letters redrive billing --at 0:17 --to source --execute',
+    'millrace dead-letters redrive billing --topic store.billing._late --execute',
   ],
 
   interruptible: true,

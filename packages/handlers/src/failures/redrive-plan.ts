@@ -4,7 +4,7 @@ import { applyEdit } from './dead-letter-edit.ts'
 import type { DeadLetterScan } from './dead-letter-scan.ts'
 import { DuplicateLetters } from './duplicate-letters.ts'
 import { SourceGuard } from './source-guard.ts'
-import { retryTopic } from './topic-names.ts'
+import { redriveTargetOf } from './topic-names.ts'
 
 /** The most distinct errors in a plan. Error messages often contain an id, so each may be unique. */
 const ERRORS_MAX = 1000
@@ -47,7 +47,7 @@ export async function planRedrive(
     }
   }
   const { held } = guard
-  const targetOf = (source: string): string => (to === 'source' ? source : retryTopic(group, 0))
+  const targetOf = (source: string): string => (to === 'source' ? source : redriveTargetOf(scan.call))
   return {
     group,
     topic,

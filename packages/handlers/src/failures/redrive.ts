@@ -24,7 +24,10 @@ import type { OffsetRange } from './offset-set.ts'
 import type { ProgressRecord } from './redrive-progress.ts'
 import { SourceGuard } from './source-guard.ts'
 import { validateRedriveTarget } from './state-guard.ts'
-import { retryTopic } from './topic-names.ts'
+import { lateRecordTopic, lateRedriveTopic, redriveTargetOf } from './topic-names.ts'
+
+/** When a late record was reported. A pipeline tells by it whether it has a second copy, or a record that was reported again. */
+export const REPORTED_HEADER = 'millrace.reported'
 
 /** Larger records are sent alone: one may be rejected and resent compressed, and later records must not overtake it. */
 const PIPELINED_BYTES_MAX = 500_000
@@ -130,8 +133,10 @@ class Redrive {
   #send(deadLetter: DeadLetter, duplicates: readonly LetterPosition[]): Promise<void> | null {
     const { origin } = deadLetter.failure
     const isToSource = this.#options.to === 'source'
-    const target = isToSource ? origin.topic : retryTopic(this.#call.group, 0)
-    const headers = isToSource ? headersWithEventTime(deadLetter) : deadLetter.headers
+    const target = isToSource ? origin.topic : redriveTargetOf(this.#call)
+    const headers = isToSource
+      ? headersWithEventTime(deadLetter)
+      : headersForGroup(deadLetter, this.#call.group)
     const { edit } = this.#options
     const copy =
       edit === undefined
@@ -183,9 +188,11 @@ class Redrive {
   }
 
   async #ensureRetryTopic(name: string): Promise<void> {
-    const { topic, signal, host } = this.#call
+    const { topic, group, signal, host } = this.#call
+    // No lag shows that late records wait, so they never expire.
+    const delayMs = name === lateRedriveTopic(group) ? Infinity : 0
     if ((await this.#call.describeTopic(name)) === null)
-      await createFailureTopics(this.#writer.admin, [topic], [{ name, delayMs: 0 }], { signal })
+      await createFailureTopics(this.#writer.admin, [topic], [{ name, delayMs }], { signal })
     const { partitions } = await host.cluster.topic(name, host.cluster.scope({ signal }))
     this.#partitionCounts.set(name, partitions.length)
   }
@@ -230,6 +237,11 @@ class Redrive {
 function sourcePartition({ key, failure: { origin } }: DeadLetter, partitionCount: number): number {
   if (origin.partition < partitionCount) return origin.partition
   return key === null ? origin.partition % partitionCount : hashPartition(key, partitionCount)
+}
+
+function headersForGroup({ topic, headers, timestamp }: DeadLetter, group: string): RecordCopy['headers'] {
+  if (topic !== lateRecordTopic(group)) return headers
+  return [...headers, { key: REPORTED_HEADER, value: Buffer.from(String(timestamp)) }]
 }
 
 /** The copy gets a new timestamp, so that retention does not delete it early. A header keeps the original one as its event time. */

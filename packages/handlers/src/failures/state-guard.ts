@@ -1,19 +1,25 @@
 /**
  * Rejects a redrive to the retry topic of a stateful group. Such a group never reads retry topics, because a key's state is tied
- * to its source partition. The dead letters would count as redriven without being handled.
+ * to its source partition. The dead letters would count as redriven without being handled. Late records have a topic of their own.
  */
 import { OPTION_PHRASES, changelogTopicOf } from '@millrace/base'
-import { BrokerError, listGroupOffsets, MillraceError } from '@millrace/client'
+import { BrokerError, ConfigError, listGroupOffsets, MillraceError } from '@millrace/client'
 import { parseCommitMetadata } from '@millrace/protocol'
 import type { RedriveOptions } from './dead-letter-types.ts'
 import type { DeadLetterOperation } from './dead-letter-operation.ts'
-import { retryTopic } from './topic-names.ts'
+import { lateRecordTopic, retryTopic } from './topic-names.ts'
 
-/** @throws MillraceError `GROUP_HAS_STATE` */
+/** @throws MillraceError `GROUP_HAS_STATE`; ConfigError */
 export async function validateRedriveTarget(
   call: DeadLetterOperation,
   { to, edit }: RedriveOptions,
 ): Promise<void> {
+  if (call.topic === lateRecordTopic(call.group)) {
+    if (to !== 'source' && edit === undefined) return
+    throw new ConfigError(
+      "a late record has already passed its pipeline's earlier steps, so it can be neither edited nor sent to its source",
+    )
+  }
   if (to === 'source' || !(await isStatefulGroup(call))) return
   const remedy =
     edit === undefined

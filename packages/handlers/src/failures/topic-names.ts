@@ -1,4 +1,5 @@
 /** The names of a group's retry and dead-letter topics. */
+import { changelogTopicOf } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 
 const NAME_LENGTH_MAX = 249
@@ -17,6 +18,30 @@ export function retryTopic(group: string, delayMs: number): string {
 /** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
 export function redrivenTopic(group: string): string {
   return `retry.${group}.redriven`
+}
+
+/** The topic of the records that a stateful run can't count. Those that a `joinTable` reports are dead letters too. */
+export function lateRecordTopic(group: string): string {
+  return changelogTopicOf(group, '_late')
+}
+
+/**
+ * The topic from which a pipeline takes redriven late records. Unlike a retry topic, it is deleted together with the state, which
+ * remembers the records that were taken.
+ */
+export function lateRedriveTopic(group: string): string {
+  return changelogTopicOf(group, '_redrive')
+}
+
+/** The topic to which a redrive sends a group's dead letters, unless they go to their source. */
+export function redriveTargetOf({
+  group,
+  topic,
+}: {
+  readonly group: string
+  readonly topic: string
+}): string {
+  return topic === lateRecordTopic(group) ? lateRedriveTopic(group) : retryTopic(group, 0)
 }
 
 /** The delay of one of the group's retry topics; null for any other topic. */

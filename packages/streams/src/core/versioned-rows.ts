@@ -40,6 +40,18 @@ export class VersionedRows {
     return versionMs === undefined ? undefined : this.#valueAt(versionMs)
   }
 
+  /** The earliest row that is newer than this time, not counting deletions. */
+  firstAfter(timeMs: number, node: TreeNode = this.#root): string | undefined {
+    for (let at = Math.max(0, indexAt(node, timeMs)); at < node.times.length; at++) {
+      const versionMs = node.times[at]!
+      const found = node.children
+        ? this.firstAfter(timeMs, this.#read(node.children[at]!))
+        : versionMs > timeMs && this.#valueAt(versionMs)
+      if (typeof found === 'string') return found
+    }
+    return undefined
+  }
+
   /** @param value null deletes the row from this time on */
   put(timeMs: number, value: string | null): void {
     const { draft, table, key } = this.#view

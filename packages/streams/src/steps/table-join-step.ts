@@ -5,12 +5,22 @@ import type { TableJoinOptions } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import { requireDuration, requireFunction, requireSync, resolveChoice } from './option-checks.ts'
+import { restoreRedriven } from './redriven-record.ts'
+import type { RedrivenRecord } from './redriven-record.ts'
 import type { SortStep } from './sort-step.ts'
+import type { Stage } from './stage.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
+import { toEntryPrefix } from './stored-form.ts'
 import { deserializeRecord, serializeRecord } from './stored-record.ts'
 
 export type AnyTableJoinOptions = TableJoinOptions<unknown, never, unknown, unknown, string>
+
+export function findTableJoin({ stores }: Stage, name: string): TableJoinStep | undefined {
+  return stores
+    .map(({ step }) => step)
+    .find((step): step is TableJoinStep => step instanceof TableJoinStep && step.name === name)
+}
 
 /** Longer than a month, so that a record whose monthly window is open finds its row. */
 const HISTORY_MS = 35 * 24 * 3_600_000
@@ -37,9 +47,35 @@ export class TableJoinStep extends Step {
     const key = record.requireKey()
     const rows = new VersionedRows(this.viewOf(context, key), this.#historyMs)
     if (side === 1) return this.#onRow(context, rows, record)
-    const stored = rows.at(record.time)
+    return this.#lookUp(context, rows, record, false)
+  }
+
+  /**
+   * Takes a record that this step has reported, unless the store shows that it did so before.
+   * @param failure why the later steps keep failing on the record; null if they have not
+   */
+  onRedriven(
+    context: StepContext,
+    redriven: RedrivenRecord,
+    failure: { readonly error: unknown } | null,
+  ): unknown {
+    const view = this.viewOf(context, redriven.contents.key)
+    const entryKey = `r${toEntryPrefix(redriven.id)}:${view.key}`
+    if (view.draft.get(view.table, entryKey).value !== null) return undefined
+    view.draft.set(view.table, entryKey, '1', Infinity)
+    return andThen(restoreRedriven(context, this, redriven), (record) =>
+      failure === null
+        ? this.#lookUp(context, new VersionedRows(view, this.#historyMs), record, !this.#isLeftJoin)
+        : context.reportLate(record, this.name, 'failed', failure.error),
+    )
+  }
+
+  #lookUp(context: StepContext, rows: VersionedRows, record: Envelope, acceptsLaterRow: boolean): unknown {
+    const key = record.requireKey()
+    let stored = rows.at(record.time)
     if (stored === undefined && record.time < this.floorOf(context))
       return context.reportLate(record, this.name, 'late')
+    if (acceptsLaterRow) stored ??= rows.firstAfter(record.time)
     const join = (row: unknown): unknown =>
       this.forward(context, record.withValue(requireSync('combine', this.#combine(record.value, row))))
     if (typeof stored === 'string')

@@ -25,6 +25,7 @@ import { EventTime } from '../time/event-time.ts'
 import { StageOutput } from '../time/stage-output.ts'
 import type { TimeSettings } from '../time/time-settings.ts'
 import { isKeyed } from './partition-counts.ts'
+import { RedriveReader } from './redrive-reader.ts'
 import { StateCache } from './state-cache.ts'
 import { createDiskError, createInputLostError, createRestoreError } from './state-errors.ts'
 import type { StateJob } from './state-job.ts'
@@ -161,6 +162,7 @@ export class RunState implements OutcomeSink {
     this.#taskHost.stateTopics.watchFormerTopics(signal).catch((error: unknown) => {
       if (!signal.aborted) this.#host.stop(error as Error)
     })
+    new RedriveReader(this.#host, this.#plan.stages, () => this.#runningTasks(), this.#closing.signal).start()
   }
 
   open(start: AssignedPartitionInit, feedHost: FeedHost): PartitionFeed {

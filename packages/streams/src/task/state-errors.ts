@@ -231,7 +231,10 @@ export function warnOfLateRecord(
       "Raise graceMs, a window's allowedLatenessMs, or idleMs if the topic was quiet before it",
     ],
     future: ['is too far ahead of the clock', "Correct its producer's clock, or raise futureMaxMs"],
-    'no-row': ['has no row', "Give the table's rows earlier times, or use kind: 'left'"],
+    'no-row': [
+      'has no row',
+      `Give the table's rows earlier times, or use kind: 'left'. Once the row exists, millrace dead-letters redrive ${shellWord(group)} --topic ${lateTopic} brings the record back`,
+    ],
     failed: [`has failed (${error})`, 'Fix that step, or the later one that threw'],
     removed: ['was left behind', 'Remove a step that sorts in a deploy that keeps the steps around it'],
   }[reason]

@@ -1,13 +1,15 @@
-/** A job of a stream task: a message, or a due state entry such as a timer, a window's end or a buffered record. */
+/** A job of a stream task: a message, a redriven record, or a due state entry such as a timer or a window's end. */
 import type { AnyMessage, FailureRecord, JobHandling, OutputRecord, RunningAttempt } from '@millrace/handlers'
 import type { OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
 import type { FinishedJob } from '../core/change-log.ts'
 import type { StateWrite } from '../core/state-table.ts'
 import { Envelope } from '../steps/envelope.ts'
+import type { RedrivenRecord } from '../steps/redriven-record.ts'
 import { ForwardedStep } from '../steps/repartition.ts'
 import type { ForwardedRecord } from '../steps/repartition.ts'
 import { toText } from '../steps/stored-form.ts'
+import { findTableJoin } from '../steps/table-join-step.ts'
 import { TimedJob } from '../time/timed-input.ts'
 import type { TimedInput } from '../time/timed-input.ts'
 import { StepAttempt } from './step-attempt.ts'
@@ -17,13 +19,14 @@ const NONE: readonly never[] = []
 
 export class StateJob extends TimedJob implements FinishedJob {
   readonly task: AttemptTask
-  /** The index of the message's topic among the stage's inputs; −1 for a due entry. */
+  /** The index of the message's topic among the stage's inputs; −1 for a due entry or a redriven record. */
   readonly input: number
   source: TimedInput | null = null
   /** Set for a record of a repartition topic. `broadcast` marks one that carries no record. */
   forwarded: ForwardedRecord | 'broadcast' | null = null
   /** With a due entry, `timeMs` is the task's watermark at which the entry became due. */
   due: DueEntry | null = null
+  redriven: RedrivenRecord | null = null
   /** The running or last attempt. */
   attempt: StepAttempt | null = null
 
@@ -64,6 +67,8 @@ export class StateJob extends TimedJob implements FinishedJob {
 
   override get culprit(): string | null {
     const timerName = this.attempt?.timerName ?? null
+    if (this.redriven !== null)
+      return `a redriven record of the key ${JSON.stringify(toText(this.redriven.contents.key))}`
     if (this.due === null && timerName === null) return null
     const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
     const entry = step?.onFailed ? 'a buffered record' : 'the end of a window'
@@ -88,12 +93,14 @@ export class StateJob extends TimedJob implements FinishedJob {
 
   /** Identifies the job's message or entry when its task has been restarted. */
   get identity(): string {
+    if (this.redriven !== null) return `${this.redriven.step} ${this.redriven.id}`
     const { task, due, input, offset } = this
     return [task.stage.inputs[0]!.topic, task.partition, input, offset, due?.tableIndex, due?.slot.key].join()
   }
 
-  /** Whether the job releases a buffered record, which can go to the late topic if it fails. */
+  /** Whether the job has a buffered or redriven record, which can go to the late topic if it fails. */
   get canReportFailure(): boolean {
+    if (this.redriven !== null) return this.#failure === null
     const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
     return (
       step?.onFailed !== undefined && this.#failure === null && (this.attempt?.timerName ?? null) === null
@@ -107,6 +114,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   }
 
   #handleMessage(attempt: StepAttempt): unknown {
+    if (this.redriven !== null) return this.#handleRedriven(attempt, this.redriven)
     const { forwarded, message, timeMs, watermarkMs } = this
     const { stage, plan } = this.task
     const { step, side } = stage.inputs[this.input]!.next!
@@ -121,6 +129,10 @@ export class StateJob extends TimedJob implements FinishedJob {
     )
     if (this.trust === 'future' && plan.hasLateRecords) return attempt.reportLate(record, '', 'future')
     return step.onRecord(attempt, record, side)
+  }
+
+  #handleRedriven(attempt: StepAttempt, redriven: RedrivenRecord): unknown {
+    return findTableJoin(this.task.stage, redriven.step)!.onRedriven(attempt, redriven, this.#failure)
   }
 
   #handleDue(attempt: StepAttempt, { tableIndex, slot }: DueEntry): unknown {

@@ -4,6 +4,7 @@ import { BrokerError, delay, isRetriable, MillraceError } from '@millrace/client
 import type { Cluster, TopicMetadata } from '@millrace/client'
 import {
   createStateTopics,
+  lateRecordTopic,
   mayAlterTopic,
   mayWriteTopic,
   originId,
@@ -262,7 +263,7 @@ export class StateTopics {
   async #prepareLateTopic(existing: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     const { onLate, isPipeline } = this.#plan
     if (onLate !== undefined) return
-    const name = changelogTopicOf(this.#group, '_late')
+    const name = lateRecordTopic(this.#group)
     try {
       if (!existing.has(name)) await this.#create([name], signal)
       if (!(await mayWriteTopic(this.#cluster, name, signal)))

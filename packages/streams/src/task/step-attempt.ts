@@ -10,9 +10,11 @@ import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from '../steps/envelope.ts'
 import { isThenable } from '../steps/maybe-async.ts'
 import type { MaybeAsync } from '../steps/maybe-async.ts'
+import { redriveHeaders } from '../steps/redriven-record.ts'
 import type { Stage } from '../steps/stage.ts'
 import { formatStateJson, hasDateOrBuffer } from '../steps/state-json.ts'
 import type { StepContext, TaskView } from '../steps/step.ts'
+import { findTableJoin } from '../steps/table-join-step.ts'
 import { OutputTime } from '../time/stage-output.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import type { StatePlan } from './state-plan.ts'
@@ -126,7 +128,7 @@ export class StepAttempt implements StepContext, OutputStamper {
   }
 
   reportLate(record: Envelope, step: string, reason: LateRecord['reason'], thrown?: unknown): unknown {
-    const { plan, lateTopic } = this.task
+    const { plan, lateTopic, stage, stageOutput, partition } = this.task
     const { message, time, watermarkMs, id } = record
     const error = thrown === undefined ? undefined : messageOf(thrown).slice(0, ERROR_LENGTH_MAX)
     ;(this.late ??= []).push({ record, step, reason, error })
@@ -143,6 +145,21 @@ export class StepAttempt implements StepContext, OutputStamper {
       { key: LATE_HEADER, value: JSON.stringify({ reason, step, id, error }) },
       { key: TIME_HEADER, value: String(time) },
     ]
+    if (
+      (reason === 'no-row' || reason === 'failed') &&
+      record.stateKey !== null &&
+      findTableJoin(stage, step)
+    )
+      headers.push(
+        ...redriveHeaders(record, {
+          group: stageOutput.group,
+          partition,
+          step,
+          reason,
+          error,
+          ownCount: headers.length - 2,
+        }),
+      )
     return this.write(lateTopic, { key: message.raw.key, value, headers, partition: 0 }, value?.length ?? 0)
   }
 

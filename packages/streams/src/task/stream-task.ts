@@ -63,6 +63,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly started = Promise.withResolvers<void>()
   /** The input partitions assigned so far, in the order of the stage's inputs. */
   readonly partitions: TaskPartition[] = []
+  readonly redriven: PartitionOwner['redriven'] = []
   tables: readonly StateTable[] = []
   floors: readonly number[] = []
   isClosed = false

@@ -76,6 +76,7 @@ export class TaskInputs {
     // Alternate wall-clock timers with messages, so that a slow periodic timer can't starve the messages.
     const due = this.#firstDue(!this.#wasClockTimerLast || earliest === null || isBlocked)
     if (due !== null) return this.#createDueJob(due)
+    if (this.#options.task.redriven.length > 0) return this.#createRedrivenJob()
     if (earliest === null || isBlocked) return null
     const earlierMs = this.#admittedWatermarkMs()
     this.#wasClockTimerLast = false
@@ -88,6 +89,7 @@ export class TaskInputs {
 
   /** Whether a job may be ready after a tick. @throws StateFileError */
   hasWork(): boolean {
+    if (this.#options.task.redriven.length > 0) return true
     return this.#firstDue(true) !== null || this.#options.partitions.some(({ head }) => head !== null)
   }
 
@@ -200,6 +202,20 @@ export class TaskInputs {
     if (dueByTopic === null || !this.#options.time.knowsWriters) return taskWatermarkMs - lagMs
     const { clock } = this.clocks.find(({ options }) => options.feed.topic === dueByTopic)!
     return Math.max(taskWatermarkMs - lagMs, clock.watermarkMs - graceMs)
+  }
+
+  /** No clock sees the job, so the record's old time has no effect on the watermark. */
+  #createRedrivenJob(): StateJob {
+    const { task, partitions, treatment, rejectionOf } = this.#options
+    const redriven = task.redriven.shift()!
+    const job = new StateJob(task, -1, -1, redriven.contents.key, 0, treatment, this.#placeholderMessage)
+    job.feed = partitions[0]!.feed
+    job.isMessage = false
+    job.redriven = redriven
+    job.taskWatermarkMs = this.watermarkMs
+    const rejection = rejectionOf(job)
+    if (rejection !== undefined) job.reportFailure(rejection)
+    return job
   }
 
   #createDueJob(due: DueEntry): StateJob {

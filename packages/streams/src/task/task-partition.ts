@@ -4,12 +4,15 @@ import type { FeedHost, FeedJobs, PartitionOutcomes } from '@millrace/handlers'
 import type { PartitionQueue } from '@millrace/member'
 import type { CommitMetadata } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
+import type { RedrivenRecord } from '../steps/redriven-record.ts'
 import { StateJob } from './state-job.ts'
 import type { AttemptTask } from './step-attempt.ts'
 
 export interface PartitionOwner extends AttemptTask {
   readonly queue: PartitionQueue
   readonly firstUnfinishedJob: StateJob | null
+  /** The redriven records that have no job yet. */
+  readonly redriven: RedrivenRecord[]
 }
 
 export class TaskPartition implements FeedJobs<StateJob> {

@@ -24,7 +24,7 @@ it.each([
   'looks up and expires as a sorted list does, with an index of $levels levels',
   ({ seeds, count, spreadMs }) => {
     forEachSeed(seeds, (rng) => {
-      const { store, put, at } = row()
+      const { store, use, put, at } = row()
       const versions = []
       let floorMs = -Infinity
       const obsoleteMs = () => versions[versions[0]?.value === null ? 0 : 1]?.timeMs
@@ -39,8 +39,14 @@ it.each([
         const index = versions.findLastIndex(({ timeMs }) => timeMs < version.timeMs) + 1
         versions.splice(index, Number(versions[index]?.timeMs === version.timeMs), version)
         advanceTo(nowMs)
-        for (const askedMs of [version.timeMs, nowMs - 40 + rng.below(spreadMs + 20)])
+        for (const askedMs of [version.timeMs, nowMs - 40 + rng.below(spreadMs + 20)]) {
           assert.equal(at(askedMs), versions.findLast(({ timeMs }) => timeMs <= askedMs)?.value)
+          const next = versions.find(({ timeMs, value }) => timeMs > askedMs && value !== null)
+          assert.equal(
+            use((rows) => rows.firstAfter(askedMs)),
+            next?.value,
+          )
+        }
       }
       for (const { timeMs } of versions.slice()) advanceTo(timeMs + HISTORY_MS)
       put(1e6, null)

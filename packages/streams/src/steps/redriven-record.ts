@@ -1,0 +1,94 @@
+/** The headers that make a late record a dead letter, and from which its step restores it after a redrive. */
+import { crc32c } from '@millrace/base'
+import { failureHeaders, REPORTED_HEADER } from '@millrace/handlers'
+import { Message } from '@millrace/reader'
+import type { MessageHeader } from '@millrace/reader'
+import type { Envelope } from './envelope.ts'
+import type { MaybeAsync } from './maybe-async.ts'
+import type { Step, StepContext } from './step.ts'
+import { fieldsOf, restoreRecord } from './stored-record.ts'
+import type { RecordFields } from './stored-record.ts'
+
+export interface RedrivenRecord {
+  readonly step: string
+  /** The partition of the task that has reported the record. */
+  readonly partition: number
+  /** All copies of one late record have the same id. A record that is reported again gets another. */
+  readonly id: string
+  readonly fields: RecordFields
+  readonly contents: {
+    readonly key: string
+    readonly value: Buffer | null
+    readonly headers: MessageHeader[]
+  }
+}
+
+interface Report extends Pick<RedrivenRecord, 'step' | 'partition'> {
+  readonly group: string
+  readonly reason: string
+  readonly error: string | undefined
+  /** The late record's headers begin with this many of the record's own. */
+  readonly ownCount: number
+}
+
+type RedriveHeader = [step: string, partition: number, ownCount: number, fields: RecordFields]
+
+const REDRIVE_HEADER = 'millrace.redrive'
+
+export function redriveHeaders(
+  record: Envelope,
+  { group, step, partition, reason, error, ownCount }: Report,
+): MessageHeader[] {
+  const { message, time } = record
+  // Without the watermark, a replay reports the same bytes, which a redrive sends only once.
+  const header: RedriveHeader = [step, partition, ownCount, withWatermark(fieldsOf(record), null)]
+  const failure = {
+    // The result of a window or join has no offset.
+    origin: { topic: message.topic, partition: message.partition, offset: Math.max(0, message.offset) },
+    timestamp: time,
+    group,
+    deliveryCount: 1,
+    delayCount: 0,
+    message: error ?? `the step ${step} has no row for the key`,
+    exception: reason,
+    stacktrace: '',
+  }
+  return [{ key: REDRIVE_HEADER, value: Buffer.from(JSON.stringify(header)) }, ...failureHeaders(failure)]
+}
+
+/** @returns null if the message is not a redriven late record */
+export function readRedriven(message: Message<Buffer | null, Buffer | null>): RedrivenRecord | null {
+  const [key, reportedAt] = [Message.keyBytes(message), Message.lastHeader(message, REPORTED_HEADER)]
+  const header = parseHeader(Message.lastHeader(message, REDRIVE_HEADER))
+  if (key === null || reportedAt === null || header === null) return null
+  const [step, partition, ownCount, fields] = header
+  const { value, headers } = message
+  const id = [reportedAt, ...fields.slice(0, 5), value && crc32c(value)].join('/')
+  return { step, partition, id, fields, contents: { key, value, headers: headers.slice(0, ownCount) } }
+}
+
+/** The record gets the step's present watermark, so that it is late for the windows that have closed since it was reported. */
+export function restoreRedriven(
+  context: StepContext,
+  step: Step,
+  { fields, contents }: RedrivenRecord,
+): MaybeAsync<Envelope> {
+  const [, , , , timeMs] = fields
+  const watermark = context.taskWatermarkMs - step.lagMs - timeMs
+  return restoreRecord(context, step, withWatermark(fields, watermark), contents)
+}
+
+function withWatermark(fields: RecordFields, watermark: number | null): RecordFields {
+  return fields.with(5, watermark) as RecordFields
+}
+
+function parseHeader(text: string | null): RedriveHeader | null {
+  try {
+    const header = JSON.parse(text ?? '') as RedriveHeader
+    const [, partition, , [topic, , , , timeMs, , isChanged]] = header
+    return typeof topic === 'string' && [partition, timeMs, isChanged].every(Number.isFinite) ? header : null
+  } catch {
+    // Another producer has written the record.
+    return null
+  }
+}
