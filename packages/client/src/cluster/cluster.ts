@@ -148,6 +148,7 @@ export class Cluster {
     this.#refresher = new MetadataRefresher({
       env: this.env,
       cache: this.metadata,
+      signal: this.#closing.signal,
       minIntervalMs: this.options.retryBackoffMs,
       maxAgeMs: this.options.metadataMaxAgeMs,
       fetch: (topics) => this.#fetchMetadata(topics, false),

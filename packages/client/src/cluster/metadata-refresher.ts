@@ -12,6 +12,8 @@ import type { MetadataCache, MetadataResponse } from './metadata-cache.ts'
 export interface MetadataRefresherOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly cache: MetadataCache
+  /** Aborts when the client is closed. */
+  readonly signal?: AbortSignal
   /** Minimum time between two requests for the same topics. */
   readonly minIntervalMs: number
   readonly maxAgeMs: number
@@ -72,10 +74,10 @@ export class MetadataRefresher {
   }
 
   async #fetchAndUpdate(): Promise<void> {
-    const { env, cache, minIntervalMs, fetch, create } = this.#options
+    const { env, cache, minIntervalMs, fetch, create, signal } = this.#options
     const waitMs = this.#lastStartMs + minIntervalMs - env.clock.monoMs()
     // Rate-limit only repeated requests for the same topics. A request with new topics is sent immediately.
-    if (waitMs > 0 && this.#topics.size === this.#lastTopicCount) await delay(env.timers, waitMs, undefined)
+    if (waitMs > 0 && this.#topics.size === this.#lastTopicCount) await delay(env.timers, waitMs, signal)
     this.#lastStartMs = env.clock.monoMs()
     this.#lastTopicCount = this.#topics.size
     const wanted = [...this.#newlyRequested]

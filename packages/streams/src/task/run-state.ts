@@ -152,6 +152,9 @@ export class RunState implements OutcomeSink {
     const { topics } = this.#host
     await this.#prepareTopics(signal)
     this.#prepared.resolve()
+    signal.addEventListener('abort', () => {
+      for (const { task } of this.#tasks.values()) task.onRunClosing(signal.reason)
+    })
     // Fence any transaction that this static member left open. Otherwise the offsets and stores would be blocked until it
     // times out.
     if (this.#host.groupInstanceId !== null)

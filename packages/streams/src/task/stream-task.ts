@@ -254,7 +254,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     }
     try {
       const restored = await this.restore.run(layout)
-      if (this.isClosed) return
+      if (this.#closing.signal.aborted) return
       this.stage = restored.stage
       const mismatch =
         restored.mismatch ??
@@ -263,7 +263,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       else this.#becomeRunning(restored)
     } catch (error) {
       if (error instanceof StateFileError) this.onError(error)
-      else if (!this.isClosed) this.#host.stop(error as Error)
+      else if (!this.#closing.signal.aborted) this.#host.stop(error as Error)
     }
   }
 
@@ -349,6 +349,11 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     this.#host.cache.discard(this)
     this.#host.onFileError(this, error)
     this.close()
+  }
+
+  /** A running task goes on until the member releases its partitions, so that it can commit. A restore ends at once. */
+  onRunClosing(reason: unknown): void {
+    if (this.isRestoring) this.#closing.abort(reason)
   }
 
   /** Ends the task without a commit. If the member still owns the partitions, it restarts them at the committed offsets. */
