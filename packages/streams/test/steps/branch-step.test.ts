@@ -16,7 +16,7 @@ it('runs the steps before a branch once for each record, and every branch', () =
       tagged('one', shared),
       tagged(
         'other',
-        shared.map(async ({ value }) => -value),
+        shared.map(async ({ value }) => -Number(value)),
       ),
       tagged('again', source()),
     ])
@@ -241,7 +241,7 @@ it('closes no window early while a deploy adds a slow branch', () =>
       start(fast)
       start([fast, sessions(source()).to('prices')])
       for (const value of [10, 20, 30]) {
-        await put([...'abcd'].map((key) => [key, value]))
+        await put(['a', 'b', 'c', 'd'].map((key) => [key, value]))
         await advance(value)
         await sim.sleep(3000)
       }
@@ -252,3 +252,31 @@ it('closes no window early while a deploy adds a slow branch', () =>
     },
     { partitions: 2 },
   ))
+
+const total = (name, input) =>
+  input.aggregate(name, { initial: () => 0, add: (sum, { value }) => sum + value }).to(results)
+
+it('keeps the state of a branch while others are added, reordered and removed', () =>
+  withPipeline(async ({ put, drain, written }) => {
+    const kept = total('kept', source())
+    const added = total(
+      'added',
+      source().keyBy('k', () => 'added'),
+    )
+    const copy = source().to(prices)
+    for (const ends of [[kept], [copy, added, kept], [kept, added]]) {
+      await put(at(1))
+      await drain(ends)
+    }
+    expect((await written()).map(String).sort()).toEqual(['a,1', 'a,2', 'a,3', 'added,1', 'added,2'])
+  }))
+
+it('stops if a new branch connects two inputs that have state of their own', () =>
+  withPipeline(async ({ producer, put, drain, start }) => {
+    const ends = [total('one', source()), total('other', source(prices))]
+    await put(at(1))
+    await producer.send(prices, { key: 'a', value: 1 })
+    await drain(ends)
+    const run = start([...ends, source().merge(source(prices)).to(results)])
+    await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
+  }))
