@@ -1,7 +1,7 @@
 /** Generates NEXMark's events: of every 50, one is a person, three are auctions and the rest are bids. */
 import { json, topic } from '@millrace/consumer-client'
 
-export interface Person {
+interface Person {
   readonly kind: 'person'
   readonly id: number
   readonly name: string
