@@ -267,12 +267,15 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     }
   }
 
-  /** A recreated repartition topic has lost its unread records, so the state would be incomplete. */
-  #wasRepartitionTopicRecreated({ checkpoint }: RestoreResult, { inputs }: StateLayout): boolean {
+  /** A recreated or restored repartition topic has lost unread records. One that was migrated with the checkpoint has not. */
+  #wasRepartitionTopicRecreated(
+    { checkpoint }: RestoreResult,
+    { inputs, checkpointTopicId }: StateLayout,
+  ): boolean {
     return inputs.some(
       ({ topic, topicId, committedTopicId }, at) =>
         this.stage.inputs[at]!.upstream !== null &&
-        committedTopicId !== topicId &&
+        (committedTopicId !== topicId || checkpoint?.topicId === checkpointTopicId) &&
         checkpoint?.inputs.some((stored) => stored.topic === topic && stored.topicId !== topicId),
     )
   }

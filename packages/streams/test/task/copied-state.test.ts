@@ -2,6 +2,7 @@
 import { formatCommitMetadata, parseCommitMetadata, topicTag } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { DAY, orders, SCHEDULE_TOPIC, withSchedules } from '../schedule/schedule-rig.ts'
+import { source, withPipeline } from '../pipeline-rig.ts'
 import { addUp, events, results, sums, withState } from '../state-rig.ts'
 
 const ANOTHER_CLUSTER = 'another'
@@ -171,4 +172,20 @@ it('stops a copied scheduler until it is migrated, and then sends each message o
     await rig.startScheduler()
     await rig.sim.waitForRecords('orders', 2, { timeoutMs: 120_000 })
     expect(await rig.values()).toEqual(['sent', 'waiting'])
+  }))
+
+it('stops if only the repartition topic was restored, although the offset has its new id', () =>
+  withPipeline(async (rig) => {
+    const name = 'store.billing._by-k'
+    const pipeline = () =>
+      source()
+        .keyBy('k', () => 'k')
+        .to(results)
+    await rig.put([['a', 1]])
+    await rig.drain(pipeline())
+    const commit = await rig.committed(name)
+    await rig.admin.deleteTopics([name])
+    await rig.admin.createTopics([{ name, partitions: 1, configs: { 'retention.ms': '-1' } }])
+    await commitAgain(rig, 'billing', [commit], () => 0, migrated(rig))
+    await expect(rig.start(pipeline()).done).rejects.toThrow('is gone')
   }))
