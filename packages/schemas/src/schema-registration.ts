@@ -22,6 +22,7 @@ import type { SubjectOptions } from './subject-options.ts'
 const SUBJECTS_MAX = 10_000
 
 export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
+  readonly schema: SerdeFormat<Out, In>['schema']
   readonly comparesDecodedKeys: boolean
   readonly #format: SerdeFormat<Out, In>
   readonly #options: SubjectOptions
@@ -48,6 +49,7 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
       )
     const converts = options.useLatestVersion === true || options.useSchemaId !== undefined
     this.comparesDecodedKeys = format.schema === null || (converts && format.schema.type !== 'JSON')
+    this.schema = format.schema
     this.#format = format
     this.#options = options
     this.#sessionOf = sessionOf

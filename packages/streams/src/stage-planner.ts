@@ -4,6 +4,8 @@ import { ConfigError, string } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { ConsumedTopic } from '@millrace/reader'
 import { PIPELINE_SHAPE, REPARTITION_SHAPE, TRANSFORM_SHAPE } from './core/stored-shape.ts'
+import { keysOfInput, planKeys } from './key-planner.ts'
+import type { BranchKeys } from './key-planner.ts'
 import { StageGraph } from './stage-graph.ts'
 import { KeyEncoder } from './steps/key-encoder.ts'
 import type { KeyedTopic, KeyNeighbors } from './steps/key-encoder.ts'
@@ -30,6 +32,7 @@ export interface Branch {
   readonly isInterleaved: boolean
   readonly tail: Pick<Step, 'next'>
   readonly keySerde: Serde<unknown, never>
+  readonly keys: BranchKeys
   readonly lagMs: number
   /** Whether the watermark waits for the results of an earlier left join or session window, also one before a `keyBy`. */
   readonly isHeld: boolean
@@ -101,6 +104,11 @@ export class StagePlanner {
       )
     const [first, second] = branches
     if (second !== undefined) this.#requireNoCycle(step, first!, second)
+    const keys = planKeys(
+      this.#group,
+      step,
+      branches.map((each) => each.keys),
+    )
     for (const [side, { input, tail }] of branches.entries()) {
       if (side > 0) this.#graph.connect(first!.input, input)
       addLink(tail, { step, side })
@@ -114,6 +122,7 @@ export class StagePlanner {
       isInterleaved: first!.isInterleaved || second !== undefined,
       tail: step,
       keySerde: step.keySerde,
+      keys,
       lagMs: step.lagMs + step.holdMs,
       isHeld: step.holdMs > 0 || branches.some(({ isHeld }) => isHeld),
       revisingStep:
@@ -135,7 +144,7 @@ export class StagePlanner {
       serde === undefined ? undefined : new KeyEncoder(name, topic, serde, () => this.#neighborsOf(topic))
     this.add(new RepartitionStep(name, topic, keyOf, keyEncoder), branch)
     const input = { topic, time: undefined, isTable: false, upstream: null, keyEncoder, next: null }
-    const next = this.#addInput(input, serde ?? string(), branch)
+    const next = this.#addInput(input, serde ?? string(), branch, name)
     return this.#isPipeline ? this.add(new ForwardedStep(name), next) : next
   }
 
@@ -172,14 +181,21 @@ export class StagePlanner {
   }
 
   /** @param writer for a repartition topic, the branch that is written to it */
-  #addInput(input: StageInput, keySerde: Branch['keySerde'], writer: Branch | null): Branch {
+  #addInput(
+    input: StageInput,
+    keySerde: Branch['keySerde'],
+    writer: Branch | null,
+    keyBy: string | null = null,
+  ): Branch {
+    const { topic, isTable, keyEncoder } = input
     this.#graph.addInput(input, writer?.input ?? null)
     return {
       input,
-      origins: writer?.origins ?? new Set([input.topic]),
+      origins: writer?.origins ?? new Set([topic]),
       isInterleaved: writer !== null,
       tail: input,
       keySerde,
+      keys: keysOfInput({ serde: keySerde, topic, isTable, keyBy, isEncoded: keyEncoder !== undefined }),
       lagMs: 0,
       isHeld: writer?.isHeld ?? false,
       revisingStep: writer?.revisingStep ?? null,

@@ -9,6 +9,8 @@ import type { Serde } from './serde.ts'
 
 /** What producers and consumers need from a serde that has its schema in a registry. */
 export interface SerdeRegistration<Out, In> {
+  /** The serde's own schema; null if it reads with the writer's alone. */
+  readonly schema?: { readonly type: string; readonly text: string } | null
   /** Returns the writer for this cluster, topic and field. */
   writerAt(site: SerdeSite): SchemaWriter<Out, In>
   /** Returns a new reader, for one batch. */

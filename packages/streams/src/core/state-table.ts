@@ -116,6 +116,21 @@ export class StateTable {
     return rows[0]?.key === key ? this.#loadRow(rows[0]) : this.#newSlot(key)
   }
 
+  /** Up to about `countMax` keys of committed entries, in no order. @throws StateFileError */
+  sampleKeys(countMax: number): Set<string> {
+    const keys = new Set<string>()
+    for (const { key, stored } of this.#slots.values())
+      if (stored !== null && keys.add(key).size >= countMax) return keys
+    if (this.#file === null || keys.size === this.#keys) return keys
+    const rows = [
+      ...this.#file.getRowOrNeighbours(''),
+      ...this.#file.listDueAfter(FIRST_DUE.dueMs, '', countMax),
+    ]
+    for (const row of rows) this.#verifyRowHash(row)
+    for (const { key } of rows) if (!this.#slots.has(key)) keys.add(key)
+    return keys
+  }
+
   /** Makes a successful attempt's write visible to later attempts. @throws StateFileError */
   apply(write: StateWrite): void {
     const slot = (write.slot = this.find(write.key) ?? this.#newSlot(write.key))

@@ -27,7 +27,8 @@ export class DeduplicateStep extends Step {
     this.#seen = new SeenIds(requireDuration('withinMs', withinMs))
   }
 
-  onRecord(context: StepContext, record: Envelope): unknown {
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     const view = this.viewOf(context, record.requireKey())
     const id = requireSync('id', this.#idOf(this.itemOf(record)))
     if (!((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)))

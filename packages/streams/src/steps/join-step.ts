@@ -51,6 +51,7 @@ export class JoinStep extends Step {
   }
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     const key = record.requireKey()
     const pairs: Pair[] = []
     const watermarkMs = record.watermarkMs - this.graceMs
@@ -69,6 +70,10 @@ export class JoinStep extends Step {
     const attempt: JoinAttempt = { ...this.viewOf(context, key), emit: (...pair) => void pairs.push(pair) }
     context.raiseFloor(this.firstTable, this.#window.close(attempt, entryKey))
     return this.#emit(context, key, pairs, -Infinity)
+  }
+
+  override sideOf(entryKey: string): number {
+    return /^r/i.test(entryKey) ? 1 : 0
   }
 
   #serialize(context: StepContext, record: Envelope): string {

@@ -75,7 +75,8 @@ export class KeyedStep extends Step {
     return entryKey
   }
 
-  onRecord(context: StepContext, record: Envelope): unknown {
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     const watermarkMs = Math.max(record.watermarkMs, record.time)
     return new KeyAttempt(this, context, record, record.stateKey, watermarkMs).run(this.itemOf(record))
   }

@@ -22,6 +22,7 @@ export class MergeStep extends Step {
   }
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     // No other step has this envelope, because each branch gets its own.
     if (this.#mayShareIds) record.ownId = `${record.id}#${side}`
     return this.forward(context, record)

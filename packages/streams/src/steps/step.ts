@@ -11,6 +11,7 @@ import type { KeyView } from '../core/windows.ts'
 import type { WriteBuffer } from '../core/write-buffer.ts'
 import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
+import type { KeyCheck } from './key-check.ts'
 import type { MaybeAsync } from './maybe-async.ts'
 
 export interface StoreSpec {
@@ -39,6 +40,8 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   nextSequence(): string
   /** Reports a store error to the task before it is thrown to the handler, which might swallow it. */
   onError(error: unknown): void
+  /** Stops the run, and ends the task without a commit. */
+  stopRun(error: Error): void
 }
 
 /** One attempt at a job. Its state changes and output take effect only if it succeeds. */
@@ -77,9 +80,11 @@ export abstract class Step {
   readonly graceMs: number = 0
   /** How much older than the step's watermark its results can be. */
   readonly holdMs: number = 0
-  /** `StagePlanner` sets these four when it adds the step to a stage. */
+  /** `StagePlanner` sets these five when it adds the step to a stage. */
   next: StepLink | null = null
   keySerde: Serde<unknown, never> = raw()
+  /** A step with state or several inputs passes it each record first. */
+  keyCheck: KeyCheck | null = null
   firstTable = 0
   /** How far the step's watermark is behind the task's. −Infinity for a removed step, whose entries are all due. */
   lagMs = 0
@@ -100,6 +105,11 @@ export abstract class Step {
 
   keyOf(entryKey: string): string {
     return recordKeyOfEntry(entryKey)
+  }
+
+  /** The side whose record has made the entry. */
+  sideOf(_entryKey: string): number {
+    return 0
   }
 
   protected forward(context: StepContext, record: Envelope): unknown {

@@ -44,6 +44,7 @@ export class TableJoinStep extends Step {
   }
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     const key = record.requireKey()
     const rows = new VersionedRows(this.viewOf(context, key), this.#historyMs)
     if (side === 1) return this.#onRow(context, rows, record)
@@ -81,6 +82,10 @@ export class TableJoinStep extends Step {
     if (typeof stored === 'string')
       return andThen(deserializeRecord(context, this, key, stored), ({ value }) => join(value))
     return this.#isLeftJoin ? join(null) : context.reportLate(record, this.name, 'no-row')
+  }
+
+  override sideOf(entryKey: string): number {
+    return entryKey.startsWith('r') ? 0 : 1
   }
 
   override onDue(context: StepContext, entryKey: string): void {

@@ -21,7 +21,8 @@ export class TotalStep extends Step {
     this.#aggregates = new Aggregates(`total of the step ${name}`, options)
   }
 
-  onRecord(context: StepContext, record: Envelope): unknown {
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     const { draft, table, key } = this.viewOf(context, record.requireKey())
     const { value: entry } = draft.get(table, key)
     const timeMs = entry === null ? record.time : Math.max(record.time, Number.parseFloat(entry))

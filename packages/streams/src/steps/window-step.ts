@@ -79,7 +79,8 @@ export class WindowStep extends Step {
     this.#windows = windows
   }
 
-  onRecord(context: StepContext, record: Envelope): unknown {
+  onRecord(context: StepContext, record: Envelope, side: number): unknown {
+    this.keyCheck?.onRecord(context, record, side)
     const attempt = new AggregateAttempt(
       this.#aggregates,
       context,

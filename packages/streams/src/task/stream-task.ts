@@ -283,6 +283,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   #becomeRunning({ layout, checkpoint, tables }: RestoreResult): void {
     const { group, time, rejectionOf, stop } = this.#host
     const { stage, partitions, plan } = this
+    for (const [at, { step }] of stage.stores.entries())
+      step.keyCheck?.onRestored(step, tables[at]!, this.cluster.warnings)
     const clocks = partitions.map(({ feed, stored }, at) => {
       const { upstream, ...source } = stage.inputs[at]!
       return time.addInput({
@@ -357,6 +359,11 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   /** A running task goes on until the member releases its partitions, so that it can commit. A restore ends at once. */
   onRunClosing(reason: unknown): void {
     if (this.isRestoring) this.#closing.abort(reason)
+  }
+
+  stopRun(error: Error): void {
+    this.#host.stop(error)
+    this.close()
   }
 
   /** Ends the task without a commit. If the member still owns the partitions, it restarts them at the committed offsets. */

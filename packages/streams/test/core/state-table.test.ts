@@ -116,6 +116,15 @@ it('reads a key from the file once, and never from an empty file', () => {
   expect([table.memoryBytes, table.takeDirtyRows()]).toEqual([407, []])
 })
 
+it('samples the keys in memory and in the file, without deleted ones', () => {
+  const { table, spill } = withFile()
+  for (const key of ['a', 'b', 'c']) table.replay(key, 'value', 1)
+  spill()
+  table.replay('b', null, Infinity)
+  table.replay('d', 'value', Infinity)
+  expect([table.sampleKeys(10), table.sampleKeys(1)]).toEqual([new Set(['a', 'c', 'd']), new Set(['d'])])
+})
+
 it('takes a row that it has reloaded from the file out of its totals', () => {
   const { table, spill } = withFile()
   table.replay('a', 'value', 5)
