@@ -78,6 +78,13 @@ export class Message<Key, Value, Name extends string = string> {
     return new Message(message.#source, message.#record)
   }
 
+  /** @internal Returns a new message for the same record, with a copy of its decoded value. */
+  static withCopy(message: Message<unknown, unknown>, copy: unknown): Message<unknown, unknown> {
+    const other = Message.fresh(message)
+    other.#value = copy
+    return other
+  }
+
   /** @internal A placeholder message for this partition, for work that no record has triggered. */
   static standIn({
     topic,

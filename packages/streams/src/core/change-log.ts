@@ -87,6 +87,7 @@ export class ChangeLog {
       const replaces = earlier !== null && earlier.changeSetNumber === this.#number
       this.#writes[(write.index = replaces ? earlier.index : this.#writes.length)] = write
       this.openBytes += estimateWriteBytes(write) - (replaces ? estimateWriteBytes(earlier) : 0)
+      if (write.tail !== null) this.openBytes += write.tail.takeAddedBytes()
     }
   }
 
@@ -105,8 +106,8 @@ export function lastWritesByTable(changeSets: readonly ChangeSet[]): Map<StateTa
   return Map.groupBy(last.values(), ({ table }) => table)
 }
 
-export function estimateWriteBytes({ key, value }: StateWrite): number {
-  return WRITE_BYTES + key.length + (value?.length ?? 0)
+export function estimateWriteBytes({ key, head }: StateWrite): number {
+  return WRITE_BYTES + key.length + (head?.length ?? 0)
 }
 
 function clonePosition({ offsets, producerTimes, floors, lateCount }: TaskPosition): TaskPosition {

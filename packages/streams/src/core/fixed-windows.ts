@@ -4,7 +4,7 @@
  * `tSTART:KEY`. That entry is due with the window, and is then deleted like one, also by earlier releases.
  */
 import { assert } from '@millrace/base'
-import { CLOSED, prefixOfEntry } from './windows.ts'
+import { CLOSED, prefixOfEntry, writeSum } from './windows.ts'
 import type { StoredWindow, WindowAttempt, WindowQuery, Windows, WindowSettings } from './windows.ts'
 
 export interface WindowAssigner {
@@ -54,10 +54,11 @@ export class FixedWindows implements Windows {
       }
       if (startMs !== this.#startMs) this.#prefix = `${(this.#startMs = startMs)}:`
       const entryKey = this.#prefix + key
-      const { value: earlier, key: storedKey = entryKey } = draft.get(table, entryKey)
+      const { head, tail, key: storedKey = entryKey } = draft.get(table, entryKey)
+      const earlier = tail ?? head
       if (earlier === null && correctIfClosed(attempt, CLOSED + entryKey, startMs, endMs)) continue
       const sum = attempt.add(earlier)
-      draft.set(table, storedKey, sum, endMs)
+      writeSum(attempt, storedKey, '', sum, endMs)
       if (this.#settings.emitsUpdates)
         attempt.emit({
           startMs,
@@ -117,7 +118,7 @@ function correctIfClosed(attempt: WindowAttempt, entryKey: string, startMs: numb
   const { value: earlier, dueMs } = draft.get(table, entryKey)
   if (earlier === null) return false
   const sum = attempt.add(earlier)
-  draft.set(table, entryKey, sum, dueMs)
+  writeSum(attempt, entryKey, '', sum, dueMs)
   attempt.emit({ startMs, endMs, sum }, [{ startMs, endMs, sum: earlier }])
   return true
 }

@@ -7,10 +7,11 @@
  * session. With an allowed lateness, the entry `c:KEY` then keeps the session, and a later session that touches it replaces it.
  */
 import { assert } from '@millrace/base'
-import { CLOSED, prefixOfEntry } from './windows.ts'
+import { CLOSED, prefixOfEntry, serializeSum, writeSum } from './windows.ts'
 import type { KeyView, StoredWindow, WindowAttempt, WindowQuery, Windows, WindowSettings } from './windows.ts'
 
 interface ClosedSession extends StoredWindow {
+  readonly sum: string
   /** Null once a late record has touched the session. It is then kept until its correction is emitted. */
   readonly expiresMs: number | null
 }
@@ -38,11 +39,12 @@ export class SessionWindows implements Windows {
     )
       return false
     const bucket = openBucket ?? this.#bucketOf(timeMs)
-    const earlier = readBucket(query, bucket)
+    const { head, tail } = attempt.draft.get(attempt.table, `${bucket}:${attempt.key}`)
+    const earlier = parsePart(head)
     const part = {
       startMs: Math.min(timeMs, earlier?.startMs ?? timeMs),
       endMs: Math.max(timeMs, earlier?.endMs ?? timeMs),
-      sum: attempt.add(earlier?.sum ?? null),
+      sum: attempt.add(tail ?? earlier?.sum ?? null),
     }
     this.#writeBucket(attempt, part)
     if (emitsUpdates) attempt.emit(this.#wholeSession(query, part))
@@ -97,7 +99,11 @@ export class SessionWindows implements Windows {
     const merged = [...replaced, part]
       .sort((one, other) => one.startMs - other.startMs)
       .reduce((earlier, later) => mergeParts(attempt, earlier, later))
-    const session = { ...merged, revision: Math.max(-1, ...replaced.map(({ revision = 0 }) => revision)) + 1 }
+    const session = {
+      ...merged,
+      sum: serializeSum(merged.sum),
+      revision: Math.max(-1, ...replaced.map(({ revision = 0 }) => revision)) + 1,
+    }
     const kept = closed.filter((each) => !replaced.includes(each))
     // A record up to `gapMs` after the session is accepted for another `gapMs`, and must still find the session.
     if (latenessMs > 0) kept.push({ ...session, expiresMs: session.endMs + 2 * this.#gapMs + 1 + latenessMs })
@@ -153,8 +159,14 @@ export class SessionWindows implements Windows {
     return Math.floor(timeMs / this.#gapMs)
   }
 
-  #writeBucket({ draft, table, key }: KeyView, { startMs, endMs, sum }: StoredWindow): void {
-    draft.set(table, `${this.#bucketOf(endMs)}:${key}`, `${startMs},${endMs},${sum}`, endMs + this.#gapMs + 1)
+  #writeBucket(view: KeyView, { startMs, endMs, sum }: StoredWindow): void {
+    writeSum(
+      view,
+      `${this.#bucketOf(endMs)}:${view.key}`,
+      `${startMs},${endMs},`,
+      sum,
+      endMs + this.#gapMs + 1,
+    )
   }
 }
 
@@ -186,7 +198,10 @@ function mergeParts(
 }
 
 function readBucket(query: WindowQuery, bucket: number): StoredWindow | null {
-  const value = query.read(`${bucket}:${query.key}`)
+  return parsePart(query.read(`${bucket}:${query.key}`))
+}
+
+function parsePart(value: string | null): StoredWindow | null {
   if (value === null) return null
   const first = value.indexOf(',')
   const second = value.indexOf(',', first + 1)

@@ -10,6 +10,13 @@ import { assert, DueHeap, StateFileError } from '@millrace/base'
 import type { DueEntry, FileTable, StateRow, StateTotals } from '@millrace/base'
 import { rowHash } from './row-hash.ts'
 
+/** The end of a value, which is serialized only when the whole value is read, as by a commit. */
+export interface ValueTail {
+  serialize(): string
+  /** The memory that it has come to hold since the last call, also on a tail that it replaces. */
+  takeAddedBytes(): number
+}
+
 /** The in-memory state of one key: its committed value and its latest uncommitted write. */
 export class TableSlot implements DueEntry {
   readonly key: string
@@ -36,13 +43,22 @@ export class TableSlot implements DueEntry {
   get value(): string | null {
     return this.latest === null ? this.stored : this.latest.value
   }
+
+  get head(): string | null {
+    return this.latest === null ? this.stored : this.latest.head
+  }
+
+  get tail(): ValueTail | null {
+    return this.latest === null ? null : this.latest.tail
+  }
 }
 
 export class StateWrite {
   readonly table: StateTable
   readonly key: string
-  /** Null deletes the key. */
-  value: string | null
+  /** The value up to its tail. Null deletes the key. */
+  head: string | null
+  tail: ValueTail | null
   dueMs: number
   /** The key's slot. Set by `StateTable.apply`, once the attempt that made the write has succeeded. */
   slot!: TableSlot
@@ -52,11 +68,22 @@ export class StateWrite {
   /** The row hash, which is set when a commit includes the write. */
   hash = 0
 
-  constructor(table: StateTable, key: string, value: string | null, dueMs: number) {
+  constructor(
+    table: StateTable,
+    key: string,
+    head: string | null,
+    dueMs: number,
+    tail: ValueTail | null = null,
+  ) {
     this.table = table
     this.key = key
-    this.value = value
+    this.head = head
+    this.tail = tail
     this.dueMs = dueMs
+  }
+
+  get value(): string | null {
+    return this.tail === null ? this.head : this.head! + this.tail.serialize()
   }
 }
 

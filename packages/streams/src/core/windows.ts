@@ -1,5 +1,5 @@
 /** What all window types have in common. */
-import type { StateTable } from './state-table.ts'
+import type { StateTable, ValueTail } from './state-table.ts'
 import type { StoredEntry, WriteBuffer } from './write-buffer.ts'
 
 /** One key's part of a store, as one attempt sees it. */
@@ -9,11 +9,14 @@ export interface KeyView {
   readonly key: string
 }
 
-/** A window with its serialized aggregate. */
+/** A serialized aggregate, or a large one that is serialized on demand. */
+export type Sum = string | ValueTail
+
+/** A window with its aggregate. */
 export interface StoredWindow {
   readonly startMs: number
   readonly endMs: number
-  readonly sum: string
+  readonly sum: Sum
   /** How often a closed session has been corrected. */
   readonly revision?: number
   /** The highest time of its records. Set for an update of a fixed window. */
@@ -23,8 +26,8 @@ export interface StoredWindow {
 /** The context for aggregating one record or closing one window. */
 export interface WindowAttempt extends KeyView {
   /** Returns the aggregate with the current record added. @param sum null for an empty window */
-  add(sum: string | null): string
-  merge(earlier: string, later: string): string
+  add(sum: Sum | null): Sum
+  merge(earlier: Sum, later: Sum): string
   /** @param replaces the results that a correction replaces */
   emit(window: StoredWindow, replaces?: readonly StoredWindow[]): void
 }
@@ -54,6 +57,22 @@ export interface Windows {
 
 /** Begins the prefix of an entry that holds closed windows. */
 export const CLOSED = 'c'
+
+export function serializeSum(sum: Sum): string {
+  return typeof sum === 'string' ? sum : sum.serialize()
+}
+
+/** Writes the value `PREFIXSUM`. */
+export function writeSum(
+  { draft, table }: KeyView,
+  entryKey: string,
+  prefix: string,
+  sum: Sum,
+  dueMs: number,
+): void {
+  if (typeof sum === 'string') draft.set(table, entryKey, prefix + sum, dueMs)
+  else draft.set(table, entryKey, prefix, dueMs, sum)
+}
 
 /** Extracts KEY from an entry's `PREFIX:KEY`. The prefix contains no colon. */
 export function recordKeyOfEntry(entryKey: string): string {

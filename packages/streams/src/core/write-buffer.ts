@@ -1,6 +1,6 @@
 /** One attempt's view of the stores: its own pending writes, layered over those of the finished attempts. */
 import { StateWrite } from './state-table.ts'
-import type { StateTable } from './state-table.ts'
+import type { StateTable, ValueTail } from './state-table.ts'
 
 export interface StoredEntry {
   /** The table's own copy of the key, which it finds faster than an equal string. */
@@ -10,7 +10,10 @@ export interface StoredEntry {
   readonly dueMs: number
 }
 
-const NO_ENTRY: StoredEntry = { value: null, dueMs: Infinity }
+/** Also has the two parts of the value. Unlike `value`, they serialize nothing. */
+type DraftEntry = StoredEntry & Pick<StateWrite, 'head' | 'tail'>
+
+const NO_ENTRY: DraftEntry = { value: null, head: null, tail: null, dueMs: Infinity }
 /** Up to this many writes, scanning the array is faster than building a map. */
 const LINEAR_SEARCH_MAX = 8
 
@@ -18,35 +21,37 @@ export class WriteBuffer {
   /** The pending writes, at most one per table and key. */
   writes: StateWrite[] = []
   #index: Map<string, StateWrite> | null = null
-  readonly #checkEntrySize: (table: StateTable, bytes: number) => void
+  /** Throws if an entry is too large for its changelog topic. */
+  readonly checkEntrySize: (table: StateTable, bytes: number) => void
 
-  /** @param checkEntrySize throws if an entry is too large for its changelog topic */
   constructor(checkEntrySize: (table: StateTable, bytes: number) => void) {
-    this.#checkEntrySize = checkEntrySize
+    this.checkEntrySize = checkEntrySize
   }
 
   /** Reads a key, including pending writes. The next write may mutate the returned entry. */
-  get(table: StateTable, key: string): StoredEntry {
+  get(table: StateTable, key: string): DraftEntry {
     return this.#findWrite(table, key) ?? table.find(key) ?? NO_ENTRY
   }
 
-  set(table: StateTable, key: string, value: string, dueMs: number): void {
-    this.#checkEntrySize(table, key.length + value.length)
-    this.#write(table, key, value, dueMs)
+  /** @param tail must check the entry's size itself, when it is serialized */
+  set(table: StateTable, key: string, head: string, dueMs: number, tail: ValueTail | null = null): void {
+    this.checkEntrySize(table, key.length + head.length)
+    this.#write(table, key, head, dueMs, tail)
   }
 
   delete(table: StateTable, key: string): void {
-    if (this.get(table, key).value !== null) this.#write(table, key, null, Infinity)
+    if (this.get(table, key).head !== null) this.#write(table, key, null, Infinity, null)
   }
 
-  #write(table: StateTable, key: string, value: string | null, dueMs: number): void {
+  #write(table: StateTable, key: string, head: string | null, dueMs: number, tail: ValueTail | null): void {
     const earlier = this.#findWrite(table, key)
     if (earlier !== undefined) {
-      earlier.value = value
+      earlier.head = head
+      earlier.tail = tail
       earlier.dueMs = dueMs
       return
     }
-    const write = new StateWrite(table, key, value, dueMs)
+    const write = new StateWrite(table, key, head, dueMs, tail)
     // Saves memory: V8 allocates one element for this literal, but 17 for a `push` to an empty array.
     if (this.writes.length === 0) this.writes = [write]
     else this.writes.push(write)

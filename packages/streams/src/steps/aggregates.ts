@@ -1,19 +1,50 @@
-/** Applies the functions of an aggregation to serialized aggregates. */
+/**
+ * Applies the functions of an aggregation to stored aggregates. A small one is decoded and encoded for each record. A large one
+ * stays decoded until it is committed, as long as the application can't tell: `add` gets its own copy of the record's value,
+ * results are copies, and the aggregate must come back from its serde unchanged.
+ *
+ * If a decoded aggregate turns out not to, or can't be stored, its records have already succeeded. The task then starts again from
+ * its last commit, and encodes after each record for a while. So the right record fails.
+ */
+import { isDeepStrictEqual } from 'node:util'
 import { messageOf } from '@millrace/base'
-import { ConfigError, isPlainJsonSerde } from '@millrace/client'
+import { ConfigError, isPlainJsonSerde, MillraceError } from '@millrace/client'
 import type { Serde, Warnings } from '@millrace/client'
+import type { AnyMessage } from '@millrace/handlers'
+import { Message } from '@millrace/reader'
+import { DecodedSum } from '../core/decoded-sum.ts'
+import type { SumCodec } from '../core/decoded-sum.ts'
+import { serializeSum } from '../core/windows.ts'
+import type { KeyView, Sum } from '../core/windows.ts'
 import type { Aggregation } from '../state-options.ts'
+import { DataCopy } from './data-copy.ts'
+import { Envelope } from './envelope.ts'
 import { requireFunction, requireSync } from './option-checks.ts'
 import { requireJsonKeeps, requireSameData, stateJson } from './state-json.ts'
+import type { StepContext } from './step.ts'
 import { requireStoreSerde } from './store.ts'
 import { decodeValue, encodeValue } from './stored-form.ts'
 
 export type AggregateFunctions = Pick<Aggregation<never, unknown>, 'initial' | 'add' | 'merge' | 'serde'>
 
+/** What `add` gets. */
+export type Item = Envelope | AnyMessage
+
+/** Below this size, decoding and encoding cost little more than copying the record. */
+const LARGE_BYTES = 2048
+/** Room for the times in an entry's key and value. */
+const PREFIXES_BYTES_MAX = 64
+/** The approximate memory of a record, without its value. */
+const ITEM_BYTES = 400
+const FIRST_PAUSE_RECORDS = 1000
+
 export class Aggregates {
   readonly #options: AggregateFunctions
   readonly #serde: Serde<unknown>
   readonly #label: string
+  /** How many more records are added to large aggregates as to small ones. The last one tests whether they may stay decoded. */
+  #pausedCount = 1
+  #nextPauseCount = FIRST_PAUSE_RECORDS
 
   /** @param label names an aggregate in errors @param writesJson whether results go straight to a JSON topic @throws ConfigError */
   constructor(label: string, options: AggregateFunctions, writesJson = false) {
@@ -34,24 +65,117 @@ export class Aggregates {
     }
   }
 
-  add(sum: string | null, item: unknown, warnings: Warnings): string {
-    const { initial, add } = this.#options
-    return this.#encode('add', add(sum === null ? initial() : this.decode(sum), item as never), warnings)
+  /** @param sum null if there is no aggregate yet */
+  add(context: StepContext, view: KeyView, sum: Sum | null, item: Item): Sum {
+    const isLarge = sum !== null && (typeof sum !== 'string' || sum.length >= LARGE_BYTES)
+    const next = isLarge && this.#pausedCount === 0 ? this.#addDecoded(context, view, sum, item) : null
+    if (next !== null) return next
+    const earlier = sum === null ? null : serializeSum(sum)
+    if (earlier !== null) context.onRead(earlier)
+    const { initial } = this.#options
+    const value = this.#add(earlier === null ? initial() : this.decode(earlier), item)
+    const stored = this.#encode(value, context.task.cluster.warnings)
+    if (isLarge && this.#pausedCount > 0 && --this.#pausedCount === 0 && !this.#comesBack(value, stored))
+      this.#pause()
+    return stored
   }
 
-  merge(earlier: string, later: string, warnings: Warnings): string {
+  merge(earlier: Sum, later: Sum, warnings: Warnings): string {
     const { merge } = this.#options
-    return this.#encode('merge', merge!(this.decode(earlier), this.decode(later)), warnings)
+    return this.#encode(requireSum('merge', merge!(this.decode(earlier), this.decode(later))), warnings)
   }
 
-  decode(stored: string): unknown {
-    return decodeValue(this.#serde, stored, this.#label)
+  /** @returns a value that shares nothing with the aggregate */
+  decode(sum: Sum): unknown {
+    const copy =
+      sum instanceof DecodedSum && sum.isCurrent && this.#serde === stateJson ? new DataCopy(sum.value) : null
+    return copy?.isStorable ? copy.value : decodeValue(this.#serde, serializeSum(sum), this.#label)
   }
 
-  #encode(callback: string, sum: unknown, warnings: Warnings): string {
-    if (sum === undefined) throw new TypeError(`${callback} has returned nothing: return the new sum`)
-    const stored = encodeValue(this.#serde, requireSync(callback, sum), this.#label, warnings)
+  /** @returns null if the record must be added to a freshly decoded aggregate */
+  #addDecoded(context: StepContext, view: KeyView, sum: Sum, item: Item): DecodedSum | null {
+    const copy = copyValueOf(item)
+    if (copy === null) return null
+    const current =
+      sum instanceof DecodedSum && sum.isCurrent
+        ? sum
+        : DecodedSum.decode(serializeSum(sum), this.#codecFor(context, view))
+    // The aggregate may keep the record's value and change it, so each call gets a new copy.
+    const addition = (value: unknown): unknown =>
+      this.#add(value, withCopy(item, new DataCopy(copy.value).value))
+    try {
+      return current.add(addition, ITEM_BYTES + 2 * copy.bytes)
+    } catch {
+      // Perhaps `add` has met a part that decoding changes. Otherwise it throws again.
+      return null
+    }
+  }
+
+  #codecFor({ task }: StepContext, { draft: { checkEntrySize }, table, key }: KeyView): SumCodec {
+    return {
+      decode: (stored) => this.decode(stored),
+      encode: (value, count) => {
+        const stored = this.#encode(value, task.cluster.warnings)
+        checkEntrySize(table, PREFIXES_BYTES_MAX + key.length + stored.length)
+        if (count > 1 && !this.#comesBack(value, stored)) throw new TypeError('its serde changes it')
+        return stored
+      },
+      onInvalid: (error) => {
+        this.#pause()
+        task.close()
+        throw new MillraceError(
+          'PARTITION_LOST',
+          `the partition starts again, because of the ${this.#label}: ${messageOf(error)}`,
+          true,
+          error,
+        )
+      },
+    }
+  }
+
+  #comesBack(value: unknown, stored: string): boolean {
+    const { isStorable, hasSharedPart } = new DataCopy(value)
+    if (this.#serde === stateJson || hasSharedPart) return isStorable
+    try {
+      return isDeepStrictEqual(this.decode(stored), value)
+    } catch {
+      // The next record of the aggregate fails with this error.
+      return false
+    }
+  }
+
+  #pause(): void {
+    this.#pausedCount = this.#nextPauseCount
+    this.#nextPauseCount *= 2
+  }
+
+  #add(sum: unknown, item: Item): unknown {
+    const { add } = this.#options
+    return requireSum('add', add(sum, item as never))
+  }
+
+  #encode(sum: unknown, warnings: Warnings): string {
+    const stored = encodeValue(this.#serde, sum, this.#label, warnings)
     if (stored === null) throw new TypeError('the serde has turned a sum into null')
     return stored
   }
+}
+
+function requireSum(callback: string, sum: unknown): unknown {
+  if (sum === undefined) throw new TypeError(`${callback} has returned nothing: return the new sum`)
+  return requireSync(callback, sum)
+}
+
+function copyValueOf(item: Item): DataCopy | null {
+  try {
+    const copy = new DataCopy(item.value)
+    return copy.isExact ? copy : null
+  } catch {
+    // The value can't be decoded. That fails the record only if `add` reads it.
+    return null
+  }
+}
+
+function withCopy(item: Item, copy: unknown): Item {
+  return item instanceof Envelope ? item.withValue(copy) : Message.withCopy(item, copy)
 }

@@ -53,8 +53,8 @@ const FLATTENERS: Record<
   undefined: () => null,
   bigint: String,
   Date: (date: Date) => date.toISOString(),
-  Set: (items: Set<unknown>, convert) => Array.from(items, convert),
-  Map: (entries: Map<unknown, unknown>, convert) => Array.from(entries, convert),
+  Set: (items: Set<unknown>, convert) => [...items].map(convert),
+  Map: (entries: Map<unknown, unknown>, convert) => [...entries].map(convert),
   Buffer: (bytes: Buffer) => bytes.toString('base64'),
   Uint8Array: (bytes: Uint8Array) => asBuffer(bytes).toString('base64'),
 }
@@ -168,8 +168,11 @@ class Conversion {
     this.#isExact = isExact
   }
 
-  /** @param allowsNaN true inside the result of a `toJSON` method, whose class has chosen that form */
-  toPlainJson(given: unknown, path: Path, allowsNaN = false): unknown {
+  /**
+   * @param path is changed during the call, because a copy for each part would be slow
+   * @param allowsNaN true inside the result of a `toJSON` method, whose class has chosen that form
+   */
+  toPlainJson(given: unknown, path: Path[number][], allowsNaN = false): unknown {
     if (path.length === DEPTH_MAX)
       throw new TypeError(`it contains itself, or is nested more than ${DEPTH_MAX} levels deep`)
     const usesToJson = !this.#isExact && typeof given !== 'bigint' && hasToJson(given)
@@ -179,23 +182,29 @@ class Conversion {
       if (Number.isFinite(value) || allowsNaN || usesToJson) return value
       throw createValueError(path, value, '')
     }
-    const convert = (inner: unknown, name: string | number): unknown =>
-      this.unsupported === null ? this.toPlainJson(inner, [...path, name], allowsNaN || usesToJson) : null
+    const convert = (inner: unknown, name: string | number): unknown => {
+      if (this.unsupported !== null) return null
+      if (typeof inner === 'string' || Number.isFinite(inner)) return inner
+      path.push(name)
+      const plain = this.toPlainJson(inner, path, allowsNaN || usesToJson)
+      path.pop()
+      return plain
+    }
     const convertFields = (): unknown =>
       Object.fromEntries(Object.entries(value as object).map(([name, inner]) => [name, convert(inner, name)]))
-    if (Array.isArray(value)) return Array.from(value, convert)
+    if (Array.isArray(value)) return [...(value as unknown[])].map(convert)
     if (isRecord(value) && !hasToJson(value)) return convertFields()
     const type = typeNameOf(value)
     if (type !== null && (this.#isExact || type !== 'undefined')) {
       const plain = FLATTENERS[type](value as never, convert)
-      this.types.push([type, path])
+      this.types.push([type, [...path]])
       return plain
     }
-    if (this.#isExact) this.unsupported = [path, value]
+    if (this.#isExact) this.unsupported = [[...path], value]
     else if (isBoxedPrimitive(value)) return value
     else if (typeof value === 'object') {
       if (hasHiddenContent(value) && !this.lost.has(kindOf(value)))
-        this.lost.set(kindOf(value), [path, value])
+        this.lost.set(kindOf(value), [[...path], value])
       return convertFields()
     }
     return undefined

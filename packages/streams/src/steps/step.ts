@@ -42,6 +42,8 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   onError(error: unknown): void
   /** Stops the run, and ends the task without a commit. */
   stopRun(error: Error): void
+  /** Ends the task without a commit. The records since the last commit are then handled again. */
+  close(): void
 }
 
 /** One attempt at a job. Its state changes and output take effect only if it succeeds. */

@@ -3,6 +3,7 @@
  * total has that time, so later steps that sort keep the order of a key's totals.
  */
 import { TOTALS_SHAPE } from '../core/stored-shape.ts'
+import { writeSum } from '../core/windows.ts'
 import { Aggregates } from './aggregates.ts'
 import type { AggregateFunctions } from './aggregates.ts'
 import type { Envelope } from './envelope.ts'
@@ -23,12 +24,13 @@ export class TotalStep extends Step {
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {
     this.keyCheck?.onRecord(context, record, side)
-    const { draft, table, key } = this.viewOf(context, record.requireKey())
-    const { value: entry } = draft.get(table, key)
+    const view = this.viewOf(context, record.requireKey())
+    const { draft, table, key } = view
+    const { head: entry, tail } = draft.get(table, key)
     const timeMs = entry === null ? record.time : Math.max(record.time, Number.parseFloat(entry))
-    const sum = this.#aggregates.add(entry && sumOf(entry), record, context.task.cluster.warnings)
-    context.onRead(sum)
-    draft.set(table, key, `${timeMs},${sum}`, Infinity)
+    const sum = this.#aggregates.add(context, view, tail ?? (entry && sumOf(entry)), record)
+    if (typeof sum === 'string') context.onRead(sum)
+    writeSum(view, key, `${timeMs},`, sum, Infinity)
     const total = record.withValue(this.#aggregates.decode(sum), record.ownId, timeMs)
     total.series = this.seriesOf(key)
     return this.forward(context, total)

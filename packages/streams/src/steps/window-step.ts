@@ -7,7 +7,14 @@ import { SessionWindows } from '../core/session-windows.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { aggregateShape } from '../core/stored-shape.ts'
 import type { WindowShape } from '../core/stored-shape.ts'
-import type { StoredWindow, WindowAttempt, WindowQuery, Windows, WindowSettings } from '../core/windows.ts'
+import type {
+  StoredWindow,
+  Sum,
+  WindowAttempt,
+  WindowQuery,
+  Windows,
+  WindowSettings,
+} from '../core/windows.ts'
 import type { WriteBuffer } from '../core/write-buffer.ts'
 import type {
   Aggregation,
@@ -16,6 +23,7 @@ import type {
   TimeWindows,
 } from '../state-options.ts'
 import { Aggregates } from './aggregates.ts'
+import type { Item } from './aggregates.ts'
 import { CALENDAR_UNITS, CalendarWindows, WEEKDAYS } from './calendar-windows.ts'
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
@@ -86,7 +94,7 @@ export class WindowStep extends Step {
       context,
       this.firstTable,
       record.requireKey(),
-      this.itemOf(record),
+      this.name === '' ? record.message : record,
     )
     const isCounted = this.#windows.add(
       attempt,
@@ -196,10 +204,16 @@ class AggregateAttempt implements WindowAttempt {
   readonly key: string
   results: [result: WindowResult<unknown>, window: StoredWindow][] | null = null
   readonly #aggregates: Aggregates
-  readonly #item: unknown
+  readonly #item: Item | null
   readonly #context: StepContext
 
-  constructor(aggregates: Aggregates, context: StepContext, tableIndex: number, key: string, item: unknown) {
+  constructor(
+    aggregates: Aggregates,
+    context: StepContext,
+    tableIndex: number,
+    key: string,
+    item: Item | null,
+  ) {
     this.#context = context
     this.draft = context.draft
     this.table = context.task.tables[tableIndex]!
@@ -208,17 +222,16 @@ class AggregateAttempt implements WindowAttempt {
     this.#item = item
   }
 
-  add(sum: string | null): string {
-    if (sum !== null) this.#context.onRead(sum)
-    return this.#aggregates.add(sum, this.#item, this.#context.task.cluster.warnings)
+  add(sum: Sum | null): Sum {
+    return this.#aggregates.add(this.#context, this, sum, this.#item!)
   }
 
-  merge(earlier: string, later: string): string {
+  merge(earlier: Sum, later: Sum): string {
     return this.#aggregates.merge(earlier, later, this.#context.task.cluster.warnings)
   }
 
   emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {
-    this.#context.onRead(window.sum)
+    if (typeof window.sum === 'string') this.#context.onRead(window.sum)
     const result = resultOf(this.#aggregates, window)
     const replaces = replaced?.map((each) => resultOf(this.#aggregates, each))
     ;(this.results ??= []).push([replaces === undefined ? result : { ...result, replaces }, window])
