@@ -13,7 +13,7 @@ import { areIncompatible, compareKeys, formOf, isForeign } from './key-compariso
 import type { KeyConflict, KeySample } from './key-comparison.ts'
 import { describeChangedSerde, describeKeyProblem } from './key-remedy.ts'
 import type { KeyExample, KeyProblem, KeySide } from './key-remedy.ts'
-import type { Step, StepContext } from './step.ts'
+import type { Step, StepCheck, StepContext } from './step.ts'
 
 type Example = KeyExample & KeySample
 
@@ -22,7 +22,7 @@ const FORMS_MAX = 32
 /** For each restored partition of a store. */
 const STORED_KEYS_MAX = 1000
 
-export class KeyCheck {
+export class KeyCheck implements StepCheck {
   /** The step with state. Null for a merge, until such a step follows it. */
   stepName: string | null = null
   readonly #group: string

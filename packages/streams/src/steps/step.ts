@@ -11,7 +11,6 @@ import type { KeyView } from '../core/windows.ts'
 import type { WriteBuffer } from '../core/write-buffer.ts'
 import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
-import type { KeyCheck } from './key-check.ts'
 import type { MaybeAsync } from './maybe-async.ts'
 
 export interface StoreSpec {
@@ -75,6 +74,12 @@ export interface StepLink {
   readonly side: number
 }
 
+/** Examines a step's keys. Each method throws if the run must stop. */
+export interface StepCheck {
+  onRestored(step: Step, table: StateTable, warnings: Cluster['warnings']): void
+  onRecord(context: StepContext, record: Envelope, side: number): void
+}
+
 export abstract class Step {
   /** Empty for the single step of a transform, aggregate or join, whose callbacks get messages instead of records. */
   readonly name: string
@@ -86,7 +91,7 @@ export abstract class Step {
   next: StepLink | null = null
   keySerde: Serde<unknown, never> = raw()
   /** A step with state or several inputs passes it each record first. */
-  keyCheck: KeyCheck | null = null
+  keyCheck: StepCheck | null = null
   firstTable = 0
   /** How far the step's watermark is behind the task's. −Infinity for a removed step, whose entries are all due. */
   lagMs = 0
