@@ -37,6 +37,12 @@ export interface CommittedWatermark {
   readonly upstream: readonly string[]
   /** The groups of the runs that write the input topic, beginning with the one whose watermark is lowest. */
   readonly writers: readonly string[]
+  /** Those of `writers` that no record of the input topic has named. */
+  readonly unprovenWriters?: readonly string[] | undefined
+  /** The input's `idleMs`, unless that is the default. */
+  readonly idleMs?: number | undefined
+  /** Whether the task has open windows, timers or buffered records. Undefined in a run without state. */
+  readonly owesResults?: boolean | undefined
 }
 
 const FIELD =
@@ -59,6 +65,8 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
   const list = (at: number, separator = '.'): string[] => parts[at]!.split(separator).filter(Boolean)
   const [inputs, siblings] = parts[8]!.split('+').map((hashes) => hashes.split('.').filter(Boolean))
   const leads = [...(parts[12] ?? '').matchAll(LEAD)].map(([, hash, ms]) => [hash!, Number(ms)] as const)
+  const writers = list(11, '/').map((group) => group.replaceAll(/%(?:25|2C|2F|3B)/g, decodeURIComponent))
+  const [unproven = '', idle = '', owes = ''] = parts.slice(13)
   return {
     outputMs: number(0),
     inputMs: number(1),
@@ -73,12 +81,25 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
     outputs: list(9),
     ...(leads.length > 0 && { leads: new Map(leads) }),
     upstream: list(10),
-    writers: list(11, '/').map((group) => group.replaceAll(/%(?:25|2C|2F|3B)/g, decodeURIComponent)),
+    writers,
+    ...(/^[01]+$/.test(unproven) && { unprovenWriters: writers.filter((_, at) => unproven[at] === '1') }),
+    ...(/^(?:\d{1,16}|Infinity)$/.test(idle) && { idleMs: Number(idle) }),
+    ...(/^[01]$/.test(owes) && { owesResults: owes === '1' }),
   }
 }
 
 export function formatWatermark(field: CommittedWatermark): string {
   const time = (ms: number): number | string => (ms === -Infinity ? '' : Math.floor(ms))
+  const { writers, unprovenWriters = [], idleMs, owesResults } = field
+  const optional = [
+    [...(field.leads ?? [])].map(([hash, ms]) => `${hash}+${time(ms)}`).join('.'),
+    unprovenWriters.length === 0
+      ? ''
+      : writers.map((group) => Number(unprovenWriters.includes(group))).join(''),
+    idleMs === undefined ? '' : Math.ceil(idleMs),
+    owesResults === undefined ? '' : Number(owesResults),
+  ]
+  while (optional.at(-1) === '') optional.pop()
   return [
     time(field.outputMs),
     time(field.inputMs),
@@ -87,7 +108,7 @@ export function formatWatermark(field: CommittedWatermark): string {
     ...[field.producerMs, field.suspectMs, field.newestMs, field.delayMs].map(time),
     field.inputs.join('.') + (field.siblings?.length ? `+${field.siblings.join('.')}` : ''),
     ...[field.outputs, field.upstream].map((hashes) => hashes.join('.')),
-    field.writers.map((group) => group.replaceAll(/[%,/;]/g, encodeURIComponent)).join('/'),
-    ...(field.leads?.size ? [[...field.leads].map(([hash, ms]) => `${hash}+${time(ms)}`).join('.')] : []),
+    writers.map((group) => group.replaceAll(/[%,/;]/g, encodeURIComponent)).join('/'),
+    ...optional,
   ].join()
 }

@@ -34,6 +34,18 @@ it('appends the leads of faster branches, where earlier releases ignore them', (
   expect(parseWatermark(formatWatermark(field))).toEqual(field)
 })
 
+it.each([
+  [{ unprovenWriters: ['b'] }, ',,01'],
+  [{ idleMs: Infinity }, ',,,Infinity'],
+  [{ idleMs: 0, owesResults: false }, ',,,0,0'],
+  [{ owesResults: true }, ',,,,1'],
+])('appends %o after the writers', (optional, text) => {
+  const plain = { ...FIELD, writers: ['a', 'b'] }
+  const field = { ...plain, ...optional }
+  expect(formatWatermark(field)).toBe(formatWatermark(plain) + text)
+  expect(parseWatermark(formatWatermark(field))).toEqual(field)
+})
+
 it.each(['backlog', 'producers', 'idle', 'writer', 'transaction'])(
   'stores unknown times and empty lists as nothing (%s)',
   (reason) => {

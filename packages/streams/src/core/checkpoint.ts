@@ -119,6 +119,11 @@ export type StateMismatch =
 /** These steps emit a result only when a record arrives. */
 const PASSIVE_SHAPES = [DEDUPLICATION_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE]
 
+/** Whether a store's entries may be open windows, timers or buffered records. */
+export function mayOweResults(name: string, shape: StoredShape | undefined): boolean {
+  return name.startsWith('_') && !PASSIVE_SHAPES.includes(shape!)
+}
+
 export function createCheckpoint(
   position: TaskPosition,
   { shape, inputs, stores, places = [], ttls, graceMs, partitionCount, checkpointTopicId }: StateLayout,
@@ -288,7 +293,7 @@ export function findAbandonedStores(
   const shapes = new Map(checkpoint?.shapes)
   return (checkpoint?.stores ?? []).flatMap(([name, { keys }]) => {
     const shape = shapes.get(name)
-    const owesResults = keys > 0 && name.startsWith('_') && !PASSIVE_SHAPES.includes(shape!)
+    const owesResults = keys > 0 && mayOweResults(name, shape)
     if (!owesResults || stores.some((store) => store.name === name)) return []
     const bufferOf = (shape ?? SORT_SHAPE) === SORT_SHAPE ? /^_(.+)-buffer$/.exec(name)?.[1] : undefined
     return { name, keys, bufferOf: bufferOf ?? null }

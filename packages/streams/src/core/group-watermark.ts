@@ -1,7 +1,7 @@
 /** Computes the watermark of a run's output from the commits of its group. */
 import type { TopicPartition } from '@millrace/base'
 import { ANY_TOPIC, topicHash, withoutRemovedTopics } from '@millrace/protocol'
-import type { PartitionWatermark } from '@millrace/protocol'
+import type { PartitionWatermark, StateStatistics } from '@millrace/protocol'
 
 export interface GroupWatermark {
   /** −Infinity until every partition has committed a watermark. */
@@ -17,14 +17,19 @@ export interface Lineage {
   readonly upstream: ReadonlySet<string>
 }
 
+interface Commit extends PartitionWatermark {
+  readonly offset: number
+  readonly statistics: StateStatistics | undefined
+}
+
 export class GroupCommits {
-  readonly all: readonly PartitionWatermark[]
+  readonly all: readonly Commit[]
   readonly #byTopicHash: ReadonlyMap<string, readonly PartitionWatermark[]>
   readonly #outputs: ReadonlySet<string>
   readonly #dependencies: ReadonlySet<string>
   #current: readonly PartitionWatermark[] | undefined
 
-  constructor(commits: readonly PartitionWatermark[]) {
+  constructor(commits: readonly Commit[]) {
     this.all = commits
     this.#outputs = new Set(commits.flatMap(({ watermark }) => watermark?.outputs ?? []))
     this.#dependencies = new Set(
@@ -33,8 +38,32 @@ export class GroupCommits {
     this.#byTopicHash = Map.groupBy(commits, ({ topic }) => topicHash(topic))
   }
 
-  hasTopic(hash: string): boolean {
-    return this.#byTopicHash.has(hash)
+  /** Leaves out the topics that a deploy has removed. */
+  get current(): readonly PartitionWatermark[] {
+    return (this.#current ??= withoutRemovedTopics(this.all))
+  }
+
+  /** The hashes of all topics that the group's runs read, including repartition and retry topics. */
+  get inputs(): ReadonlySet<string> {
+    return this.#expand(
+      this.current.flatMap(({ watermark }) => watermark?.inputs.concat(watermark.siblings ?? []) ?? []),
+    )
+  }
+
+  /** Whether a task has open windows, timers or buffered records. If its commit doesn't tell, any entry of a built-in store may be one. */
+  get owesResults(): boolean {
+    const current = new Set(this.current)
+    return this.all.some(
+      (commit) =>
+        current.has(commit) &&
+        (commit.watermark?.owesResults ??
+          commit.statistics?.stores.some(({ name, keys }) => keys > 0 && name.startsWith('_'))),
+    )
+  }
+
+  /** Undefined if the group has no commit for the topic. */
+  nameOf(hash: string): string | undefined {
+    return this.#byTopicHash.get(hash)?.[0]!.topic
   }
 
   /**
@@ -44,7 +73,7 @@ export class GroupCommits {
   lineageOf(output: string, isKnownWriter: boolean): Lineage | null {
     const hash = topicHash(output)
     if (!this.#outputs.has(hash) && !(isKnownWriter && this.#outputs.has(ANY_TOPIC))) return null
-    const writing = (this.#current ??= withoutRemovedTopics(this.all)).flatMap(({ watermark }) =>
+    const writing = this.current.flatMap(({ watermark }) =>
       watermark?.outputs.some((each) => each === hash || (isKnownWriter && each === ANY_TOPIC))
         ? watermark
         : [],

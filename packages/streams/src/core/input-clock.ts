@@ -13,7 +13,7 @@ import { WriterClock } from './writer-clock.ts'
 export type NewestRecord = Pick<CommittedWatermark, 'newestMs' | 'delayMs'>
 
 export type ClockStart = NewestRecord &
-  Pick<CommittedWatermark, 'inputMs' | 'producerMs' | 'suspectMs' | 'writers'>
+  Pick<CommittedWatermark, 'inputMs' | 'producerMs' | 'suspectMs' | 'writers' | 'unprovenWriters'>
 
 /** What a run attaches to each record that it writes. */
 export interface WriterStamp {

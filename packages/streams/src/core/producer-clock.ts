@@ -109,6 +109,11 @@ export class ProducerClock {
     this.#presumedMs = Math.max(this.#presumedMs, Math.min(this.suspectMs, nowMs - this.settleMs))
   }
 
+  /** Keeps the watermark at the records so far, until the records of a backfill have reached the other partitions too. */
+  hold(monoMs: number): void {
+    this.#hold = { watermarkMs: this.trustedMs, untilMs: monoMs + this.settleMs }
+  }
+
   onIdle(timeMs: number): void {
     this.isIdle = true
     this.#presumedMs = timeMs
@@ -121,7 +126,7 @@ export class ProducerClock {
   #endIdleness(timeMs: number, monoMs: number): void {
     if (!this.isIdle) return
     if (timeMs < this.#presumedMs) {
-      this.#hold = { watermarkMs: this.trustedMs, untilMs: monoMs + this.settleMs }
+      this.hold(monoMs)
       this.#presumedMs = -Infinity
       this.#advancedAtMs = monoMs
     }

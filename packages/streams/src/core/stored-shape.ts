@@ -24,6 +24,10 @@ export function joinShape(kind: 'inner' | 'left', topics: readonly string[], wit
   return `a join (${kind}) of ${topics.join(' and ')} within ${withinMs} ms` as StoredShape
 }
 
+export function isInnerJoinShape(shape: StoredShape | undefined): boolean {
+  return shape?.startsWith('a join (inner)') === true
+}
+
 export function aggregateShape(window: WindowShape, hasBy: boolean, emitsUpdates: boolean): StoredShape {
   const windows =
     'gapMs' in window

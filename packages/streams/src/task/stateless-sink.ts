@@ -166,6 +166,7 @@ class TransformPartition extends CommitUnit {
       time: stage.settings.time,
       isTable: false,
       fedBy: delayMs === null ? null : { topics: feeding },
+      needsTime: false,
       sharesDelay: () => true,
     })
     this.#holdsWatermark = stage.settings.timeHeader && (delayMs === null || feeding.length > 0)

@@ -19,10 +19,10 @@ import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { PartitionCursor } from '@millrace/reader'
 import { ChangeLog, lastWritesByTable } from '../core/change-log.ts'
 import type { ChangeSet, TaskPosition } from '../core/change-log.ts'
-import { createCheckpoint, isOutdated, resumePosition } from '../core/checkpoint.ts'
+import { createCheckpoint, isOutdated, mayOweResults, resumePosition } from '../core/checkpoint.ts'
 import type { Checkpoint, StateLayout } from '../core/checkpoint.ts'
 import type { StateTable, StateWrite } from '../core/state-table.ts'
-import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
+import { isInnerJoinShape, REPARTITION_SHAPE } from '../core/stored-shape.ts'
 import type { Stage } from '../steps/stage.ts'
 import { toRecordBytes } from '../steps/stored-form.ts'
 import { DUE_HEADER } from './restore.ts'
@@ -199,12 +199,20 @@ export class TaskCommitUnit extends CommitUnit {
     return [...sends, transaction.send(changelogTopicOf(group, stage.checkpointStore), record)]
   }
 
+  #owesResults({ stores }: StateStatistics): boolean {
+    return stores.some(({ name, keys }) => {
+      const shape = this.#task.stage.stores.find((store) => store.name === name)?.shape
+      return keys > 0 && mayOweResults(name, shape) && !isInnerJoinShape(shape)
+    })
+  }
+
   #toGroupOffsets(
     inputOffsets: readonly InputOffset[],
     checkpoint: Checkpoint | null,
     statistics: StateStatistics,
   ): GroupOffset[] {
     const hasStatistics = this.#task.stage.shape !== REPARTITION_SHAPE || statistics.late > 0
+    const owesResults = this.#owesResults(statistics)
     return inputOffsets.flatMap(
       ({ input: { feed, stored }, offset, leaderEpoch, watermark, metadata: fields }, at) => {
         if (offset < 0) return []
@@ -215,6 +223,7 @@ export class TaskCommitUnit extends CommitUnit {
         const counted = watermark && {
           ...watermark,
           partitionCount: Math.max(watermark.partitionCount, known),
+          ...(this.log !== null && { owesResults }),
         }
         const metadata = formatCommitMetadata({
           ...fields,

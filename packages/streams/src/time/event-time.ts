@@ -6,7 +6,11 @@ import { topicHash } from '@millrace/protocol'
 import type { CommittedWatermark } from '@millrace/protocol'
 import type { GroupCommits } from '../core/group-watermark.ts'
 import type { NewestRecord } from '../core/input-clock.ts'
+import { InputSummary } from '../core/input-summary.ts'
+import type { PartitionTimes } from '../core/input-summary.ts'
+import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import { ReferenceClock } from '../core/reference-clock.ts'
+import { HoldWarnings } from './hold-warnings.ts'
 import { SharedTicker, TICK_MS } from './shared-ticker.ts'
 import { LISTED_TOPICS_MAX } from './stage-output.ts'
 import type { TimeSettings } from './time-settings.ts'
@@ -34,6 +38,8 @@ const WRITERS_LENGTH_MAX = 300
 export class EventTime implements TimeHost {
   readonly reference = new ReferenceClock()
   readonly freshMs: number
+  /** Renewed at each poll. */
+  summary = new InputSummary([], 0)
   readonly #host: OutcomeSinkHost
   readonly #sourceTopics: readonly string[]
   readonly #isClockOnly: boolean
@@ -43,6 +49,8 @@ export class EventTime implements TimeHost {
   readonly #closing = new AbortController()
   readonly #watch: WriterWatch
   readonly #search: WriterSearch
+  readonly #holdWarnings: HoldWarnings
+  #ownCommits: GroupCommits['all'] = []
   #timer: TimerId | null = null
   #onTick: (() => boolean) | undefined
   #isIdle = false
@@ -50,7 +58,7 @@ export class EventTime implements TimeHost {
   /** The reference clock at the last tick. */
   #ticked = { monoMs: 0, wallMs: 0, requestCount: 0 }
   #firstSample: Promise<void> | null = null
-  #hasCommitted = false
+  #isOwnPollDue = false
   #pollAtMs = 0
   #reported = { atMs: 0, requestCount: 0 }
   #active = { atMs: 0, admittedCount: -1 }
@@ -71,9 +79,12 @@ export class EventTime implements TimeHost {
       ...host,
       inputs: this.#inputs,
       namedTopics: sourceTopics,
+      reference: this.reference,
+      summary: () => this.summary,
       signal: this.#closing.signal,
       onOwnCommits: (commits) => this.#onOwnCommits(commits),
     })
+    this.#holdWarnings = new HoldWarnings(host, this.#watch)
     this.#search = new WriterSearch(host, (group) => this.#watch.poll(group))
     this.refreshClocks()
   }
@@ -110,11 +121,14 @@ export class EventTime implements TimeHost {
   }
 
   addInput(options: TimedInputOptions): TimedInput {
-    const writers = [
-      ...new Set([...options.start.writers, ...this.#watch.writersOf(options.feed.topic).keys()]),
-    ]
+    const { start, feed } = options
+    const found = [...this.#watch.writersOf(feed.topic).keys()].filter(
+      (group) => !start.writers.includes(group),
+    )
+    const writers = [...start.writers, ...found]
+    const unprovenWriters = [...(start.unprovenWriters ?? []), ...found]
     this.onActivity()
-    const input = new TimedInput(this, { ...options, start: { ...options.start, writers } })
+    const input = new TimedInput(this, { ...options, start: { ...start, writers, unprovenWriters } })
     this.#inputs.add(input)
     return input
   }
@@ -142,6 +156,9 @@ export class EventTime implements TimeHost {
       ...this.#watch.upstream,
     ])
     let length = 0
+    const writers = [...new Set([clock.slowestWriter, ...clock.writers])].flatMap((writer) =>
+      writer !== null && (length += writer.group.length) <= WRITERS_LENGTH_MAX ? writer.group : [],
+    )
     return {
       ...times,
       reason,
@@ -154,9 +171,9 @@ export class EventTime implements TimeHost {
       outputs: stage.outputs,
       leads: stage.leadsByHash,
       upstream: [...upstream].filter((hash) => !inputs.includes(hash)).slice(0, 2 * LISTED_TOPICS_MAX),
-      writers: [...new Set([clock.slowestWriter, ...clock.writers])].flatMap((writer) =>
-        writer !== null && (length += writer.group.length) <= WRITERS_LENGTH_MAX ? writer.group : [],
-      ),
+      writers,
+      unprovenWriters: writers.filter((group) => !input.writers.isProven(group)),
+      idleMs: input.idleMs === IDLE_MS_DEFAULT ? undefined : input.idleMs,
     }
   }
 
@@ -167,7 +184,7 @@ export class EventTime implements TimeHost {
 
   /** Implements `CommitHooks.onCommitted`. A transaction's start time is the only reading of a broker's clock that clients can get. */
   readonly onCommitted = (transactionalId: string, startMs: number): Promise<void> | null => {
-    this.#hasCommitted = true
+    this.#isOwnPollDue = true
     if (this.#timer === null || !this.reference.beginSample()) return null
     const sampling = this.#sampleBrokerClock(transactionalId, startMs)
     // A partition's first message waits for a commit. So no message is judged by the worker's clock alone.
@@ -244,19 +261,50 @@ export class EventTime implements TimeHost {
     if (isReportDue) this.#reported = { atMs: monoMs + nextMs - intervalMs, requestCount }
     for (const input of this.#inputs)
       input.onTick(this.#newestByTopic.get(input.options.feed.topic), isReportDue)
-    if (monoMs < this.#pollAtMs) return
+    // A member whose watermarks stand still commits nothing, and must still learn what the others have read.
+    this.#isOwnPollDue ||= isReportDue && this.#inputs.size > 0
+    if (monoMs >= this.#pollAtMs) this.#poll()
+  }
+
+  #poll(): void {
+    const { monoMs } = this.reference
     this.#pollAtMs = monoMs + POLL_INTERVAL_MS
-    const groups = new Set([...this.#inputs].flatMap(({ clock }) => clock.writers.map(({ group }) => group)))
-    if (this.#hasCommitted) groups.add(this.#host.group)
-    this.#hasCommitted = false
+    this.summary = this.#summarize()
+    this.#holdWarnings.check(this.#inputs, this.summary)
+    const groups = new Set(
+      [...this.#inputs].flatMap(({ clock, writers }) => [
+        ...clock.writers.map(({ group }) => group),
+        ...writers.groupsIn('finished'),
+        ...writers.groupsIn('ignored').filter(() => this.#isOwnPollDue),
+      ]),
+    )
+    if (this.#isOwnPollDue) groups.add(this.#host.group)
+    this.#isOwnPollDue = false
     for (const group of groups) void this.#watch.poll(group)
     void this.#search.maybeSearch(monoMs, this.#closing.signal)
+  }
+
+  #summarize(): InputSummary {
+    const sources = [...this.#inputs].filter(({ options }) => options.fedBy === null)
+    const isTable = new Map(this.#sourceTopics.map((topic) => [topic, false]))
+    for (const { options } of sources) isTable.set(options.feed.topic, options.isTable)
+    const partitions = [
+      ...sources.map((input) => ({ topic: input.options.feed.topic, times: timesOf(input) })),
+      ...this.#ownCommits.flatMap(({ topic, watermark }) =>
+        watermark && isTable.has(topic) ? { topic, times: watermark } : [],
+      ),
+    ]
+    return new InputSummary(
+      partitions.map((each) => ({ ...each, isTable: isTable.get(each.topic)! })),
+      this.reference.latestMs,
+    )
   }
 
   /** Learns what the other members know: the group's watermarks, each topic's newest record, and further writers. */
   #onOwnCommits(commits: GroupCommits): void {
     for (const stage of new Set([...this.#inputs].map(({ options }) => options.stage)))
       stage.onCommits(commits, this.#watch.hashesOf(stage.inputTopics))
+    this.#ownCommits = commits.all
     this.#newestByTopic.clear()
     for (const { topic, watermark } of commits.all) {
       if (watermark === undefined) continue
@@ -285,6 +333,12 @@ export class EventTime implements TimeHost {
     const text = `the clock of this member of group ${group} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} a broker's, which can delay ${this.#isClockOnly ? 'scheduled messages' : 'the results of idle partitions'}. Synchronize the clocks`
     cluster.warnings.warn(`time:skew:${group}`, text)
   }
+}
+
+function timesOf({ clock, writers: states }: TimedInput): PartitionTimes {
+  const { watermarkMs: inputMs, newestMs, delayMs, producers } = clock
+  const writers = clock.writers.map(({ group }) => group).filter((group) => states.isProven(group))
+  return { inputMs, producerMs: producers.trustedMs, newestMs, delayMs, writers }
 }
 
 function lowestOf(inputs: readonly TimedInput[]): TimedInput | null {

@@ -9,14 +9,15 @@ import type { AnyMessage, PartitionFeed } from '@millrace/handlers'
 import { topicHash } from '@millrace/protocol'
 import type { WatermarkReason } from '@millrace/protocol'
 import { Message } from '@millrace/reader'
+import type { ReadProgress } from '../core/hold-timer.ts'
 import { IdleDetector } from '../core/idle-detector.ts'
 import { InputClock } from '../core/input-clock.ts'
 import type { ClockSettings, ClockStart, NewestRecord, WriterStamp } from '../core/input-clock.ts'
+import type { InputSummary } from '../core/input-summary.ts'
 import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import type { ReferenceClock } from '../core/reference-clock.ts'
 import { TimestampLookahead } from '../core/timestamp-lookahead.ts'
 import { WriterStates } from '../core/writer-state.ts'
-import type { ReadProgress } from '../core/writer-state.ts'
 import { toTimestampMs } from '../steps/option-checks.ts'
 import type { StageOutput } from './stage-output.ts'
 import type { TimeSource } from './time-settings.ts'
@@ -40,6 +41,8 @@ export interface TimedInputOptions extends TimeSource, Pick<ClockSettings, 'conf
   readonly start: ClockStart
   /** For a repartition or retry topic: the group's own input topics that feed it. Null for other topics. */
   readonly fedBy: { readonly topics: readonly string[] | null } | null
+  /** Whether the run has windows, timers or buffers that wait for the watermark. */
+  readonly needsTime: boolean
   /** Whether an idle partition may use the delay of the topic's newest record, instead of its own. */
   readonly sharesDelay: () => boolean
 }
@@ -47,6 +50,7 @@ export interface TimedInputOptions extends TimeSource, Pick<ClockSettings, 'conf
 /** What all inputs of a run share. */
 export interface TimeHost {
   readonly reference: ReferenceClock
+  readonly summary: InputSummary
   /** How long a fetch response counts as evidence that a partition has no more records. */
   readonly freshMs: number
   /** Reads the clocks now, instead of at the next tick. */
@@ -68,6 +72,7 @@ export class TimedInput {
   readonly options: TimedInputOptions
   readonly clock: InputClock
   readonly writers: WriterStates
+  readonly idleMs: number
   /** Changes when the watermark should be committed, even without a new record. */
   report = ''
   admittedCount = 0
@@ -80,6 +85,8 @@ export class TimedInput {
   #head: TimedJob | null = null
   #timestampMs = 0
   #unprovenCount = 0
+  /** Whether the partition has been caught up without ever having had a record from a producer. */
+  #awaitsFirstRecord = false
 
   constructor(host: TimeHost, options: TimedInputOptions) {
     const { feed, stage, start, fedBy, isTable } = options
@@ -92,7 +99,8 @@ export class TimedInput {
       { idleMs, ignoresDelay: isTable, confirmsDelay: options.confirmsDelay },
       host.reference.monoMs,
     )
-    this.writers = new WriterStates(this.clock)
+    this.writers = new WriterStates(this.clock, fedBy ? [] : (start.unprovenWriters ?? []))
+    this.idleMs = idleMs
     this.#host = host
     this.#startedAtMs = host.reference.monoMs
     this.#topicHash = topicHash(feed.topic)
@@ -189,6 +197,7 @@ export class TimedInput {
     else if (stamp !== null)
       job.watermarkMs = clock.onWriterRecord(timeMs, this.#timestampMs, stamp, reference.monoMs)
     else {
+      if (this.#awaitsFirstRecord) this.#onFirstRecord(timeMs)
       this.#idle.onBusy()
       reference.onRecord(this.#timestampMs)
       job.watermarkMs = clock.onProducerRecord(
@@ -216,8 +225,11 @@ export class TimedInput {
     const [earlierMs, wasIdle] = [clock.watermarkMs, clock.producers.isIdle]
     const isEmpty = newestOfTopic === undefined && cursor.readableEnd === 0
     const awaitsWriter =
-      isEmpty && this.writers.hasPossible && monoMs - this.#startedAtMs < FIRST_RECORD_WAIT_MS
+      isEmpty &&
+      this.writers.groupsIn('possible').length > 0 &&
+      monoMs - this.#startedAtMs < FIRST_RECORD_WAIT_MS
     const isSilent = !awaitsWriter && isCaughtUp && cursor.heldBack.offset < 0
+    if (isCaughtUp) this.#awaitsFirstRecord = clock.producers.trustedMs === -Infinity
     if (!isSilent && !isTable) this.#idle.onBusy()
     clock.onTick({
       monoMs,
@@ -230,6 +242,14 @@ export class TimedInput {
     const hasNews = clock.slowestWriter ? clock.watermarkMs !== earlierMs : clock.producers.isIdle !== wasIdle
     if (hasNews || isReportDue)
       this.report = `${clock.watermarkMs},${this.reason},${clock.writers.length},${requestCount}`
+  }
+
+  /** A backfill can begin before this partition is idle, while other inputs, or their writers, already claim the present. */
+  #onFirstRecord(timeMs: number): void {
+    const { summary, reference } = this.#host
+    this.#awaitsFirstRecord = false
+    if (this.idleMs < Infinity && timeMs < summary.presumedMs - IDLE_MS_DEFAULT)
+      this.clock.producers.hold(reference.monoMs)
   }
 
   /** A row that is valid from long ago is normal, and does not mean that the table is behind. */

@@ -4,30 +4,25 @@
  *
  * Invariant: an input's end offset is looked up after the commits. So it lies behind all records that were committed with them.
  */
-import { messageOf, shellWord } from '@millrace/base'
-import { BrokerError, isRetriable, listGroupOffsets, listOffsets, partitionName } from '@millrace/client'
+import { getOrInsert, messageOf, shellWord } from '@millrace/base'
+import { isRetriable, listOffsets } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { OutcomeSinkHost } from '@millrace/handlers'
-import { ANY_TOPIC, parseCommitMetadata, topicHash } from '@millrace/protocol'
-import { GroupCommits } from '../core/group-watermark.ts'
-import type { GroupWatermark } from '../core/group-watermark.ts'
+import { ANY_TOPIC, topicHash } from '@millrace/protocol'
+import type { GroupCommits } from '../core/group-watermark.ts'
+import type { InputSummary } from '../core/input-summary.ts'
 import type { WriterClock } from '../core/writer-clock.ts'
 import type { WriterWarning } from '../core/writer-state.ts'
 import { LISTED_TOPICS_MAX } from './stage-output.ts'
 import type { TimedInput } from './timed-input.ts'
+import { TIMEOUT_MS, WriterReader } from './writer-reader.ts'
+import type { KnownWriter, WriterReaderOptions } from './writer-reader.ts'
 
-export interface WriterWatchOptions extends Pick<OutcomeSinkHost, 'cluster' | 'group' | 'topics'> {
+export interface WriterWatchOptions extends WriterReaderOptions {
   readonly inputs: ReadonlySet<TimedInput>
   /** The run's input topics, whether or not this member has a partition of them. */
   readonly namedTopics: readonly string[]
-  readonly signal: AbortSignal
+  readonly summary: () => InputSummary
   readonly onOwnCommits: (commits: GroupCommits) => void
-}
-
-interface KnownWriter extends GroupWatermark {
-  readonly upstream: readonly string[]
-  /** The monotonic time at which the watermark last changed. */
-  readonly sinceMs: number
 }
 
 interface Update {
@@ -36,22 +31,16 @@ interface Update {
   readonly watermarkMs: number
 }
 
-const TIMEOUT_MS = 5000
-/** Brokers log each denied request, so a denied group is polled rarely. */
-const DENIED_INTERVAL_MS = 300_000
-const TOPIC_LIST_AGE_MS_MAX = 30_000
-const STALL_WARN_MS = 300_000
-
 export class WriterWatch {
   readonly #options: WriterWatchOptions
   /** By topic and group. */
   readonly #writers = new Map<string, Map<string, KnownWriter>>()
   readonly #polls = new Map<string, Promise<boolean>>()
-  readonly #deniedUntilMs = new Map<string, number>()
-  #visibleTopics = { hashes: new Set<string>(), atMs: -Infinity }
+  readonly #reader: WriterReader
 
   constructor(options: WriterWatchOptions) {
     this.#options = options
+    this.#reader = new WriterReader(options)
   }
 
   /** The hashes of the topics that the run's inputs depend on. */
@@ -61,7 +50,7 @@ export class WriterWatch {
     )
   }
 
-  writersOf(topic: string): ReadonlyMap<string, GroupWatermark> {
+  writersOf(topic: string): ReadonlyMap<string, KnownWriter> {
     return this.#writers.get(topic) ?? new Map()
   }
 
@@ -85,7 +74,7 @@ export class WriterWatch {
       [...inputs].flatMap(({ clock }) => clock.findWriter(group) ?? []).map((each) => [each, each.epoch]),
     )
     try {
-      const commits = await this.#fetchCommits(group)
+      const commits = await this.#reader.fetchCommits(group)
       if (commits !== null && group === this.#options.group) this.#options.onOwnCommits(commits)
       const updates = await this.#findUpdates(group, commits)
       const queries = updates.map(({ partition: { topic, partition } }) => ({
@@ -110,112 +99,49 @@ export class WriterWatch {
     }
   }
 
-  /** @returns null if this client may not describe the group */
-  async #fetchCommits(group: string): Promise<GroupCommits | null> {
-    const { cluster, signal } = this.#options
-    const monoMs = cluster.env.clock.monoMs()
-    if (monoMs < (this.#deniedUntilMs.get(group) ?? -Infinity)) return null
-    try {
-      const offsets = await listGroupOffsets(
-        cluster,
-        group,
-        false,
-        cluster.scope({ signal, timeoutMs: TIMEOUT_MS }),
-      )
-      return new GroupCommits(
-        offsets.map(({ topic, partition, metadata }) => ({
-          topic,
-          partition,
-          watermark: parseCommitMetadata(metadata).watermark,
-        })),
-      )
-    } catch (error) {
-      const code = error instanceof BrokerError ? error.code : null
-      if (code === 'GROUP_ID_NOT_FOUND') return new GroupCommits([])
-      if (code !== 'GROUP_AUTHORIZATION_FAILED' || group === this.#options.group) throw error
-      this.#deniedUntilMs.set(group, monoMs + DENIED_INTERVAL_MS)
-      return null
-    }
-  }
-
   async #findUpdates(group: string, commits: GroupCommits | null): Promise<Update[]> {
-    const { namedTopics } = this.#options
     const byTopic = Map.groupBy(this.#options.inputs, ({ options }) => options.feed.topic)
     const updates: Update[] = []
-    for (const topic of new Set([...namedTopics, ...byTopic.keys()])) {
+    for (const topic of new Set([...this.#options.namedTopics, ...byTopic.keys()])) {
       const inputs = byTopic.get(topic) ?? []
-      const found = await this.#watermarkOf(topic, group, commits, inputs)
-      if (typeof found === 'string') this.#writers.get(topic)?.delete(group)
-      else this.#remember(topic, group, found)
+      const found = await this.#examine(topic, group, commits, inputs)
+      const summary = this.#options.summary()
+      if (found.kind === 'writes') getOrInsert(this.#writers, topic, () => new Map()).set(group, found)
+      else this.#writers.get(topic)?.delete(group)
       for (const { clock, writers, progress, options } of inputs) {
-        const warning = writers.onFinding(
-          group,
-          { kind: typeof found === 'string' ? found : 'writes' },
-          progress,
-        )
+        const warning = writers.onFinding(group, found, progress, summary, summary.of(topic))
         if (warning !== null) this.#warn(warning, topic, group)
         const writer = clock.findWriter(group)
-        if (typeof found !== 'string' && writer?.isNews(found.watermarkMs))
+        if (found.kind === 'writes' && writer?.isNews(found.watermarkMs))
           updates.push({ partition: options.feed, writer, watermarkMs: found.watermarkMs })
       }
     }
     return updates
   }
 
-  async #watermarkOf(
+  async #examine(
     topic: string,
     group: string,
     commits: GroupCommits | null,
     inputs: readonly TimedInput[],
-  ): Promise<Omit<KnownWriter, 'sinceMs'> | 'denied' | 'absent' | 'possible' | 'cyclic'> {
-    if (commits === null) return 'denied'
+  ): ReturnType<WriterReader['examine']> {
     const fedBy = inputs[0]?.options.fedBy
-    if (fedBy)
-      return group === this.#options.group
-        ? { ...commits.watermarkOf(this.hashesOf(fedBy.topics), topicHash(topic)), upstream: [] }
-        : 'absent'
-    const lineage = commits.lineageOf(
-      topic,
-      inputs.some(({ clock }) => clock.findWriter(group) !== undefined),
-    )
-    if (lineage === null)
-      return group !== this.#options.group && commits.mayBecomeWriterOf(topic) ? 'possible' : 'absent'
-    if (lineage.upstream.has(topicHash(topic))) return 'cyclic'
-    // An input without commits holds the watermark back, unless it was deleted or is hidden from this client.
-    const hashes = [...lineage.inputs]
-    const visible = hashes.every((hash) => commits.hasTopic(hash)) ? null : await this.#listTopicHashes()
-    const counted = hashes.filter((hash) => commits.hasTopic(hash) || visible!.has(hash))
-    return { ...commits.watermarkOf(counted, topicHash(topic)), upstream: [...lineage.upstream] }
-  }
-
-  async #listTopicHashes(): Promise<ReadonlySet<string>> {
-    const { cluster, topics, signal } = this.#options
-    const atMs = cluster.env.clock.monoMs()
-    if (atMs - this.#visibleTopics.atMs > TOPIC_LIST_AGE_MS_MAX) {
-      const listed = await topics.admin.listTopics({ signal, timeoutMs: TIMEOUT_MS })
-      this.#visibleTopics = { hashes: new Set(listed.map(({ name }) => topicHash(name))), atMs }
+    if (!fedBy) {
+      const isProven =
+        this.#options.summary().of(topic).provenWriters.has(group) ||
+        inputs.some(({ writers }) => writers.isProven(group))
+      return await this.#reader.examine(topic, group, commits, isProven)
     }
-    return this.#visibleTopics.hashes
-  }
-
-  #remember(topic: string, writer: string, found: Omit<KnownWriter, 'sinceMs'>): void {
-    const { cluster, group } = this.#options
-    const monoMs = cluster.env.clock.monoMs()
-    const writers = this.#writers.get(topic) ?? new Map<string, KnownWriter>()
-    const earlier = writers.get(writer)
-    const sinceMs = earlier?.watermarkMs === found.watermarkMs ? earlier.sinceMs : monoMs
-    this.#writers.set(topic, writers.set(writer, { ...found, sinceMs }))
-    const cause = `time:stalled:${topic}:${writer}`
-    if (writer === group || monoMs - sinceMs < STALL_WARN_MS) return cluster.warnings.clear(cause)
-    const where = found.slowest === null ? '' : ` in ${partitionName(found.slowest)}`
-    const text = `the event time of group ${group} waits for group ${writer}, which writes ${topic} and has not advanced${where} for ${STALL_WARN_MS / 60_000} minutes. Start that run. If it is retired, remove it with millrace group delete ${shellWord(writer)}. If it no longer reads that topic, use millrace group delete-offsets`
-    cluster.warnings.warn(cause, text)
+    if (commits === null || group !== this.#options.group) return { kind: 'absent' }
+    const watermark = commits.watermarkOf(this.hashesOf(fedBy.topics), topicHash(topic))
+    return { kind: 'writes', ...watermark, upstream: [], hasMembers: true, finishedMs: Infinity }
   }
 
   #warn(warning: WriterWarning, topic: string, writer: string): void {
     const { cluster, group } = this.#options
     const texts = {
       unrelated: `does not wait for group ${writer}, which writes ${topic}, because that run's event time is far behind the times in its records. Give that run the option time too`,
+      ignored: `no longer waits for group ${writer}, which names ${topic} as an output and holds its event time back, but has written no record to it. Its first results may be late. If that run is yours, see what it waits for with millrace group describe ${shellWord(writer)}`,
       unseen: `sees no committed watermark of group ${writer}, which has written to ${topic}, so it does not wait for that group while it is silent. Unless that run is retired, allow this client to describe its group and its input topics`,
     }
     cluster.warnings.warn(`time:${warning}:${topic}:${writer}`, `group ${group} ${texts[warning]}`)

@@ -45,7 +45,7 @@ it('takes the lowest of the given topics, and knows none if one has no commits',
   })
   for (const inputs of [hashes('a', 'missing'), []])
     expect(group.watermarkOf(inputs)).toEqual({ watermarkMs: -Infinity, slowest: null })
-  expect(hashes('a', 'missing').map((hash) => group.hasTopic(hash))).toEqual([true, false])
+  expect(hashes('a', 'missing').map((hash) => group.nameOf(hash))).toEqual(['a', undefined])
 })
 
 it('traces an output to the inputs of its own run, and to what those depend on', () => {

@@ -12,11 +12,41 @@ const directory = join(import.meta.dirname, '../../../../test/scenario/writers')
 
 function createDriver() {
   const clock = new InputClock(NEW_CLOCK, { idleMs: 10_000, ignoresDelay: false }, 0)
-  const states = new WriterStates(clock)
+  const states = new WriterStates(clock, [])
+  const run = { newestMs: -Infinity, presentMs: -Infinity }
+  const topic = { newestMs: -Infinity, hasProducers: false, provenWriters: new Set() }
   const progress = { monoMs: 0, readOffset: 0, endOffset: 0, isCaughtUp: true }
   const show = (group, warning) =>
     `${group} is ${states.stateOf(group)}; the clock waits for ${clock.writers.map((each) => each.group).join() || 'nobody'}${warning ? `; warning: ${warning}` : ''}`
+  const commits = (group, kind, ...options) => {
+    const {
+      members,
+      finished = Infinity,
+      watermark,
+    } = Object.fromEntries(options.map((each) => each.split('=')))
+    const finding = { kind, hasMembers: members === 'yes', finishedMs: 1000 * finished }
+    const warning = states.onFinding(group, finding, progress, run, topic)
+    if (watermark !== undefined) clock.findWriter(group)?.onRecord(Infinity, 1000 * watermark, 0)
+    return show(group, warning)
+  }
   return {
+    commits,
+    /** Repeats `commits` every second. */
+    for(seconds, _commits, ...words) {
+      let shown
+      for (let left = seconds; left > 0; left--) {
+        progress.monoMs += 1000
+        shown = commits(...words)
+      }
+      return shown
+    },
+    /** The run's newest record, from a `producer` or a `run` of this topic, or from `elsewhere`. */
+    newest(seconds, _from, source) {
+      run.newestMs = run.presentMs = 1000 * seconds
+      if (source !== 'elsewhere') topic.newestMs = run.newestMs
+      topic.hasProducers ||= source === 'producer'
+    },
+    'seen-in-other-partition': (group) => void topic.provenWriters.add(group),
     wait: (seconds) => void (progress.monoMs += 1000 * seconds),
     read(offset, _of, end) {
       Object.assign(progress, { readOffset: +offset, endOffset: +end, isCaughtUp: offset === end })
@@ -29,7 +59,6 @@ function createDriver() {
       }
       return show(group)
     },
-    commits: (group, kind) => show(group, states.onFinding(group, { kind }, progress)),
   }
 }
 

@@ -181,3 +181,27 @@ it('creates a deleted late topic again, with unlimited retention', () =>
     const described = await admin.describeConfigs([{ type: 'topic', name }], { names: ['retention.ms'] })
     expect(described).toMatchObject([{ configs: [{ value: '-1' }] }])
   }))
+
+it('holds a backfill that begins before its partition is idle, while the writer of another input claims the present', () =>
+  withChain(async ({ sim, put, consumer, cleaner, counts }) => {
+    await sim.createTopic('refunds')
+    const refunds = { ...events, name: 'refunds' }
+    const { window, initial, add } = counting(1000)
+    cleaner({ outputs: [clean] })
+    await sim.sleep(2000)
+    consumer().pipeline(
+      stream(refunds).merge(stream(clean)).aggregate('all', { window, initial, add }).to('results'),
+    )
+    await sim.sleep(4000)
+    const start = hoursAgo(5)
+    await put(
+      [
+        ['a', 1, start],
+        ['a', 1, start + 5000],
+      ],
+      refunds,
+    )
+    await sim.sleep(500)
+    await put([['a', 1, start]])
+    expect(await counts(2)).toEqual([2, 1])
+  }))

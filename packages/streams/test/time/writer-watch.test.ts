@@ -52,7 +52,7 @@ it('warns of a writer that stands still, and goes on when its group is deleted',
     expect([await counts(), warnings]).toEqual([[], []])
     await sim.sleep(20_000)
     expect(warnings).toEqual([
-      expect.stringMatching(/in orders-0 for 5 minutes.*millrace group delete cleaner/),
+      expect.stringMatching(/clean-0 has held back.* 300 s.*behind in orders-0.*group delete cleaner/),
     ])
     await admin.deleteGroups(['cleaner'])
     expect(await counts(1)).toEqual([1])

@@ -1,0 +1,196 @@
+import { stream } from '@millrace/consumer-client'
+import { topicHash } from '@millrace/protocol'
+import { expect, it } from 'vitest'
+import { range } from '../../../handlers/test/run/run-rig.ts'
+import { events, sums } from '../state-rig.ts'
+import { clean, copy, counting, HOUR_MS, QUICK, withChain } from './time-rig.ts'
+
+const history = { time: () => Date.UTC(2019, 0), idleMs: Infinity }
+const rekeyed = () => stream(events).keyBy('all', () => 'a')
+
+/** Runs the writer until `clean` has its record. */
+async function importOne({ sim, put, consumer }, start, options = {}) {
+  const member = consumer({ group: 'cleaner', ...options })
+  await put([['a', 1]])
+  start(member)
+  await sim.waitForRecords(clean, 1)
+  await member.close()
+}
+
+it.each([
+  ['transform', (member) => member.transform(events, copy, QUICK)],
+  [
+    'transform of the classic protocol',
+    (member) => member.transform(events, copy, QUICK),
+    { groupProtocol: 'classic' },
+  ],
+  [
+    'transform with a retry topic',
+    (member) => member.transform(events, copy, { ...QUICK, retry: { delaysMs: [50] } }),
+  ],
+  ['import of history', (member) => member.transform(events, copy, history)],
+  [
+    'transform with state',
+    (member) =>
+      member.transform(
+        events,
+        (message, output, { state }) => {
+          state.set(sums, 1)
+          copy(message, output)
+        },
+        {
+          ...QUICK,
+          stores: [sums],
+        },
+      ),
+  ],
+  [
+    'pipeline',
+    (member) =>
+      member.pipeline(
+        rekeyed()
+          .deduplicate('seen', { id: () => 'x', withinMs: HOUR_MS, order: 'arrival' })
+          .to(clean),
+        QUICK,
+      ),
+  ],
+])('closes live windows after a finished %s', (_name, start, options) =>
+  withChain(
+    async (rig) => {
+      const { sim, put, consumer, counts, warnings } = rig
+      await importOne(rig, start, options)
+      consumer().aggregate(clean, { ...counting(1000), by: () => 'all' })
+      await sim.sleep(2000)
+      await put([['a', 2]], clean)
+      expect([await counts(2), warnings]).toEqual([[1, 1], []])
+    },
+    { partitions: 2 },
+  ),
+)
+
+it("follows the clock for a finished writer, and waits again while that writer's input has unread records", () =>
+  withChain(async (rig) => {
+    const { sim, put, consumer, cleaner, counts } = rig
+    await importOne(rig, (member) => member.transform(events, copy, QUICK))
+    const run = consumer().aggregate(clean, counting(1000))
+    await counts(1)
+    await put([['a', 2]], clean)
+    await counts(2)
+    const timestamp = Date.now()
+    await put([['a', 3, timestamp]])
+    await put([['a', 4, timestamp]], clean)
+    await sim.sleep(8000)
+    expect([await counts(), run.status().watermark.reason]).toEqual([[1, 1], 'writer'])
+    cleaner()
+    expect([await counts(3), run.status().keyedState.late]).toEqual([[1, 1, 2], 0])
+  }))
+
+it('does not take aborted records for unread ones', () =>
+  withChain(async (rig) => {
+    const { sim, consumer, producer, counts } = rig
+    await importOne(rig, (member) => member.transform(events, copy, QUICK))
+    const aborting = new producer.constructor({ bootstrap: sim.bootstrap, transactionalId: 'aborting' })
+    const send = async (transaction) => {
+      await transaction.send(events, { key: 'a', value: 2 })
+      throw new Error('never mind')
+    }
+    await expect(aborting.transaction(send)).rejects.toThrow('never mind')
+    consumer().aggregate(clean, counting(1000))
+    expect(await counts(1)).toEqual([1])
+  }))
+
+it('goes on when the session of a crashed writer has expired', () =>
+  withChain(async ({ sim, put, consumer, counts }) => {
+    await put([['a', 1]])
+    const options = { group: 'cleaner', groupProtocol: 'classic', sessionTimeoutMs: 10_000 }
+    sim.start('cleaner', () => consumer(options).transform(events, copy, QUICK).done)
+    await sim.waitForRecords(clean, 1)
+    await sim.kill('cleaner')
+    consumer().aggregate(clean, counting(1000))
+    expect(await counts(1)).toEqual([1])
+  }))
+
+it("keeps a finished writer's own idleMs while no other record is newer", () =>
+  withChain(async (rig) => {
+    await importOne(rig, (member) => member.transform(events, copy, { idleMs: Infinity }))
+    const run = rig.consumer().aggregate(clean, counting(1000))
+    await rig.sim.sleep(20_000)
+    expect([await rig.counts(), run.status().watermark.reason]).toEqual([[], 'writer'])
+  }))
+
+it('waits for a stopped writer that has an open window', () =>
+  withChain(async ({ sim, put, consumer, counts, finished, nextWindow }) => {
+    const start = () => consumer({ group: 'cleaner' }).aggregate(events, { ...counting(4000), to: clean })
+    const writer = start()
+    await nextWindow(4000)
+    await put([['a', 1]])
+    await (await finished(writer)).close()
+    const run = consumer().aggregate(clean, counting(4000))
+    await put([['a', 2]], clean)
+    await sim.sleep(15_000)
+    start()
+    expect([await counts(1), run.status().keyedState.late]).toEqual([[2], 0])
+  }))
+
+it('waits for a finished writer while a stopped writer before it has unread records', () =>
+  withChain(async ({ sim, put, consumer, counts }) => {
+    await sim.createTopic('middle')
+    const first = () =>
+      consumer({ group: 'first' }).transform('orders', ({ raw }, output) => output.send('middle', raw), QUICK)
+    const second = () =>
+      consumer({ group: 'second' }).transform('middle', ({ raw }, output) => output.send('clean', raw), QUICK)
+    const timestamp = Date.now()
+    await put([['a', 1, timestamp]])
+    const runs = [first(), second()]
+    await sim.waitForRecords(clean, 1)
+    await Promise.all(runs.map((run) => run.close()))
+    await put([['a', 2, timestamp]])
+    consumer().aggregate(clean, counting(1000))
+    await sim.sleep(10_000)
+    expect(await counts()).toEqual([])
+    runs.splice(0, 2, first(), second())
+    await sim.waitForRecords(clean, 2)
+    await Promise.all(runs.map((run) => run.close()))
+    expect(await counts(1)).toEqual([2])
+  }))
+
+it('stops waiting for a running group that only names the topic as its output', () =>
+  withChain(async ({ sim, put, consumer, cleaner, counts, warnings }) => {
+    await put([['a', 1]])
+    await cleaner({ outputs: [clean], time: () => Date.now() - HOUR_MS }, () => {}).ready
+    await put([['a', 1]], clean)
+    consumer().aggregate(clean, counting(1000))
+    await sim.sleep(25_000)
+    expect(await counts()).toEqual([])
+    expect([await counts(1), warnings]).toEqual([
+      [1],
+      [expect.stringContaining('no longer waits for group cleaner')],
+    ])
+  }))
+
+it('closes no window early for a group that claims the topic with a watermark from the future', () =>
+  withChain(async ({ sim, admin, put, consumer, counts }) => {
+    const timeMs = Date.now() + 9 * HOUR_MS
+    const metadata = `;watermark:${timeMs},${timeMs},idle,1,,,,0,${topicHash('orders')},${topicHash('clean')},,`
+    await admin.alterGroupOffsets('blog', [{ topic: 'orders', partition: 0, offset: 0 }], { metadata })
+    await put([['a', 1]], clean)
+    const run = consumer().aggregate(clean, counting(HOUR_MS))
+    await sim.sleep(5000)
+    expect([await counts(), run.status().watermark.writer.group]).toEqual([[], 'blog'])
+  }))
+
+it('keeps waiting in every partition for a writer whose records are in only one', () =>
+  withChain(
+    async ({ sim, put, consumer, cleaner, watermarks, finished }) => {
+      await put([['a', 1]])
+      await (await finished(cleaner())).close()
+      await put([['a', 2]])
+      for (const _ of range(2)) consumer().aggregate(clean, counting(1000))
+      await sim.sleep(20_000)
+      const committed = await watermarks('billing')
+      expect(committed.map(({ writers, unprovenWriters }) => [writers, unprovenWriters])).toEqual(
+        range(2).map(() => [['cleaner'], undefined]),
+      )
+    },
+    { partitions: 2 },
+  ))
