@@ -22,7 +22,7 @@ export interface LateRecord extends StreamRecord<unknown, unknown> {
   /**
    * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
    * kept failing after the step had buffered it, and `onFailure` is not `stop`. `removed`: a deploy has removed
-   * the step that had buffered it, and changed the steps around that one.
+   * the `keyBy` in which it waited, or the step that had buffered it together with the steps around that one.
    */
   readonly reason: 'late' | 'future' | 'no-row' | 'failed' | 'removed'
 }

@@ -28,6 +28,8 @@ export interface OutcomeSink {
   prepare?(signal: AbortSignal): Promise<void>
   /** Whether the sink can take messages from all its partitions. @param isSettled whether the member has its whole assignment */
   isReady?(isSettled: boolean): boolean
+  /** Further topics that the member subscribes to for now. */
+  foundTopics?(): readonly string[]
   readsFromBeginning?(topic: string): boolean
   watermark?(): WatermarkStatus | null
   /** Returns the error with which the run stops when its reader has failed. */

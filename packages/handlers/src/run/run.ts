@@ -240,7 +240,7 @@ export class Run implements AsyncDisposable {
       await connectWithRetries(this.#cluster, this.#plan.waitTimeout, signal)
       await this.#work.outcomes.prepare?.(signal)
       const { input } = this.#work
-      const subscription = await (input?.start(signal) ?? this.#topics.prepare(signal))
+      const subscription = await (input?.start(signal) ?? this.#prepareSubscription(signal))
       signal.throwIfAborted()
       // The jobs of an input don't wait for the rebalance of the member's group.
       if (input !== null) this.#joined.resolve()
@@ -258,6 +258,12 @@ export class Run implements AsyncDisposable {
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#plan.onClosed()
+  }
+
+  async #prepareSubscription(signal: AbortSignal): Promise<RunSubscription> {
+    const subscription = await this.#topics.prepare(signal)
+    const { outcomes } = this.#work
+    return { ...subscription, foundTopics: () => outcomes.foundTopics?.() ?? subscription.foundTopics() }
   }
 
   async #onJoined(): Promise<void> {

@@ -2,10 +2,12 @@
  * Stands in for the steps that a deploy has removed, in a task whose checkpoint still lists their entries. These are all due at
  * once, so the task empties the stores before it takes any other record or entry.
  */
+import { string } from '@millrace/client'
 import type { AbandonedStore, Checkpoint } from '../core/checkpoint.ts'
 import { addLink, linksOf } from './branch-step.ts'
 import { BufferPlaces } from './buffer-place.ts'
 import type { Envelope } from './envelope.ts'
+import { ForwardedStep } from './repartition.ts'
 import { SortStep } from './sort-step.ts'
 import { toPipelineStore } from './stage.ts'
 import type { Stage } from './stage.ts'
@@ -40,9 +42,22 @@ export function withRemovedSteps(
   }
 }
 
-/** Whether the step is a removed buffer whose records have no place in the pipeline. */
-export function reportsRecords(step: Step): boolean {
-  return step.next?.step instanceof ReportStep
+/** The stage behind a removed `keyBy`. Its records have lost their former key, so they are all reported. */
+export function createFormerStage(topic: string, name: string, upstream: Stage): Stage {
+  const step = new ForwardedStep(name)
+  const report = new ReportStep(name)
+  step.keySerde = report.keySerde = string()
+  addLink(step, { step: report, side: 0 })
+  return {
+    ...upstream,
+    // The topic may not have been its stage's first input, so the commits may name another input's checkpoint.
+    name: `former ${topic}`,
+    inputs: [{ topic, time: undefined, isTable: false, upstream, next: { step, side: 0 } }],
+    outputs: [],
+    repartitionTopics: [],
+    hasHandlers: false,
+    stores: [],
+  }
 }
 
 class RemovedBuffer extends SortStep {
@@ -52,6 +67,8 @@ class RemovedBuffer extends SortStep {
 
 class ReportStep extends Step {
   onRecord(context: StepContext, record: Envelope): unknown {
+    const text = `the records that wait in the removed step ${this.name} are reported as late, because they have no place in the pipeline`
+    context.task.cluster.warnings.warn(`state:removed:${this.name}`, text)
     return context.reportLate(record, this.name, 'removed')
   }
 }

@@ -19,16 +19,11 @@ import type { AbandonedStore, Checkpoint, StateLayout, StateMismatch } from '../
 import type { PartitionState } from '../core/partition-state.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { PIPELINE_SHAPE } from '../core/stored-shape.ts'
-import { reportsRecords, withRemovedSteps } from '../steps/removed-steps.ts'
+import { withRemovedSteps } from '../steps/removed-steps.ts'
 import type { Stage } from '../steps/stage.ts'
 import { isKeyed } from './partition-counts.ts'
 import type { StateCache, StateHolder } from './state-cache.ts'
-import {
-  createStateMismatchError,
-  describeAbandonedStore,
-  warnOfDiscardedStore,
-  warnOfMisplacedBuffer,
-} from './state-errors.ts'
+import { createStateMismatchError, describeAbandonedStore, warnOfDiscardedStore } from './state-errors.ts'
 import type { StatePlan } from './state-plan.ts'
 import type { StateTopics } from './state-topics.ts'
 
@@ -135,8 +130,6 @@ export class StateRestorer {
     if (blocking !== undefined) await this.#waitForNewerMember(blocking.name)
     this.#stage = withRemovedSteps(this.#stage, abandoned, checkpoint)
     await host.stateTopics.prepareDrain(this.#signal)
-    for (const { step } of this.#stage.stores)
-      if (reportsRecords(step)) warnOfMisplacedBuffer(host, step.name)
     for (const store of abandoned)
       if (store.bufferOf === null) warnOfDiscardedStore(host, store, this.#holder.partition)
   }

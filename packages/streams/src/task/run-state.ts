@@ -24,6 +24,7 @@ import type { Stage, StageInput } from '../steps/stage.ts'
 import { EventTime } from '../time/event-time.ts'
 import { StageOutput } from '../time/stage-output.ts'
 import type { TimeSettings } from '../time/time-settings.ts'
+import { FormerTopics } from './former-topics.ts'
 import { isKeyed } from './partition-counts.ts'
 import { RedriveReader } from './redrive-reader.ts'
 import { StateCache } from './state-cache.ts'
@@ -58,6 +59,7 @@ export class RunState implements OutcomeSink {
   readonly #host: OutcomeSinkHost
   readonly #plan: StatePlan
   readonly #taskHost: TaskHost<StreamTask>
+  readonly #formerTopics: FormerTopics
   /** The stream tasks, keyed by the name of their first input partition. */
   readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
   /** The inputs with which a task without state restarts, because its others are missing or belong to another member. */
@@ -95,6 +97,13 @@ export class RunState implements OutcomeSink {
         leads,
       )
     const stageOutputs = new Map(plan.stages.map((stage) => [stage, outputOf(stage)]))
+    this.#formerTopics = new FormerTopics({
+      host,
+      stages: plan.stages,
+      stateTopics,
+      ownsFirstPartition: () => this.#ownsFirstPartition(),
+      onAdopted: (stage) => void stageOutputs.set(stage, outputOf(stage)),
+    })
     this.#host = host
     this.#plan = plan
     this.commits = new TransformCommits(host, settings, {
@@ -162,15 +171,21 @@ export class RunState implements OutcomeSink {
         topics.admin.fenceProducers([this.commits.transactionalId], { signal }),
       )
     this.#taskHost.time.start(() => this.#tick())
-    this.#taskHost.stateTopics.watchFormerTopics(signal).catch((error: unknown) => {
-      if (!signal.aborted) this.#host.stop(error as Error)
-    })
+    if (this.#plan.isPipeline)
+      this.#formerTopics.watch(signal).catch((error: unknown) => {
+        if (!signal.aborted) this.#host.stop(error as Error)
+      })
     new RedriveReader(this.#host, this.#plan.stages, () => this.#runningTasks(), this.#closing.signal).start()
+  }
+
+  foundTopics(): readonly string[] {
+    const { adopted } = this.#formerTopics
+    return adopted === null ? [] : [adopted]
   }
 
   open(start: AssignedPartitionInit, feedHost: FeedHost): PartitionFeed {
     const { topic, partition } = start.cursor
-    const stage = this.#plan.stages.find(({ inputs }) => inputs.some((input) => input.topic === topic))!
+    const stage = this.#stageOf(topic)
     if (!this.#host.hasOffsetReset)
       start.cursor.offsetReset = stage.inputs.some((input) => input.topic === topic && input.upstream)
         ? 'earliest'
@@ -207,8 +222,8 @@ export class RunState implements OutcomeSink {
   }
 
   readsFromBeginning(name: string): boolean {
-    return this.#plan.stages.some(({ inputs }) =>
-      inputs.some(({ topic, upstream, isTable }) => topic === name && (upstream !== null || isTable)),
+    return this.#stageOf(name).inputs.some(
+      ({ topic, upstream, isTable }) => topic === name && (upstream !== null || isTable),
     )
   }
 
@@ -274,6 +289,17 @@ export class RunState implements OutcomeSink {
     for (const { task } of [...this.#tasks.values()]) task.close()
     this.commits.onClusterReplaced()
     return this.#prepareTopics(this.#closing.signal)
+  }
+
+  /** Also finds the stage of a former repartition topic. */
+  #stageOf(topic: string): Stage {
+    return [...this.#taskHost.stageOutputs.keys()].find(({ inputs }) =>
+      inputs.some((input) => input.topic === topic),
+    )!
+  }
+
+  #ownsFirstPartition(): boolean {
+    return this.#tasks.get(taskName(this.#plan.stages[0]!, 0))?.task.isRestoring === false
   }
 
   #runningTasks(): StreamTask[] {

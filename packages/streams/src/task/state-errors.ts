@@ -201,11 +201,6 @@ export function warnOfDiscardedStore(
   cluster.warnings.warn(`state:removed:${group}:${name}:${partition}`, text)
 }
 
-export function warnOfMisplacedBuffer({ cluster, group }: WarningContext, step: string): void {
-  const text = `group ${group} reports the records that the removed step ${step} had buffered as late, because it can't tell where in the pipeline that step was`
-  cluster.warnings.warn(`state:removed:${group}:${step}`, text)
-}
-
 export function createInputLostError(group: string, error: OffsetOutOfRangeError): MillraceError {
   return createStateMismatchError(
     group,
@@ -236,7 +231,7 @@ export function warnOfLateRecord(
       `Give the table's rows earlier times, or use kind: 'left'. Once the row exists, millrace dead-letters redrive ${shellWord(group)} --topic ${lateTopic} brings the record back`,
     ],
     failed: [`has failed (${error})`, 'Fix that step, or the later one that threw'],
-    removed: ['was left behind', 'Remove a step that sorts in a deploy that keeps the steps around it'],
+    removed: ['was left behind', 'A deploy has removed that step: send the record again'],
   }[reason]
   const shownTime = new Date(time).toJSON() ?? time
   const text = `group ${group}: ${what} ${problem}${step && ` in the step ${step}`}, with the time ${shownTime}. ${remedy}`

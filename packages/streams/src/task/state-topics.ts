@@ -7,21 +7,12 @@ import {
   lateRecordTopic,
   mayAlterTopic,
   mayWriteTopic,
-  originId,
   tryDescribeConfigs,
 } from '@millrace/handlers'
-import type { Origin, OutcomeSinkHost, RunTopics } from '@millrace/handlers'
-import { parseCommitMetadata } from '@millrace/protocol'
-import { findAbandonedStores, needsItsStep } from '../core/checkpoint.ts'
-import { REPARTITION_PREFIX } from '../stage-planner.ts'
+import type { OutcomeSinkHost, RunTopics } from '@millrace/handlers'
 import { PIPELINE_CHANGELOG } from '../steps/stage.ts'
 import { countPartitions, isKeyed } from './partition-counts.ts'
-import {
-  createPartitionsAddedError,
-  createStateMismatchError,
-  describeAbandonedStore,
-  warnOfDiscardedStore,
-} from './state-errors.ts'
+import { createPartitionsAddedError, createStateMismatchError } from './state-errors.ts'
 import type { StatePlan } from './state-plan.ts'
 
 /** Kafka's default for `max.message.bytes`. */
@@ -30,19 +21,16 @@ const MESSAGE_BYTES_DEFAULT = 1_048_588
 const RECORD_OVERHEAD_BYTES = 128
 /** Segments are kept small, because the active segment is never compacted and a restore reads all of it. */
 const SEGMENT_BYTES = 32 * 1024 * 1024
-/** Longer than a session timeout, so that a member of the earlier deploy has time to read the record. */
-const STRANDED_AFTER_MS = 60_000
 const LOOKUPS_MAX = 100
 
 export class StateTopics {
   /** Null if the run needs no topic for late records, or may not create it. */
   lateTopic: string | null = null
   /** The number of partitions of each stage's input topics. Empty before `prepare`. */
-  #partitionCounts: ReadonlyMap<string, number> = new Map()
+  #partitionCounts = new Map<string, number>()
   /** The inputs of the stages whose state depends on their partition count. */
   readonly #keyedTopics: readonly string[]
   readonly #plan: StatePlan
-  readonly #read: OutcomeSinkHost['read']
   readonly #cluster: Cluster
   readonly #group: string
   readonly #topics: RunTopics
@@ -55,17 +43,11 @@ export class StateTopics {
   #inputIds: ReadonlyMap<string, string> = new Map()
   readonly #prepareRun: () => Promise<void>
   #preparing: Promise<void> | null = null
-  /** The repartition topics of `keyBy` steps that a deploy has removed or renamed. */
-  #formerTopics: readonly string[] = []
   /** The `max.message.bytes` of each store's changelog topic, cached because every write checks it. */
   readonly #bytesMax = new Map<string, number>()
 
   /** @param prepareRun repeats the run's preparations, which include `prepare` */
-  constructor(
-    { cluster, group, topics, read }: OutcomeSinkHost,
-    plan: StatePlan,
-    prepareRun: () => Promise<void>,
-  ) {
+  constructor({ cluster, group, topics }: OutcomeSinkHost, plan: StatePlan, prepareRun: () => Promise<void>) {
     const inputs = plan.stages.flatMap((stage) => stage.inputs)
     const stores = plan.stages.flatMap((stage) => [
       stage.checkpointStore,
@@ -73,7 +55,6 @@ export class StateTopics {
     ])
     this.#plan = plan
     this.#prepareRun = prepareRun
-    this.#read = read
     this.#cluster = cluster
     this.#group = group
     this.#topics = topics
@@ -107,14 +88,7 @@ export class StateTopics {
       this.#fetchMetadata(this.#inputTopics, signal),
     )
     await topics.withRetries('find the topics of its state', signal, async () => {
-      const { admin } = topics
-      const existing = new Set((await admin.listTopics({ signal })).map(({ name }) => name))
-      this.#formerTopics = [...existing].filter(
-        (name) => storeOfTopic(this.#group, name)?.startsWith(REPARTITION_PREFIX) && !own.includes(name),
-      )
-      const stranded = await this.#findStrandedRecord(signal)
-      if (stranded !== null) throw this.#createStrandedError(stranded)
-      await this.#requireNoAbandonedStage(signal)
+      const existing = await this.#listTopics(signal)
       this.#adoptPartitionCounts(
         sources,
         await this.#fetchMetadata(
@@ -126,7 +100,7 @@ export class StateTopics {
         own.filter((name) => !existing.has(name)),
         signal,
       )
-      if (this.#plan.hasLateRecords) await this.#prepareLateTopic(existing, signal)
+      if (this.#plan.hasLateRecords) await this.#prepareLateTopic(signal, existing)
       const found = await this.#fetchMetadata(own, signal)
       this.#adoptPartitionCounts(sources, found)
       for (const { name, topicId } of found) this.#ids.set(name, topicId)
@@ -143,13 +117,18 @@ export class StateTopics {
     const changelog = changelogTopicOf(this.#group, PIPELINE_CHANGELOG)
     if (this.#ids.has(changelog)) return
     await this.#topics.withRetries('find the topics of its former steps', signal, async () => {
-      const existing = new Set((await this.#topics.admin.listTopics({ signal })).map(({ name }) => name))
-      await this.#prepareLateTopic(existing, signal)
+      await this.#prepareLateTopic(signal)
       const found = await this.#fetchMetadataIfExists(changelog, signal)
       if (found === undefined)
         throw createStateMismatchError(this.#group, `the topic ${changelog} was deleted`)
       this.#ids.set(changelog, found.topicId)
     })
+  }
+
+  /** Prepares the tasks that empty the repartition topic of a removed `keyBy`. */
+  async prepareFormerTopic(topic: string, signal: AbortSignal): Promise<void> {
+    await this.#prepareLateTopic(signal)
+    this.#partitionCounts.set(topic, (await this.#fetchMetadata([topic], signal))[0]!.partitions.length)
   }
 
   /**
@@ -260,9 +239,10 @@ export class StateTopics {
     await createStateTopics(this.#topics.admin, this.#inputTopics, missing, { signal })
   }
 
-  async #prepareLateTopic(existing: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+  async #prepareLateTopic(signal: AbortSignal, existing?: ReadonlySet<string>): Promise<void> {
     const { onLate, isPipeline } = this.#plan
-    if (onLate !== undefined) return
+    if (onLate !== undefined || (existing === undefined && this.lateTopic !== null)) return
+    existing ??= await this.#listTopics(signal)
     const name = lateRecordTopic(this.#group)
     try {
       if (!existing.has(name)) await this.#create([name], signal)
@@ -284,69 +264,6 @@ export class StateTopics {
       const text = `group ${this.#group} only logs the offsets of late records, because ${error.message}`
       this.#cluster.warnings.warn(`state:late-topic:${this.#group}`, text, { error })
     }
-  }
-
-  /** Rejects if the members of an earlier deploy leave records behind in a repartition topic that only they read. */
-  async watchFormerTopics(signal: AbortSignal): Promise<void> {
-    for (let earlier: Origin | null = null; this.#formerTopics.length > 0;) {
-      await delay(this.#cluster.env.timers, STRANDED_AFTER_MS, signal)
-      const stranded = await this.#topics.withRetries(
-        'check its former repartition topics',
-        signal,
-        async () => {
-          const listed = await this.#topics.admin.listTopics({ signal })
-          this.#formerTopics = this.#formerTopics.filter((topic) => listed.some(({ name }) => name === topic))
-          return await this.#findStrandedRecord(signal)
-        },
-      )
-      if (stranded && earlier && originId(stranded) === originId(earlier))
-        throw this.#createStrandedError(stranded)
-      earlier = stranded
-    }
-  }
-
-  /** No task restores the stage after a removed `keyBy`, so only its commits show that it still owes results. */
-  async #requireNoAbandonedStage(signal: AbortSignal): Promise<void> {
-    if (this.#formerTopics.length === 0) return
-    const { stages, removedSteps } = this.#plan
-    const current = { stores: stages.flatMap((stage) => stage.stores) }
-    const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal, type: 'consumer' })
-    const abandoned = commits.flatMap(({ topic, partition, metadata }) => {
-      const stores = this.#formerTopics.includes(topic)
-        ? parseCommitMetadata(metadata).statistics?.stores
-        : []
-      return findAbandonedStores({ stores: stores?.map((store) => [store.name, store]) ?? [] }, current).map(
-        (store) => ({ ...store, topic, partition }),
-      )
-    })
-    for (const store of abandoned) {
-      if (store.bufferOf !== null) throw this.#createStrandedError(store)
-      if (needsItsStep(store, removedSteps))
-        throw createStateMismatchError(this.#group, ...describeAbandonedStore(store.name))
-    }
-    for (const store of abandoned)
-      warnOfDiscardedStore({ cluster: this.#cluster, group: this.#group }, store, store.partition)
-  }
-
-  async #findStrandedRecord(signal: AbortSignal): Promise<Origin | null> {
-    for (const topic of this.#formerTopics) {
-      const commits = await this.#topics.admin.listGroupOffsets(this.#group, { signal, type: 'consumer' })
-      const offsets = new Map(
-        commits.filter((each) => each.topic === topic).map(({ partition, offset }) => [partition, offset]),
-      )
-      await using reader = this.#read(topic, { from: 'beginning', until: 'end', signal })
-      for await (const { partition, offset } of reader)
-        if (offset >= (offsets.get(partition) ?? 0)) return { topic, partition, offset }
-    }
-    return null
-  }
-
-  #createStrandedError({ topic }: Pick<Origin, 'topic'>): MillraceError {
-    return createStateMismatchError(
-      this.#group,
-      `${topic} has unread records, but the pipeline no longer has that keyBy`,
-      'Run the earlier pipeline until it has no lag, stop it, and delete that topic',
-    )
   }
 
   #configsOf(name: string): Record<string, string> {
@@ -426,6 +343,10 @@ export class StateTopics {
           'Set its cleanup.policy to compact',
         )
     }
+  }
+
+  async #listTopics(signal: AbortSignal): Promise<Set<string>> {
+    return new Set((await this.#topics.admin.listTopics({ signal })).map(({ name }) => name))
   }
 
   async #fetchMetadata(names: readonly string[], signal: AbortSignal): Promise<TopicMetadata[]> {

@@ -107,7 +107,7 @@ it.each([
     expect(await late()).toMatchObject(
       [1, 2, 3].map((n) => ({ key: 'a', time: n, reason: 'removed', step: 'p' })),
     )
-    expect(warnings[0]).toMatch(/the removed step p had buffered as late/)
+    expect(warnings[0]).toMatch(/the removed step p are reported as late/)
   }),
 )
 
@@ -142,12 +142,3 @@ it.each([
     ])
   }),
 )
-
-it('removedSteps does not give up the buffer of a step that is removed with its keyBy', () =>
-  withPipeline(async ({ put, start, drain }) => {
-    await put(at(1))
-    await drain(sorting(keyed()).to(results))
-    await expect(start(source().to(results), { removedSteps: ['p'] }).done).rejects.toThrow(
-      /_by-k has unread/,
-    )
-  }))

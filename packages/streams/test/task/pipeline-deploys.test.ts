@@ -124,40 +124,6 @@ describe('a pipeline stops', () => {
       await expect(start(plain.to(results)).done).rejects.toMatchObject(mismatch(/not of a pipeline/))
     }))
 
-  it('if a removed keyBy has unread records', () =>
-    withPipeline(async ({ put, start }) => {
-      await put(at(1, 2))
-      await expect(start(source().keyBy('k', sameKey).map(failingAt(2)).to(results)).done).rejects.toThrow(
-        'no tariff',
-      )
-      await expect(start(source().to(results)).done).rejects.toMatchObject(
-        mismatch(/_by-k has unread records/),
-      )
-    }))
-
-  it('if an older member leaves unread records behind, after a keyBy was removed', () =>
-    withPipeline(async ({ sim, consumer, put, start, finished }) => {
-      const member = (groupInstanceId) => consumer({ groupInstanceId, maxWaitMs: 5000 })
-      const older = await finished(
-        start(source().keyBy('k', sameKey).map(failingAt(1)).to(results), {}, member('a')),
-      )
-      const newer = start(source().to(results), {}, member('b'))
-      await sim.sleep(500)
-      await put(at(1))
-      await expect(older.done).rejects.toThrow('no tariff')
-      await expect(newer.done).rejects.toMatchObject(mismatch(/_by-k has unread records/))
-    }))
-
-  it('if a keyBy is removed together with open windows, unless they are in removedSteps', () =>
-    withPipeline(async ({ put, start, drain, values }) => {
-      await put(at(1))
-      await drain(keyed.to(results))
-      await put(at(2))
-      await expect(start(source().to(results)).ready).rejects.toMatchObject(mismatch(/removedSteps/))
-      start(source().to(results), { removedSteps: ['w'] })
-      expect(await values(1)).toEqual([2])
-    }))
-
   it('if its repartition topic was deleted', () =>
     withPipeline(async ({ admin, put, start, drain }) => {
       await put(at(1))

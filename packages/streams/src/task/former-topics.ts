@@ -1,0 +1,119 @@
+/**
+ * Empties the repartition topics of removed `keyBy` steps, and the stores of the stages behind them.
+ *
+ * While a member of another deploy reads such a topic, it is left to that member. Afterwards the owner of the pipeline's first
+ * partition adopts it: it subscribes to the topic until nothing is left, so that the group's assignment keeps other owners away.
+ */
+import { storeOfTopic, sumField } from '@millrace/base'
+import { delay } from '@millrace/client'
+import type { OutcomeSinkHost } from '@millrace/handlers'
+import { parseCommitMetadata } from '@millrace/protocol'
+import { findAbandonedStores } from '../core/checkpoint.ts'
+import type { AbandonedStore } from '../core/checkpoint.ts'
+import { REPARTITION_PREFIX } from '../stage-planner.ts'
+import { createFormerStage } from '../steps/removed-steps.ts'
+import type { Stage } from '../steps/stage.ts'
+import type { StateTopics } from './state-topics.ts'
+
+export interface FormerTopicsOptions {
+  readonly host: OutcomeSinkHost
+  readonly stages: readonly Stage[]
+  readonly stateTopics: StateTopics
+  readonly ownsFirstPartition: () => boolean
+  /** Called before the member subscribes to the stage's topic. */
+  readonly onAdopted: (stage: Stage) => void
+}
+
+type Commits = Awaited<ReturnType<OutcomeSinkHost['topics']['admin']['listGroupOffsets']>>
+
+const BUSY_INTERVAL_MS = 5000
+const QUIET_INTERVAL_MS = 60_000
+
+export class FormerTopics {
+  /** The member subscribes to this topic too. */
+  adopted: string | null = null
+  readonly #options: FormerTopicsOptions
+  /** After a check that has found nothing to do, only the group's commits can bring up a topic. */
+  #wasQuiet = false
+
+  constructor(options: FormerTopicsOptions) {
+    this.#options = options
+  }
+
+  /** Ends only by rejecting. */
+  async watch(signal: AbortSignal): Promise<never> {
+    const { cluster, topics } = this.#options.host
+    for (let isBusy = true; ;) {
+      await delay(cluster.env.timers, isBusy ? BUSY_INTERVAL_MS : QUIET_INTERVAL_MS, signal)
+      isBusy =
+        (this.adopted === null && !this.#options.ownsFirstPartition()) ||
+        (await topics.withRetries('check its former repartition topics', signal, () => this.#check(signal)))
+    }
+  }
+
+  /** @returns whether a former topic is in use, or has something left */
+  async #check(signal: AbortSignal): Promise<boolean> {
+    const { group, topics, memberId } = this.#options.host
+    const all = await topics.admin.listGroupOffsets(group, { signal, type: 'consumer' })
+    const commits = Map.groupBy(all, ({ topic }) => topic)
+    const isOfInterest = (topic: string): boolean =>
+      !this.#isInput(topic) && (this.#keyByOf(topic) !== null || storesOf(commits.get(topic)).length > 0)
+    if (this.#wasQuiet && ![...commits.keys()].some(isOfInterest)) return false
+    const former = (await topics.admin.listTopics({ signal })).map(({ name }) => name).filter(isOfInterest)
+    const [described] = former.length === 0 ? [] : await topics.admin.describeGroups([group], { signal })
+    // During a rebalance, the assignment does not show who reads a topic.
+    if (described !== undefined && described.state.toLowerCase() !== 'stable') return true
+    const others = described?.members.filter((member) => member.memberId !== memberId()) ?? []
+    const owned = new Set(others.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)))
+    let found: string | null = null
+    for (const topic of former.filter((name) => !owned.has(name)).sort()) {
+      if (this.#keyByOf(topic) === null) this.#warnOfRemovedInput(topic, commits.get(topic))
+      else if (found === null && (await this.#hasLeftovers(topic, commits.get(topic), signal))) found = topic
+    }
+    if (found !== null && found !== this.adopted) await this.#prepareStage(found, signal)
+    this.adopted = found
+    this.#wasQuiet = found === null && !former.some((name) => owned.has(name))
+    return !this.#wasQuiet
+  }
+
+  #isInput(name: string): boolean {
+    return this.#options.stages.some(({ inputs }) => inputs.some(({ topic }) => topic === name))
+  }
+
+  #keyByOf(topic: string): string | null {
+    const store = storeOfTopic(this.#options.host.group, topic)
+    return store?.startsWith(REPARTITION_PREFIX) ? store.slice(REPARTITION_PREFIX.length) : null
+  }
+
+  async #hasLeftovers(topic: string, commits: Commits | undefined, signal: AbortSignal): Promise<boolean> {
+    if (storesOf(commits).length > 0) return true
+    const offsets = new Map(commits?.map(({ partition, offset }) => [partition, offset]))
+    await using reader = this.#options.host.read(topic, { from: 'beginning', until: 'end', signal })
+    for await (const { partition, offset } of reader) if (offset >= (offsets.get(partition) ?? 0)) return true
+    return false
+  }
+
+  async #prepareStage(topic: string, signal: AbortSignal): Promise<void> {
+    const { stages, stateTopics, onAdopted } = this.#options
+    await stateTopics.prepareFormerTopic(topic, signal)
+    onAdopted(createFormerStage(topic, this.#keyByOf(topic)!, stages[0]!))
+  }
+
+  /** A subscription would take the topic's new records too. So its stores wait with those until the input comes back. */
+  #warnOfRemovedInput(topic: string, commits: Commits | undefined): void {
+    const { cluster, group } = this.#options.host
+    const stores = [...Map.groupBy(storesOf(commits), ({ name }) => name)].map(
+      ([name, parts]) => `${sumField(parts, 'keys')} in ${name}`,
+    )
+    const text = `group ${group} no longer reads ${topic}, but the steps behind it still have entries: ${stores.join(', ')}. Any buffered records, open windows and timers among them wait until a deploy reads that topic again`
+    cluster.warnings.warn(`state:removed-input:${group}:${topic}`, text)
+  }
+}
+
+/** The internal stores with entries. The commits of an adopted stage list only those that it empties. */
+function storesOf(commits: Commits = []): AbandonedStore[] {
+  const stores = commits
+    .flatMap(({ metadata }) => parseCommitMetadata(metadata).statistics?.stores ?? [])
+    .map((store) => [store.name, store] as const)
+  return findAbandonedStores({ stores }, { stores: [] })
+}
