@@ -221,7 +221,7 @@ class StateDirector {
     if (missing !== null && violations.size === 0) this.#verdict.violate(...missing)
   }
 
-  /** A record that is written after partitions were added may have the key of another partition. No run may count it. */
+  /** A record that is written after partitions were added may have the key of another partition. Only a run with `by` may count it. */
   async #grow(): Promise<void> {
     const { admin } = this.#operator
     const name = this.#plan.inputs.at(-1)!
@@ -232,8 +232,13 @@ class StateDirector {
     await using producer = new Producer({ bootstrap: this.#cluster.bootstrap, env, log: quietLog(() => {}) })
     const value = JSON.stringify({ id: -1, time: 0, group: 'moved', action: 'note', flaw: null })
     const { offset } = await producer.send(name, { key: 'moved', value, partition: 0 })
-    if (!(await within(env, 4 * LOOK_MS, () => this.#mismatchCount > 0)))
-      this.#verdict.violate('grown-input', 'no run stops after partitions were added')
+    const hasStopped = await within(env, 4 * LOOK_MS, () => this.#mismatchCount > 0)
+    const { app } = this.#plan
+    if (app.kind === 'aggregate' && app.hasBy) {
+      if (hasStopped) this.#verdict.violate('grown-input', 'a run with by stops after partitions were added')
+      return
+    }
+    if (!hasStopped) this.#verdict.violate('grown-input', 'no run stops after partitions were added')
     const offsets = await admin.listGroupOffsets(GROUP)
     if (offsets.some((each) => each.topic === name && each.partition === 0 && each.offset > offset))
       this.#verdict.violate('grown-input', 'a run commits a record after partitions were added')

@@ -6,6 +6,7 @@ import { results } from '../state-rig.ts'
 const sorting = (input, name = 'p', more = {}) => input.process(name, { ...passOn, graceMs: 50, ...more })
 const tenfold = (input) => input.map(({ value }) => value * 10)
 const keyed = () => source().keyBy('k', () => 'a')
+const later = (input) => input.map(({ value }) => Promise.resolve(value))
 const arrival = { order: 'arrival' }
 
 /** The earlier pipeline buffers 1 to 3, and the later one finds 4 and 5 in its input at once. */
@@ -36,6 +37,7 @@ describe('the records of a removed buffer continue from its place, in order and 
     ['its step is renamed', sorting(tenfold(source())), sorting(tenfold(source()), 'q'), tens],
     ['its step stops sorting', sorting(source()), tenfold(sorting(source(), 'p', arrival)), tens],
     ['it was the first step', sorting(keyed()), tenfold(keyed()), tens],
+    ['an asynchronous step follows', later(sorting(keyed())), later(keyed()), ones],
     ['a table goes with it', joined, source(), ones],
     [
       'a window follows',

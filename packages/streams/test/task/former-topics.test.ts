@@ -36,7 +36,8 @@ describe('after a keyBy is removed', () => {
           const newer = keyed().deduplicate('once', { id: time, withinMs: 100, graceMs: 3 }).to(results)
           let sent = 0
           const send = async (count) => {
-            for (const _ of range(count)) await put([[`k${sent}`, sent++]]).then(() => sim.sleep(500))
+            for (const end = sent + count; sent < end;)
+              await put([[`k${sent}`, sent++]]).then(() => sim.sleep(500))
           }
           const leaving = start(newer, {}, member())
           await send(10)

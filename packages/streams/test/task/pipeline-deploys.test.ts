@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
-import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
+import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
 const sameKey = ({ key }) => key
