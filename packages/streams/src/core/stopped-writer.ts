@@ -3,6 +3,7 @@
  *
  * Invariant: the watermark is never ahead of what the run itself would commit, so a restart makes no record late that running would not.
  */
+import { assert } from '@millrace/base'
 import type { CommittedWatermark, PartitionWatermark } from '@millrace/protocol'
 import { IDLE_MS_DEFAULT } from './producer-clock.ts'
 import type { WritesFinding } from './writer-state.ts'
@@ -24,12 +25,10 @@ export interface Stop {
 
 export function presumeOutput({ group, commits, wallMs, drainedMs, upstream }: Stop): WriterOutput {
   const all = commits.flatMap(({ topic, watermark }) => (watermark ? { topic, ...watermark } : []))
-  // A repartition or retry topic only passes on the time of the run's sources.
-  const sources = Map.groupBy(
-    all.filter(({ writers }) => !writers.includes(group)),
-    ({ topic }) => topic,
-  )
-  if (sources.size === 0) return { watermarkMs: -Infinity, finishedMs: Infinity }
+  // A repartition or retry topic only passes on the time of the run's sources. It stands in for them if they are deleted or hidden.
+  const external = all.filter(({ writers }) => !writers.includes(group))
+  const sources = Map.groupBy(external.length > 0 ? external : all, ({ topic }) => topic)
+  assert(sources.size > 0, 'a writer has no watermark in its commits')
   let inputMs = Infinity
   let isFinished = upstream.every(({ finishedMs }) => finishedMs < Infinity)
   for (const [topic, partitions] of sources) {

@@ -85,6 +85,14 @@ it("follows the clock for a finished writer, and waits again while that writer's
     expect([await counts(3), run.status().keyedState.late]).toEqual([[1, 1, 2], 0])
   }))
 
+it('goes on after a finished pipeline whose source topic is deleted', () =>
+  withChain(async (rig) => {
+    await importOne(rig, (member) => member.pipeline(rekeyed().to(clean), QUICK))
+    await rig.admin.deleteTopics(['orders'])
+    rig.consumer().aggregate(clean, counting(1000))
+    expect(await rig.counts(1)).toEqual([1])
+  }))
+
 it('does not take aborted records for unread ones', () =>
   withChain(async (rig) => {
     const { sim, consumer, producer, counts } = rig
