@@ -69,6 +69,8 @@ export class InputClock implements NewestRecord {
   /** Positive if most of the writers' recent records had a long delay. */
   #longDelayScore = 0
   #wasDelayed = false
+  /** Set by a test, and taken back by the next record. */
+  #advancedMs = -Infinity
   #earlierDelayMs = 0
   /** The timestamp of the newest record from a writer. */
   #newestTimestampMs = -Infinity
@@ -122,6 +124,7 @@ export class InputClock implements NewestRecord {
     const isDelayed = producers.isIdle && timestampMs - timeMs > this.#newest.delayMs + IDLE_MS_DEFAULT
     const isLone = isDelayed && !this.#wasDelayed && this.#settings.confirmsDelay === true
     this.#wasDelayed = isDelayed
+    this.#advancedMs = -Infinity
     if (isTrusted) producers.onTrusted(timeMs, timestampMs, monoMs)
     else producers.onSuspect(timeMs, monoMs)
     if (isTrusted && !isLone && timeMs > this.newestMs) this.#setNewest(timeMs, timestampMs)
@@ -138,6 +141,7 @@ export class InputClock implements NewestRecord {
   onWriterRecord(timeMs: number, timestampMs: number, stamp: WriterStamp, monoMs: number): number {
     const { writerTimeMs, watermarkMs } = stamp
     const delayMs = writerTimeMs - timeMs
+    this.#advancedMs = -Infinity
     this.addWriter(stamp.group, monoMs).onRecord(
       Math.max(writerTimeMs, watermarkMs),
       stamp.groupWatermarkMs,
@@ -158,6 +162,11 @@ export class InputClock implements NewestRecord {
       this.#producerTimestampMs = null
     this.#update()
     return watermarkMs - Math.max(0, delayMs)
+  }
+
+  advanceTo(timeMs: number): void {
+    this.#advancedMs = Math.max(this.#advancedMs, timeMs)
+    this.#update()
   }
 
   /** Undoes a producer's record that was skipped or dead-lettered. */
@@ -215,7 +224,7 @@ export class InputClock implements NewestRecord {
     const ofWritersMs = slowest === null ? Infinity : this.#toOwnTime(slowest.watermarkMs)
     const ofProducersMs = this.#hasProducers ? this.producers.watermarkMs : Infinity
     this.slowestWriter = ofWritersMs <= ofProducersMs ? slowest : null
-    this.watermarkMs = Math.min(ofWritersMs, ofProducersMs)
+    this.watermarkMs = Math.max(this.#advancedMs, Math.min(ofWritersMs, ofProducersMs))
   }
 
   #toOwnTime(writerMs: number): number {

@@ -60,7 +60,7 @@ export class StatelessSink implements OutcomeSink {
     ]
     const isListed = route.pattern === null && topics.length <= LISTED_TOPICS_MAX
     this.host = host
-    this.time = new EventTime(host, settings, route.topics)
+    this.time = new EventTime(host, settings, route.topics, !settings.timeHeader)
     this.stage = new StageOutput(host.group, settings, isListed ? topics : null, [])
     this.commits = new TransformCommits(host, settings, {
       isStatic: false,
@@ -167,6 +167,7 @@ class TransformPartition extends CommitUnit {
       isTable: false,
       fedBy: delayMs === null ? null : { topics: feeding },
       needsTime: false,
+      lagMs: 0,
       sharesDelay: () => true,
     })
     this.#holdsWatermark = stage.settings.timeHeader && (delayMs === null || feeding.length > 0)

@@ -294,6 +294,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         start: stored.watermark ?? checkpointedClock(checkpoint, feed.topic),
         fedBy: upstream && { topics: upstream.inputs.map(({ topic }) => topic) },
         needsTime: plan.needsTime,
+        lagMs: stage.lagMs,
         confirmsDelay: plan.isPipeline,
         // The partitions of a single step are independent, and each may have its own delay.
         sharesDelay: () => plan.isPipeline || this.#earliestDueMs(Number.MAX_VALUE) === Infinity,

@@ -7,12 +7,13 @@ import type { CommittedWatermark } from '@millrace/protocol'
 import type { GroupCommits } from '../core/group-watermark.ts'
 import type { NewestRecord } from '../core/input-clock.ts'
 import { InputSummary } from '../core/input-summary.ts'
-import type { PartitionTimes } from '../core/input-summary.ts'
 import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import { ReferenceClock } from '../core/reference-clock.ts'
 import { HoldWarnings } from './hold-warnings.ts'
+import { publishRun } from './run-observation.ts'
 import { SharedTicker, TICK_MS } from './shared-ticker.ts'
 import { LISTED_TOPICS_MAX } from './stage-output.ts'
+import { summarizeInputs } from './summarize-inputs.ts'
 import type { TimeSettings } from './time-settings.ts'
 import { TimedInput } from './timed-input.ts'
 import type { TimedInputOptions, TimeHost } from './timed-input.ts'
@@ -87,6 +88,7 @@ export class EventTime implements TimeHost {
     this.#holdWarnings = new HoldWarnings(host, this.#watch)
     this.#search = new WriterSearch(host, (group) => this.#watch.poll(group))
     this.refreshClocks()
+    if (!isClockOnly) publishRun(host, sourceTopics, this.#inputs, this.#closing.signal)
   }
 
   /** Whether the run ticks only every `IDLE_TICK_MS`. One that has watermarks never does. */
@@ -269,7 +271,12 @@ export class EventTime implements TimeHost {
   #poll(): void {
     const { monoMs } = this.reference
     this.#pollAtMs = monoMs + POLL_INTERVAL_MS
-    this.summary = this.#summarize()
+    this.summary = summarizeInputs(
+      this.#inputs,
+      this.#sourceTopics,
+      this.#ownCommits,
+      this.reference.latestMs,
+    )
     this.#holdWarnings.check(this.#inputs, this.summary)
     const groups = new Set(
       [...this.#inputs].flatMap(({ clock, writers }) => [
@@ -282,22 +289,6 @@ export class EventTime implements TimeHost {
     this.#isOwnPollDue = false
     for (const group of groups) void this.#watch.poll(group)
     void this.#search.maybeSearch(monoMs, this.#closing.signal)
-  }
-
-  #summarize(): InputSummary {
-    const sources = [...this.#inputs].filter(({ options }) => options.fedBy === null)
-    const isTable = new Map(this.#sourceTopics.map((topic) => [topic, false]))
-    for (const { options } of sources) isTable.set(options.feed.topic, options.isTable)
-    const partitions = [
-      ...sources.map((input) => ({ topic: input.options.feed.topic, times: timesOf(input) })),
-      ...this.#ownCommits.flatMap(({ topic, watermark }) =>
-        watermark && isTable.has(topic) ? { topic, times: watermark } : [],
-      ),
-    ]
-    return new InputSummary(
-      partitions.map((each) => ({ ...each, isTable: isTable.get(each.topic)! })),
-      this.reference.latestMs,
-    )
   }
 
   /** Learns what the other members know: the group's watermarks, each topic's newest record, and further writers. */
@@ -333,12 +324,6 @@ export class EventTime implements TimeHost {
     const text = `the clock of this member of group ${group} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} a broker's, which can delay ${this.#isClockOnly ? 'scheduled messages' : 'the results of idle partitions'}. Synchronize the clocks`
     cluster.warnings.warn(`time:skew:${group}`, text)
   }
-}
-
-function timesOf({ clock, writers: states }: TimedInput): PartitionTimes {
-  const { watermarkMs: inputMs, newestMs, delayMs, producers } = clock
-  const writers = clock.writers.map(({ group }) => group).filter((group) => states.isProven(group))
-  return { inputMs, producerMs: producers.trustedMs, newestMs, delayMs, writers }
 }
 
 function lowestOf(inputs: readonly TimedInput[]): TimedInput | null {

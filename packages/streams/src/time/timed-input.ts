@@ -43,6 +43,8 @@ export interface TimedInputOptions extends TimeSource, Pick<ClockSettings, 'conf
   readonly fedBy: { readonly topics: readonly string[] | null } | null
   /** Whether the run has windows, timers or buffers that wait for the watermark. */
   readonly needsTime: boolean
+  /** How far the watermark of the stage's output is behind that of its input. */
+  readonly lagMs: number
   /** Whether an idle partition may use the delay of the topic's newest record, instead of its own. */
   readonly sharesDelay: () => boolean
 }
@@ -76,6 +78,8 @@ export class TimedInput {
   /** Changes when the watermark should be committed, even without a new record. */
   report = ''
   admittedCount = 0
+  /** A test has advanced event time this far, so the results of its runs up to here are not from the future. */
+  expectedMs = -Infinity
   readonly #host: TimeHost
   readonly #topicHash: string
   readonly #startedAtMs: number
@@ -177,7 +181,8 @@ export class TimedInput {
     job.timeMs = timeMs
     if (timeMs > reference.latestMs) this.#host.refreshClocks()
     if (this.#timestampMs === -1) this.#timestampMs = Math.floor(reference.latestMs)
-    if (timeMs > reference.latestMs + futureMaxMs) job.trust = isTable ? 'ignored' : 'future'
+    if (timeMs > reference.latestMs + futureMaxMs && timeMs > this.expectedMs)
+      job.trust = isTable ? 'ignored' : 'future'
     else if (job.stamp !== null) this.#trustWriter(job, job.stamp)
     else if (isTable && this.#isBackdated(timeMs)) job.trust = 'ignored'
     else if (futureMaxMs === Infinity) job.trust = 'trusted'
@@ -207,6 +212,12 @@ export class TimedInput {
         reference.monoMs,
       )
     }
+  }
+
+  /** For the testkit. Keeps the watermark at least here until the next record, and commits it. */
+  advanceTo(timeMs: number): void {
+    this.clock.advanceTo(timeMs)
+    this.report = `advanced,${timeMs},${this.admittedCount}`
   }
 
   onGivenUp(job: TimedJob): void {

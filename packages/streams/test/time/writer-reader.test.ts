@@ -193,7 +193,7 @@ it('keeps waiting in every partition for a writer whose records are in only one'
       await put([['a', 1]])
       await (await finished(cleaner())).close()
       await put([['a', 2]])
-      for (const _ of range(2)) consumer().aggregate(clean, counting(1000))
+      for (const member of [consumer(), consumer()]) member.aggregate(clean, counting(1000))
       await sim.sleep(20_000)
       const committed = await watermarks('billing')
       expect(committed.map(({ writers, unprovenWriters }) => [writers, unprovenWriters])).toEqual(

@@ -1,4 +1,4 @@
-import type { NewTestTopic, ReadTopic, ReadyOptions, WaitOptions } from './cluster-view.ts'
+import type { AdvanceOptions, NewTestTopic, ReadTopic, ReadyOptions, WaitOptions } from './cluster-view.ts'
 import type { TestRecord } from './test-record.ts'
 
 /** The test helpers that both real and simulated clusters provide. */
@@ -32,4 +32,10 @@ export interface ClusterHelpers {
    * @throws TimeoutError that says what is missing
    */
   consumerReady(group: string, options?: ReadyOptions): Promise<void>
+  /**
+   * Makes this process's pipelines, transforms, aggregates and joins treat their input as complete up to an event time. Resolves when
+   * they have processed all records, and committed the buffered records, windows and timers up to that time, whatever their grace periods.
+   * @throws TimeoutError that says which run is missing what
+   */
+  advanceEventTime(options?: AdvanceOptions): Promise<void>
 }

@@ -4,7 +4,7 @@
  * Owns: its clients. Must not know: whether the cluster runs in real or virtual time.
  * Invariant: every wait has a timeout, and its error describes what was found instead.
  */
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
 import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import type { ClientEnv } from '@millrace/base'
 import {
@@ -26,8 +26,10 @@ import {
   topic as declareTopic,
 } from '@millrace/client'
 import { aclPresets, Consumer } from '@millrace/consumer-client'
+import { EventTimeAdvance } from './event-time-advance.ts'
 import type { FetchTracker } from './fetch-tracker.ts'
 import { requireDuration, requireIntegerInRange } from './number-checks.ts'
+import type { RunTracker } from './run-tracker.ts'
 import { byPartitionAndOffset, type TestRecord, toTestRecord } from './test-record.ts'
 
 /** A topic to read. The input types of its serdes do not matter here. */
@@ -55,6 +57,12 @@ export interface ReadyOptions extends WaitOptions {
   readonly members?: number | undefined
 }
 
+/** How far to advance event time. */
+export interface AdvanceOptions extends WaitOptions {
+  /** Milliseconds since 1970, or a date. Default: the event time of the newest record. */
+  readonly to?: number | Date | undefined
+}
+
 export interface WaitTiming {
   /** The default for `WaitOptions.timeoutMs`. */
   readonly timeoutMs: number
@@ -75,6 +83,7 @@ export class ClusterView {
   readonly #admin: Admin
   readonly #consumer: Consumer
   readonly #fetchTracker: FetchTracker
+  readonly #runTracker: RunTracker
   readonly #timing: WaitTiming
   /** The latest call of `createTopic` for each name. The next call for that name waits for it. */
   readonly #creating = new Map<string, Promise<void>>()
@@ -82,6 +91,7 @@ export class ClusterView {
   constructor(
     options: ClientOptions & { readonly bootstrap: string; readonly env: ClientEnv },
     fetchTracker: FetchTracker,
+    runTracker: RunTracker,
     timing: WaitTiming,
   ) {
     const clientOptions = {
@@ -92,6 +102,7 @@ export class ClusterView {
     }
     this.#env = options.env
     this.#fetchTracker = fetchTracker
+    this.#runTracker = runTracker
     this.#timing = timing
     this.#admin = new Admin(clientOptions)
     this.#consumer = new Consumer({ ...clientOptions, offsetReset: 'earliest' })
@@ -170,15 +181,22 @@ export class ClusterView {
     { timeoutMs = this.#timing.timeoutMs, members = 1 }: ReadyOptions,
   ): Promise<void> {
     requireIntegerInRange('members', members, 1, COUNT_MAX)
-    requireDuration('timeoutMs', timeoutMs)
-    const endMs = this.#env.clock.monoMs() + timeoutMs
-    for (;;) {
-      const reason = await this.#catchRetriable(() => this.#findNotReadyReason(group, members))
-      if (reason === null) return
-      if (this.#env.clock.monoMs() >= endMs)
-        throw new TimeoutError(`group ${group} is not ready after ${formatSeconds(timeoutMs)}: ${reason}`)
-      await new Promise<void>((resolve) => void this.#env.timers.after(this.#timing.lookMs, resolve))
-    }
+    await this.#poll(`group ${group} is not ready`, timeoutMs, () => this.#findNotReadyReason(group, members))
+  }
+
+  async advanceEventTime(options: AdvanceOptions): Promise<void> {
+    const isOptions = typeof options === 'object' && options !== null && !types.isDate(options)
+    const { to, timeoutMs = this.#timing.timeoutMs } = isOptions ? options : { to: NaN }
+    const toMs = types.isDate(to) ? to.getTime() : to
+    if (toMs !== undefined && !Number.isFinite(toMs))
+      throw new TypeError(
+        `advanceEventTime takes a time as in { to: Date.now() + 60_000 }, not ${inspect(options)}`,
+      )
+    const advance = new EventTimeAdvance(this.#admin, SHORT_TIMEOUT, toMs)
+    await this.#poll('event time has not advanced', timeoutMs, async () => {
+      const { clusterId } = await this.#admin.describeCluster(SHORT_TIMEOUT)
+      return await advance.step(this.#runTracker.runsOf(clusterId))
+    })
   }
 
   /** Whether each schedule topic has a running scheduler that has read all calls. True if the brokers don't respond. */
@@ -200,6 +218,19 @@ export class ClusterView {
 
   async close(): Promise<void> {
     await Promise.all([this.#admin.close(), this.#consumer.close()])
+  }
+
+  /** Waits until `findReason` returns null. @throws TimeoutError with the last reason */
+  async #poll(problem: string, timeoutMs: number, findReason: () => Promise<string | null>): Promise<void> {
+    requireDuration('timeoutMs', timeoutMs)
+    const endMs = this.#env.clock.monoMs() + timeoutMs
+    for (;;) {
+      const reason = await this.#catchRetriable(findReason)
+      if (reason === null) return
+      if (this.#env.clock.monoMs() >= endMs)
+        throw new TimeoutError(`${problem} after ${formatSeconds(timeoutMs)}: ${reason}`)
+      await new Promise<void>((resolve) => void this.#env.timers.after(this.#timing.lookMs, resolve))
+    }
   }
 
   async #listTopicNames(options: CallOptions = {}): Promise<string[]> {

@@ -17,6 +17,7 @@ import { type DevSecrets, prepareDevSecrets } from '@millrace/server/dev-secrets
 import type { ClusterHelpers } from './cluster-helpers.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import {
+  type AdvanceOptions,
   ClusterView,
   type NewTestTopic,
   type ReadTopic,
@@ -26,6 +27,7 @@ import {
 } from './cluster-view.ts'
 import { nodeIdsWithRole, buildNodeConfigs, planNodeRoles } from './node-configs.ts'
 import { FetchTracker } from './fetch-tracker.ts'
+import { RunTracker } from './run-tracker.ts'
 import { TestNode } from './test-node.ts'
 import type { TestRecord } from './test-record.ts'
 import { aclsOf, type UserOptions, type UserRights } from './test-user.ts'
@@ -134,6 +136,7 @@ class Cluster implements TestCluster {
   /** Frees the directory and the ports. Until `close`, no other process can take the port of a node that is down. */
   readonly #release: () => Promise<void>
   readonly #fetchTracker: FetchTracker
+  readonly #runTracker = new RunTracker()
   protected readonly view: ClusterView
   #closing: Promise<void> | null = null
 
@@ -153,6 +156,7 @@ class Cluster implements TestCluster {
     this.view = new ClusterView(
       { ...credentials, bootstrap: this.bootstrap, env: nodeClientEnv() },
       this.#fetchTracker,
+      this.#runTracker,
       WAIT_TIMING,
     )
   }
@@ -183,6 +187,10 @@ class Cluster implements TestCluster {
     return this.view.consumerReady(group, options)
   }
 
+  advanceEventTime(options: AdvanceOptions = {}): Promise<void> {
+    return this.view.advanceEventTime(options)
+  }
+
   async kill(node: number): Promise<void> {
     await this.#requireNode(node).kill()
   }
@@ -211,6 +219,7 @@ class Cluster implements TestCluster {
 
   async #close(): Promise<void> {
     this.#fetchTracker.close()
+    this.#runTracker.close()
     await Promise.all([this.view.close(), ...this.#nodes.map((node) => node.kill())])
     await this.#release()
   }

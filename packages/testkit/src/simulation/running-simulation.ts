@@ -8,6 +8,7 @@
 import { inspect } from 'node:util'
 import { TimeoutError } from '@millrace/client'
 import {
+  type AdvanceOptions,
   ClusterView,
   type NewTestTopic,
   type WaitTiming,
@@ -17,6 +18,7 @@ import {
 } from '../cluster/cluster-view.ts'
 import { requireDuration } from '../cluster/number-checks.ts'
 import type { FetchTracker } from '../cluster/fetch-tracker.ts'
+import type { RunTracker } from '../cluster/run-tracker.ts'
 import type { TestRecord } from '../cluster/test-record.ts'
 import { runChaos } from './chaos.ts'
 import type { UndoFault, SimMachine } from './sim-machine.ts'
@@ -49,6 +51,7 @@ export class RunningSimulation implements Simulation {
     { seed, bootstrap, brokers, controllers }: SimulationInfo,
     machines: SimMachines,
     fetchTracker: FetchTracker,
+    runTracker: RunTracker,
   ) {
     this.seed = seed
     this.bootstrap = bootstrap
@@ -58,6 +61,7 @@ export class RunningSimulation implements Simulation {
     this.#view = new ClusterView(
       { bootstrap, env: machines.test.env, noBrokerTimeoutMs: WAIT_TIMING.timeoutMs },
       fetchTracker,
+      runTracker,
       WAIT_TIMING,
     )
   }
@@ -80,6 +84,10 @@ export class RunningSimulation implements Simulation {
 
   consumerReady(group: string, options: ReadyOptions = {}): Promise<void> {
     return this.#runInTestProcess(() => this.#view.consumerReady(group, options))
+  }
+
+  advanceEventTime(options: AdvanceOptions = {}): Promise<void> {
+    return this.#runInTestProcess(() => this.#view.advanceEventTime(options))
   }
 
   start(name: string, main: () => unknown, options: ApplicationOptions = {}): void {

@@ -13,6 +13,7 @@ import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
 import { nodeIdsWithRole, loadNodeConfig, buildNodeConfigs, planNodeRoles } from '../cluster/node-configs.ts'
 import { requireDuration, requireIntegerInRange } from '../cluster/number-checks.ts'
 import { FetchTracker } from '../cluster/fetch-tracker.ts'
+import { RunTracker } from '../cluster/run-tracker.ts'
 import { watchRealWorld } from '../globals/real-world-watch.ts'
 import { installVirtualGlobals } from '../globals/virtual-globals.ts'
 import { RunningSimulation, type SimulationInfo } from './running-simulation.ts'
@@ -99,6 +100,7 @@ async function planCluster(options: SimulateOptions): Promise<ClusterPlan> {
 function runSimulation(world: World, cluster: ClusterPlan, test: TestFunction, timeLimitMs: number): void {
   const { seed, scheduler } = world
   const fetchTracker = new FetchTracker(cluster.bootstrap)
+  const runTracker = new RunTracker()
   const startsBefore = registryStarts()
   const progress = { hasPassed: false }
   const machines: SimMachines = new SimMachines(world, async () => {
@@ -107,7 +109,7 @@ function runSimulation(world: World, cluster: ClusterPlan, test: TestFunction, t
     )
     await machines.test.sleep(0)
     try {
-      await test(new RunningSimulation({ ...cluster, seed }, machines, fetchTracker))
+      await test(new RunningSimulation({ ...cluster, seed }, machines, fetchTracker, runTracker))
     } finally {
       // Wait a moment, so that if an application has failed at this same instant, its error is reported first.
       await machines.test.sleep(END_GRACE_MS)
@@ -134,6 +136,7 @@ function runSimulation(world: World, cluster: ClusterPlan, test: TestFunction, t
     watch.end()
     restoreGlobals()
     fetchTracker.close()
+    runTracker.close()
     for (const node of world.nodes) node.kill()
   }
 }
