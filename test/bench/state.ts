@@ -3,11 +3,12 @@
  *
  *   node --conditions=source test/bench/state.ts [--parts count,jobs,idle,store] [--systems millrace,kafka-streams,quix-streams]
  *     [--records 8000000] [--seconds 60] [--count-keys 1000] [--rounds 1] [--store-keys 1000000,10000000]
- *     [--jobs pipeline,aggregate,aggregate-by,transform] [--job-records 1000000] [--baseline COMMIT] [--profile DIRECTORY]
+ *     [--jobs pipeline,process,billing,aggregate,aggregate-by,transform] [--job-records 1000000] [--baseline COMMIT]
+ *     [--profile DIRECTORY]
  *
  * `count`: a windowed count by `aggregate`, Kafka Streams and Quix Streams. Each runs until it has committed all
  * `--records`, or for `--seconds`. Needs a JDK, Maven and Python 3 with venv; the first run downloads both libraries.
- * `jobs`: a pipeline of four steps beside Kafka Streams, and single steps beside `--baseline`. `--profile` saves CPU profiles.
+ * `jobs`: a pipeline of four steps beside Kafka Streams, and every job beside `--baseline`. `--profile` saves CPU profiles.
  * `idle`: the offsets that a job with a repartition topic writes without input.
  * `store`: a transform fills a store, restarts with its disk, restores without it, and is killed under load.
  * Exits with 1 if a result is wrong, if a job clearly needs more CPU than the baseline in three or more rounds,

@@ -3,7 +3,7 @@ import { pathToFileURL } from 'node:url'
 
 const [checkout, job, bootstrap, group, input, to, stateDirectory, ...numbers] = process.argv.slice(2)
 const [commitIntervalMs, sizeMs, graceMs] = numbers.map(Number)
-const { Consumer, stream, string, topic } = await import(
+const { Consumer, json, stream, string, topic } = await import(
   pathToFileURL(`${checkout}/packages/consumer-client/dist/index.js`).href
 )
 
@@ -30,6 +30,27 @@ const jobs = {
         .map(pageOf)
         .keyBy('page', ({ value }) => value)
         .aggregate('count', count)
+        .to(to),
+      stateful,
+    ),
+  process: () =>
+    consumer.pipeline(
+      stream(visits)
+        .keyBy('page', pageOf)
+        .process('sorted', { onRecord: (_, { emit }) => emit(1) })
+        .aggregate('count', count)
+        .to(to),
+      stateful,
+    ),
+  billing: () =>
+    consumer.pipeline(
+      stream(topic(input, { key: string(), value: json() }))
+        .deduplicate('seen', { id: ({ value }) => value.id, withinMs: 86_400_000 })
+        .keyBy('customer', ({ value }) => value.customer)
+        .joinTable('priced', topic(`${group}-prices`, { key: string(), value: json() }), {
+          combine: ({ units }, price) => units * price,
+        })
+        .aggregate('cents', { ...count, add: (cents, { value }) => cents + value })
         .to(to),
       stateful,
     ),

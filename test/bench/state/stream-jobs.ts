@@ -1,5 +1,5 @@
 /**
- * The part `jobs` of state.ts: a pipeline beside the same topology in Kafka Streams, and single steps beside an older commit.
+ * The part `jobs` of state.ts: a pipeline beside the same topology in Kafka Streams, and every job beside an older commit.
  *
  * One stage of a job can run far ahead of the next, so no offset shows the job's progress. Instead, each job finishes a warm-up
  * phase, and is then timed over a whole second phase, which one transaction makes visible at once.
@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { Admin } from '@millrace/client'
 import { Consumer, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import { parseCommitMetadata } from '@millrace/protocol'
 import { compiledCheckout } from '../../rig/installed-main.ts'
 import { WAIT_MS } from '../../rig/time-limits.ts'
 import { Samples, short } from '../samples.ts'
@@ -19,6 +20,8 @@ import { type Job, VALUE_BYTES, Visits, WINDOW_MS } from './visits.ts'
 
 const RATE = 'records/s'
 const CPU = 'CPU µs/record'
+/** The last second of a phase stays in a buffer until the next phase. */
+const BUFFERED_MS = 2000
 
 interface JobPlan {
   readonly bootstrap: string
@@ -55,12 +58,11 @@ function contendersOf(plan: JobPlan, directory: string): Contender[] {
   const [current, older] = [compiledCheckout(), baseline === undefined ? null : compiledCheckout(baseline)]
   return plan.jobs.flatMap((job) => {
     const ours = millrace(job, job, current)
-    if (job !== 'pipeline')
-      return older === null ? [ours] : [ours, millrace(`${job}@${baseline}`, job, older)]
-    if (!plan.systems.includes('kafka-streams')) return [ours]
+    const releases = older === null ? [ours] : [ours, millrace(`${job}@${baseline}`, job, older)]
+    if (job !== 'pipeline' || !plan.systems.includes('kafka-streams')) return releases
     const { command, conditions } = installCounter('kafka-streams', directory, plan.javaHeapMb)
     console.log(`kafka-streams: ${conditions}`)
-    return [ours, { name: 'kafka-streams', job, command }]
+    return [...releases, { name: 'kafka-streams', job, command }]
   })
 }
 
@@ -86,6 +88,15 @@ async function finishPhase(
     if (name.startsWith(`store.${group}._by`) || name === `${group}-page-repartition`) await finish(name)
 }
 
+/** Waits until the steps after the change of key have released the records that they had buffered up to this time. */
+function finishBuffers(application: Application, admin: Admin, group: string, outputMs: number): Promise<void> {
+  return application.until(async () =>
+    (await admin.listGroupOffsets(group))
+      .filter(({ topic: name }) => name.startsWith(`store.${group}._by`))
+      .every(({ metadata }) => (parseCommitMetadata(metadata).watermark?.outputMs ?? -Infinity) >= outputMs),
+  )
+}
+
 async function measure({ name, job, command }: Contender, group: string, directory: string, plan: JobPlan) {
   const { bootstrap, partitions, commitIntervalMs, phaseRecords } = plan
   await using admin = new Admin({ bootstrap })
@@ -95,9 +106,10 @@ async function measure({ name, job, command }: Contender, group: string, directo
     transactionTimeoutMs: WAIT_MS,
   })
   await using consumer = new Consumer({ bootstrap })
-  const [input, output] = [`${group}-visits`, `${group}-results`]
-  await admin.createTopics([input, output].map((each) => ({ name: each, partitions })))
+  const [input, output, prices] = [`${group}-visits`, `${group}-results`, `${group}-prices`]
+  await admin.createTopics([input, output, prices].map((each) => ({ name: each, partitions })))
   const visits = new Visits(job, plan)
+  await producer.transaction((tx) => tx.sendMany(prices, visits.prices()))
   await producer.transaction((tx) => tx.sendMany(input, visits.nextPhase()))
 
   const args = [
@@ -111,10 +123,15 @@ async function measure({ name, job, command }: Contender, group: string, directo
     visits.graceMs,
   ]
   await using application = new Application([...command, ...args.map(String)])
-  await finishPhase(application, admin, group, partitions)
+  const finish = async (): Promise<void> => {
+    await finishPhase(application, admin, group, partitions)
+    if (job === 'process' || job === 'billing')
+      await finishBuffers(application, admin, group, visits.lastMs - visits.graceMs - BUFFERED_MS)
+  }
+  await finish()
   await producer.transaction((tx) => tx.sendMany(input, visits.nextPhase()))
   const [startMs, before] = [performance.now(), application.usage]
-  await finishPhase(application, admin, group, partitions)
+  await finish()
   const [seconds, after] = [(performance.now() - startMs) / 1000, application.usage]
 
   await producer.transaction((tx) => tx.sendMany(input, visits.closing()))
@@ -150,6 +167,6 @@ export async function measureStreamJobs(plan: JobPlan): Promise<void> {
   for (const { name, job } of contenders.filter((each) => each.name !== each.job)) {
     const ratios = [RATE, CPU].map((column) => `${column} ${short(samples.medianRatio(job, name, column))}×`)
     console.log(`  ${job} ÷ ${name}: ${ratios.join(', ')}`)
-    if (job !== 'pipeline') samples.checkCost(job, name, CPU)
+    if (name !== 'kafka-streams') samples.checkCost(job, name, CPU)
   }
 }

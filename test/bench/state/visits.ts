@@ -1,10 +1,11 @@
 /**
  * The input of stream-jobs.ts, and the results that it must give. A visit's key is a user, and its value begins with a page. Visits
- * are 1 ms apart in event time, and a tenth of them are a robot's.
+ * are 1 ms apart in event time, and a tenth of them are a robot's. For `billing`, a visit is the use of one unit, the page is the
+ * customer, and a robot's visit repeats the one before it.
  */
 import assert from 'node:assert/strict'
 
-export const JOBS = ['pipeline', 'aggregate', 'aggregate-by', 'transform'] as const
+export const JOBS = ['pipeline', 'process', 'billing', 'aggregate', 'aggregate-by', 'transform'] as const
 export type Job = (typeof JOBS)[number]
 
 export const WINDOW_MS = 60_000
@@ -28,6 +29,7 @@ export class Visits {
   #unaccounted = 0
   #sent = 0
   #random = 1
+  #user = 0
 
   constructor(job: Job, plan: VisitPlan) {
     assert(plan.keys >= plan.partitions, 'each partition needs a key')
@@ -44,12 +46,25 @@ export class Visits {
     return this.#unaccounted === 0
   }
 
+  /** The time of the last visit so far. */
+  get lastMs(): number {
+    return this.#startMs + this.#sent - 1
+  }
+
+  /** A price of 1 for each customer, and then a current row in each partition, so that no lookup waits for the table. */
+  *prices() {
+    const { keys, partitions } = this.#plan
+    for (let page = 0; page < keys; page++) yield { key: `page-${page}`, value: '1', timestamp: this.#startMs }
+    for (let partition = 0; partition < partitions; partition++) yield { key: 'now', value: '1', partition }
+  }
+
   *nextPhase() {
     const { keys, phaseRecords } = this.#plan
     for (const end = this.#sent + phaseRecords; this.#sent < end; this.#sent++) {
-      const [user, page, isRobot] = [this.#below(keys), this.#below(keys), this.#sent % 10 === 0]
+      const [page, isRobot] = [this.#below(keys), this.#sent % 10 === 9]
+      const user = isRobot ? this.#user : (this.#user = this.#below(keys))
       yield this.#visit(user, page, isRobot, this.#startMs + this.#sent)
-      if (isRobot && this.#job === 'pipeline') continue
+      if (isRobot && (this.#job === 'pipeline' || this.#job === 'billing')) continue
       const window = this.#job === 'transform' ? 0 : Math.floor(this.#sent / WINDOW_MS)
       this.#counts[window * keys + (this.#job === 'aggregate' ? user : page)]! += 1
       this.#unaccounted += 1
@@ -77,7 +92,10 @@ export class Visits {
 
   #visit(user: number, page: number, isRobot: boolean, timestamp: number) {
     const agent = isRobot ? 'robot' : 'human'
-    const value = `page-${page}`.padEnd(VALUE_BYTES - agent.length) + agent
+    const value =
+      this.#job === 'billing'
+        ? JSON.stringify({ id: String(timestamp - Number(isRobot)), customer: `page-${page}`, units: 1 })
+        : `page-${page}`.padEnd(VALUE_BYTES - agent.length) + agent
     return { key: `user-${user}`, value, partition: user % this.#plan.partitions, timestamp }
   }
 
