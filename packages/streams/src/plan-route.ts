@@ -43,7 +43,7 @@ const OPTIONS_BY_METHOD = {
   transform: ['time', 'stores', 'onTimer'],
   aggregate: ['time', 'to', 'onLate', 'by', ...AGGREGATE_OPTION_NAMES],
   join: ['time', 'to', 'onLate', ...JOIN_OPTION_NAMES],
-  pipeline: ['onLate', 'removedSteps'],
+  pipeline: ['onLate', 'removedSteps', 'packRecords'],
 }
 
 /** For stored records from a topic that only another deploy reads. Steps must not get their bytes instead of a value. */
@@ -173,8 +173,10 @@ function createStatePlan(
 ): StatePlan {
   const options = call.options as AnyOptions
   const { onLate, onTimer, time, stores = [] } = options
-  const { removedSteps = [] } = call.options as PipelineOptions
+  const { removedSteps = [], packRecords } = call.options as PipelineOptions
   if (!Array.isArray(removedSteps)) throw new ConfigError("removedSteps must be a list of steps' names")
+  if (packRecords !== undefined && typeof packRecords !== 'boolean')
+    throw new ConfigError('packRecords must be true or false')
   if (onLate !== undefined) requireFunction('onLate', onLate, '(message, output) => output.send(…)')
   for (const stage of stages) {
     const own = [stage.checkpointStore, ...stage.stores.map(({ changelog }) => changelog)].map((name) =>
@@ -195,6 +197,7 @@ function createStatePlan(
       topics.length > 1 ||
       stores.some(({ ttlMs }) => ttlMs < Infinity),
     removedSteps,
+    packRecords: call.method === 'pipeline' && packRecords,
     hasLateRecords,
     failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,
     onLate,

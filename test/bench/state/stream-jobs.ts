@@ -89,7 +89,12 @@ async function finishPhase(
 }
 
 /** Waits until the steps after the change of key have released the records that they had buffered up to this time. */
-function finishBuffers(application: Application, admin: Admin, group: string, outputMs: number): Promise<void> {
+function finishBuffers(
+  application: Application,
+  admin: Admin,
+  group: string,
+  outputMs: number,
+): Promise<void> {
   return application.until(async () =>
     (await admin.listGroupOffsets(group))
       .filter(({ topic: name }) => name.startsWith(`store.${group}._by`))

@@ -54,7 +54,8 @@ export class Visits {
   /** A price of 1 for each customer, and then a current row in each partition, so that no lookup waits for the table. */
   *prices() {
     const { keys, partitions } = this.#plan
-    for (let page = 0; page < keys; page++) yield { key: `page-${page}`, value: '1', timestamp: this.#startMs }
+    for (let page = 0; page < keys; page++)
+      yield { key: `page-${page}`, value: '1', timestamp: this.#startMs }
     for (let partition = 0; partition < partitions; partition++) yield { key: 'now', value: '1', partition }
   }
 

@@ -109,6 +109,16 @@ export class Attempts {
     this.#awaitResult(running, result)
   }
 
+  /** Calls the handler of a further job in a running attempt. */
+  readonly callInBatch = <Job extends MessageJob>(
+    handler: (job: Job, attempt: RunningAttempt) => unknown,
+    job: Job,
+    attempt: RunningAttempt,
+  ): unknown => {
+    RunningAttempt.moveTo(attempt, job.message)
+    return this.#context.call(handler, job, attempt)
+  }
+
   startedBefore(ms: number): readonly Pick<TrackedAttempt, 'task' | 'startedMs'>[] {
     return this.#running.filter(({ startedMs }) => startedMs <= ms)
   }

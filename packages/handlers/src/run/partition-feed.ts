@@ -22,6 +22,7 @@ import {
   type AssignedPartitionInit,
   type ReaderWait,
 } from '@millrace/reader'
+import type { Attempts } from './attempts.ts'
 import type { FeedJobs } from './feed-jobs.ts'
 import { fetchLimit } from './fetch-limit.ts'
 import type { JobOutcomes } from './job-outcomes.ts'
@@ -29,6 +30,7 @@ import { orderKey } from './message-job.ts'
 import type { JobHandling, MessageJob } from './message-job.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
+import type { RunningAttempt } from './running-attempt.ts'
 
 /** The outcomes of one partition, from its assignment until it is released. */
 export interface PartitionOutcomes<Item extends MessageJob = MessageJob> extends JobOutcomes<Item> {
@@ -55,6 +57,13 @@ export interface FeedHost {
   readonly hasSucceeded: (queue: PartitionQueue, offset: number, message: AnyMessage) => boolean
   readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
+  /** For a source that runs several of its jobs in one attempt. */
+  readonly batches: {
+    /** False if the next job must go through the scheduler, because the run is paused, draining, throttled or traced. */
+    readonly mayContinue: (queue: PartitionQueue, attempt: RunningAttempt) => boolean
+    readonly call: Attempts['callInBatch']
+    readonly onHandled: () => void
+  }
 }
 
 const TIMER_MS_MAX = 2 ** 31 - 1

@@ -28,6 +28,7 @@ import type { Route } from './route.ts'
 import type { JobCounts, RunInput, RunSource, SourceHost } from './run-source.ts'
 import { RunThrottle } from './run-throttle.ts'
 import type { RunTopics } from './run-topics.ts'
+import { RunningAttempt } from './running-attempt.ts'
 
 export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitMs' | 'hasOffsetReset'> {
   readonly cluster: Cluster
@@ -193,7 +194,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   }
 
   #createFeedHost(): FeedHost {
-    const { cluster, route, findRoute } = this.#options
+    const { cluster, route, findRoute, spans } = this.#options
     return {
       env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
@@ -213,6 +214,13 @@ export class RunWork implements GroupWork<PartitionFeed> {
         cluster.warnings.warn(`run:order:${topic}`, text)
       },
       onUnreadable: (error) => void this.stopAfterBacklog(error as Error),
+      batches: {
+        // The listeners of a signal belong to one job.
+        mayContinue: (queue, attempt) =>
+          spans === null && this.scheduler.mayContinue(queue) && !RunningAttempt.hasSignal(attempt),
+        call: this.attempts.callInBatch,
+        onHandled: () => void this.handledCount++,
+      },
     }
   }
 

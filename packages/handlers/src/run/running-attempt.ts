@@ -10,7 +10,7 @@ export class RunningAttempt implements JobAttempt {
   readonly number: number
   /** The message's event time, which only a transform sets and offers. */
   time = 0
-  readonly #message: AnyMessage
+  #message: AnyMessage
   #controller: AbortController | null = null
   #reason: Error | null = null
   /** Undefined if the message can't be postponed. */
@@ -26,6 +26,10 @@ export class RunningAttempt implements JobAttempt {
   static abort(attempt: RunningAttempt, reason: Error): void {
     attempt.#reason ??= reason
     attempt.#controller?.abort(reason)
+  }
+
+  static moveTo(attempt: RunningAttempt, message: AnyMessage): void {
+    attempt.#message = message
   }
 
   static abortReasonOf(attempt: RunningAttempt): Error | null {

@@ -109,6 +109,11 @@ export class Scheduler<Work extends Job> {
     return !hasTasks && !hasJobs && this.#budget.bytes === 0
   }
 
+  /** Whether a running task of this queue may go on with the queue's next job, without asking for a task. */
+  mayContinue({ isDraining, isClosed }: PartitionQueue): boolean {
+    return !isDraining && !isClosed && !this.#isPaused && !this.isSuspended && !this.#config.throttle
+  }
+
   /** Creates the queue for a partition. `feed` must supply jobs of type `Work`. */
   addQueue(name: string, feed: JobSource, limits: QueueLimits = this.#config): PartitionQueue {
     const queue = new PartitionQueue(name, feed, this.#budget, limits)

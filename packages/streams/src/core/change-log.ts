@@ -11,6 +11,8 @@ import type { StateTable, StateWrite } from './state-table.ts'
 export interface TaskPosition {
   /** For each input topic, the offset after its last finished message; −1 if that is not known. */
   readonly offsets: number[]
+  /** For each input topic, how many parts of the pack at that offset are finished. */
+  readonly partCounts: number[]
   /** For each input topic, the highest trusted event time from its producers. */
   readonly producerTimes: number[]
   /** For each store, the event time up to which it has closed windows or dropped entries. Unlike a watermark, it never falls. */
@@ -23,6 +25,8 @@ export interface FinishedJob {
   /** The index of the job's input topic; −1 for a job without a message. */
   readonly input: number
   readonly offset: number
+  /** The finished parts of the pack at `offset`; 0 if the job finishes that record. */
+  readonly partCount: number
   readonly producerMs: number
   /** Null if the job has raised no floor. */
   readonly floors: readonly number[] | null
@@ -68,7 +72,8 @@ export class ChangeLog {
     const position = this.#position
     if (job.input >= 0) {
       assert(job.offset >= position.offsets[job.input]!, 'a message would change the state twice')
-      position.offsets[job.input] = job.offset + 1
+      position.offsets[job.input] = job.partCount > 0 ? job.offset : job.offset + 1
+      position.partCounts[job.input] = job.partCount
       position.producerTimes[job.input] = job.producerMs
     }
     if (job.floors !== null) {
@@ -110,6 +115,18 @@ export function estimateWriteBytes({ key, head }: StateWrite): number {
   return WRITE_BYTES + key.length + (head?.length ?? 0)
 }
 
-function clonePosition({ offsets, producerTimes, floors, lateCount }: TaskPosition): TaskPosition {
-  return { offsets: offsets.slice(), producerTimes: producerTimes.slice(), floors, lateCount }
+function clonePosition({
+  offsets,
+  partCounts,
+  producerTimes,
+  floors,
+  lateCount,
+}: TaskPosition): TaskPosition {
+  return {
+    offsets: offsets.slice(),
+    partCounts: partCounts.slice(),
+    producerTimes: producerTimes.slice(),
+    floors,
+    lateCount,
+  }
 }

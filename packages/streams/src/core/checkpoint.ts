@@ -11,14 +11,21 @@ import { DEDUPLICATION_SHAPE, SORT_SHAPE, TABLE_JOIN_SHAPE, TOTALS_SHAPE } from 
 import type { StoredShape } from './stored-shape.ts'
 
 export interface Checkpoint {
-  readonly version: 1
+  /** With 2, the state and the repartition topics may hold packs. A release that can't read those finds no checkpoint, and stops. */
+  readonly version: 1 | 2
   /** The partition's checkpoints are numbered from 1. The commit metadata stores this number. */
   readonly sequence: number
   /** The id of the checkpoint topic that the run wrote to. Earlier releases don't store it. */
   readonly topicId?: string | undefined
   /** Identifies the operator that wrote the entries. */
   readonly shape: StoredShape
-  readonly inputs: readonly { readonly topic: string; readonly topicId: string; readonly offset: number }[]
+  readonly inputs: readonly {
+    readonly topic: string
+    readonly topicId: string
+    readonly offset: number
+    /** How many parts of the pack at `offset` the state includes. */
+    readonly partCount?: number | undefined
+  }[]
   /** Each input's highest event time, minus the grace period. Null stands for −Infinity, which JSON can't represent. */
   readonly watermarks: readonly (readonly [source: string, watermarkMs: number | null])[]
   /** The highest of `floors`. Earlier releases store only this. */
@@ -78,6 +85,7 @@ export interface StateLayout {
   readonly checkpointTopicId: string | undefined
   readonly partitionCount: number
   readonly graceMs: number
+  readonly packsRecords: boolean
   /** `floorShiftMs` converts the `floorMs` of an earlier release to the store's floor. */
   readonly stores: readonly {
     readonly name: string
@@ -126,7 +134,17 @@ export function mayOweResults(name: string, shape: StoredShape | undefined): boo
 
 export function createCheckpoint(
   position: TaskPosition,
-  { shape, inputs, stores, places = [], ttls, graceMs, partitionCount, checkpointTopicId }: StateLayout,
+  {
+    shape,
+    inputs,
+    stores,
+    places = [],
+    ttls,
+    graceMs,
+    partitionCount,
+    checkpointTopicId,
+    packsRecords,
+  }: StateLayout,
   earlier: Checkpoint | null,
   totals: ReadonlyMap<string, StateTotals>,
   { newestMs, delayMs }: NewestRecord,
@@ -134,12 +152,17 @@ export function createCheckpoint(
   const removedInputs =
     earlier?.inputs.filter(({ topic }) => !inputs.some((input) => input.topic === topic)) ?? []
   return {
-    version: 1,
+    version: packsRecords ? 2 : (earlier?.version ?? 1),
     sequence: (earlier?.sequence ?? 0) + 1,
     topicId: checkpointTopicId,
     shape,
     inputs: [
-      ...inputs.map(({ topic, topicId }, at) => ({ topic, topicId, offset: position.offsets[at]! })),
+      ...inputs.map(({ topic, topicId }, at) => ({
+        topic,
+        topicId,
+        offset: position.offsets[at]!,
+        partCount: position.partCounts[at] || undefined,
+      })),
       ...removedInputs,
     ],
     watermarks: inputs.map(({ topic }, at) => [topic, position.producerTimes[at]! - graceMs]),
@@ -176,7 +199,7 @@ export function parseCheckpoint(text: string): Checkpoint | null {
     const hasLists = [found.inputs, found.watermarks, found.newest, found.stores, found.ttls].every(
       Array.isArray,
     )
-    return found.version === 1 && hasLists ? (found as Checkpoint) : null
+    return (found.version === 1 || found.version === 2) && hasLists ? (found as Checkpoint) : null
   } catch {
     // The record is not a checkpoint, so another producer must have written to the topic.
     return null
@@ -192,6 +215,10 @@ export function resumePosition(
   const floors = checkpoint?.floors && new Map(checkpoint.floors)
   return {
     offsets: inputs.map(({ offset }) => offset),
+    partCounts: inputs.map(
+      ({ topic, offset }) =>
+        checkpoint?.inputs.find((each) => each.topic === topic && each.offset === offset)?.partCount ?? 0,
+    ),
     producerTimes,
     floors: stores.map(({ name, floorShiftMs = 0 }) =>
       floors ? (floors.get(name) ?? -Infinity) : (checkpoint?.floorMs ?? -Infinity) + floorShiftMs,

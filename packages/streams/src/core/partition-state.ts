@@ -56,7 +56,7 @@ export class PartitionState {
     this.#attach(file)
     for (const [at, table] of this.tables.entries()) {
       ;[, , table.endOffset, table.totals] = known[at]!
-      table.useFile(this.#fileTables[at]!)
+      table.useFile(this.#fileTables[at]!, { isInherited: true })
     }
     return true
   }

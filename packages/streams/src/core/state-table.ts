@@ -8,6 +8,7 @@
  */
 import { assert, DueHeap, StateFileError } from '@millrace/base'
 import type { DueEntry, FileTable, StateRow, StateTotals } from '@millrace/base'
+import { KeyFilter } from './key-filter.ts'
 import { rowHash } from './row-hash.ts'
 
 /** The end of a value, which is serialized only when the whole value is read, as by a commit. */
@@ -110,6 +111,8 @@ export class StateTable {
   readonly #due = new DueHeap<TableSlot>((one, other) => one.key < other.key)
   #claimedCount = 0
   #file: FileTable | null = null
+  /** Has seen the key of each row in the file. Null if the file is an earlier owner's. */
+  #savedKeys: KeyFilter | null = new KeyFilter()
   /** The cursor for paging rows in from the file by due time: the last row loaded, or null once all are loaded. */
   #lastLoadedDueRow: Pick<StateRow, 'dueMs' | 'key'> | null = null
 
@@ -128,7 +131,8 @@ export class StateTable {
   }
 
   /** Backs the table with a file, which must hold all committed entries except the dirty ones in memory. */
-  useFile(file: FileTable): void {
+  useFile(file: FileTable, { isInherited = false } = {}): void {
+    if (isInherited) this.#savedKeys = null
     this.#file = file
     this.keepsDeletions = true
     this.#lastLoadedDueRow = FIRST_DUE
@@ -138,6 +142,7 @@ export class StateTable {
   find(key: string): TableSlot | undefined {
     const slot = this.#slots.get(key)
     if (slot !== undefined || this.#file === null || this.#keys === 0) return slot
+    if (this.#savedKeys?.mayHave(key) === false) return undefined
     const rows = this.#file.getRowOrNeighbours(key)
     for (const row of rows) this.#verifyRowHash(row)
     return rows[0]?.key === key ? this.#loadRow(rows[0]) : this.#newSlot(key)
@@ -247,6 +252,7 @@ export class StateTable {
     for (const slot of this.#slots.values()) {
       if (!slot.isDirty) continue
       slot.isDirty = false
+      if (slot.stored !== null) this.#savedKeys?.add(slot.key)
       rows.push({ key: slot.key, value: slot.stored, dueMs: slot.storedDueMs, hash: slot.storedHash })
     }
     this.unsavedCount = 0

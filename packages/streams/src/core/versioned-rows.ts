@@ -5,6 +5,7 @@
  * Invariant: an inner node's times are lower bounds of its children, and exact for all but the first child.
  */
 import { assert } from '@millrace/base'
+import { ParseCache } from './parse-cache.ts'
 import type { KeyView } from './windows.ts'
 
 interface TreeNode {
@@ -19,9 +20,12 @@ interface RootNode extends TreeNode {
 
 const FANOUT = 32
 
+const roots = new ParseCache((stored) => JSON.parse(stored) as RootNode)
+
 export class VersionedRows {
   readonly #view: KeyView
   readonly #historyMs: number
+  /** The cache shares it, so a change begins with `#copyRoot`. */
   #root: RootNode
 
   /** @param historyMs how long a version is kept after the next one has replaced it */
@@ -29,7 +33,7 @@ export class VersionedRows {
     const stored = view.draft.get(view.table, `n0:${view.key}`).value
     this.#view = view
     this.#historyMs = historyMs
-    this.#root = stored === null ? { times: [], lastId: 0 } : (JSON.parse(stored) as RootNode)
+    this.#root = stored === null ? { times: [], lastId: 0 } : roots.get(stored)
   }
 
   /** @returns null if the row was deleted at that time, and undefined if no version is that old */
@@ -57,7 +61,7 @@ export class VersionedRows {
     const { draft, table, key } = this.#view
     if (value === null) draft.delete(table, `v${timeMs}:${key}`)
     else draft.set(table, `v${timeMs}:${key}`, value, Infinity)
-    const right = this.#insert(this.#root, timeMs)
+    const right = this.#insert(this.#copyRoot(), timeMs)
     if (right !== null) {
       const { times, children } = this.#root
       const ids = [this.#append({ times, children }), this.#append(right)]
@@ -73,9 +77,14 @@ export class VersionedRows {
     const obsoleteMs = this.#obsoleteSinceMs()
     assert(obsoleteMs < Infinity, "a row's current version is due")
     draft.delete(table, `v${oldestMs}:${key}`)
-    this.#removeOldest(this.#root)
+    this.#removeOldest(this.#copyRoot())
     this.#writeRoot()
     return obsoleteMs
+  }
+
+  #copyRoot(): RootNode {
+    const { times, children, lastId } = this.#root
+    return (this.#root = { times: times.slice(), children: children?.slice(), lastId })
   }
 
   /** Changes `node` in place. @returns its upper half, if it had to be split */

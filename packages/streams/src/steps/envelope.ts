@@ -23,6 +23,8 @@ export class Envelope implements StreamRecord<unknown, unknown> {
    * same time. Null if the id decides.
    */
   series: string | null = null
+  /** Whether this step or an earlier one has decoded the message's value. */
+  isValid = false
   #value: unknown = UNCHANGED
 
   constructor(message: AnyMessage, stateKey: string | null, time: number, watermarkMs: number) {
@@ -37,7 +39,10 @@ export class Envelope implements StreamRecord<unknown, unknown> {
   }
 
   get value(): unknown {
-    return this.#value === UNCHANGED ? this.message.value : this.#value
+    if (this.#value !== UNCHANGED) return this.#value
+    const { value } = this.message
+    this.isValid = true
+    return value
   }
 
   get id(): string {

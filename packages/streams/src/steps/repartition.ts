@@ -1,7 +1,7 @@
 /**
  * Implements `keyBy`, and the `by` option of an aggregate: moves records to the partition of their new key through a repartition
  * topic. A forwarded record gains one header with its origin, its event time and its source partition's watermark. So a source
- * that is ahead does not make the records of other sources late.
+ * that is ahead does not make the records of other sources late. A pipeline may instead pack small records (`repartition-pack.ts`).
  *
  * `by` keeps the record's own key, for the aggregate's callbacks, and puts the new one into the header.
  */
@@ -13,13 +13,13 @@ import type { Envelope } from './envelope.ts'
 import type { KeyEncoder } from './key-encoder.ts'
 import { andThen } from './maybe-async.ts'
 import { requireFunction, requireSync } from './option-checks.ts'
+import { packRecord } from './packed-record.ts'
+import { FORWARDED_HEADER } from './repartition-pack.ts'
 import { Step } from './step.ts'
 import type { StepContext } from './step.ts'
 import { toStored } from './stored-form.ts'
 import { fieldsOf, restoreRecord, valueBytesOf } from './stored-record.ts'
-import type { RecordFields } from './stored-record.ts'
-
-const HEADER = 'millrace.forwarded'
+import type { ForwardedRecord, RecordFields } from './stored-record.ts'
 
 /** Null stands for −Infinity. `group` is the stage's committed watermark, relative to the record's time. */
 type ByHeader = [
@@ -36,16 +36,6 @@ type KeyByHeader = [fields: RecordFields, group: number | null]
 
 /** The length of the header of the empty records with which earlier releases broadcast event time. */
 const BROADCAST_LENGTH = 4
-
-export interface ForwardedRecord {
-  readonly message: AnyMessage
-  readonly stateKey: string | null
-  readonly timeMs: number
-  readonly watermarkMs: number
-  readonly groupWatermarkMs: number
-  /** Null for a record of `by`. */
-  readonly fields: RecordFields | null
-}
 
 export class RepartitionStep extends Step {
   readonly topic: string
@@ -80,25 +70,26 @@ export class RepartitionStep extends Step {
 
   #write(context: StepContext, record: Envelope, newKey: string | Buffer): void {
     const { message, time, watermarkMs } = record
-    const { partition, offset, timestamp } = message
-    const option = this.name === '' ? 'by' : 'keyBy'
-    const group = context.groupWatermarkOf(this.topic) - time
-    const header: ByHeader | KeyByHeader =
-      option === 'by'
-        ? [partition, watermarkMs, timestamp, offset, timestamp, time, newKey as string, group]
-        : [fieldsOf(record), group]
-    const { key, value } =
-      option === 'by' ? message.raw : { key: newKey, value: valueBytesOf(context, record, this.name) }
-    const headers = [
-      ...record.headersFor(option === 'by', record.isUnchanged),
-      { key: HEADER, value: JSON.stringify(header) },
-    ]
+    const { task } = context
+    const groupWatermarkMs = context.groupWatermarkOf(this.topic)
+    const isBy = this.name === ''
+    const partition = hashPartition(newKey, task.partitionCountOf(this.topic))
+    const value = valueBytesOf(context, record, this.name)
+    const kept = record.headersFor(isBy, record.isUnchanged)
+    const packed = task.packsRecords ? packRecord(record, toStored(newKey), value, kept) : null
+    if (packed !== null) return context.writePart({ topic: this.topic, partition, packed, groupWatermarkMs })
+    const { offset, timestamp } = message
+    const group = groupWatermarkMs - time
+    const header: ByHeader | KeyByHeader = isBy
+      ? [message.partition, watermarkMs, timestamp, offset, timestamp, time, newKey as string, group]
+      : [fieldsOf(record), group]
+    const key = isBy ? message.raw.key : newKey
+    const headers = [...kept, { key: FORWARDED_HEADER, value: JSON.stringify(header) }]
     const bytes = headers.reduce(
       (sum, each) => sum + (each.value?.length ?? 0),
       (key?.length ?? 0) + (value?.length ?? 0),
     )
-    const target = hashPartition(newKey, context.task.partitionCountOf(this.topic))
-    context.write(this.topic, { key, value, headers, partition: target }, bytes)
+    context.write(this.topic, { key, value, headers, partition }, bytes)
   }
 }
 
@@ -108,8 +99,8 @@ export class ForwardedStep extends Step {
     return this.forward(context, record)
   }
 
-  onForwarded(context: StepContext, { message, stateKey }: ForwardedRecord, fields: RecordFields): unknown {
-    const contents = new ForwardedContents(stateKey ?? '', message)
+  onForwarded(context: StepContext, forwarded: ForwardedRecord, fields: RecordFields): unknown {
+    const contents = forwarded.contents ?? new ForwardedContents(forwarded.stateKey ?? '', forwarded.message)
     return andThen(restoreRecord(context, this, fields, contents), (record) => this.onRecord(context, record))
   }
 }
@@ -127,7 +118,7 @@ class ForwardedContents {
   }
 
   get headers(): AnyMessage['headers'] {
-    return this.#message.headers.filter(({ key }) => key !== HEADER)
+    return this.#message.headers.filter(({ key }) => key !== FORWARDED_HEADER)
   }
 }
 
@@ -137,7 +128,7 @@ class ForwardedContents {
  * @throws MillraceError `STATE_MISMATCH`
  */
 export function readForwarded(message: AnyMessage, source: string): ForwardedRecord | null {
-  const text = Message.lastHeader(message, HEADER)
+  const text = Message.lastHeader(message, FORWARDED_HEADER)
   if (text === null) {
     const problem = `the record at offset ${message.offset} of ${partitionName(message)} is not from this run: let nothing else write to that topic, and skip the record`
     throw new MillraceError('STATE_MISMATCH', problem)
@@ -152,7 +143,7 @@ export function readForwarded(message: AnyMessage, source: string): ForwardedRec
   }
   const [partition, watermarkMs, , offset, timestamp, timeMs, key, group] = header
   return {
-    message: Message.forwarded(message, { topic: source, partition, offset }, timestamp, HEADER),
+    message: Message.forwarded(message, { topic: source, partition, offset }, timestamp, FORWARDED_HEADER),
     stateKey: toStored(key),
     timeMs,
     watermarkMs: watermarkMs ?? -Infinity,

@@ -12,6 +12,7 @@ import type { WriteBuffer } from '../core/write-buffer.ts'
 import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
 import type { MaybeAsync } from './maybe-async.ts'
+import type { OutgoingPart } from './repartition-pack.ts'
 
 export interface StoreSpec {
   readonly name: string
@@ -34,6 +35,10 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly outageEndMs: number
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
+  /** See `PipelineOptions.packRecords`. */
+  readonly packsRecords: boolean
+  /** Whether the records of a source partition arrive in the order of their offsets. After a second change of key, they don't. */
+  readonly keepsOffsetOrder: boolean
   partitionCountOf(topic: string): number
   /** Two numbers with a dot between them, which rise with each call, also from one owner of the partition to the next. */
   nextSequence(): string
@@ -62,10 +67,17 @@ export interface StepContext {
   outputAt(timeMs: number, watermarkMs: number): Output
   /** Writes bytes that nobody changes any more to an internal topic. */
   write(topic: string, record: ProducerRecord<RawInput, RawInput>, bytes: number): void
+  writePart(part: OutgoingPart): void
   restore(...args: ConstructorParameters<typeof Message<unknown, unknown>>): MaybeAsync<AnyMessage>
   createSchemaWait(): SchemaWait
   raiseFloor(tableIndex: number, floorMs: number): void
   reportLate(record: Envelope, step: string, reason: LateRecord['reason'], error?: unknown): unknown
+}
+
+/** What a due entry is about. `id` stays the same when the task is restarted. */
+export interface DueRecord {
+  readonly key: string
+  readonly id: string
 }
 
 /** Where records go next. `side` is 1 for the second input of a join. */
@@ -117,6 +129,10 @@ export abstract class Step {
   /** The side whose record has made the entry. */
   sideOf(_entryKey: string): number {
     return 0
+  }
+
+  describeDue(entryKey: string, _value: string): DueRecord {
+    return { key: this.keyOf(entryKey), id: entryKey }
   }
 
   protected forward(context: StepContext, record: Envelope): unknown {

@@ -25,7 +25,7 @@ export function toRecordBytes(stored: string): string | Buffer {
 }
 
 export function toText(stored: string): string {
-  return toRecordBytes(stored).toString()
+  return NOT_ASCII.test(stored) ? Buffer.from(stored, 'latin1').toString() : stored
 }
 
 /** Converts text to the stored form, without the colon that ends an entry key's prefix. */

@@ -5,6 +5,7 @@
 import type { Offset, TimestampMs } from '@millrace/base'
 import { raw, SerdeError } from '@millrace/client'
 import type { AnyMessage } from '@millrace/handlers'
+import { Message } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
@@ -25,7 +26,20 @@ export type RecordFields = [
   series?: string,
 ]
 
-type StoredHeader = [key: string, value: string | null]
+export type StoredHeader = [key: string, value: string | null]
+
+/** A record that was read from a repartition topic. */
+export interface ForwardedRecord {
+  readonly message: AnyMessage
+  readonly stateKey: string | null
+  readonly timeMs: number
+  readonly watermarkMs: number
+  readonly groupWatermarkMs: number
+  /** Null for a record of `by`. */
+  readonly fields: RecordFields | null
+  /** Set for a part of a pack. */
+  readonly contents?: RecordContents
+}
 
 export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged, series }: Envelope): RecordFields {
   const fields: RecordFields = [
@@ -43,7 +57,8 @@ export function fieldsOf({ message, ownId, time, watermarkMs, isUnchanged, serie
 
 /** @throws SerdeError */
 export function valueBytesOf({ task }: StepContext, record: Envelope, step: string): Buffer | string | null {
-  if (record.isUnchanged) return record.message.raw.value
+  if (record.isUnchanged) return Message.valueBytes(record.message)
+  if (typeof record.value === 'string') return JSON.stringify(record.value)
   const what = `value that reaches the step ${step}`
   try {
     return formatStateJson(record.value, warnOfChange(task.cluster.warnings, what))
@@ -54,13 +69,17 @@ export function valueBytesOf({ task }: StepContext, record: Envelope, step: stri
 
 /** One line of JSON, followed by the value's bytes unless they are null. */
 export function serializeRecord(context: StepContext, record: Envelope, step: string): string {
-  const headers = record.message.headers.map(({ key, value }): StoredHeader => [
-    key,
-    value && toStored(value),
-  ])
-  const head = toStored(JSON.stringify([fieldsOf(record), headers]))
+  const head = toStored(JSON.stringify([fieldsOf(record), toStoredHeaders(record.message.headers)]))
   const value = valueBytesOf(context, record, step)
   return value === null ? head : `${head}\n${toStored(value)}`
+}
+
+export function toStoredHeaders(headers: readonly MessageHeader[]): StoredHeader[] {
+  return headers.map(({ key, value }) => [key, value && toStored(value)])
+}
+
+export function fromStoredHeaders(headers: readonly StoredHeader[]): MessageHeader[] {
+  return headers.map(([key, value]) => ({ key, value: toBuffer(value) }))
 }
 
 export function isSerializedRecord(stored: string): boolean {
@@ -74,17 +93,17 @@ export function deserializeRecord(
   key: string,
   stored: string,
 ): MaybeAsync<Envelope> {
+  return restoreRecord(context, step, ...parseRecord(key, stored))
+}
+
+export function parseRecord(key: string, stored: string): [RecordFields, RecordContents] {
   const end = stored.indexOf('\n')
   const [fields, storedHeaders] = JSON.parse(toText(end < 0 ? stored : stored.slice(0, end))) as [
     RecordFields,
     StoredHeader[],
   ]
-  const headers = storedHeaders.map(([name, value]) => ({ key: name, value: toBuffer(value) }))
-  return restoreRecord(context, step, fields, {
-    key,
-    value: toBuffer(end < 0 ? null : stored.slice(end + 1)),
-    headers,
-  })
+  const value = end < 0 ? null : stored.slice(end + 1)
+  return [fields, { key, value, headers: fromStoredHeaders(storedHeaders) }]
 }
 
 export function restoreRecord(
@@ -103,7 +122,10 @@ export function restoreRecord(
     const record = new Envelope(message, contents.key, time, time + (watermark ?? -Infinity) - graceMs)
     record.ownId = id
     record.series = series ?? null
-    return isChanged ? record.withValue(parseStateJson(contents.value!.toString())) : record
+    record.isValid = contents.isValid === true
+    if (!isChanged) return record
+    const { value } = contents
+    return record.withValue(parseStateJson(typeof value === 'string' ? toText(value) : value!.toString()))
   })
 }
 
@@ -117,10 +139,12 @@ export function keyMessage(
   return context.restore(source, new StoredRecord(-1, -1, { key, value: null, headers: [] }))
 }
 
-interface RecordContents {
+/** Strings are in the stored form. */
+export interface RecordContents {
   readonly key: string
-  readonly value: Buffer | null
+  readonly value: Buffer | string | null
   readonly headers: MessageHeader[]
+  readonly isValid?: boolean
 }
 
 class StoredRecord {
@@ -147,10 +171,10 @@ class StoredRecord {
   }
 
   valueBuffer(): Buffer | null {
-    return this.#contents.value
+    return toBuffer(this.#contents.value)
   }
 }
 
-function toBuffer(stored: string | null): Buffer | null {
-  return stored === null ? null : Buffer.from(stored, 'latin1')
+export function toBuffer(stored: Buffer | string | null): Buffer | null {
+  return typeof stored === 'string' ? Buffer.from(stored, 'latin1') : stored
 }

@@ -1,9 +1,11 @@
 /** The step of `Stream.joinTable`. A `SortStep` before it holds each record until the table's watermark has passed it too. */
+import { ParseCache } from '../core/parse-cache.ts'
 import { TABLE_JOIN_SHAPE } from '../core/stored-shape.ts'
 import { VersionedRows } from '../core/versioned-rows.ts'
 import type { TableJoinOptions } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
+import type { MaybeAsync } from './maybe-async.ts'
 import { requireDuration, requireFunction, requireSync, resolveChoice } from './option-checks.ts'
 import { restoreRedriven } from './redriven-record.ts'
 import type { RedrivenRecord } from './redriven-record.ts'
@@ -12,9 +14,14 @@ import type { Stage } from './stage.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { toEntryPrefix } from './stored-form.ts'
-import { deserializeRecord, serializeRecord } from './stored-record.ts'
+import { parseRecord, restoreRecord, serializeRecord } from './stored-record.ts'
 
 export type AnyTableJoinOptions = TableJoinOptions<unknown, never, unknown, unknown, string>
+
+interface ParsedRow {
+  readonly parsed: ReturnType<typeof parseRecord>
+  primitive?: Pick<Envelope, 'value'>
+}
 
 export function findTableJoin({ stores }: Stage, name: string): TableJoinStep | undefined {
   return stores
@@ -31,6 +38,7 @@ export class TableJoinStep extends Step {
   readonly #combine: AnyTableJoinOptions['combine']
   readonly #isLeftJoin: boolean
   readonly #historyMs: number
+  readonly #rows = new ParseCache((stored): ParsedRow => ({ parsed: parseRecord('', stored) }))
 
   /** @throws ConfigError */
   constructor(buffer: SortStep, { combine, kind, historyMs = HISTORY_MS }: AnyTableJoinOptions) {
@@ -72,15 +80,13 @@ export class TableJoinStep extends Step {
   }
 
   #lookUp(context: StepContext, rows: VersionedRows, record: Envelope, acceptsLaterRow: boolean): unknown {
-    const key = record.requireKey()
     let stored = rows.at(record.time)
     if (stored === undefined && record.time < this.floorOf(context))
       return context.reportLate(record, this.name, 'late')
     if (acceptsLaterRow) stored ??= rows.firstAfter(record.time)
     const join = (row: unknown): unknown =>
       this.forward(context, record.withValue(requireSync('combine', this.#combine(record.value, row))))
-    if (typeof stored === 'string')
-      return andThen(deserializeRecord(context, this, key, stored), ({ value }) => join(value))
+    if (typeof stored === 'string') return andThen(this.#valueOf(context, stored), ({ value }) => join(value))
     return this.#isLeftJoin ? join(null) : context.reportLate(record, this.name, 'no-row')
   }
 
@@ -91,6 +97,18 @@ export class TableJoinStep extends Step {
   override onDue(context: StepContext, entryKey: string): void {
     const rows = new VersionedRows(this.viewOf(context, this.keyOf(entryKey)), this.#historyMs)
     context.raiseFloor(this.firstTable, rows.expire())
+  }
+
+  /** An object is decoded for each lookup, because `combine` may change it. */
+  #valueOf(context: StepContext, stored: string): MaybeAsync<Pick<Envelope, 'value'>> {
+    const row = this.#rows.get(stored)
+    return (
+      row.primitive ??
+      andThen(restoreRecord(context, this, ...row.parsed), ({ value }) => {
+        if (Object(value) !== value) row.primitive = { value }
+        return { value }
+      })
+    )
   }
 
   /** A row that replaces a version which records may already have used is stored, and also reported. */

@@ -9,6 +9,7 @@ import type {
   OutcomeSink,
   OutcomeSinkHost,
   OutputEntry,
+  OutputRecord,
   OutputSource,
   PartitionFeed,
   TransformSettings,
@@ -379,7 +380,7 @@ export class RunState implements OutcomeSink {
       if (replaceRejected !== null && job !== null)
         return replaceRejected(
           this.#host,
-          { output: job.records[0]!, partition: task.partition, error },
+          { output: job.records[0] as OutputRecord, partition: task.partition, error },
           this.#closing.signal,
         ).then(
           (copy) => copy ?? createStopError(`has failed: ${messageOf(error)}`, error),

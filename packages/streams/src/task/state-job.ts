@@ -7,7 +7,9 @@ import type { StateWrite } from '../core/state-table.ts'
 import { Envelope } from '../steps/envelope.ts'
 import type { RedrivenRecord } from '../steps/redriven-record.ts'
 import { ForwardedStep } from '../steps/repartition.ts'
-import type { ForwardedRecord } from '../steps/repartition.ts'
+import type { OutgoingPart } from '../steps/repartition-pack.ts'
+import type { DueRecord } from '../steps/step.ts'
+import type { ForwardedRecord } from '../steps/stored-record.ts'
 import { toText } from '../steps/stored-form.ts'
 import { findTableJoin } from '../steps/table-join-step.ts'
 import { TimedJob } from '../time/timed-input.ts'
@@ -17,13 +19,20 @@ import type { AttemptTask, DueEntry } from './step-attempt.ts'
 
 const NONE: readonly never[] = []
 
+export interface JobTask extends AttemptTask {
+  /** Null if each job goes through the scheduler. */
+  readonly batch: { continueAfter(first: StateJob, attempt: RunningAttempt): unknown } | null
+}
+
 export class StateJob extends TimedJob implements FinishedJob {
-  readonly task: AttemptTask
+  readonly task: JobTask
   /** The index of the message's topic among the stage's inputs; −1 for a due entry or a redriven record. */
   readonly input: number
   source: TimedInput | null = null
   /** Set for a record of a repartition topic. `broadcast` marks one that carries no record. */
   forwarded: ForwardedRecord | 'broadcast' | null = null
+  /** If the job has a part of a pack, and not its last one: the number of parts up to and including it. Otherwise 0. */
+  partCount = 0
   /** With a due entry, `timeMs` is the task's watermark at which the entry became due. */
   due: DueEntry | null = null
   redriven: RedrivenRecord | null = null
@@ -34,7 +43,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   lateCount = 0
   floors: readonly number[] | null = null
   writes: readonly StateWrite[] = NONE
-  records: readonly OutputRecord[] = NONE
+  records: readonly (OutputRecord | OutgoingPart)[] = NONE
   copy: FailureRecord | null = null
   /** The next job in the task's queue order. */
   following: StateJob | null = null
@@ -42,7 +51,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   #failure: { readonly error: unknown } | null = null
 
   constructor(
-    task: AttemptTask,
+    task: JobTask,
     input: number,
     offset: number,
     key: OrderKey | null,
@@ -73,10 +82,35 @@ export class StateJob extends TimedJob implements FinishedJob {
     const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
     const entry = step?.onFailed ? 'a buffered record' : 'the end of a window'
     const what = timerName === null ? entry : `the timer ${JSON.stringify(timerName)}`
-    return `${what} of the key ${JSON.stringify(toText(this.stateKey ?? ''))}${step?.name ? ` in the step ${step.name}` : ''}`
+    return `${what} of the key ${JSON.stringify(toText(this.#dueRecord?.key ?? this.stateKey ?? ''))}${step?.name ? ` in the step ${step.name}` : ''}`
+  }
+
+  /** Whether the scheduler has nothing to add to the job's first attempt. */
+  get isPlain(): boolean {
+    return this.kind.problem === null && !this.isAlone && this.failures === 0
   }
 
   override callHandler(running: RunningAttempt): unknown {
+    const result = this.run(running)
+    const mayBatch = result === undefined && running.number === 1 && this.isPlain
+    return mayBatch ? this.task.batch?.continueAfter(this, running) : result
+  }
+
+  clone(): StateJob {
+    const { task, input, offset, key, kind, message } = this
+    return new StateJob(task, input, offset, key, 0, kind, message).become(this)
+  }
+
+  /** Takes over the other job's work, and keeps its own place in the scheduler. */
+  become(other: StateJob): this {
+    const { queue, index, before, after, keyQueue, behind, bytes, key } = this
+    this.#stateKey = other.#stateKey
+    this.#failure = other.#failure
+    return Object.assign(this, other, { queue, index, before, after, keyQueue, behind, bytes, key })
+  }
+
+  /** @returns undefined if the attempt has succeeded, and otherwise a promise */
+  run(running: RunningAttempt): unknown {
     const attempt = (this.attempt = new StepAttempt(this.task, running, this.taskWatermarkMs, this.due))
     try {
       return attempt.finish(
@@ -94,8 +128,14 @@ export class StateJob extends TimedJob implements FinishedJob {
   /** Identifies the job's message or entry when its task has been restarted. */
   get identity(): string {
     if (this.redriven !== null) return `${this.redriven.step} ${this.redriven.id}`
-    const { task, due, input, offset } = this
-    return [task.stage.inputs[0]!.topic, task.partition, input, offset, due?.tableIndex, due?.slot.key].join()
+    const { task, due, input, offset, partCount } = this
+    const source = [input, offset, partCount, due?.tableIndex, this.#dueRecord?.id]
+    return [task.stage.inputs[0]!.topic, task.partition, ...source].join()
+  }
+
+  get #dueRecord(): DueRecord | null {
+    const { task, due } = this
+    return due && task.stage.stores[due.tableIndex]!.step.describeDue(due.slot.key, due.head)
   }
 
   /** Whether the job has a buffered or redriven record, which can go to the late topic if it fails. */

@@ -11,6 +11,7 @@ import type { Envelope } from '../steps/envelope.ts'
 import { isThenable } from '../steps/maybe-async.ts'
 import type { MaybeAsync } from '../steps/maybe-async.ts'
 import { redriveHeaders } from '../steps/redriven-record.ts'
+import type { OutgoingPart } from '../steps/repartition-pack.ts'
 import type { Stage } from '../steps/stage.ts'
 import { formatStateJson, hasDateOrBuffer } from '../steps/state-json.ts'
 import type { StepContext, TaskView } from '../steps/step.ts'
@@ -31,6 +32,8 @@ export interface AttemptTask extends TaskView {
 export interface DueEntry {
   readonly tableIndex: number
   readonly slot: TableSlot
+  /** The entry's `head` when it became due. */
+  readonly head: string
 }
 
 export interface LateReport extends Pick<LateRecord, 'step' | 'reason'> {
@@ -52,6 +55,8 @@ export class StepAttempt implements StepContext, OutputStamper {
   readonly draft: WriteBuffer
   /** Created on demand, because most records of an aggregate cause no output. */
   collected: AttemptOutput | null = null
+  /** The records for internal topics. */
+  written: (OutputRecord | OutgoingPart)[] | null = null
   readonly taskWatermarkMs: number
   timerName: string | null = null
   /** The task's floors with this attempt's changes; null if there are none. */
@@ -110,7 +115,12 @@ export class StepAttempt implements StepContext, OutputStamper {
   }
 
   write(topic: string, record: OutputRecord['record'], bytes: number): void {
-    this.#collector.records.push({ topic, record, bytes: bytes + RECORD_OVERHEAD_BYTES })
+    this.writePart({ topic, record, bytes: bytes + RECORD_OVERHEAD_BYTES })
+  }
+
+  writePart(part: OutputRecord | OutgoingPart): void {
+    if (this.written === null) this.written = [part]
+    else this.written.push(part)
   }
 
   restore(...[source, record]: Parameters<StepContext['restore']>): MaybeAsync<AnyMessage> {

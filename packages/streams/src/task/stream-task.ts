@@ -18,8 +18,12 @@ import type { StateLayout } from '../core/checkpoint.ts'
 import type { StateTable, TableSlot } from '../core/state-table.ts'
 import { WriteBuffer } from '../core/write-buffer.ts'
 import { BufferPlaces } from '../steps/buffer-place.ts'
+import { PACK_BYTES_MAX } from '../steps/packed-record.ts'
+import { PackedOutput } from '../steps/repartition-pack.ts'
+import type { OutgoingPart } from '../steps/repartition-pack.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { StageOutput } from '../time/stage-output.ts'
+import { JobBatch } from './job-batch.ts'
 import { encodeFailureRecord, getOutputRecords } from './job-results.ts'
 import { StateRestorer } from './restore.ts'
 import type { RestoreResult } from './restore.ts'
@@ -42,8 +46,6 @@ import type { PartitionOwner } from './task-partition.ts'
 
 /** Caps a change set at this fraction of `outputBytesMax`. A slow transaction can be split only between change sets. */
 const CHANGE_SET_SHARE = 1 / 16
-/** A repartition topic does not reject a record this small, so such records can share a change set. */
-const SHARED_RECORD_BYTES_MAX = 4096
 
 export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   /** The name of the partition of the stage's first input. */
@@ -56,7 +58,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly plan: StatePlan
   readonly serdesOf: StatePlan['serdesOf']
   readonly cacheKey: string
+  readonly keepsOffsetOrder: boolean
   readonly queue: PartitionQueue
+  readonly batch: JobBatch | null
   readonly account: TaskCommitUnit
   readonly restore: StateRestorer
   /** Resolves when the task's state is restored or the task is closed. */
@@ -83,8 +87,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   #loggedCount = 0
   /** The number of the checkpoint that was restored, and of the calls of `nextSequence` since. */
   readonly #sequence = { checkpoint: 0, count: 0 }
-  /** The output of the open change set, and the memory that it holds. */
-  #openOutput = { records: [] as OutputRecord[], bytes: 0 }
+  /** The output of the open change set. */
+  #openOutput = new PackedOutput()
 
   /** @param inputs fewer than the stage's only if it has no state */
   constructor(
@@ -104,9 +108,15 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     this.cacheKey = host.plan.isPipeline
       ? `s${host.plan.stages.indexOf(stage)}-${partition}`
       : String(partition)
+    this.keepsOffsetOrder = stage.inputs
+      .flatMap(({ upstream }) => upstream ?? [])
+      .every(
+        (writer, at, all) => all.indexOf(writer) === at && !writer.inputs.some(({ upstream }) => upstream),
+      )
     this.#host = host
     this.#feedHost = feedHost
     this.queue = feedHost.addQueue(this.name, this)
+    this.batch = host.plan.isPipeline ? this.#createBatch() : null
     this.account = new TaskCommitUnit(this, host)
     this.restore = new StateRestorer(host, this.stage, this, this.#closing.signal)
   }
@@ -128,13 +138,18 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     return this.partition >= (this.plan.policy.partitionCount ?? Infinity)
   }
 
+  get packsRecords(): boolean {
+    return this.#host.stateTopics.packsRecords
+  }
+
   get lateTopic(): string | null {
     return this.#host.stateTopics.lateTopic
   }
 
   get firstUnfinishedJob(): StateJob | null {
     const job = this.queue.firstUnfinishedJob
-    return job instanceof StateJob ? job : null
+    if (!(job instanceof StateJob)) return null
+    return this.batch === null ? job : this.batch.resolve(job)
   }
 
   /** The task's event time; −Infinity until it is known, or if the task has no use for it. */
@@ -243,6 +258,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       checkpointTopicId: checkpointTopicId === ZERO_UUID ? undefined : checkpointTopicId,
       partitionCount: this.partitionCountOf(stage.inputs[0]!.topic),
       graceMs: stage.stores[0]?.step.graceMs ?? 0,
+      packsRecords: this.packsRecords,
       stores: stage.stores.map((store) => (plan.isPipeline ? store : { ...store, shape: undefined })),
       otherStores: plan.stages.flatMap((other) =>
         other.stores === stage.stores ? [] : other.stores.map(({ name }) => name),
@@ -329,7 +345,10 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       signal: this.#closing.signal,
       onCleared: () => this.#feedHost.wake(partitions[0]!.feed),
     })
-    for (const [at, partition] of partitions.entries()) partition.resumeOffset = layout.inputs[at]!.offset
+    for (const [at, partition] of partitions.entries()) {
+      partition.resumeOffset = layout.inputs[at]!.offset
+      partition.resumePartCount = this.account.committed!.partCounts[at]!
+    }
     warnOfSkippedWork(this.#host, stage, this.partition, layout, checkpoint)
     warnOfChangedTtls(this.#host, tables, layout, checkpoint)
     this.started.resolve()
@@ -380,13 +399,13 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
 
   /* ------------------------------------------------ jobs */
 
-  next(): StateJob | null {
+  next(isInBatch = false): StateJob | null {
     if (this.#input === null || this.isClosed) return null
     this.#appendFinishedJobs()
     if (!this.#hasCapacity()) return null
     let job: StateJob | null = null
     try {
-      job = this.#input.next()
+      job = this.#input.next(isInBatch)
     } catch (error) {
       this.#onStoreError(error)
     }
@@ -394,6 +413,20 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     if (this.#lastUnloggedJob === null) this.#firstUnloggedJob = job
     else this.#lastUnloggedJob.following = job
     return (this.#lastUnloggedJob = job)
+  }
+
+  /** A pipeline's task runs one job at a time, so that job is the only one that is not in the `ChangeLog`. */
+  #createBatch(): JobBatch {
+    const task = {
+      nextInBatch: () => this.next(true),
+      finish: (job: StateJob) => this.#onFinished(job),
+      replaceLast: (job: StateJob) => void (this.#firstUnloggedJob = this.#lastUnloggedJob = job),
+      fail: (error: unknown) => {
+        this.close()
+        this.#host.stop(error as Error)
+      },
+    }
+    return new JobBatch(task, this.#feedHost)
   }
 
   /** Looks up a key in a table. Closes the task and returns undefined if the state file can't be read. */
@@ -441,7 +474,9 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
           step: `${this.#loggedCount},${shown},${this.queue.isClosed},${this.#host.time.knowsWriters}`,
         }
       },
-      onFinished: (job) => this.#onFinished(job),
+      onFinished: (job) => {
+        if (this.batch?.resolve(job) !== null) this.#onFinished(job)
+      },
       copy: async (job, planned) => {
         const copy = await encodeFailureRecord(this.#host, job, planned, this.#closing.signal)
         Object.assign(job, { copy, records: [copy.whole] })
@@ -468,6 +503,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       floors,
       late,
       collected,
+      written,
     } = job.attempt!
     try {
       for (const write of writes) write.table.apply(write)
@@ -478,6 +514,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     if (floors !== null) this.floors = job.floors = floors
     job.writes = writes
     if (collected !== null) job.records = getOutputRecords(this.#host, collected)
+    if (written !== null) job.records = job.records.length === 0 ? written : [...job.records, ...written]
     // An error message about rejected output names the timer.
     if (job.attempt!.timerName === null) job.attempt = null
     this.#waitingBytes += resultBytes(job)
@@ -495,7 +532,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     if (log === null || this.isClosed) return
     for (
       let job = this.#firstUnloggedJob;
-      job !== null && job !== this.queue.firstUnfinishedJob;
+      job !== null && job !== this.firstUnfinishedJob;
       job = this.#firstUnloggedJob
     ) {
       this.#firstUnloggedJob = job.following
@@ -508,25 +545,25 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       if (isAlone) this.#sealChangeSet(null)
       log.add(job)
       const output = this.#openOutput
-      if (job.records.length > 0) output.bytes += job.bytes
-      for (const record of job.records) {
-        output.records.push(record)
-        output.bytes += record.bytes
-      }
+      // A record may be a view of its message's bytes. A packed one is a copy.
+      if (job.records.some((record) => 'record' in record)) output.bytes += job.bytes
+      for (const record of job.records) output.add(record)
       if (isAlone) this.#sealChangeSet(job)
       else if (log.openBytes + output.bytes > this.#host.outputBytesMax * CHANGE_SET_SHARE)
         this.#sealChangeSet(null)
     }
   }
 
-  readonly #mayBeRejected = ({ topic, bytes }: OutputRecord): boolean =>
-    !this.stage.repartitionTopics.includes(topic) || bytes > SHARED_RECORD_BYTES_MAX
+  /** A repartition topic does not reject a record of a pack's size, so such records can share a change set. */
+  readonly #mayBeRejected = (item: OutputRecord | OutgoingPart): boolean =>
+    'record' in item && (!this.stage.repartitionTopics.includes(item.topic) || item.bytes > PACK_BYTES_MAX)
 
   #sealChangeSet(job: StateJob | null): void {
     const { log } = this.account
     if (log === null || log.openCount === 0) return
-    this.#host.addChangeSet(this, log.sealChangeSet(), this.#openOutput, job)
-    this.#openOutput = { records: [], bytes: 0 }
+    const output = { records: this.#openOutput.finish(), bytes: this.#openOutput.bytes }
+    this.#host.addChangeSet(this, log.sealChangeSet(), output, job)
+    this.#openOutput = new PackedOutput()
   }
 
   #onStoreError(error: unknown): void {
@@ -538,6 +575,6 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
 function resultBytes({ writes, records }: StateJob): number {
   let bytes = 0
   for (const write of writes) bytes += estimateWriteBytes(write)
-  for (const record of records) bytes += record.bytes
+  for (const record of records) bytes += 'record' in record ? record.bytes : record.packed.length
   return bytes
 }

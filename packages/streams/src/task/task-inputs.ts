@@ -4,12 +4,15 @@
  * Invariants: a message is picked only when every input has a next message or has caught up, so the order does not depend on which
  * fetch arrives first. A message makes nothing due before it has succeeded.
  */
+import { assert } from '@millrace/base'
 import type { AnyMessage, JobHandling } from '@millrace/handlers'
 import { hashPartition } from '@millrace/producer-client'
 import { Message } from '@millrace/reader'
 import { readForwarded } from '../steps/repartition.ts'
+import { unpack } from '../steps/repartition-pack.ts'
 import type { Step } from '../steps/step.ts'
 import { toRecordBytes } from '../steps/stored-form.ts'
+import type { ForwardedRecord } from '../steps/stored-record.ts'
 import type { EventTime } from '../time/event-time.ts'
 import { createFutureError } from '../time/timed-input.ts'
 import type { TimedInput } from '../time/timed-input.ts'
@@ -62,8 +65,8 @@ export class TaskInputs {
     }, Infinity)
   }
 
-  /** @throws StateFileError */
-  next(): StateJob | null {
+  /** @param isInBatch whether to leave a message that must go through the scheduler @throws StateFileError */
+  next(isInBatch: boolean): StateJob | null {
     const { partitions, clocks } = this.#options
     let earliest: StateJob | null = null
     let isBlocked = false
@@ -77,13 +80,14 @@ export class TaskInputs {
     const due = this.#firstDue(!this.#wasClockTimerLast || earliest === null || isBlocked)
     if (due !== null) return this.#createDueJob(due)
     if (this.#options.task.redriven.length > 0) return this.#createRedrivenJob()
-    if (earliest === null || isBlocked) return null
+    if (earliest === null || isBlocked || (isInBatch && !earliest.isPlain)) return null
     const earlierMs = this.#admittedWatermarkMs()
     this.#wasClockTimerLast = false
     partitions[earliest.input]!.head = null
     clocks[earliest.input]!.admit(earliest)
     earliest.taskWatermarkMs = Math.min(earlierMs, clocks[earliest.input]!.clock.watermarkMs)
     this.#admittedTimeMs = orderTimeOf(earliest)
+    if (earliest.partCount > 0) this.#readAhead(earliest.input)
     return earliest
   }
 
@@ -118,9 +122,10 @@ export class TaskInputs {
   #readAhead(input: number): StateJob | null {
     const { task, partitions, clocks, rejectionOf, onRewound } = this.#options
     const partition = partitions[input]!
-    const job = this.#takeUnapplied(partition)
+    const isInPack = partition.nextPart < partition.parts.length
+    const job = isInPack ? this.#createPartJob(partition) : this.#takeUnapplied(partition)
     if (job === null) return null
-    if (job.offset < partition.readOffset) {
+    if (job.offset < partition.readOffset && !isInPack) {
       this.#isRewound = true
       onRewound(partition, job.offset)
     }
@@ -129,7 +134,7 @@ export class TaskInputs {
     if (task.plan.policy.hasEventTime) job.source.read(job)
     try {
       if (task.stage.inputs[input]!.upstream === null) this.#readSource(job, partition)
-      else this.#readForwarded(job)
+      else this.#readForwarded(job, isInPack ? this.#takePart(job, partition) : this.#open(job, partition))
       const rejection = rejectionOf(job)
       if (rejection !== undefined) throw rejection
     } catch (error) {
@@ -159,9 +164,32 @@ export class TaskInputs {
       throw createFutureError(job, stageOutput.settings.futureMaxMs)
   }
 
-  #readForwarded(job: StateJob): void {
+  /** The record's own job takes the first unfinished part of a pack, and with it what the crash guard knows about the offset. */
+  #open(job: StateJob, partition: TaskPartition): ForwardedRecord | null {
+    const parts = unpack(job.message)
+    if (parts === null) return readForwarded(job.message, this.#options.task.plan.stages[0]!.inputs[0]!.topic)
+    partition.parts = parts
+    partition.nextPart = job.offset === partition.resumeOffset ? partition.resumePartCount : 0
+    return this.#takePart(job, partition)
+  }
+
+  #takePart(job: StateJob, partition: TaskPartition): ForwardedRecord {
+    const part = partition.parts[partition.nextPart++]
+    assert(part !== undefined, 'the state includes more parts than the pack has')
+    if (partition.nextPart < partition.parts.length) job.partCount = partition.nextPart
+    else partition.parts = []
+    return part
+  }
+
+  #createPartJob({ feed, parts, nextPart, readOffset, create }: TaskPartition): StateJob {
+    const job = create(readOffset - 1, null, 0, this.#options.treatment, parts[nextPart]!.message)
+    job.feed = feed
+    job.isAlone = feed.guard.mustRunAlone(job.offset)
+    return job
+  }
+
+  #readForwarded(job: StateJob, forwarded: ForwardedRecord | null): void {
     const { plan, stageOutput } = this.#options.task
-    const forwarded = readForwarded(job.message, plan.stages[0]!.inputs[0]!.topic)
     job.forwarded = forwarded ?? 'broadcast'
     job.isMessage = forwarded !== null && !plan.isPipeline
     if (forwarded === null) return
@@ -192,7 +220,7 @@ export class TaskInputs {
       if (isDueByClock && !mayFireClockTimer) continue
       const slot = tables[tableIndex]!.firstDue(isDueByClock ? wallMs : this.#watermarkOf(step, watermarkMs))
       if (slot === undefined || slot.dueMs + step.lagMs >= firstMs) continue
-      first = { tableIndex, slot }
+      first = { tableIndex, slot, head: slot.head! }
       firstMs = slot.dueMs + step.lagMs
     }
     return first

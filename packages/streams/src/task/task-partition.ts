@@ -5,10 +5,11 @@ import type { PartitionQueue } from '@millrace/member'
 import type { CommitMetadata } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
 import type { RedrivenRecord } from '../steps/redriven-record.ts'
+import type { ForwardedRecord } from '../steps/stored-record.ts'
 import { StateJob } from './state-job.ts'
-import type { AttemptTask } from './step-attempt.ts'
+import type { JobTask } from './state-job.ts'
 
-export interface PartitionOwner extends AttemptTask {
+export interface PartitionOwner extends JobTask {
   readonly queue: PartitionQueue
   readonly firstUnfinishedJob: StateJob | null
   /** The redriven records that have no job yet. */
@@ -29,6 +30,11 @@ export class TaskPartition implements FeedJobs<StateJob> {
   readOffset: number
   /** The state already includes the messages below this offset. See `TaskPolicy.resumeAt`. */
   resumeOffset = -1
+  /** The state also includes this many parts of the pack at `resumeOffset`. */
+  resumePartCount = 0
+  /** The parts of the pack that `head` belongs to, and the index of the next one. While any are left, `head` is set. */
+  parts: readonly ForwardedRecord[] = []
+  nextPart = 0
   /** Whether the default partitioner would have put all keys so far into this partition. */
   isPlacedByDefault = true
   readonly #task: PartitionOwner

@@ -2,10 +2,17 @@ import { expect, it } from 'vitest'
 import { ChangeLog, lastWritesByTable } from '../../src/core/change-log.ts'
 import { StateTable, StateWrite } from '../../src/core/state-table.ts'
 
-const start = () => ({ offsets: [5, -1], producerTimes: [100, 200], floors: [10, 20], lateCount: 1 })
+const start = () => ({
+  offsets: [5, -1],
+  partCounts: [0, 0],
+  producerTimes: [100, 200],
+  floors: [10, 20],
+  lateCount: 1,
+})
 const job = (given) => ({
   input: -1,
   offset: -1,
+  partCount: 0,
   producerMs: 0,
   floors: null,
   lateCount: 0,
@@ -26,7 +33,13 @@ it('ends each change set at the position of its own last job', () => {
   log.add(job({ floors: [10, 30] }))
   const first = log.sealChangeSet()
   log.add(job({ input: 1, offset: 8, producerMs: 190 }))
-  const end = { offsets: [6, -1], producerTimes: [150, 200], floors: [10, 30], lateCount: 3 }
+  const end = {
+    offsets: [6, -1],
+    partCounts: [0, 0],
+    producerTimes: [150, 200],
+    floors: [10, 30],
+    lateCount: 3,
+  }
   expect(first).toEqual({ number: 0, writes: [], bytes: 0, end })
   expect(log.sealChangeSet()).toMatchObject({ number: 1, end: { offsets: [6, 9], floors: [10, 30] } })
   expect([log.offsetOf(1), log.producerTimeOf(1), position]).toEqual([9, 190, start()])

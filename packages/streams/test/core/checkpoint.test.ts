@@ -27,6 +27,7 @@ const LAYOUT = {
 }
 const POSITION = {
   offsets: [10, 20],
+  partCounts: [0, 0],
   producerTimes: [900, -Infinity],
   floors: [700, -Infinity],
   lateCount: 3,
@@ -101,7 +102,7 @@ it('keeps the inputs and stores that a deployment has removed, for a rollback', 
 it('rejects a record that is not a checkpoint of its version', () => {
   for (const text of ['', 'null', '7', '{}', '{"version":1']) expect(parseCheckpoint(text)).toBeNull()
   for (const field of ['version', 'inputs', 'watermarks', 'newest', 'stores', 'ttls'])
-    expect(reread({ ...CURRENT, [field]: 2 })).toBeNull()
+    expect(reread({ ...CURRENT, [field]: 3 })).toBeNull()
 })
 
 it.each([
@@ -113,6 +114,7 @@ it.each([
 ])("resumes each store's floor from %s", (_, checkpoint, floors, lateCount) => {
   expect(resumePosition(checkpoint, LAYOUT, [1, 2])).toEqual({
     offsets: [10, 20],
+    partCounts: [0, 0],
     producerTimes: [1, 2],
     floors,
     lateCount,

@@ -12,7 +12,7 @@ import { rowHash } from '../../src/core/row-hash.ts'
 
 const IDS = new Map([['sums', 'id']])
 const KEYS = ['', 'a', 'a\0', 'a\x01', '\x01\0\x02', 'b', '\xff']
-const START = { offsets: [0], producerTimes: [0], floors: [0], lateCount: 0 }
+const START = { offsets: [0], partCounts: [0], producerTimes: [0], floors: [0], lateCount: 0 }
 
 const change = fc.record({
   key: fc.constantFrom(...KEYS),

@@ -7,7 +7,7 @@ const inDueOrder = (one, other) =>
   one.dueMs - other.dueMs || Number(one.key > other.key) - Number(one.key < other.key)
 
 /** A table on a file that is a map. */
-function withFile() {
+function withFile({ isInherited = true } = {}) {
   const [table, rows] = [new StateTable('sums'), new Map()]
   const file = {
     getRowOrNeighbours: vi.fn((key) => (rows.has(key) ? [rows.get(key)] : [...rows.values().take(2)])),
@@ -24,7 +24,7 @@ function withFile() {
       else rows.set(row.key, row)
     table.evict()
   }
-  table.useFile(file)
+  table.useFile(file, { isInherited })
   return { table, rows, file, spill }
 }
 
@@ -114,6 +114,17 @@ it('reads a key from the file once, and never from an empty file', () => {
   expect(['a', 'b', 'a', 'b'].map((key) => table.find(key).value)).toEqual(['value', null, 'value', null])
   expect(file.getRowOrNeighbours.mock.calls).toEqual([['a'], ['b']])
   expect([table.memoryBytes, table.takeDirtyRows()]).toEqual([407, []])
+})
+
+it('finds every key of a file that it has written, and looks up few others', () => {
+  const { table, file, spill } = withFile({ isInherited: false })
+  const keys = Array.from({ length: 150_000 }, (_, at) => `id-${at}`)
+  for (const key of keys) table.replay(key, 'seen', Infinity)
+  spill()
+  expect(keys.filter((key) => table.find(key)?.value !== 'seen')).toEqual([])
+  file.getRowOrNeighbours.mockClear()
+  expect(keys.filter((key) => table.find(`new-${key}`)?.value)).toEqual([])
+  expect(file.getRowOrNeighbours.mock.calls.length).toBeLessThan(keys.length / 10)
 })
 
 it('samples the keys in memory and in the file, without deleted ones', () => {

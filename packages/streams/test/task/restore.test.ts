@@ -288,7 +288,8 @@ describe('state on disk', () => {
       })
       const open = (...where) => garbling(nodeStateFiles.open(...where))
       const env = { ...nodeClientEnv(), stateFiles: { ...nodeStateFiles, open } }
-      await put(rows)
+      // Only a key that comes again is read from the file.
+      await put([...rows, ...rows, ...rows, ...rows])
       const options = { stores, stateBytesMax: 0, stateDirectory: folder, outputBytesMax: 100_000 }
       await expect(consumer({ env }).transform(events, addUp, options).done).rejects.toMatchObject({
         code: 'STATE_DISK',
