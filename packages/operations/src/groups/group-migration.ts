@@ -62,13 +62,20 @@ export async function planGroupMigration(
   if (source !== null && copies.has(changelogTopicOf(group, '_checkpoint')))
     requireCheckpointed(group, commits)
   const { clusterId } = await target.admin.describeCluster()
-  const planned = await mapConcurrent(commits, PARTITIONS_IN_FLIGHT_MAX, async (commit) => {
-    const { topic, partition, offset: from } = commit
-    const metadata = retag(commit.metadata, topicTag(clusterId, copies.get(topic)!.topicId))
-    const to = source === null ? from : await translateOffset(source, target, commit)
-    return { topic, partition, from, to, metadata }
+  const retagged = commits.map(({ topic, partition, offset, metadata }) => ({
+    topic,
+    partition,
+    offset,
+    metadata: retag(metadata, topicTag(clusterId, copies.get(topic)!.topicId)),
+  }))
+  const current = await target.admin.listGroupOffsets(group, { type: 'consumer' })
+  // A run that has continued has also extended its repartition topics, which would look like an incomplete copy.
+  requireNoProgress(group, retagged, current)
+  const planned = await mapConcurrent(retagged, PARTITIONS_IN_FLIGHT_MAX, async (commit) => {
+    const { offset: from, ...rest } = commit
+    return { ...rest, from, to: source === null ? from : await translateOffset(source, target, commit) }
   })
-  requireNoProgress(group, planned, await target.admin.listGroupOffsets(group, { type: 'consumer' }))
+  requireNoProgress(group, planned, current)
   return planned
 }
 
@@ -141,7 +148,7 @@ function requireCheckpointed(group: string, commits: readonly CommittedOffset[])
 /** A second migration must not take back what the group has done in the new cluster since the first. */
 function requireNoProgress(
   group: string,
-  planned: readonly MigratedOffset[],
+  planned: readonly (TopicPartition & { readonly metadata: string; readonly to?: number })[],
   current: readonly CommittedOffset[],
 ): void {
   const byName = new Map(current.map((commit) => [partitionName(commit), commit]))
@@ -149,7 +156,7 @@ function requireNoProgress(
     const commit = byName.get(partitionName(each))
     if (commit === undefined) return false
     const [now, then] = [commit, each].map(({ metadata }) => parseCommitMetadata(metadata))
-    const isAhead = commit.offset > each.to || (now!.checkpoint ?? 0) > (then!.checkpoint ?? 0)
+    const isAhead = commit.offset > (each.to ?? Infinity) || (now!.checkpoint ?? 0) > (then!.checkpoint ?? 0)
     return now!.topic !== undefined && now!.topic === then!.topic && isAhead
   })
   if (passed === undefined) return
