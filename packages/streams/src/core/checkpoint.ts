@@ -215,16 +215,21 @@ export function resumePosition(
   const floors = checkpoint?.floors && new Map(checkpoint.floors)
   return {
     offsets: inputs.map(({ offset }) => offset),
-    partCounts: inputs.map(
-      ({ topic, offset }) =>
-        checkpoint?.inputs.find((each) => each.topic === topic && each.offset === offset)?.partCount ?? 0,
-    ),
+    partCounts: inputs.map((input) => partCountOf(checkpoint, input)),
     producerTimes,
     floors: stores.map(({ name, floorShiftMs = 0 }) =>
       floors ? (floors.get(name) ?? -Infinity) : (checkpoint?.floorMs ?? -Infinity) + floorShiftMs,
     ),
     lateCount: checkpoint?.lateCount ?? 0,
   }
+}
+
+/** In a migrated topic, the checkpoint's pack is at the offset that was committed with the checkpoint's number. */
+function partCountOf(checkpoint: Checkpoint | null, input: InputStart): number {
+  const stored = checkpoint?.inputs.find(({ topic }) => topic === input.topic)
+  if (stored?.partCount === undefined) return 0
+  const isMigrated = stored.topicId !== input.topicId && input.sequence === checkpoint!.sequence
+  return isMigrated || stored.offset === input.offset ? stored.partCount : 0
 }
 
 /** The event time of an input whose commit metadata has none, because an earlier release or a tool committed its offset. */

@@ -211,3 +211,13 @@ it.each([
     isNeeded,
   )
 })
+
+it('resumes inside a pack whose offset a migration has changed, but not after a tool has moved the offset', () => {
+  const checkpoint = { ...CURRENT, inputs: [{ ...RELEASED.inputs[0], partCount: 3 }] }
+  const partCountAt = (input) =>
+    resumePosition(checkpoint, { ...LAYOUT, inputs: [{ ...ORDERS, ...input }] }, [1]).partCounts[0]
+  expect(partCountAt({ topicId: 'copy', offset: 4 })).toBe(3)
+  expect(partCountAt({ sequence: null })).toBe(3)
+  expect(partCountAt({ offset: 11, sequence: null })).toBe(0)
+  expect(partCountAt({ offset: 11 })).toBe(0)
+})
