@@ -61,7 +61,7 @@ export class TaskInputs {
     const { tables, stage } = this.#options.task
     return stage.stores.reduce((earliestMs, { step, isDueByClock }, at) => {
       const slot = isDueByClock ? undefined : tables[at]!.firstDue(limitMs - step.lagMs)
-      return Math.min(earliestMs, (slot?.dueMs ?? Infinity) + step.lagMs)
+      return slot === undefined ? earliestMs : Math.min(earliestMs, slot.dueMs + step.lagMs)
     }, Infinity)
   }
 

@@ -1,3 +1,4 @@
+import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
@@ -98,6 +99,23 @@ describe('the records of a removed buffer continue from its place, in order and 
       expect(warnings).toEqual([])
     }))
 })
+
+it('a task that has drained a buffer goes on advancing the watermark of its readers', () =>
+  withPipeline(async ({ sim, put, drain, advance, start, consumer }) => {
+    await put(at(1, 2))
+    await drain(sorting(source()).to(results))
+    start(source().to(results))
+    start(
+      stream(results).aggregate('w', listing()).to(prices),
+      { idleMs: 10_000 },
+      consumer({ group: 'reader' }),
+    )
+    await sim.waitForRecords(results, 2)
+    await advance()
+    await sim.sleep(8000)
+    const windows = (await sim.records(prices)).filter(({ key }) => key === 'a')
+    expect(windows).toMatchObject([{ value: { value: [1, 2] } }])
+  }))
 
 it.each([
   ['the step before it is gone too', sorting(tenfold(source())).to(results), [4, 5]],
