@@ -80,7 +80,11 @@ export class JoinStep extends Step {
     const { message } = record
     // An invalid value must fail its own record now, not a partner later.
     void record.value
-    const isBytesEnough = this.name === '' && !mayDecodeAsync(context.task.serdesOf(message.topic).value)
+    // A tombstone may need its headers to be decoded.
+    const isBytesEnough =
+      this.name === '' &&
+      message.raw.value !== null &&
+      !mayDecodeAsync(context.task.serdesOf(message.topic).value)
     return isBytesEnough ? serializeBytes(message.raw.value) : serializeRecord(context, record, this.name)
   }
 

@@ -67,3 +67,18 @@ it("keeps an input's JSON null, and json() still rejects a producer's tombstone"
     expect(await sim.waitForRecords('results', 2)).toMatchObject([{ value: 'null' }, { value: null }])
     await expect(sim.records(results)).rejects.toThrow(REJECTED)
   }))
+
+it('a null result is still null after it has waited in `consumer.join`', () =>
+  withPipeline(async ({ sim, put, producer, consumer, drain }) => {
+    await put(at(1))
+    await drain(nulls.to(results))
+    const pairs = topic('pairs', { key: string(), value: json() })
+    await sim.createTopic('pairs')
+    consumer({ group: 'pairs' }).join(results, prices, {
+      withinMs: 10,
+      combine: (left, right) => [left, right],
+      to: pairs,
+    })
+    await producer.send(prices, { key: 'a', value: 2, timestamp: 2 })
+    expect(await sim.waitForRecords(pairs, 1)).toMatchObject([{ value: [null, 2] }])
+  }))
