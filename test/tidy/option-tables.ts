@@ -42,6 +42,7 @@ const TABLES = [
   ['`consumer.join`', 'JoinOptions WindowedOptions', STATE_OPTIONS],
   ['`consumer.pipeline`', 'PipelineOptions', PIPELINE_OPTIONS],
   ['`stream`', 'SourceOptions', PIPELINE_OPTIONS],
+  ['`map` with a name', 'MapOptions', PIPELINE_OPTIONS],
   ['`keyBy` of a stream', 'KeyByOptions', PIPELINE_OPTIONS],
   ['`deduplicate` of a stream', 'DeduplicateOptions', PIPELINE_OPTIONS],
   ['`aggregate` of a stream', 'StreamAggregateOptions', PIPELINE_OPTIONS],

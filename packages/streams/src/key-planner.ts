@@ -24,7 +24,7 @@ export function keysOfInput(side: KeySide): BranchKeys {
 export function planKeys(group: string, step: Step, inputs: readonly BranchKeys[]): BranchKeys {
   const first = inputs[0]!
   const isJoin = step instanceof JoinStep || step instanceof TableJoinStep
-  const hasState = step.stores.length > 0
+  const hasState = step.stores.some(({ isUnkeyed }) => !isUnkeyed)
   const keepsKeys = hasState && !(step instanceof SortStep)
   const merges = inputs.flatMap((each) => each.merges)
   if (hasState) for (const merge of merges) merge.stepName ??= step.name

@@ -57,6 +57,12 @@ export interface KeyByOptions<Key, KeyInput = Key> {
   readonly serde: Serde<Key, KeyInput>
 }
 
+/** Options of a stream's `map` with a name. */
+export interface MapOptions {
+  /** How many calls may run at once in each partition. */
+  readonly concurrency: number
+}
+
 /** Options of a stream's `deduplicate`. */
 export interface DeduplicateOptions<Item> {
   /** Records with the same key and id are duplicates if their times are at most `withinMs` apart. */

@@ -7,6 +7,7 @@ import type { ConsumedTopic, Message } from '@millrace/reader'
 import type {
   DeduplicateOptions,
   KeyByOptions,
+  MapOptions,
   ProcessOptions,
   SourceOptions,
   StreamAggregateOptions,
@@ -14,6 +15,7 @@ import type {
 } from './pipeline-options.ts'
 import type { StreamJoinOptions, StreamRecord, TableJoinOptions } from './pipeline-options.ts'
 import type { Branch, StagePlanner } from './stage-planner.ts'
+import { ConcurrentMapStep, MappedStep } from './steps/concurrent-map-step.ts'
 import { DeduplicateStep } from './steps/deduplicate-step.ts'
 import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
@@ -100,8 +102,23 @@ export class Stream<Key, Value> {
   }
 
   /** Replaces each record's value. `valueOf` may be asynchronous. */
-  map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>> {
-    return this.#append(() => new FunctionStep('map', valueOf))
+  map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>>
+  /** Calls `valueOf` for several records at once, and passes the results on in the records' order. */
+  map<Result>(
+    name: string,
+    valueOf: (record: StreamRecord<Key, Value>) => Result,
+    options: MapOptions,
+  ): Stream<Key, Awaited<Result>>
+  map(first: unknown, valueOf?: unknown, options?: MapOptions): Stream<Key, unknown> {
+    const hasOptions =
+      typeof first === 'string' || (valueOf as MapOptions | undefined)?.concurrency !== undefined
+    if (!hasOptions) return this.#append(() => new FunctionStep('map', first as () => unknown))
+    const name = first as string
+    return this.#appendNamed('map with concurrency', name, (planner, branch) => {
+      requireKnownOptions('map', options, ['concurrency'])
+      const step = new ConcurrentMapStep(name, valueOf as () => unknown, options!.concurrency)
+      return planner.add(new MappedStep(name), planner.add(step, branch))
+    })
   }
 
   /** Replaces each record by any number of records with the same key and time. */

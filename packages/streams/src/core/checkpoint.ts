@@ -91,6 +91,7 @@ export interface StateLayout {
     readonly name: string
     readonly shape?: StoredShape | undefined
     readonly floorShiftMs?: number
+    readonly isUnkeyed?: true
   }[]
   /** The stores of the pipeline's other stages. */
   readonly otherStores: readonly string[]
@@ -272,7 +273,9 @@ export function findLayoutMismatch(checkpoint: Checkpoint | null, layout: StateL
       return { kind: 'restored', topic: input.topic }
   }
   const { partitionCount = count } = checkpoint
-  const hasState = layout.stores.some(({ name }) => checkpoint.stores.some(([each]) => each === name))
+  const hasState = layout.stores.some(
+    ({ name, isUnkeyed }) => !isUnkeyed && checkpoint.stores.some(([each]) => each === name),
+  )
   if (partitionCount !== count && hasState)
     return { kind: 'partitions', topic: inputs[0]!.topic, count, stored: partitionCount }
   return findStepMismatch(checkpoint, layout)

@@ -33,6 +33,11 @@ export class SortedRuns {
     this.#createKey = createKey
   }
 
+  /** Makes the next record begin a new run. */
+  close(): void {
+    this.#open = []
+  }
+
   add({ draft, table }: Omit<KeyView, 'key'>, timeMs: number, packed: string): void {
     for (const run of this.#open) {
       if (run.lastMs > timeMs) continue

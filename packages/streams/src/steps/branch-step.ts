@@ -38,7 +38,7 @@ class BranchStep extends Step {
 function passKeyless(context: StepContext, record: Envelope, { step, side }: StepLink): unknown {
   const report = (error: unknown): unknown => {
     let stateful: Step | undefined = step
-    while (stateful?.stores.length === 0) stateful = stateful.next?.step
+    while (stateful?.stores.every(({ isUnkeyed }) => isUnkeyed)) stateful = stateful.next?.step
     if (!(error instanceof MillraceError && error.code === 'MISSING_KEY') || stateful === undefined)
       throw error
     return context.reportLate(record, stateful.name, 'failed', error)

@@ -19,6 +19,9 @@ import type { DueRecord, StepContext, StoreSpec, TaskView } from './step.ts'
 import { toEntryPrefix } from './stored-form.ts'
 import { deserializeRecord, restoreRecord, serializeRecord, valueBytesOf } from './stored-record.ts'
 
+/** Ends the entry key of a record without a key. `toSortKey` escapes the percent sign. */
+const NO_KEY = '%:'
+
 export class SortStep extends Step {
   override readonly stores: readonly StoreSpec[]
   override readonly graceMs: number
@@ -28,33 +31,41 @@ export class SortStep extends Step {
   /** @param name the name of the step that needs the order @throws ConfigError */
   constructor(name: string, graceMs: number | undefined) {
     super(name)
-    this.stores = [{ name: `_${name}-buffer`, shape: SORT_SHAPE }]
+    this.stores = [SortStep.storeOf(name)]
     this.graceMs = resolveGrace(graceMs)
+  }
+
+  static storeOf(name: string): StoreSpec {
+    return { name: `_${name}-buffer`, shape: SORT_SHAPE }
   }
 
   onRecord(context: StepContext, record: Envelope): void {
     const view = this.viewOf(context, record.requireKey())
-    const { draft, table, key } = view
+    const { task } = context
     const { message, ownId, series, time } = record
-    // An invalid value must fail now, while it can still become a dead letter.
-    if (record.isUnchanged && !record.isValid && Message.valueBytes(message) !== null) void record.value
     // A run breaks ties by arrival, which gives the order of the ids only for source records that have taken one route.
-    if (context.task.packsRecords && context.task.keepsOffsetOrder && ownId === null && series === null) {
-      const packed = packRecord(record, key, valueBytesOf(context, record, this.name), message.headers)
-      if (packed !== null) return this.#runsOf(context.task, message).add(view, time, packed)
-    }
-    let id = toSortKey(series === null ? record.id : `${series}@${context.task.nextSequence()}`)
-    // Ids repeat if a topic is recreated.
-    while (draft.get(table, `${id}:${key}`).value !== null) id += '~'
-    draft.set(table, `${id}:${key}`, serializeRecord(context, record, this.name), time + 1)
+    if (!task.packsRecords || !task.keepsOffsetOrder || ownId !== null || series !== null)
+      return void this.store(
+        context,
+        record,
+        series === null ? record.id : `${series}@${task.nextSequence()}`,
+        time + 1,
+      )
+    requireValidValue(record)
+    const runs = this.#runsOf(task, message)
+    const packed = packRecord(record, view.key, valueBytesOf(context, record, this.name), message.headers)
+    if (packed !== null) return runs.add(view, time, packed)
+    // A large record takes its place between the runs.
+    runs.close()
+    this.store(context, record, nextRunName(task, message.topic, message.partition), time + 1)
   }
 
   override onDue(context: StepContext, entryKey: string): unknown {
-    return andThen(this.#take(context, entryKey), (record) => this.forward(context, record))
+    return andThen(this.take(context, entryKey), (record) => this.forward(context, record))
   }
 
   override onFailed(context: StepContext, entryKey: string, error: unknown): unknown {
-    return andThen(this.#take(context, entryKey), (record) =>
+    return andThen(this.take(context, entryKey), (record) =>
       context.reportLate(record, this.name, 'failed', error),
     )
   }
@@ -69,26 +80,47 @@ export class SortStep extends Step {
     return { key, id: fields.slice(0, 3).join() }
   }
 
-  #take(context: StepContext, entryKey: string): MaybeAsync<Envelope> {
+  /** Gives the record an entry of its own. @param rank orders the entries with the same due time @returns the entry's key */
+  protected store(context: StepContext, record: Envelope, rank: string, dueMs: number): string {
+    const { draft, table, key } = this.viewOf(context, record.stateKey ?? '')
+    const end = record.stateKey === null ? NO_KEY : `:${key}`
+    let id = toSortKey(rank)
+    requireValidValue(record)
+    // Ids repeat if a topic is recreated.
+    while (draft.get(table, id + end).value !== null) id += '~'
+    draft.set(table, id + end, serializeRecord(context, record, this.name), dueMs)
+    return id + end
+  }
+
+  protected take(context: StepContext, entryKey: string): MaybeAsync<Envelope> {
     const { draft, table } = this.viewOf(context, '')
     const { value, dueMs } = draft.get(table, entryKey)
     const first = isRun(entryKey) ? new PackedRecord(value!, 0) : null
     if (first === null || first.end === value!.length) draft.delete(table, entryKey)
     else draft.set(table, entryKey, value!.slice(first.end), timeAt(value!, first.end) + 1)
     context.raiseFloor(this.firstTable, dueMs)
-    return first === null
-      ? deserializeRecord(context, this, this.keyOf(entryKey), value!)
-      : restoreRecord(context, this, first.fields, first)
+    if (first !== null) return restoreRecord(context, this, first.fields, first)
+    const hasKey = !entryKey.startsWith(NO_KEY, entryKey.indexOf(':') - 1)
+    return deserializeRecord(context, this, hasKey ? this.keyOf(entryKey) : null, value!)
   }
 
   #runsOf(task: TaskView, { topic, partition }: TopicPartition): SortedRuns {
     const byTopic = this.#runs.get(task) ?? new Map<string, SortedRuns[]>()
     const known = byTopic.get(topic)?.[partition]
     if (known !== undefined) return known
-    const createKey = (): string => toSortKey(`${topic}/${partition}/~${task.nextSequence()}`)
+    const createKey = (): string => toSortKey(nextRunName(task, topic, partition))
     this.#runs.set(task, byTopic)
     return (getOrInsert(byTopic, topic, () => [])[partition] = new SortedRuns(PACK_BYTES_MAX, createKey))
   }
+}
+
+function nextRunName(task: TaskView, topic: string, partition: number): string {
+  return `${topic}/${partition}/~${task.nextSequence()}`
+}
+
+/** An invalid value must fail before it is buffered, while it can still become a dead letter. */
+function requireValidValue(record: Envelope): void {
+  if (record.isUnchanged && !record.isValid && Message.valueBytes(record.message) !== null) void record.value
 }
 
 /** Each number is preceded by its length, so that offset 9 sorts before offset 10. */

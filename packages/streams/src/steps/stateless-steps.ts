@@ -42,7 +42,7 @@ export class FunctionStep extends Step {
   onRecord(context: StepContext, record: Envelope): unknown {
     return andThen(this.#call(this.itemOf(record)), (result) => {
       if (this.name === 'filter') return result ? this.forward(context, record) : undefined
-      if (result === undefined) throw new TypeError(`${this.name} has returned nothing: return the new value`)
+      requireResult(this.name, result)
       if (this.name === 'map') return this.forward(context, record.withValue(result))
       if (!Array.isArray(result)) throw new TypeError('flatMap must return an array')
       return eachInOrder(result, (value, index) =>
@@ -50,6 +50,11 @@ export class FunctionStep extends Step {
       )
     })
   }
+}
+
+export function requireResult(method: string, result: unknown): unknown {
+  if (result === undefined) throw new TypeError(`${method} has returned nothing: return the new value`)
+  return result
 }
 
 export class SinkStep extends Step {

@@ -19,6 +19,8 @@ export interface StoreSpec {
   readonly shape?: StoredShape
   readonly ttlMs?: number
   readonly isDueByClock?: true
+  /** Set if it does not matter in which partition a key's entries are. */
+  readonly isUnkeyed?: true
   readonly floorShiftMs?: number
 }
 
@@ -57,6 +59,8 @@ export interface StepContext {
   readonly attempt: Attempt
   /** The task's watermark when the job was queued, before any grace period. */
   readonly taskWatermarkMs: number
+  /** The task's watermark as far as its due entries have been handled. */
+  readonly progressMs: number
   /** The timer that is firing, for error messages. */
   timerName: string | null
   /** A watermark that all tasks of the stage have committed for a topic that it writes. */
@@ -99,6 +103,8 @@ export abstract class Step {
   readonly graceMs: number = 0
   /** How much older than the step's watermark its results can be. */
   readonly holdMs: number = 0
+  /** Whether the step's entries are due whatever the watermark is. */
+  readonly isDueAtOnce: boolean = false
   /** `StagePlanner` sets these five when it adds the step to a stage. */
   next: StepLink | null = null
   keySerde: Serde<unknown, never> = raw()
@@ -118,6 +124,9 @@ export abstract class Step {
 
   /** Handles an entry of one of the step's stores, once the step's watermark has reached its due time. */
   onDue?(context: StepContext, entryKey: string, tableIndex: number): unknown
+
+  /** Whether the task should rather take a record, or an earlier step's entry, than this one. */
+  mayPostpone?(task: TaskView, entryKey: string): boolean
 
   /** Reports and removes a buffered record on which the later steps keep failing. */
   onFailed?(context: StepContext, entryKey: string, error: unknown): unknown

@@ -90,13 +90,13 @@ export function isSerializedRecord(stored: string): boolean {
 export function deserializeRecord(
   context: StepContext,
   step: Step,
-  key: string,
+  key: string | null,
   stored: string,
 ): MaybeAsync<Envelope> {
   return restoreRecord(context, step, ...parseRecord(key, stored))
 }
 
-export function parseRecord(key: string, stored: string): [RecordFields, RecordContents] {
+export function parseRecord(key: string | null, stored: string): [RecordFields, RecordContents] {
   const end = stored.indexOf('\n')
   const [fields, storedHeaders] = JSON.parse(toText(end < 0 ? stored : stored.slice(0, end))) as [
     RecordFields,
@@ -141,7 +141,7 @@ export function keyMessage(
 
 /** Strings are in the stored form. */
 export interface RecordContents {
-  readonly key: string
+  readonly key: string | null
   readonly value: Buffer | string | null
   readonly headers: MessageHeader[]
   readonly isValid?: boolean
@@ -166,7 +166,7 @@ class StoredRecord {
     return toBuffer(this.#contents.key)
   }
 
-  keyLatin1(): string {
+  keyLatin1(): string | null {
     return this.#contents.key
   }
 

@@ -4,8 +4,9 @@ import { TRANSFORM_SHAPE } from '../core/stored-shape.ts'
 import type { Stage } from '../steps/stage.ts'
 
 /** Whether all records of a key must be in one task. Other stages work with any number of partitions of each input. */
-export function isKeyed({ stores, shape }: Stage): boolean {
-  return stores.length > 0 || shape === TRANSFORM_SHAPE
+export function isKeyed({ inputs, stores, shape }: Stage): boolean {
+  // Inputs of different sizes may be in separate tasks, which can't share a store.
+  return stores.some(({ isUnkeyed }) => !isUnkeyed || inputs.length > 1) || shape === TRANSFORM_SHAPE
 }
 
 /**

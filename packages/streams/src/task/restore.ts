@@ -91,17 +91,9 @@ export class StateRestorer {
 
   /** @throws the signal's reason; StateFileError; a reader's non-retriable error; MillraceError `STATE_MISMATCH` */
   async run(committed: StateLayout): Promise<RestoreResult> {
-    const { plan, stateTopics } = this.#host
+    const { plan } = this.#host
     const stage = this.#stage
-    if (
-      !isKeyed(stage) &&
-      !(await stateTopics.ensureCheckpointPartition(
-        stage.checkpointStore,
-        this.#holder.partition,
-        this.#signal,
-      ))
-    )
-      this.checkpointKey = null
+    if (!isKeyed(stage)) await this.#ensurePartitions()
     const changelogs = (): string[] => this.#stage.stores.map(({ changelog }) => changelog)
     const [checkpointEnd = 0, ...ends] =
       this.checkpointKey === null ? [] : await this.#fetchEndOffsets([stage.checkpointStore, ...changelogs()])
@@ -121,6 +113,23 @@ export class StateRestorer {
       layout: { ...layout, stores: this.#stage.stores },
       checkpoint,
       ...(await this.#restoreTables(checkpoint, await this.#fetchEndOffsets(changelogs()))),
+    }
+  }
+
+  /** The task's partition may have been added to the input. Only a task without stores can do without a checkpoint. */
+  async #ensurePartitions(): Promise<void> {
+    const { group, stateTopics } = this.#host
+    const { checkpointStore, stores } = this.#stage
+    const { partition } = this.#holder
+    for (const store of new Set([checkpointStore, ...stores.map(({ changelog }) => changelog)])) {
+      if (await stateTopics.ensurePartition(store, partition, this.#signal)) continue
+      const topic = changelogTopicOf(group, store)
+      const remedy = 'Give that topic as many partitions as the input'
+      if (stores.length > 0)
+        throw createStateMismatchError(group, `${topic} has no partition ${partition}`, remedy)
+      const text = `group ${group} can't add partitions to ${topic}, so it won't notice if its offsets in the new partitions of its input are moved back. ${remedy}`
+      this.#host.cluster.warnings.warn(`state:checkpoint:${topic}`, text)
+      this.checkpointKey = null
     }
   }
 

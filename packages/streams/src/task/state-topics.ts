@@ -191,28 +191,26 @@ export class StateTopics {
   }
 
   /**
-   * Adds partitions to a checkpoint topic, after the input of a stage without state has gained some.
-   * @returns false if this client may not, so that the task must do without a checkpoint
+   * Adds partitions to a store's topic, after the input of a stage that is not keyed has gained some.
+   * @returns false if this client may not
    */
-  async ensureCheckpointPartition(store: string, partition: number, signal: AbortSignal): Promise<boolean> {
+  async ensurePartition(store: string, partition: number, signal: AbortSignal): Promise<boolean> {
     const name = changelogTopicOf(this.#group, store)
-    const { metadata, env, options, warnings } = this.#cluster
+    const { metadata, env, options } = this.#cluster
     // `requireUnchanged` reports a deleted topic.
     const isMissing = (): boolean => partition >= (metadata.topic(name)?.partitions.length ?? Infinity)
     if (!isMissing()) return true
-    const isAdded = await this.#topics.withRetries('add partitions to its checkpoint topic', signal, () =>
+    const isAdded = await this.#topics.withRetries('add partitions to a topic of its state', signal, () =>
       this.#tryAddPartitions(name, partition + 1, signal),
     )
     // Brokers learn of new partitions a little later than the controller.
     for (let lookups = isAdded ? LOOKUPS_MAX : 1; lookups > 0; lookups--) {
-      await this.#topics.withRetries('find its checkpoint topic', signal, () =>
+      await this.#topics.withRetries('find a topic of its state', signal, () =>
         this.#fetchMetadata([name], signal),
       )
       if (!isMissing()) return true
       await delay(env.timers, options.retryBackoffMs, signal)
     }
-    const text = `group ${this.#group} can't add partitions to ${name}, so it won't notice if its offsets in the new partitions of its input are moved back. Give that topic as many partitions as the input`
-    warnings.warn(`state:checkpoint:${name}`, text)
     return false
   }
 

@@ -78,11 +78,16 @@ export class StepAttempt implements StepContext, OutputStamper {
     return this.#groupWatermarkMs + this.task.stageOutput.leadMsOf(topic)
   }
 
+  get progressMs(): number {
+    const due = this.#due
+    if (due === null) return this.taskWatermarkMs
+    const { step } = this.task.stage.stores[due.tableIndex]!
+    return Math.min(this.taskWatermarkMs, due.slot.dueMs + step.lagMs - 1)
+  }
+
   get #groupWatermarkMs(): number {
     const { stage, stageOutput } = this.task
-    const due = this.#due
-    const dueMs = due === null ? Infinity : due.slot.dueMs + stage.stores[due.tableIndex]!.step.lagMs
-    return Math.min(stageOutput.groupWatermarkMs, Math.min(this.taskWatermarkMs, dueMs - 1) - stage.lagMs)
+    return Math.min(stageOutput.groupWatermarkMs, this.progressMs - stage.lagMs)
   }
 
   /** Ends the attempt once the steps have returned, and their output has been validated. */

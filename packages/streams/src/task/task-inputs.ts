@@ -38,6 +38,7 @@ export class TaskInputs {
   readonly clocks: readonly TimedInput[]
   readonly #options: TaskInputsOptions
   readonly #placeholderMessage: AnyMessage
+  readonly #hasKeyedStores: boolean
   #admittedTimeMs = -Infinity
   #isRewound = false
   #wasClockTimerLast = false
@@ -45,6 +46,7 @@ export class TaskInputs {
   constructor(options: TaskInputsOptions) {
     this.clocks = options.clocks
     this.#options = options
+    this.#hasKeyedStores = options.task.stage.stores.some(({ isUnkeyed }) => !isUnkeyed)
     this.#placeholderMessage = Message.standIn(options.partitions[0]!.feed)
   }
 
@@ -77,10 +79,13 @@ export class TaskInputs {
     }
     if (this.#isRewound) return null
     // Alternate wall-clock timers with messages, so that a slow periodic timer can't starve the messages.
-    const due = this.#firstDue(!this.#wasClockTimerLast || earliest === null || isBlocked)
+    const mayFireClockTimer = !this.#wasClockTimerLast || earliest === null || isBlocked
+    const first = this.#firstDue(mayFireClockTimer)
+    const due = first && this.#skipPostponed(first, mayFireClockTimer)
     if (due !== null) return this.#createDueJob(due)
     if (this.#options.task.redriven.length > 0) return this.#createRedrivenJob()
-    if (earliest === null || isBlocked || (isInBatch && !earliest.isPlain)) return null
+    if (earliest === null || isBlocked) return first && this.#createDueJob(first)
+    if (isInBatch && !earliest.isPlain) return null
     const earlierMs = this.#admittedWatermarkMs()
     this.#wasClockTimerLast = false
     partitions[earliest.input]!.head = null
@@ -154,10 +159,10 @@ export class TaskInputs {
   }
 
   #readSource(job: StateJob, partition: TaskPartition): void {
-    const { plan, stage, stageOutput } = this.#options.task
+    const { plan, stageOutput } = this.#options.task
     // With `by`, the downstream stage counts and traces the message.
     job.isMessage = plan.isPipeline || plan.stages.length === 1
-    if (partition.isPlacedByDefault && stage.stores.length > 0) this.#checkKeyPartition(partition, job)
+    if (partition.isPlacedByDefault && this.#hasKeyedStores) this.#checkKeyPartition(partition, job)
     // Don't call the application's `time` for a message that crashes the process, because that function may be the cause.
     if (job.kind.problem === null && plan.policy.hasEventTime) job.source!.extractTime(job, plan.needsTime)
     if (job.trust === 'future' && plan.needsTime && plan.failsFutureRecords)
@@ -208,14 +213,23 @@ export class TaskInputs {
     if (!partition.isPlacedByDefault) onMisplaced(job, expected)
   }
 
+  /** The entries of later steps wait with a postponed one, because its record may belong into their windows. */
+  #skipPostponed(first: DueEntry, mayFireClockTimer: boolean): DueEntry | null {
+    const { task } = this.#options
+    let due: DueEntry | null = first
+    while (due !== null && task.stage.stores[due.tableIndex]!.step.mayPostpone?.(task, due.slot.key) === true)
+      due = this.#firstDue(mayFireClockTimer, due.tableIndex)
+    return due
+  }
+
   /** In a tie, the earlier step wins, because its results may still belong into the later step's window. */
-  #firstDue(mayFireClockTimer: boolean): DueEntry | null {
+  #firstDue(mayFireClockTimer: boolean, tableCount = this.#options.task.tables.length): DueEntry | null {
     const { tables, stage, wallMs } = this.#options.task
     // The entries of a removed step are due even before the watermark is known.
     const watermarkMs = Math.max(this.watermarkMs, -Number.MAX_VALUE)
     let first: DueEntry | null = null
     let firstMs = Infinity
-    for (let tableIndex = 0; tableIndex < tables.length; tableIndex++) {
+    for (let tableIndex = 0; tableIndex < tableCount; tableIndex++) {
       const { step, isDueByClock } = stage.stores[tableIndex]!
       if (isDueByClock && !mayFireClockTimer) continue
       const slot = tables[tableIndex]!.firstDue(isDueByClock ? wallMs : this.#watermarkOf(step, watermarkMs))
@@ -226,7 +240,8 @@ export class TaskInputs {
     return first
   }
 
-  #watermarkOf({ lagMs, graceMs, dueByTopic }: Step, taskWatermarkMs: number): number {
+  #watermarkOf({ lagMs, graceMs, dueByTopic, isDueAtOnce }: Step, taskWatermarkMs: number): number {
+    if (isDueAtOnce) return Number.MAX_VALUE
     if (dueByTopic === null || !this.#options.time.knowsWriters) return taskWatermarkMs - lagMs
     const { clock } = this.clocks.find(({ options }) => options.feed.topic === dueByTopic)!
     return Math.max(taskWatermarkMs - lagMs, clock.watermarkMs - graceMs)

@@ -1,0 +1,114 @@
+/**
+ * The step of `Stream.map` with `concurrency`. A record waits in a buffer while its call runs, so a commit need not wait for any
+ * call. Entries are due at once, in the order of arrival. Their due time only keeps later steps from getting ahead of them.
+ */
+import { requireBetween } from '@millrace/client'
+import type { Envelope } from './envelope.ts'
+import { andThen } from './maybe-async.ts'
+import { requireFunction } from './option-checks.ts'
+import { SortStep } from './sort-step.ts'
+import { requireResult } from './stateless-steps.ts'
+import { Step } from './step.ts'
+import type { StepContext, StoreSpec, TaskView } from './step.ts'
+
+interface Call {
+  readonly entryKey: string
+  readonly record: Envelope
+  /** Null until the call starts. */
+  result: Promise<unknown> | null
+  isSettled: boolean
+}
+
+/** One task's calls, oldest first. They may include one of a failed attempt, and they lack those of restored entries. */
+interface Calls {
+  readonly list: Call[]
+  dueMs: number
+  /** Whether the watermark has fallen below `dueMs`. The buffer must then run empty, so that due times can fall too. */
+  isAhead: boolean
+}
+
+const CONCURRENCY_MAX = 10_000
+/** The due time before the watermark is known. */
+const EARLIEST_MS = -8.64e15
+
+export class ConcurrentMapStep extends SortStep {
+  override readonly stores: readonly StoreSpec[]
+  override readonly isDueAtOnce: boolean = true
+  readonly #valueOf: (record: Envelope) => unknown
+  readonly #concurrency: number
+  readonly #calls = new WeakMap<TaskView, Calls>()
+
+  /** @throws ConfigError */
+  constructor(name: string, valueOf: (record: never) => unknown, concurrency: number) {
+    super(name, 0)
+    requireFunction('the second argument of map', valueOf, 'async ({ value }) => …')
+    requireBetween('the concurrency of map', concurrency, 1, CONCURRENCY_MAX)
+    this.stores = [{ ...SortStep.storeOf(name), isUnkeyed: true }]
+    this.#valueOf = valueOf as (record: Envelope) => unknown
+    this.#concurrency = concurrency
+  }
+
+  override onRecord(context: StepContext, record: Envelope): void {
+    const calls = this.#callsOf(context.task)
+    const { list } = calls
+    const dueMs = Math.max(EARLIEST_MS, context.progressMs - this.lagMs)
+    calls.dueMs = list.length === 0 ? dueMs : Math.max(dueMs, calls.dueMs)
+    calls.isAhead = calls.dueMs > dueMs
+    const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
+    list.push({ entryKey, record, result: null, isSettled: false })
+    if (list.length <= this.#concurrency) void this.#start(list.at(-1)!)
+  }
+
+  override mayPostpone(task: TaskView, entryKey: string): boolean {
+    const { list, isAhead } = this.#callsOf(task)
+    return list[0]?.entryKey === entryKey && !list[0].isSettled && list.length < this.#concurrency && !isAhead
+  }
+
+  override onDue(context: StepContext, entryKey: string): unknown {
+    const { list } = this.#callsOf(context.task)
+    const call = this.#skipTo(list, entryKey)
+    return andThen(this.take(context, entryKey), async (record) => {
+      const running = this.#start(call ?? { entryKey, record, result: null, isSettled: false })
+      // A retry calls the function again.
+      if (call !== undefined) list.shift()
+      const value = await running
+      if (!context.task.isClosed) this.#startWaiting(list)
+      return await this.forward(context, record.withValue(value))
+    })
+  }
+
+  /** Drops the calls of failed attempts that come before the entry's own. */
+  #skipTo(list: Call[], entryKey: string): Call | undefined {
+    const at = list.findIndex((call) => call.entryKey === entryKey)
+    if (at > 0) list.splice(0, at)
+    return at < 0 ? undefined : list[0]
+  }
+
+  #startWaiting(list: readonly Call[]): void {
+    let at = Math.min(list.length, this.#concurrency)
+    while (at > 0 && list[at - 1]!.result === null) at--
+    for (const call of list.slice(at, this.#concurrency)) void this.#start(call)
+  }
+
+  #start(call: Call): Promise<unknown> {
+    if (call.result !== null) return call.result
+    const onSettled = (): void => void (call.isSettled = true)
+    call.result = (async () => requireResult('map', await this.#valueOf(call.record)))()
+    // The record's due job gets the error.
+    call.result.then(onSettled, onSettled)
+    return call.result
+  }
+
+  #callsOf(task: TaskView): Calls {
+    let calls = this.#calls.get(task)
+    if (calls === undefined) this.#calls.set(task, (calls = { list: [], dueMs: -Infinity, isAhead: false }))
+    return calls
+  }
+}
+
+/** Follows a `ConcurrentMapStep`, because `BufferPlaces` expects each buffer to be followed by the step that it belongs to. */
+export class MappedStep extends Step {
+  onRecord(context: StepContext, record: Envelope): unknown {
+    return this.forward(context, record)
+  }
+}
