@@ -181,6 +181,11 @@ async function buildSkipMetadata(
       409,
       `no consumer says that it has stopped at offset ${offset}, so the record may be healthy. To pass it anyway, reset the offsets`,
     )
+  if (others.parts !== undefined)
+    throw new HttpError(
+      409,
+      `offset ${offset} may hold healthy records too. To pass only the failing one, set the pipeline's onFailure`,
+    )
   return formatCommitMetadata({ ...others, skipped: offset })
 }
 

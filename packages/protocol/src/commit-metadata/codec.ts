@@ -53,6 +53,7 @@ const FIELDS: { readonly [Key in FieldKey]: FieldCodec<NonNullable<CommitMetadat
   step: { name: 'step', parse: String, format: String },
   watermark: { name: 'watermark', parse: parseWatermark, format: formatWatermark },
   checkpoint: { name: 'state', parse: parseNumber, format: String },
+  parts: { name: 'parts', parse: parseCounts, format: formatCounts },
   statistics: { name: 'figures', parse: parseStatistics, format: formatStatistics },
   due: { name: 'due', parse: parseNumber, format: String },
   known: { name: 'known', parse: String, format: String },

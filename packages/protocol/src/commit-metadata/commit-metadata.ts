@@ -60,6 +60,8 @@ export interface CommitMetadata {
   readonly watermark?: CommittedWatermark | undefined
   /** The sequence number of the state checkpoint that was committed with the offset. */
   readonly checkpoint?: number | undefined
+  /** For a repartition topic with packs: the committed offset, and how many records of the pack there are finished. */
+  readonly parts?: OffsetCounts | undefined
   readonly statistics?: StateStatistics | undefined
   /** In a scheduler, the earliest due time of the partition's messages, in milliseconds since 1970. It is for metrics only. */
   readonly due?: number | undefined

@@ -75,6 +75,8 @@ export interface InputStart {
   readonly sequence: number | null
   /** The topic id that was committed with the offset. MirrorMaker copies it, so it may be that of another cluster's topic. */
   readonly committedTopicId: string | undefined
+  /** The finished records of the pack at `offset`, as the commit metadata has them. */
+  readonly partCount?: number | undefined
 }
 
 /** The operator, inputs and expiry settings that a partition's state depends on. */
@@ -225,8 +227,12 @@ export function resumePosition(
   }
 }
 
-/** In a migrated topic, the checkpoint's pack is at the offset that was committed with the checkpoint's number. */
+/**
+ * Tools drop the commit metadata, and a deploy can move an input to another checkpoint, so either may tell. In a migrated topic, the
+ * checkpoint's pack is at the offset that was committed with the checkpoint's number.
+ */
 function partCountOf(checkpoint: Checkpoint | null, input: InputStart): number {
+  if (input.partCount !== undefined) return input.partCount
   const stored = checkpoint?.inputs.find(({ topic }) => topic === input.topic)
   if (stored?.partCount === undefined) return 0
   const isMigrated = stored.topicId !== input.topicId && input.sequence === checkpoint!.sequence

@@ -253,6 +253,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
         topicId: cursor.topicId ?? '',
         offset: storedOffset,
         sequence: stored.checkpoint ?? null,
+        partCount: new Map(stored.parts).get(storedOffset),
         committedTopicId: stored.topic?.split(':').at(-1),
       })),
       checkpointTopicId: checkpointTopicId === ZERO_UUID ? undefined : checkpointTopicId,

@@ -15,7 +15,7 @@ import type {
 } from '@millrace/handlers'
 import type { ProducerRecord, Transaction } from '@millrace/producer-client'
 import { formatCommitMetadata } from '@millrace/protocol'
-import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
+import type { CommitMetadata, CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { PartitionCursor } from '@millrace/reader'
 import { ChangeLog, lastWritesByTable } from '../core/change-log.ts'
 import type { ChangeSet, TaskPosition } from '../core/change-log.ts'
@@ -138,7 +138,9 @@ export class TaskCommitUnit extends CommitUnit {
     }
     const inputOffsets = endOffset === Infinity ? uncappedOffsets : uncappedOffsets.map(capOffset)
     if (changeSets.length === 0 && (this.#layout === null || !isOutdated(this.#checkpoint, this.#layout)))
-      return { offsets: this.#toGroupOffsets(inputOffsets, this.#checkpoint, this.#task.statistics) }
+      return {
+        offsets: this.#toGroupOffsets(inputOffsets, position, this.#checkpoint, this.#task.statistics),
+      }
 
     const writes = lastWritesByTable(changeSets)
     const totals = new Map(
@@ -154,6 +156,7 @@ export class TaskCommitUnit extends CommitUnit {
     return {
       offsets: this.#toGroupOffsets(
         inputOffsets,
+        position,
         checkpoint,
         statisticsAfter(this.#task.statistics, totals, position!),
       ),
@@ -206,8 +209,14 @@ export class TaskCommitUnit extends CommitUnit {
     })
   }
 
+  #partsOf({ partCounts }: TaskPosition, input: number, offset: number): CommitMetadata['parts'] {
+    const mayHavePacks = this.#layout!.packsRecords && this.#task.stage.inputs[input]!.upstream !== null
+    return mayHavePacks || partCounts[input]! > 0 ? [[offset, partCounts[input]!]] : undefined
+  }
+
   #toGroupOffsets(
     inputOffsets: readonly InputOffset[],
+    position: TaskPosition | null,
     checkpoint: Checkpoint | null,
     statistics: StateStatistics,
   ): GroupOffset[] {
@@ -232,6 +241,7 @@ export class TaskCommitUnit extends CommitUnit {
           step: undefined,
           watermark: this.#task.plan.policy.hasEventTime ? counted : undefined,
           checkpoint: sequence,
+          parts: position === null ? stored.parts : this.#partsOf(position, at, offset),
           statistics: at === 0 && hasStatistics ? statistics : undefined,
           due: this.log === null ? stored.due : finiteOrUndefined(checkpoint?.nextDueMs),
           // The next owner then takes its event time from the checkpoint.
