@@ -1,4 +1,5 @@
 /** NEXMark's queries as the branches of one pipeline. Each writes the rows of its SQL in `oracle.ts` to the topic of its name. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { json, store, stream } from '@millrace/consumer-client'
 import type { Stream } from '@millrace/consumer-client'
 import { AUCTION_MS_MAX, events } from './events.ts'
@@ -46,10 +47,14 @@ function highest<Item>(
 const q0 = bids.map(({ value }) => [value.auction, value.bidder, value.price, value.dateTime])
 
 /** Currency conversion, with a rate that comes from an asynchronous call. */
-const q1 = bids.map(async ({ value }) => {
-  const rate = await Promise.resolve(0.908)
-  return [value.auction, value.bidder, value.price * rate, value.dateTime]
-})
+const q1 = bids.map(
+  'converted',
+  async ({ value }) => {
+    const rate = await nextTurn(0.908)
+    return [value.auction, value.bidder, value.price * rate, value.dateTime]
+  },
+  { concurrency: 16 },
+)
 
 /** Selection. */
 const q2 = bids
