@@ -534,7 +534,6 @@ declare class FileRange {
 }
 /** A part of an encoded message. */
 type Chunk = Uint8Array | FileRange;
-type Uuid = Brand<string, 'Uuid'>;
 /** A partition, named by its topic and its number. */
 interface TopicPartition {
   readonly topic: string;
@@ -542,6 +541,7 @@ interface TopicPartition {
 }
 /** `topic-partition`, as Kafka writes it. */
 export declare function partitionName({ topic, partition }: TopicPartition): string;
+type Uuid = Brand<string, 'Uuid'>;
 /** Names the topics and groups that belong to the workers of a share group. */
 /** The consumer group in which workers read the retry topics that are named after a delay. */
 export declare function retryGroup(group: string): string;
@@ -7928,6 +7928,8 @@ export declare class Message<Key, Value, Name extends string = string> {
   static keyBytes(message: Message<unknown, unknown>): string | null;
   /** @internal Returns a new message for the same record, without the cached key and value. */
   static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
+  /** @internal Returns a new message for the same record, with a copy of its decoded value. */
+  static withCopy(message: Message<unknown, unknown>, copy: unknown): Message<unknown, unknown>;
   /** @internal A placeholder message for this partition, for work that no record has triggered. */
   static standIn({ topic, partition }: {
     readonly topic: string;
@@ -8549,7 +8551,7 @@ interface LetterPlace {
 interface DeadLettersOptions {
   /** Default: the consumer's `group`. */
   readonly group?: string | undefined;
-  /** The dead-letter topic. Default `dlq.<group>`. */
+  /** The dead-letter topic. Default `dlq.<group>`. `store.<group>._late` selects the records that a `joinTable` has reported. */
   readonly topic?: string | undefined;
 }
 /**
@@ -9485,11 +9487,12 @@ export declare class Run implements AsyncDisposable {
    * Looks up a key's committed value in one of the transform's stores. If another member owns the key's partition, the result
    * names that member instead. Waits if this member is still restoring the partition.
    *
+   * @param store a store, or the name of a pipeline's aggregate without a window
    * @param key the key in the form that you would pass to a producer of the first input topic, or its serialized bytes
    * @throws ConfigError; SerdeError; TimeoutError
    * @example const found = await run.query(balances, 'ada')
    */
-  query<Value>(store: Store<Value, never>, key: unknown, options?: QueryOptions): Promise<QueryResult<Value>>;
+  query<Value = unknown>(store: Store<Value, never> | string, key: unknown, options?: QueryOptions): Promise<QueryResult<Value>>;
   /**
    * Like `query`, but returns the committed aggregates of a key's open windows, the earliest first. Only hopping windows give more
    * than one.
@@ -9654,13 +9657,13 @@ interface CalendarWindow extends WindowLateness {
 interface Aggregation<Item, Sum> {
   /** `{ sizeMs }`, `{ sizeMs, advanceMs }`, `{ gapMs }` or `{ calendar, timeZone }`, each with optional `graceMs` and `allowedLatenessMs`. */
   readonly window: TimeWindows | SessionWindows | CalendarWindow;
-  /** Returns the initial aggregate of a window. */
+  /** Returns the aggregate of no records. */
   readonly initial: () => Sum;
   /** Returns the aggregate with the record added. It may change and return `sum`. */
   readonly add: (sum: Sum, message: Item) => NoInfer<Sum>;
   /** Merges the aggregates of two sessions. Required for session windows. */
   readonly merge?: ((earlier: Sum, later: Sum) => NoInfer<Sum>) | undefined;
-  /** How aggregates are stored while their window is open. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
+  /** How aggregates are stored. Default: JSON that also keeps Date, Set, Map, bigint and bytes. */
   readonly serde?: Serde<NoInfer<Sum>> | undefined;
   /** `final`, the default: one result when a window closes. `updates`: one for each record. */
   readonly emit?: 'final' | 'updates' | undefined;
@@ -9715,16 +9718,22 @@ interface LateRecord extends StreamRecord<unknown, unknown> {
   readonly step: string;
   /**
    * `late`: its window has closed. `future`: its time is beyond `futureMaxMs`. `no-row`: a table had no row for it. `failed`: it
-   * kept failing after the step had buffered it, and `onFailure` is not `stop`.
+   * kept failing after the step had buffered it, and `onFailure` is not `stop`. `removed`: a deploy has removed
+   * the `keyBy` in which it waited, or the step that had buffered it together with the steps around that one.
    */
-  readonly reason: 'late' | 'future' | 'no-row' | 'failed';
+  readonly reason: 'late' | 'future' | 'no-row' | 'failed' | 'removed';
 }
 /** Options of `consumer.pipeline`. */
 interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
   /** How many partitions may wait for an asynchronous step at once. Default 1. */
   readonly concurrency?: number | undefined;
-  /** The names of former steps whose open windows, timers and buffered records may be left behind. Default: none. */
+  /** The names of former steps whose open windows, timers and unmatched join records are deleted, with a warning. Default: none. */
   readonly removedSteps?: readonly string[] | undefined;
+  /**
+   * Whether several records share one record of a repartition or changelog topic, which is much faster. Workers of 0.5.0 can't read
+   * that. Default: true, unless 0.5.0 has created the pipeline's topics.
+   */
+  readonly packRecords?: boolean | undefined;
   /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined;
 }
@@ -9735,6 +9744,16 @@ interface SourceOptions<Item> {
 }
 /** With `event-time`, records wait until the watermark has passed them. With `arrival`, partitions interleave in any order. */
 type RecordOrder = 'event-time' | 'arrival';
+/** Options of a stream's `keyBy`. */
+interface KeyByOptions<Key, KeyInput = Key> {
+  /** Encodes the new key. To join a topic, pass its key serde, such as `customers.key`. Default: the key is a string. */
+  readonly serde: Serde<Key, KeyInput>;
+}
+/** Options of a stream's `map` with a name. */
+interface MapOptions {
+  /** How many calls may run at once in each partition. */
+  readonly concurrency: number;
+}
 /** Options of a stream's `deduplicate`. */
 interface DeduplicateOptions<Item> {
   /** Records with the same key and id are duplicates if their times are at most `withinMs` apart. */
@@ -9750,6 +9769,13 @@ interface DeduplicateOptions<Item> {
 interface StreamAggregateOptions<Item, Sum> extends Aggregation<Item, Sum> {
   /** Choose `event-time` if the result of `add` depends on the order of records. Default `arrival`. */
   readonly order?: RecordOrder | undefined;
+}
+/** Options of a stream's `aggregate` without a window. */
+interface TotalOptions<Item, Sum> extends Pick<StreamAggregateOptions<Item, Sum>, 'initial' | 'add' | 'serde' | 'order'> {
+  /** Leave it out. A key's total is kept for ever, and no record is late. */
+  readonly window?: undefined;
+  /** How long records wait for older ones, with the order `event-time`. Still older ones are added at once. Default 1,000. */
+  readonly graceMs?: number | undefined;
 }
 /** Options of a stream's `join`. */
 interface StreamJoinOptions<Left, Right, Result, Kind> extends Pick<JoinOptions<never, never, never, Kind>, 'withinMs' | 'graceMs' | 'kind'> {
@@ -9881,34 +9907,42 @@ type SinkTopic<Key, Value> = Topic<unknown, unknown, Key, Value> & {
  */
 export declare function stream<Key = Buffer | null, Value = Buffer | null>(topic: string | ConsumedTopic<Key, Value>, options?: SourceOptions<Message<NoInfer<Key>, NoInfer<Value>>>): Stream<Key, Value>;
 /**
- * The steps of a pipeline so far. Each method returns a new stream. A step that has state or a topic takes a name, under which these
- * are stored: keep it when you change the pipeline.
+ * The steps of a pipeline so far. Each method returns a new stream, and a stream that is used several times branches. A step that has
+ * state or a topic takes a name, under which these are stored: keep it when you change the pipeline.
  */
 declare class Stream<Key, Value> {
   #private;
   /** Keeps the records for which `keeps` is true. It may be asynchronous. */
   filter<Kept extends Value>(keeps: (record: StreamRecord<Key, Value>) => record is StreamRecord<Key, Kept>): Stream<Key, Kept>;
   filter(keeps: (record: StreamRecord<Key, Value>) => boolean | Promise<boolean>): Stream<Key, Value>;
+  /** Like `filter`, but `keeps` gets only the value, so that a condition such as `value.kind === 'bid'` narrows its type. */
+  filterValues<Kept extends Value>(keeps: (value: Value) => value is Kept): Stream<Key, Kept>;
+  filterValues(keeps: (value: Value) => boolean | Promise<boolean>): Stream<Key, Value>;
   /** Replaces each record's value. `valueOf` may be asynchronous. */
   map<Result>(valueOf: (record: StreamRecord<Key, Value>) => Result): Stream<Key, Awaited<Result>>;
+  /** Calls `valueOf` for several records at once, and passes the results on in the records' order. */
+  map<Result>(name: string, valueOf: (record: StreamRecord<Key, Value>) => Result, options: MapOptions): Stream<Key, Awaited<Result>>;
   /** Replaces each record by any number of records with the same key and time. */
   flatMap<Result>(valuesOf: (record: StreamRecord<Key, Value>) => readonly Result[] | Promise<readonly Result[]>): Stream<Key, Result>;
   /** Changes the key. Records pass through the repartition topic `store.GROUP._by-NAME`. */
   keyBy(name: string, keyOf: (record: StreamRecord<Key, Value>) => string): Stream<string, Value>;
+  keyBy<NewKey, KeyInput = NewKey>(name: string, keyOf: (record: StreamRecord<Key, Value>) => NoInfer<KeyInput>, options: KeyByOptions<NewKey, KeyInput>): Stream<NewKey, Value>;
   /** Adds the records of another stream, which must be co-partitioned with this one. */
   merge<Other>(other: Stream<Key, Other>): Stream<Key, Value | Other>;
   /** Keeps only the first of a key's records with the same id. */
   deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value>;
   /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
   aggregate<Sum>(name: string, options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, WindowResult<Sum>>;
+  /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
+  aggregate<Sum>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, Sum>;
   /** Pairs the records of two co-partitioned streams that have the same key and are close in event time. */
   join<Other, Result, Kind extends 'inner' | 'left' = 'inner'>(name: string, other: Stream<Key, Other>, options: StreamJoinOptions<Value, Other, Result, Kind>): Stream<Key, Result>;
   /** Combines each record with the row that its key had in a topic at the record's event time. A null value deletes a row. */
   joinTable<Row, Result, Kind extends 'inner' | 'left' = 'inner'>(name: string, table: ConsumedTopic<Key, Row>, options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>): Stream<Key, Result>;
   /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
   process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result>;
-  /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. */
-  to(topic: string | SinkTopic<Key, Value>): Stream<Key, Value>;
+  /** Writes each record to a topic, and passes it on. With a topic name, values are written as JSON. Null is a tombstone. */
+  to(topic: string | SinkTopic<Key, Value> | SinkTopic<Key, Exclude<Value, null>>): Stream<Key, Value>;
 }
 /**
  * A job is `waiting` while it is due and no worker has it, and `active` while a worker holds its lock. A `delayed` job is scheduled,
@@ -10233,12 +10267,13 @@ export declare class Consumer {
    */
   join<Left extends JoinedTopic, Right extends JoinedTopic, Result, Kind extends 'inner' | 'left' = 'inner'>(left: Left, right: Right, options: JoinOptions<JoinedMessage<Left>, JoinedMessage<Right>, Result, Kind>): Run;
   /**
-   * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once.
+   * Runs all steps of a `stream` in the consumer's `group`, and writes their results exactly once. If the stream branches, pass
+   * the end of each branch in a list.
    *
    * @throws ConfigError for invalid steps or options
    * @example consumer.pipeline(stream(orders).filter(({ value }) => value.isPaid).to(paid))
    */
-  pipeline<Key, Value>(steps: Stream<Key, Value>, options?: PipelineOptions): Run;
+  pipeline<Key, Value>(steps: Stream<Key, Value> | readonly Stream<any, any>[], options?: PipelineOptions): Run;
   /**
    * Sends a topic's scheduled messages when they are due. Runs on that topic do so by themselves, so you need this only for a topic
    * that is read by loops or by other clients. It needs no `group`, and any number of processes may call it.

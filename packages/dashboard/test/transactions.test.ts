@@ -97,6 +97,8 @@ test('only the record at which a run has stopped can be skipped, and the skip ke
     await stand(metadata)
     for (const step of [plan, skip]) await expect(step()).rejects.toThrow('may be healthy')
   }
+  await stand(';stopped:1;parts:1x3')
+  for (const step of [plan, skip]) await expect(step()).rejects.toThrow('may hold healthy records too')
   await stand(';stopped:1;at:1,0,id;done:x;state:7;figures:5,0,,sums=1/2;later:1')
   expect((await plan()).changes).toMatchObject(body.changes)
   await skip()
