@@ -8,6 +8,7 @@ import { checkRestored, formatStateJson, isPlainJson, parseStateJson, stateJson 
 import type { OnChanged } from './state-json.ts'
 
 const NOT_ASCII = /[\u0080-\uffff]/
+const NEEDS_CONVERSION = /[%:\u0080-\uffff]/
 
 /** The input of `deserializeField` begins with one of these tags. */
 const NULL = '0'
@@ -30,7 +31,7 @@ export function toText(stored: string): string {
 
 /** Converts text to the stored form, without the colon that ends an entry key's prefix. */
 export function toEntryPrefix(text: string): string {
-  return toStored(text).replaceAll(/[%:]/g, encodeURIComponent)
+  return NEEDS_CONVERSION.test(text) ? toStored(text).replaceAll(/[%:]/g, encodeURIComponent) : text
 }
 
 /** Converts a stored key to printable ASCII without the separators of a record's id. */
