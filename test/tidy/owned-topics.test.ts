@@ -1,6 +1,7 @@
 /** The migration page must name every topic and group that the clients create, or a migration would leave it behind. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { filesBelow, root } from './sources.ts'
 
@@ -26,7 +27,7 @@ it.each(functions)(
     const placeholders = [...parameters!.matchAll(/(\w+):/g)].map(
       ([, each]) => PLACEHOLDERS[each!] ?? each!.toUpperCase(),
     )
-    const named: string = (await import(join(root, path)))[name!](...placeholders)
+    const named: string = (await import(pathToFileURL(join(root, path)).href))[name!](...placeholders)
     expect(page).toContain(`\`${named}\``)
     const lists = [...page.matchAll(/^\w+->\w+\.topics=(.*)$/gm)].map(([, list]) =>
       list!.replaceAll(',', '|'),

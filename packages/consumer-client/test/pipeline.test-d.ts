@@ -33,7 +33,8 @@ const billing = byCustomer
 expectTypeOf(billing).toEqualTypeOf<Stream<string, WindowResult<number>>>()
 
 const run = consumer.pipeline(billing, {
-  onLate: ({ reason }) => expectTypeOf(reason).toEqualTypeOf<'late' | 'future' | 'no-row' | 'failed'>(),
+  onLate: ({ reason }) =>
+    expectTypeOf(reason).toEqualTypeOf<'late' | 'future' | 'no-row' | 'failed' | 'removed'>(),
 })
 const open = await run.queryWindows('acme', { step: 'monthly', time: new Date() })
 if (open.isLocal) expectTypeOf(open.value?.[0]?.start).toEqualTypeOf<number | undefined>()

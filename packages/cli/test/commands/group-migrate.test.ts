@@ -4,6 +4,7 @@ import { Consumer, json, store, stream, string, topic } from '@millrace/consumer
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { callCli } from '../run-cli.ts'
 
 const settings = {
@@ -74,7 +75,7 @@ async function prepare(kind, group = kind) {
     await using consumer = new Consumer({ bootstrap: cluster.bootstrap, group, log })
     const run = APPLICATIONS[kind](consumer, input, output)
     const reached = async () => expect((await cluster.read(output)).length).toBeGreaterThanOrEqual(count)
-    await Promise.race([run.done, vi.waitFor(reached, { timeout: 20_000, interval: 100 })])
+    await Promise.race([run.done, vi.waitFor(reached, { timeout: WAIT_MS, interval: 100 })])
     await run.close()
     const results = await cluster.read(output)
     expect(results).toHaveLength(count)

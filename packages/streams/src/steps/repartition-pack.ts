@@ -6,6 +6,7 @@ import type { AnyMessage, OutputRecord } from '@millrace/handlers'
 import { Message } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import { PACK_BYTES_MAX, PackedRecord } from './packed-record.ts'
+import type { OutgoingPart } from './step.ts'
 import { toBuffer } from './stored-record.ts'
 import type { ForwardedRecord } from './stored-record.ts'
 
@@ -14,14 +15,6 @@ const PACK_HEADER = 'millrace.pack'
 export const FORWARDED_HEADER = 'millrace.forwarded'
 /** The approximate memory of the objects that wrap a pack. */
 const PACK_OVERHEAD_BYTES = 400
-
-/** A packed record on its way to a repartition topic. */
-export interface OutgoingPart {
-  readonly topic: string
-  readonly partition: number
-  readonly packed: string
-  readonly groupWatermarkMs: number
-}
 
 /** Collects the output of one change set, and packs its parts. The records of each partition keep their order. */
 export class PackedOutput {

@@ -12,7 +12,6 @@ import type { WriteBuffer } from '../core/write-buffer.ts'
 import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
 import type { MaybeAsync } from './maybe-async.ts'
-import type { OutgoingPart } from './repartition-pack.ts'
 
 export interface StoreSpec {
   readonly name: string
@@ -76,6 +75,14 @@ export interface StepContext {
   createSchemaWait(): SchemaWait
   raiseFloor(tableIndex: number, floorMs: number): void
   reportLate(record: Envelope, step: string, reason: LateRecord['reason'], error?: unknown): unknown
+}
+
+/** A packed record on its way to a repartition topic. */
+export interface OutgoingPart {
+  readonly topic: string
+  readonly partition: number
+  readonly packed: string
+  readonly groupWatermarkMs: number
 }
 
 /** What a due entry is about. `id` stays the same when the task is restarted. */
