@@ -12,7 +12,10 @@ function createBuffer(bytesMax) {
   const attempt = (work, succeeds = true) => {
     const draft = new WriteBuffer(() => undefined)
     work(draft)
-    for (const write of succeeds ? draft.writes : []) (table.apply(write), writes.set(write.key, write))
+    for (const write of succeeds ? draft.writes : []) {
+      table.apply(write)
+      writes.set(write.key, write)
+    }
   }
   return {
     add: (time, number, succeeds) =>

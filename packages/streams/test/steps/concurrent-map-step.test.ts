@@ -1,6 +1,6 @@
 import { json, stream, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
-import { range } from '../../../handlers/test/run/run-rig.ts'
+import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
 
@@ -78,7 +78,7 @@ it('retries only the call that has failed, and reports a record that keeps faili
     const options = { retry: { attempts: 3, backoffMs: 1 }, onFailure: 'dead-letter' }
     start(source().map('m', call, { concurrency: 4 }).to(results), options)
     expect(await values(7)).toEqual([0, 1, 2, 3, 4, 6, 7])
-    expect(calls.toSorted()).toEqual([0, 1, 2, 2, 3, 4, 5, 5, 5, 6, 7])
+    expect(sorted(calls)).toEqual([0, 1, 2, 2, 3, 4, 5, 5, 5, 6, 7])
     expect(await late(1)).toMatchObject([{ value: '5', step: 'm', reason: 'failed', error: 'down' }])
   }))
 
