@@ -182,6 +182,11 @@ export function hasNoFailureTopics({ settings }: Route): boolean {
   return settings.copyTopics.length === 0
 }
 
+/** Whether the ACLs let this client read an existing topic. True if the brokers don't tell. */
+export async function mayReadTopic(cluster: Cluster, name: string, signal: AbortSignal): Promise<boolean> {
+  return ((await fetchAuthorizedOperations(cluster, [name], signal)).get(name)! & READ) !== 0
+}
+
 /** Whether the ACLs let this client see and write an existing topic. True if the brokers don't tell. */
 export async function mayWriteTopic(cluster: Cluster, name: string, signal: AbortSignal): Promise<boolean> {
   return ((await fetchAuthorizedOperations(cluster, [name], signal)).get(name)! & WRITE) !== 0

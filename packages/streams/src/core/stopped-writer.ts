@@ -1,14 +1,15 @@
 /**
- * The watermark that a stopped run would have if it ran. That is known only if it has no unread records and owes no results.
+ * The watermark that a stopped run would have if it ran. The run must have no unread records.
  *
  * Invariant: the watermark is never ahead of what the run itself would commit, so a restart makes no record late that running would not.
  */
 import { assert } from '@millrace/base'
 import type { CommittedWatermark, PartitionWatermark } from '@millrace/protocol'
 import { IDLE_MS_DEFAULT } from './producer-clock.ts'
+import { RECOVERY_MS } from './writer-state.ts'
 import type { WritesFinding } from './writer-state.ts'
 
-export interface WriterOutput extends Pick<WritesFinding, 'finishedMs'> {
+export interface WriterOutput extends Pick<WritesFinding, 'finishedMs' | 'mayOweResults'> {
   readonly watermarkMs: number
 }
 
@@ -21,9 +22,18 @@ export interface Stop {
   readonly drainedMs: number
   /** The runs that write this run's inputs. */
   readonly upstream: readonly (WriterOutput & { readonly topic: string })[]
+  /** Whether the run has open windows, timers or buffered records, or has a writer of which nothing is known. */
+  readonly mayOweResults: boolean
 }
 
-export function presumeOutput({ group, commits, wallMs, drainedMs, upstream }: Stop): WriterOutput {
+export function presumeOutput({
+  group,
+  commits,
+  wallMs,
+  drainedMs,
+  upstream,
+  mayOweResults,
+}: Stop): WriterOutput {
   const all = commits.flatMap(({ topic, watermark }) => (watermark ? { topic, ...watermark } : []))
   // A repartition or retry topic only passes on the time of the run's sources. It stands in for them if they are deleted or hidden.
   const external = all.filter(({ writers }) => !writers.includes(group))
@@ -37,13 +47,17 @@ export function presumeOutput({ group, commits, wallMs, drainedMs, upstream }: S
     inputMs = Math.min(inputMs, drainedMs < idleMs ? -Infinity : wallMs - idleMs - delayMs)
     for (const writer of upstream)
       if (writer.topic === topic) inputMs = Math.min(inputMs, writer.watermarkMs - delayMs)
-    isFinished &&= drainedMs >= Math.min(idleMs, IDLE_MS_DEFAULT)
+    isFinished &&= drainedMs >= (mayOweResults ? RECOVERY_MS : Math.min(idleMs, IDLE_MS_DEFAULT))
   }
   const highestMs = all.reduce(
     (highest, each) => Math.max(highest, each.inputMs, each.newestMs, each.producerMs),
     -Infinity,
   )
-  return { watermarkMs: Math.floor(inputMs - lagOf(all)), finishedMs: isFinished ? highestMs : Infinity }
+  return {
+    watermarkMs: mayOweResults ? -Infinity : Math.floor(inputMs - lagOf(all)),
+    finishedMs: isFinished ? highestMs : Infinity,
+    mayOweResults: mayOweResults || upstream.some((writer) => writer.mayOweResults),
+  }
 }
 
 /** The sum of the stages' grace periods. In each stage, the output of the slowest input is behind by just that. */

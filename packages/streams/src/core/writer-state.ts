@@ -25,7 +25,7 @@ export type WriterState =
   | 'ignored'
   /** The clock follows the group's watermark. */
   | 'followed'
-  /** The group has stopped with nothing left to write, and newer records have come from elsewhere. */
+  /** The group has stopped without unread records, and newer records have come from elsewhere. */
   | 'finished'
   /** The group depends on this topic itself. Its records count as a producer's, or time could never advance. */
   | 'cyclic'
@@ -40,12 +40,14 @@ export type Finding = { readonly kind: 'absent' | 'possible' | 'cyclic' | 'denie
 export interface WritesFinding {
   readonly kind: 'writes'
   readonly hasMembers: boolean
-  /** If the group has stopped with nothing left to write, the highest event time that it has reached. Otherwise Infinity. */
+  /** If the group has stopped without unread records, the highest event time that it has reached. Otherwise Infinity. */
   readonly finishedMs: number
+  /** Whether the stopped group would write further results for the records that it has read, as far as is known. */
+  readonly mayOweResults: boolean
 }
 
 /** Why the clock does not wait for a group that seems to write the topic. */
-export type WriterWarning = 'unrelated' | 'unseen' | 'ignored'
+export type WriterWarning = 'unrelated' | 'unseen' | 'ignored' | 'stopped'
 
 interface Entry {
   state: WriterState
@@ -59,11 +61,10 @@ interface Entry {
 }
 
 const UNRELATED_MESSAGES = 10
-/**
- * How long a claim may hold other records back. A run rarely shares its output with producers, must have time to recover from a
- * crash, and is the likely source of an empty topic.
- */
-const CLAIM_WAIT_MS = { withProducers: 30_000, usual: 120_000, runningAndEmpty: 3_600_000 }
+/** How long readers give a run to come back after a crash or a deploy. */
+export const RECOVERY_MS = 120_000
+/** How long a claim may hold other records back. A run rarely shares its output with producers, and is the likely source of an empty topic. */
+const CLAIM_WAIT_MS = { withProducers: 30_000, usual: RECOVERY_MS, runningAndEmpty: 3_600_000 }
 
 export class WriterStates {
   readonly #clock: InputClock
@@ -118,6 +119,8 @@ export class WriterStates {
       if (entry.state === 'followed' || entry.state === 'claimed')
         this.#clock.addWriter(group, progress.monoMs)
       else if (writer !== undefined) this.#clock.removeWriter(writer, false)
+      if (entry.state === 'finished')
+        return finding.kind === 'writes' && finding.mayOweResults ? 'stopped' : null
       return entry.state === 'unrelated' || entry.state === 'ignored' ? entry.state : null
     }
     // An ignored group must not get a new wait by taking its claim back for a moment.

@@ -4,7 +4,7 @@
  * Invariant: a stopped group's inputs are checked last, so they include all that was written before any watermark that is used.
  */
 import { getOrInsert, messageOf } from '@millrace/base'
-import { BrokerError, listGroupOffsets, listOffsets, partitionName } from '@millrace/client'
+import { BrokerError, listGroupOffsets } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import { parseCommitMetadata, topicHash } from '@millrace/protocol'
@@ -14,8 +14,9 @@ import type { ReferenceClock } from '../core/reference-clock.ts'
 import { presumeOutput } from '../core/stopped-writer.ts'
 import type { Stop, WriterOutput } from '../core/stopped-writer.ts'
 import type { Finding, WritesFinding } from '../core/writer-state.ts'
+import { UnreadRecords } from './unread-records.ts'
 
-export interface WriterReaderOptions extends Pick<OutcomeSinkHost, 'cluster' | 'group' | 'topics'> {
+export interface WriterReaderOptions extends Pick<OutcomeSinkHost, 'cluster' | 'group' | 'topics' | 'read'> {
   readonly reference: ReferenceClock
   readonly signal: AbortSignal
 }
@@ -28,7 +29,7 @@ export interface KnownWriter extends WritesFinding, GroupWatermark {
 interface Activity {
   hasMembers: boolean
   checkAtMs: number
-  /** Since when the group has been stopped at these offsets, with nothing left to do. */
+  /** Since when the group has been stopped at these offsets, without unread records. */
   drained: { readonly offsets: string; readonly sinceMs: number } | null
 }
 
@@ -36,12 +37,13 @@ export const TIMEOUT_MS = 5000
 /** Brokers log each denied request, so a denied group is polled rarely. */
 const DENIED_INTERVAL_MS = 300_000
 const TOPIC_LIST_AGE_MS_MAX = 30_000
-/** How often a group that was running, or had work left, is checked again. */
+/** How often a group's members are looked up, and its inputs if they had unread records. */
 const CHECK_INTERVAL_MS = 3000
 
 export class WriterReader {
   readonly #options: WriterReaderOptions
   readonly #call: CallOptions
+  readonly #unread: UnreadRecords
   readonly #deniedUntilMs = new Map<string, number>()
   readonly #activities = new Map<string, Activity>()
   /** A poll presumes a group's output once, however many of the run's inputs the group writes. */
@@ -51,6 +53,7 @@ export class WriterReader {
   constructor(options: WriterReaderOptions) {
     this.#options = options
     this.#call = { signal: options.signal, timeoutMs: TIMEOUT_MS }
+    this.#unread = new UnreadRecords(options)
   }
 
   /** @returns null if this client may not describe the group */
@@ -107,10 +110,11 @@ export class WriterReader {
       upstream: [...lineage.upstream],
       hasMembers: this.#activities.get(group)?.hasMembers ?? true,
       finishedMs: presumed?.finishedMs ?? Infinity,
+      mayOweResults: presumed?.mayOweResults ?? false,
     }
   }
 
-  /** @returns null unless the group has stopped with nothing left to do. Never rejects. */
+  /** @returns null unless the group has stopped without unread records. Never rejects. */
   async #maybePresume(
     group: string,
     commits: GroupCommits,
@@ -123,17 +127,29 @@ export class WriterReader {
       checkAtMs: monoMs + CHECK_INTERVAL_MS,
       drained: null,
     }))
-    if (wallMs === null || (activity.drained === null && monoMs < activity.checkAtMs)) return null
-    activity.checkAtMs = monoMs + CHECK_INTERVAL_MS
+    const isCheckDue = monoMs >= activity.checkAtMs
+    if (wallMs === null || (activity.drained === null && !isCheckDue)) return null
     try {
-      activity.hasMembers = (await topics.admin.describeGroups([group], this.#call))[0]!.members.length > 0
-      if (!activity.hasMembers && !commits.owesResults) {
-        const upstream = await this.#examineUpstream(commits, [...downstream, group])
-        if (!(await this.#hasUnreadRecords(commits))) {
+      if (isCheckDue) {
+        activity.checkAtMs = monoMs + CHECK_INTERVAL_MS
+        activity.hasMembers = (await topics.admin.describeGroups([group], this.#call))[0]!.members.length > 0
+      }
+      if (!activity.hasMembers) {
+        const { upstream, isComplete } = await this.#examineUpstream(commits, [...downstream, group])
+        const inputs = [...(await this.#namesOf(commits.inputs, commits)).values()]
+        if (!(await this.#unread.existFor(group, inputs, commits.all, this.#call))) {
           const offsets = commits.all.map(({ offset }) => offset).join()
           if (activity.drained?.offsets !== offsets) activity.drained = { offsets, sinceMs: monoMs }
           const drainedMs = monoMs - activity.drained.sinceMs
-          return presumeOutput({ group, commits: commits.current, wallMs, drainedMs, upstream })
+          const mayOweResults = commits.owesResults || !isComplete
+          return presumeOutput({
+            group,
+            commits: commits.current,
+            wallMs,
+            drainedMs,
+            upstream,
+            mayOweResults,
+          })
         }
       }
     } catch (error) {
@@ -144,8 +160,13 @@ export class WriterReader {
     return null
   }
 
-  async #examineUpstream(commits: GroupCommits, downstream: readonly string[]): Promise<Stop['upstream']> {
+  /** The result is incomplete if this client may not describe one of the group's own writers. */
+  async #examineUpstream(
+    commits: GroupCommits,
+    downstream: readonly string[],
+  ): Promise<Pick<Stop, 'upstream'> & { readonly isComplete: boolean }> {
     const upstream: Stop['upstream'][number][] = []
+    let isComplete = true
     for (const [topic, partitions] of Map.groupBy(commits.current, (each) => each.topic)) {
       const writers = partitions.flatMap(
         ({ watermark }) =>
@@ -155,46 +176,10 @@ export class WriterReader {
         if (downstream.includes(group)) continue
         const found = await this.examine(topic, group, await this.fetchCommits(group), true, downstream)
         if (found.kind === 'writes') upstream.push({ ...found, topic })
+        isComplete &&= found.kind !== 'denied'
       }
     }
-    return upstream
-  }
-
-  /** Transaction markers, aborted records and deleted ones don't count, but the records of an open transaction do. */
-  async #hasUnreadRecords(commits: GroupCommits): Promise<boolean> {
-    const { cluster, topics } = this.#options
-    const names = [...(await this.#namesOf(commits.inputs, commits)).values()]
-    const committed = new Map(commits.all.map((each) => [partitionName(each), each.offset]))
-    const partitions = (await topics.admin.describeTopics(names, this.#call)).flatMap(
-      ({ name: topic, partitions: all }) =>
-        all.map(({ partition }) => ({
-          topic,
-          partition,
-          from: committed.get(partitionName({ topic, partition })) ?? 0,
-        })),
-    )
-    const scope = cluster.scope(this.#call)
-    const ends = await listOffsets(
-      cluster,
-      partitions.map(({ topic, partition }) => ({ topic, partition, at: 'end' })),
-      scope,
-      'read_uncommitted',
-    )
-    const behind = partitions.flatMap((each, at) =>
-      each.from < ends[at]!.offset ? { ...each, end: ends[at]!.offset } : [],
-    )
-    if (behind.length === 0) return false
-    const found = await listOffsets(
-      cluster,
-      behind.flatMap(({ topic, partition, from }) => [
-        { topic, partition, at: 'beginning' as const },
-        { topic, partition, at: 'end' as const, skippedFrom: [from] },
-      ]),
-      scope,
-    )
-    return behind.some(
-      ({ end }, at) => Math.max(found[2 * at]!.offset, found[2 * at + 1]!.skipped![0]!.nextOffset) < end,
-    )
+    return { upstream, isComplete }
   }
 
   /** The topics with these hashes. One without commits counts too, unless it was deleted or is hidden from this client. */

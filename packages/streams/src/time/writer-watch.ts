@@ -134,7 +134,14 @@ export class WriterWatch {
     }
     if (commits === null || group !== this.#options.group) return { kind: 'absent' }
     const watermark = commits.watermarkOf(this.hashesOf(fedBy.topics), topicHash(topic))
-    return { kind: 'writes', ...watermark, upstream: [], hasMembers: true, finishedMs: Infinity }
+    return {
+      kind: 'writes',
+      ...watermark,
+      upstream: [],
+      hasMembers: true,
+      finishedMs: Infinity,
+      mayOweResults: false,
+    }
   }
 
   #warn(warning: WriterWarning, topic: string, writer: string): void {
@@ -142,6 +149,7 @@ export class WriterWatch {
     const texts = {
       unrelated: `does not wait for group ${writer}, which writes ${topic}, because that run's event time is far behind the times in its records. Give that run the option time too`,
       ignored: `no longer waits for group ${writer}, which names ${topic} as an output and holds its event time back, but has written no record to it. Its first results may be late. If that run is yours, see what it waits for with millrace group describe ${shellWord(writer)}`,
+      stopped: `no longer waits for group ${writer}, which has stopped writing ${topic}, because newer records wait. That run has no unread records, but may have open windows, timers or buffered records. If it is started again, their results may be late. If it is retired, use millrace group delete ${shellWord(writer)}`,
       unseen: `sees no committed watermark of group ${writer}, which has written to ${topic}, so it does not wait for that group while it is silent. Unless that run is retired, allow this client to describe its group and its input topics`,
     }
     cluster.warnings.warn(`time:${warning}:${topic}:${writer}`, `group ${group} ${texts[warning]}`)

@@ -1,12 +1,25 @@
 import { stream } from '@millrace/consumer-client'
 import { topicHash } from '@millrace/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { WatchedLink } from '../../../client/src/cluster/watched-link.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
+import { WriterReader } from '../../src/time/writer-reader.ts'
 import { events, sums } from '../state-rig.ts'
 import { clean, copy, counting, HOUR_MS, QUICK, withChain } from './time-rig.ts'
 
 const history = { time: () => Date.UTC(2019, 0), idleMs: Infinity }
 const rekeyed = () => stream(events).keyBy('all', () => 'a')
+
+/** Apache Kafka ignores the field with which a client asks where aborted records end. */
+function ignoreSkippedFrom() {
+  const { request } = WatchedLink.prototype
+  const spy = vi.spyOn(WatchedLink.prototype, 'request').mockImplementation(function (api, body, options) {
+    if (api === 'ListOffsets')
+      for (const each of body.topics.flatMap(({ partitions }) => partitions)) each.skippedFrom = []
+    return request.call(this, api, body, options)
+  })
+  onTestFinished(() => spy.mockRestore())
+}
 
 /** Runs the writer until `clean` has its record. */
 async function importOne({ sim, put, consumer }, start, options = {}) {
@@ -93,7 +106,7 @@ it('goes on after a finished pipeline whose source topic is deleted', () =>
     expect(await rig.counts(1)).toEqual([1])
   }))
 
-it('does not take aborted records for unread ones', () =>
+it.each(['Millrace', 'Apache Kafka'])('does not take aborted records for unread ones on %s', (broker) =>
   withChain(async (rig) => {
     const { sim, consumer, producer, counts } = rig
     await importOne(rig, (member) => member.transform(events, copy, QUICK))
@@ -102,10 +115,12 @@ it('does not take aborted records for unread ones', () =>
       await transaction.send(events, { key: 'a', value: 2 })
       throw new Error('never mind')
     }
+    if (broker === 'Apache Kafka') ignoreSkippedFrom()
     await expect(aborting.transaction(send)).rejects.toThrow('never mind')
     consumer().aggregate(clean, counting(1000))
     expect(await counts(1)).toEqual([1])
-  }))
+  }),
+)
 
 it('goes on when the session of a crashed writer has expired', () =>
   withChain(async ({ sim, put, consumer, counts }) => {
@@ -140,27 +155,62 @@ it('waits for a stopped writer that has an open window', () =>
     expect([await counts(1), run.status().keyedState.late]).toEqual([[2], 0])
   }))
 
-it('waits for a finished writer while a stopped writer before it has unread records', () =>
-  withChain(async ({ sim, put, consumer, counts }) => {
-    await sim.createTopic('middle')
-    const first = () =>
-      consumer({ group: 'first' }).transform('orders', ({ raw }, output) => output.send('middle', raw), QUICK)
-    const second = () =>
-      consumer({ group: 'second' }).transform('middle', ({ raw }, output) => output.send('clean', raw), QUICK)
-    const timestamp = Date.now()
-    await put([['a', 1, timestamp]])
-    const runs = [first(), second()]
+it('warns and goes on when a writer with an open window has been stopped for two minutes, and newer records wait', () =>
+  withChain(async ({ sim, put, consumer, counts, finished, warnings }) => {
+    await put([1, 2].map((hours) => ['a', 1, Date.now() - (3 - hours) * HOUR_MS]))
+    const options = { ...counting(1000), idleMs: Infinity, to: clean }
+    const writer = consumer({ group: 'cleaner' }).aggregate(events, options)
     await sim.waitForRecords(clean, 1)
-    await Promise.all(runs.map((run) => run.close()))
-    await put([['a', 2, timestamp]])
+    await (await finished(writer)).close()
     consumer().aggregate(clean, counting(1000))
-    await sim.sleep(10_000)
-    expect(await counts()).toEqual([])
-    runs.splice(0, 2, first(), second())
-    await sim.waitForRecords(clean, 2)
-    await Promise.all(runs.map((run) => run.close()))
-    expect(await counts(1)).toEqual([2])
+    await put([['a', 2]], clean)
+    await sim.sleep(110_000)
+    expect(await counts()).toEqual([1])
+    expect([await counts(2), warnings.at(-1)]).toEqual([
+      [1, 1],
+      expect.stringContaining('no longer waits for group cleaner, which has stopped'),
+    ])
   }))
+
+it.each(['has unread records', 'may not be described'])(
+  'waits for a finished writer while a stopped writer before it %s',
+  (how) =>
+    withChain(async ({ sim, put, consumer, counts }) => {
+      const { fetchCommits } = WriterReader.prototype
+      const denial = vi.spyOn(WriterReader.prototype, 'fetchCommits')
+      onTestFinished(() => denial.mockRestore())
+      await sim.createTopic('middle')
+      const first = () =>
+        consumer({ group: 'first' }).transform(
+          'orders',
+          ({ raw }, output) => output.send('middle', raw),
+          QUICK,
+        )
+      const second = () =>
+        consumer({ group: 'second' }).transform(
+          'middle',
+          ({ raw }, output) => output.send('clean', raw),
+          QUICK,
+        )
+      const timestamp = Date.now()
+      await put([['a', 1, timestamp]])
+      const runs = [first(), second()]
+      await sim.waitForRecords(clean, 1)
+      await Promise.all(runs.map((run) => run.close()))
+      await put([['a', 2, timestamp]])
+      denial.mockImplementation(function (group) {
+        return group === 'first' && how === 'may not be described' ? null : fetchCommits.call(this, group)
+      })
+      consumer().aggregate(clean, counting(1000))
+      await sim.sleep(10_000)
+      expect(await counts()).toEqual([])
+      denial.mockRestore()
+      runs.splice(0, 2, first(), second())
+      await sim.waitForRecords(clean, 2)
+      await Promise.all(runs.map((run) => run.close()))
+      expect(await counts(1)).toEqual([2])
+    }),
+)
 
 it('stops waiting for a running group that only names the topic as its output', () =>
   withChain(async ({ sim, put, consumer, cleaner, counts, warnings }) => {
