@@ -4,8 +4,8 @@
  * While a member of another deploy reads such a topic, it is left to that member. Afterwards the owner of the pipeline's first
  * partition adopts it: it subscribes to the topic until nothing is left, so that the group's assignment keeps other owners away.
  */
-import { storeOfTopic, sumField } from '@millrace/base'
-import { delay } from '@millrace/client'
+import { messageOf, storeOfTopic, sumField } from '@millrace/base'
+import { delay, isRetriable } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { findAbandonedStores } from '../core/checkpoint.ts'
@@ -13,6 +13,7 @@ import type { AbandonedStore } from '../core/checkpoint.ts'
 import { REPARTITION_PREFIX } from '../stage-planner.ts'
 import { createFormerStage } from '../steps/removed-steps.ts'
 import type { Stage } from '../steps/stage.ts'
+import { UnreadRecords } from '../time/unread-records.ts'
 import type { StateTopics } from './state-topics.ts'
 
 export interface FormerTopicsOptions {
@@ -33,21 +34,32 @@ export class FormerTopics {
   /** The member subscribes to this topic too. */
   adopted: string | null = null
   readonly #options: FormerTopicsOptions
+  readonly #unread: UnreadRecords
   /** After a check that has found nothing to do, only the group's commits can bring up a topic. */
   #wasQuiet = false
 
   constructor(options: FormerTopicsOptions) {
     this.#options = options
+    this.#unread = new UnreadRecords(options.host)
   }
 
-  /** Ends only by rejecting. */
+  /** Ends only when the signal aborts. */
   async watch(signal: AbortSignal): Promise<never> {
-    const { cluster, topics } = this.#options.host
+    const { cluster, group } = this.#options.host
+    const cause = `state:former-topics:${group}`
     for (let isBusy = true; ;) {
       await delay(cluster.env.timers, isBusy ? BUSY_INTERVAL_MS : QUIET_INTERVAL_MS, signal)
-      isBusy =
-        (this.adopted === null && !this.#options.ownsFirstPartition()) ||
-        (await topics.withRetries('check its former repartition topics', signal, () => this.#check(signal)))
+      try {
+        isBusy = (this.adopted === null && !this.#options.ownsFirstPartition()) || (await this.#check(signal))
+        cluster.warnings.clear(cause)
+      } catch (error) {
+        // The records stay in their topic, and the run's results don't depend on them.
+        signal.throwIfAborted()
+        isBusy = isRetriable(error)
+        const text = `group ${group} can't check or empty the topics of removed keyBy steps, and keeps trying: ${messageOf(error)}`
+        if (isBusy) cluster.env.log.debug({ error }, text)
+        else cluster.warnings.warn(cause, text, { error })
+      }
     }
   }
 
@@ -86,11 +98,10 @@ export class FormerTopics {
   }
 
   async #hasLeftovers(topic: string, commits: Commits | undefined, signal: AbortSignal): Promise<boolean> {
-    if (storesOf(commits).length > 0) return true
-    const offsets = new Map(commits?.map(({ partition, offset }) => [partition, offset]))
-    await using reader = this.#options.host.read(topic, { from: 'beginning', until: 'end', signal })
-    for await (const { partition, offset } of reader) if (offset >= (offsets.get(partition) ?? 0)) return true
-    return false
+    const { group } = this.#options.host
+    return (
+      storesOf(commits).length > 0 || (await this.#unread.existFor(group, [topic], commits ?? [], { signal }))
+    )
   }
 
   async #prepareStage(topic: string, signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { Admin, BrokerError } from '@millrace/client'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -54,6 +55,20 @@ describe('after a keyBy is removed', () => {
         { partitions: 3 },
       ),
   )
+
+  it('a pipeline that may not create the late topic warns and goes on', () =>
+    withPipeline(async ({ sim, put, start, values, warnings }) => {
+      await put(at(1))
+      await expect(start(keyed().map(failingAt(1)).to(results)).done).rejects.toThrow('no tariff')
+      const denial = vi
+        .spyOn(Admin.prototype, 'createTopics')
+        .mockRejectedValue(new BrokerError(44, 'a policy'))
+      onTestFinished(() => denial.mockRestore())
+      const run = start(plain)
+      await Promise.race([run.done, sim.sleep(8000)])
+      await put(at(2))
+      expect([await values(1), warnings]).toEqual([[2], [expect.stringContaining('_late')]])
+    }))
 
   it('its open windows stop the run, unless removedSteps gives them up for good', () =>
     withPipeline(async ({ sim, put, start, drain, advance, values, warnings }) => {
