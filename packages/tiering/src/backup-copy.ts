@@ -7,14 +7,13 @@
  * Invariants: the checkpoint is written last, so an unfinished copy is not listed as a backup. A backup that the target already
  * had is never marked. All functions throw `ObjectStoreError`.
  */
-import { mapConcurrent, type ObjectStore, type ObjectStoreError } from '@millrace/base'
+import { mapConcurrent, type ObjectStore, type ObjectStoreError, Semaphore } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { Catalog, decodeObject, type RequiredObject } from './catalog.ts'
 import { type Checkpoint, listCheckpoints, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
 import { decodeEnvelope, isLostObjectError, retryIfObjectLost } from './envelope.ts'
 import type { CheckpointName } from './keys.ts'
 import { copySchemaIdReservation } from './restored-schema-ids.ts'
-import { Semaphore } from './semaphore.ts'
 
 export interface CopyOptions {
   /** Called with the record bytes of each object that the target has now, also if it had the object before. */

@@ -4,7 +4,7 @@
  * Owns: a cache of manifests, pages and indexes, which never change. Must not know: leadership, readers.
  * All methods throw `ObjectStoreError`.
  */
-import { BufferPool, crc32c, ObjectStoreError } from '@millrace/base'
+import { BufferPool, crc32c, ObjectStoreError, Semaphore } from '@millrace/base'
 import type { ByteRange, ObjectStore, Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
@@ -20,7 +20,6 @@ import type {
 } from './layout.ts'
 import { corruptObjectError, decodeEnvelope } from './envelope.ts'
 import { MergeAdmission } from './merge-admission.ts'
-import { Semaphore } from './semaphore.ts'
 
 export interface Block extends BlockEntry {
   readonly key: string

@@ -1,10 +1,10 @@
 /** Predicts how many of a backup's records `retention.ms` would delete after a restore. */
+import { Semaphore } from '@millrace/base'
 import type { ObjectStore, ObjectStoreError, TimestampMs } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { Catalog } from './catalog.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import { isLostObjectError } from './envelope.ts'
-import { Semaphore } from './semaphore.ts'
 import { findRemoteTimestamp } from './time-search.ts'
 
 export interface ExpiryOptions {

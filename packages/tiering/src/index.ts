@@ -52,7 +52,6 @@ export { isLostObjectError, LOSS_ADVICE, retryIfObjectLost } from './envelope.ts
 export { appendToRemoteLog, coverOffsets, prependToRemoteLog } from './splice.ts'
 export { Sweeper } from './sweep.ts'
 export { findRemoteTimestamp, remoteMaxTimestamp } from './time-search.ts'
-export { Semaphore } from './semaphore.ts'
 export { SeenObjects } from './seen-objects.ts'
 export { abortOpenTransactions, toStaleHead } from './stale-head.ts'
 export { type Loss, verifyBackup } from './verification.ts'

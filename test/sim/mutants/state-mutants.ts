@@ -7,7 +7,6 @@ const COMMITS = 'packages/handlers/src/transform/transform-commits.ts'
 const INPUT = 'packages/streams/src/time/timed-input.ts'
 const KEYED = 'packages/streams/src/steps/keyed-step.ts'
 const RESTORE = 'packages/streams/src/task/restore.ts'
-const RUN = 'packages/streams/src/task/run-state.ts'
 
 export const stateMutants: readonly Mutant[] = [
   {
@@ -65,7 +64,11 @@ export const stateMutants: readonly Mutant[] = [
         replace: '',
       },
       { file: RESTORE, find: 'mismatch === null && !isAhead', replace: 'mismatch === null' },
-      { file: CHECKPOINT, find: '!isSameTotals(expected, found)', replace: 'false' },
+      {
+        file: 'packages/streams/src/core/state-mismatch.ts',
+        find: '!isSameTotals(expected, found)',
+        replace: 'false',
+      },
     ],
   },
   {
@@ -81,9 +84,9 @@ export const stateMutants: readonly Mutant[] = [
           "#plain: Producer | undefined\n  sendNow(records: OutputEntry['records']): void {\n    this.#plain ??= new Producer(pickClientOptions(this.#options.clientOptions))\n    for (const { topic, record } of records) this.#plain.send(topic, record).catch(() => {})\n  }\n\n  onStart(cursor: PartitionCursor, account: CommitUnit): void {",
       },
       {
-        file: RUN,
+        file: 'packages/streams/src/task/change-set-output.ts',
         find: 'records: output.records,',
-        replace: 'records: job?.due ? (this.commits.sendNow(output.records), []) : output.records,',
+        replace: 'records: job?.due ? (this.#commits.sendNow(output.records), []) : output.records,',
       },
     ],
   },

@@ -1,7 +1,7 @@
 /** The remote storage resources that a shard's partitions share, and the timer that schedules their uploads. */
-import { BufferPool, LogLimiter, type ObjectStore, ObjectStoreError } from '@millrace/base'
+import { BufferPool, LogLimiter, type ObjectStore, ObjectStoreError, Semaphore } from '@millrace/base'
 import { type Partition, type RemoteDependencies, type Uploader, UploadQueue } from '@millrace/partition'
-import { BlockCache, Catalog, newestBackupKey, RateLimiter, Semaphore, WatchedStore } from '@millrace/tiering'
+import { BlockCache, Catalog, newestBackupKey, RateLimiter, WatchedStore } from '@millrace/tiering'
 import type { ShardContext } from '../shard/shard-context.ts'
 import { requireClusterCheckpoint, requireClusterBackups } from './bucket-checks.ts'
 import { RemoteState } from './remote-state.ts'

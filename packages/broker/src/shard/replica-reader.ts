@@ -5,13 +5,12 @@
  * ReadReplica request. For such a broker, the reader falls back to Fetch with Kafka's "debugging consumer" replica id, which
  * returns committed records from any replica.
  */
-import { getOrInsert, NO_LEADER_EPOCH, ownedCopy } from '@millrace/base'
+import { getOrInsert, NO_LEADER_EPOCH, ownedCopy, Semaphore } from '@millrace/base'
 import type { NodeId, Offset } from '@millrace/base'
 import { BrokerChannel, ConnectionError, UnsupportedApiError } from '@millrace/net'
 import type { ReplicaBatches } from '@millrace/partition'
 import { ErrorCode, errorInfo, type RequestOf } from '@millrace/protocol'
 import { buildEmptyBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
-import { Semaphore } from '@millrace/tiering'
 import { DEBUGGING_CONSUMER } from '../fetch/fetch-read.ts'
 import type { ShardContext } from './shard-context.ts'
 

@@ -3,7 +3,8 @@
  * once, so the task empties the stores before it takes any other record or entry.
  */
 import { string } from '@millrace/client'
-import type { AbandonedStore, Checkpoint } from '../core/checkpoint.ts'
+import type { AbandonedStore } from '../core/abandoned-stores.ts'
+import type { Checkpoint } from '../core/checkpoint.ts'
 import { addLink, linksOf } from './branch-step.ts'
 import { BufferPlaces } from './buffer-place.ts'
 import type { Envelope } from './envelope.ts'

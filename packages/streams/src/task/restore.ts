@@ -5,17 +5,16 @@
  * transactions, including one whose offsets are committed but whose changelog marker is not yet written.
  */
 import { changelogTopicOf } from '@millrace/base'
+import type { Semaphore } from '@millrace/base'
 import { delay, listOffsets } from '@millrace/client'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import { Message } from '@millrace/reader'
-import {
-  findAbandonedStores,
-  findLayoutMismatch,
-  findStoreMismatch,
-  needsItsStep,
-  parseCheckpoint,
-} from '../core/checkpoint.ts'
-import type { AbandonedStore, Checkpoint, StateLayout, StateMismatch } from '../core/checkpoint.ts'
+import { findAbandonedStores, needsItsStep } from '../core/abandoned-stores.ts'
+import type { AbandonedStore } from '../core/abandoned-stores.ts'
+import { parseCheckpoint } from '../core/checkpoint.ts'
+import type { Checkpoint, StateLayout } from '../core/checkpoint.ts'
+import { findLayoutMismatch, findStoreMismatch } from '../core/state-mismatch.ts'
+import type { StateMismatch } from '../core/state-mismatch.ts'
 import type { PartitionState } from '../core/partition-state.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { PIPELINE_SHAPE } from '../core/stored-shape.ts'
@@ -31,8 +30,7 @@ export interface RestoreHost extends Pick<OutcomeSinkHost, 'cluster' | 'group' |
   readonly plan: StatePlan
   readonly stateTopics: StateTopics
   readonly cache: StateCache
-  /** Acquires one of the limited restore slots. Resolves to the function that releases the slot. */
-  readonly turn: () => Promise<() => void>
+  readonly restoreSlots: Semaphore
 }
 
 export interface RestoreResult {
@@ -158,7 +156,7 @@ export class StateRestorer {
     ends: readonly number[],
   ): Promise<Pick<RestoreResult, 'tables' | 'mismatch'>> {
     if (ends.length === 0) return { tables: [], mismatch: null }
-    const releaseSlot = await this.#host.turn()
+    const releaseSlot = await this.#host.restoreSlots.acquire()
     try {
       for (;;) {
         const state = this.#acquireState()

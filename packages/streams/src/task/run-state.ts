@@ -1,36 +1,33 @@
 /** The `OutcomeSink` of a stateful run. Owns one stream task per partition, and the resources that the tasks share. */
-import { messageOf, sumField } from '@millrace/base'
+import { Semaphore, sumField } from '@millrace/base'
 import type { StateFileError } from '@millrace/base'
-import { abortable, ClosedError, MillraceError, partitionName } from '@millrace/client'
-import type { DeleteRecordsTarget, TopicPartition } from '@millrace/client'
-import { createJobError, TransformCommits } from '@millrace/handlers'
+import { abortable, ClosedError, partitionName } from '@millrace/client'
+import type { TopicPartition } from '@millrace/client'
+import { TransformCommits } from '@millrace/handlers'
 import type {
   FeedHost,
   OutcomeSink,
   OutcomeSinkHost,
-  OutputEntry,
-  OutputRecord,
-  OutputSource,
   PartitionFeed,
   TransformSettings,
 } from '@millrace/handlers'
 import type { RunStateAccess, StateStatus, WatermarkStatus } from '@millrace/handlers'
 import { OffsetOutOfRangeError } from '@millrace/reader'
 import type { AssignedPartitionInit } from '@millrace/reader'
-import type { ChangeSet } from '../core/change-log.ts'
-import type { StateMismatch } from '../core/checkpoint.ts'
+import type { StateMismatch } from '../core/state-mismatch.ts'
 import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
 import { nodeStateFiles } from '../sqlite/state-files.ts'
 import type { Stage, StageInput } from '../steps/stage.ts'
 import { EventTime } from '../time/event-time.ts'
 import { StageOutput } from '../time/stage-output.ts'
 import type { TimeSettings } from '../time/time-settings.ts'
+import { ChangeSetOutput } from './change-set-output.ts'
 import { FormerTopics } from './former-topics.ts'
+import { InputTrimmer } from './input-trimmer.ts'
 import { isKeyed } from './partition-counts.ts'
 import { RedriveReader } from './redrive-reader.ts'
 import { StateCache } from './state-cache.ts'
 import { createDiskError, createInputLostError, createRestoreError } from './state-errors.ts'
-import type { StateJob } from './state-job.ts'
 import type { StatePlan } from './state-plan.ts'
 import { queryStore, queryWindows } from './state-query.ts'
 import type { QueryHost } from './state-query.ts'
@@ -40,15 +37,12 @@ import type { TaskHost } from './task-host.ts'
 
 /** Limits concurrent restores, because each has a reader with its own buffers. */
 const RESTORES_MAX = 3
-const TRIM_INTERVAL_MS = 10_000
 /** Warn if a task still has not been assigned all its input partitions after this long. */
 const MISSING_INPUT_WARN_MS = 30_000
 /** A task without state waits only this long for its other inputs. */
 const MISSING_INPUT_WAIT_MS = 1000
 /** The run stops with a disk error once a partition's state file has been found corrupt this many times. */
 const CORRUPTIONS_MAX = 3
-/** The approximate heap overhead of one uncommitted change set. */
-const CHANGE_SET_BYTES = 300
 
 export class RunState implements OutcomeSink {
   readonly state: RunStateAccess = {
@@ -61,22 +55,16 @@ export class RunState implements OutcomeSink {
   readonly #plan: StatePlan
   readonly #taskHost: TaskHost<StreamTask>
   readonly #formerTopics: FormerTopics
+  readonly #trimmer: InputTrimmer
   /** The stream tasks, keyed by the name of their first input partition. */
   readonly #tasks = new Map<string, { readonly task: StreamTask; readonly sinceMs: number }>()
   /** The inputs with which a task without state restarts, because its others are missing or belong to another member. */
   readonly #assignedInputs = new Map<string, readonly StageInput[]>()
-  /** When a topic rejects a job's output, the error is kept here under the job's `identity` until the job runs again. */
-  readonly #rejected = new Map<string, Error>()
   /** The mismatch that each partition's last restore found. */
   readonly #mismatches = new Map<string, string>()
   readonly #corruptionCounts = new Map<number, number>()
-  /** The offsets up to which repartition topics can be deleted, by partition name. */
-  readonly #trimOffsets = new Map<string, DeleteRecordsTarget>()
   readonly #prepared = Promise.withResolvers<void>()
   readonly #closing = new AbortController()
-  readonly #waitingRestores: (() => void)[] = []
-  #restoreCount = 0
-  #trimAtMs = 0
 
   constructor(host: OutcomeSinkHost, plan: StatePlan, settings: TransformSettings & TimeSettings) {
     const { cluster, group } = host
@@ -107,6 +95,7 @@ export class RunState implements OutcomeSink {
     })
     this.#host = host
     this.#plan = plan
+    this.#trimmer = new InputTrimmer(host, this.#closing.signal)
     this.commits = new TransformCommits(host, settings, {
       isStatic: host.groupInstanceId !== null,
       check: () => stateTopics.requireUnchanged(this.#closing.signal),
@@ -115,6 +104,7 @@ export class RunState implements OutcomeSink {
       onShortMetadata:
         plan.stages.length > 1 ? null : () => stageOutputs.get(plan.stages[0]!)!.omitTimeHeader(),
     })
+    const changeSets = new ChangeSetOutput(host, this.commits, this.#closing.signal)
     const cache = new StateCache({
       env: { clock, stateFiles: stateFiles === 'sqlite' ? nodeStateFiles : stateFiles },
       settings: plan,
@@ -132,9 +122,9 @@ export class RunState implements OutcomeSink {
       time,
       stageOutputs,
       outputBytesMax: settings.outputBytesMax,
-      turn: () => this.#acquireRestoreSlot(),
-      rejectionOf: (job) => (this.#rejected.size === 0 ? undefined : this.#takeRejection(job.identity)),
-      addChangeSet: (task, changeSet, output, job) => this.#addChangeSet(task, changeSet, output, job),
+      restoreSlots: new Semaphore(RESTORES_MAX),
+      rejectionOf: (job) => changeSets.takeRejection(job),
+      addChangeSet: (task, changeSet, output, job) => changeSets.add(task, changeSet, output, job),
       onRunning: (task) => this.#onRunning(task),
       onMismatch: (task, mismatch, sequence) => this.#onMismatch(task, mismatch, sequence),
       onFileError: (task, error) => this.#onFileError(task, error),
@@ -317,7 +307,7 @@ export class RunState implements OutcomeSink {
         this.#onInputMissing(task, clock.monoMs() - sinceMs)
     }
     this.#taskHost.cache.trim()
-    if (this.#trimOffsets.size > 0 && clock.monoMs() >= this.#trimAtMs) void this.#trimRepartitionTopic()
+    this.#trimmer.onTick()
     return isIdle
   }
 
@@ -334,75 +324,6 @@ export class RunState implements OutcomeSink {
     }
     const text = `group ${group} can't handle partition ${partition}, because this member has it only of ${partitions.map(({ feed }) => feed.topic).join(', ')}. All members must read the same topics`
     cluster.warnings.warn(`state:incomplete:${partition}`, text)
-  }
-
-  async #acquireRestoreSlot(): Promise<() => void> {
-    if (this.#restoreCount < RESTORES_MAX) this.#restoreCount++
-    else await new Promise<void>((resolve) => this.#waitingRestores.push(resolve))
-    return () => {
-      const next = this.#waitingRestores.shift()
-      if (next === undefined) this.#restoreCount--
-      else next()
-    }
-  }
-
-  #addChangeSet(
-    task: StreamTask,
-    changeSet: ChangeSet,
-    output: Pick<OutputEntry, 'records' | 'bytes'>,
-    job: StateJob | null,
-  ): void {
-    const bytes = CHANGE_SET_BYTES + changeSet.bytes + output.bytes
-    const source = this.#createOutputSource(task, job)
-    task.account.changeSets.push(changeSet)
-    this.commits.ledger.add({
-      account: task.account,
-      source,
-      offset: changeSet.number,
-      bytes,
-      records: output.records,
-      copy: job?.copy ?? null,
-    })
-  }
-
-  #createOutputSource(task: StreamTask, job: StateJob | null): OutputSource {
-    const createStopError = (what: string, cause: unknown): Error =>
-      job === null
-        ? new MillraceError(
-            'OUTPUT_REFUSED',
-            `the run has stopped, because partition ${task.partition} of its state ${what}`,
-            false,
-            cause,
-          )
-        : createJobError(job, what, cause)
-    const onRejected: OutputSource['onRejected'] = (error) => {
-      const { replaceRejected } = this.#plan.policy
-      if (replaceRejected !== null && job !== null)
-        return replaceRejected(
-          this.#host,
-          { output: job.records[0] as OutputRecord, partition: task.partition, error },
-          this.#closing.signal,
-        ).then(
-          (copy) => copy ?? createStopError(`has failed: ${messageOf(error)}`, error),
-          (cause: unknown) => createStopError(`can't become a dead letter: ${messageOf(cause)}`, cause),
-        )
-      if (
-        job === null ||
-        (job.input < 0 && (!job.canReportFailure || job.kind.route.settings.onFailure === 'stop'))
-      )
-        return Promise.resolve(createStopError(`has failed: ${messageOf(error)}`, error))
-      // Later jobs have already seen this message's state changes, so restart the task and fail the message on replay.
-      this.#rejected.set(job.identity, error)
-      task.close()
-      return Promise.resolve('nothing')
-    }
-    return { errorAt: createStopError, onRejected }
-  }
-
-  #takeRejection(identity: string): Error | undefined {
-    const error = this.#rejected.get(identity)
-    this.#rejected.delete(identity)
-    return error
   }
 
   /**
@@ -442,22 +363,12 @@ export class RunState implements OutcomeSink {
   #onRunning(task: StreamTask): void {
     this.#mismatches.delete(task.name)
     // The last owner may have ended before it deleted the records that it had read.
-    if (this.#plan.policy.trimsSources) this.#planTrim(task)
+    if (this.#plan.policy.trimsSources) this.#trimmer.add(task)
   }
 
   #onCommitted(task: StreamTask): void {
-    this.#planTrim(task)
+    this.#trimmer.add(task)
     this.#taskHost.cache.trim()
-  }
-
-  #planTrim({ stage, partition, account }: StreamTask): void {
-    for (const [at, { topic, upstream }] of stage.inputs.entries()) {
-      // A source topic may be created again while the run goes on. The same offsets are then those of unread records.
-      const topicId = upstream === null ? account.topicIdOf(at) : null
-      const target = { topic, topicId, partition, before: account.committed!.offsets[at]! }
-      const isInternal = upstream !== null || this.#plan.policy.trimsSources
-      if (isInternal && target.before > 0) this.#trimOffsets.set(partitionName(target), target)
-    }
   }
 
   #onClosed(task: StreamTask): void {
@@ -466,23 +377,6 @@ export class RunState implements OutcomeSink {
     this.commits.onDrop(task.account)
     this.#taskHost.cache.release(task)
     outsideScheduler(() => reread(task.account.cursors))
-  }
-
-  async #trimRepartitionTopic(): Promise<void> {
-    const { cluster, group, topics } = this.#host
-    const { signal } = this.#closing
-    const targets = [...this.#trimOffsets.values()]
-    const topic = [...new Set(targets.map((target) => target.topic))].join(' or ')
-    this.#trimOffsets.clear()
-    this.#trimAtMs = Infinity
-    try {
-      await topics.admin.deleteRecords(targets, { signal })
-      cluster.warnings.clear('state:trim')
-    } catch (error) {
-      const text = `group ${group} can't delete the records of ${topic} that it has handled, so that topic grows: ${messageOf(error)}`
-      if (!signal.aborted) cluster.warnings.warn('state:trim', text, { error })
-    }
-    this.#trimAtMs = cluster.env.clock.monoMs() + TRIM_INTERVAL_MS
   }
 }
 

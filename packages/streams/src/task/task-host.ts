@@ -2,7 +2,7 @@
 import type { StateFileError } from '@millrace/base'
 import type { OutcomeSinkHost, OutputEntry, TransformCommits } from '@millrace/handlers'
 import type { ChangeSet } from '../core/change-log.ts'
-import type { StateMismatch } from '../core/checkpoint.ts'
+import type { StateMismatch } from '../core/state-mismatch.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import type { RestoreHost } from './restore.ts'

@@ -1,15 +1,13 @@
 import { describe, expect, it } from 'vitest'
+import { findAbandonedStores, needsItsStep } from '../../src/core/abandoned-stores.ts'
 import {
   checkpointedClock,
   checkpointedOffset,
   createCheckpoint,
-  findAbandonedStores,
-  findLayoutMismatch,
-  findStoreMismatch,
-  needsItsStep,
   parseCheckpoint,
   resumePosition,
 } from '../../src/core/checkpoint.ts'
+import { findLayoutMismatch, findStoreMismatch } from '../../src/core/state-mismatch.ts'
 import { NEW_CLOCK } from '../../src/core/input-clock.ts'
 import { NO_TOTALS } from '../../src/core/row-hash.ts'
 

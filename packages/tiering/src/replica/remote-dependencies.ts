@@ -1,11 +1,10 @@
-import type { BufferPool, Clock, Entropy, Logger, Offset, Timers, Uuid } from '@millrace/base'
+import type { BufferPool, Clock, Entropy, Logger, Offset, Semaphore, Timers, Uuid } from '@millrace/base'
 import type { RequestOf } from '@millrace/protocol'
 import type { Log } from '@millrace/storage'
 import type { BlockCache } from '../block-cache.ts'
 import type { Catalog } from '../catalog.ts'
 import type { PartitionView, ReplicaView, ShardView } from '../core/partition-view.ts'
 import type { RateLimiter } from '../rate-limiter.ts'
-import type { Semaphore } from '../semaphore.ts'
 
 /** The shard's timers. They never fire once the shard has stopped. */
 interface Deadlines {

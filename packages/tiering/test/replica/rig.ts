@@ -1,10 +1,10 @@
 /** Replicas with real logs on simulated disks, which share a bucket in memory and a controller that accepts every head. */
-import { seededRng } from '@millrace/base'
+import { seededRng, Semaphore } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
 import { batch, openLog, pool, simDisk, write } from '../../../storage/test/rig.ts'
-import { Catalog, RateLimiter, Semaphore, Uploader } from '../../src/index.ts'
+import { Catalog, RateLimiter, Uploader } from '../../src/index.ts'
 import { storeOf, TOPIC, Uploads } from '../rig.ts'
 
 /** A batch has two records. A block holds one batch, an object four, and a segment two. */

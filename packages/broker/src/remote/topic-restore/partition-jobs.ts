@@ -4,10 +4,9 @@
  *
  * Owns: the running jobs, and the end offsets of recently deleted partitions. Invariant: a job that is not polled any more stops.
  */
-import { ObjectStoreError, type Uuid } from '@millrace/base'
+import { ObjectStoreError, Semaphore, type Uuid } from '@millrace/base'
 import { type Deadline, Partition, pause, type RemoteDependencies } from '@millrace/partition'
 import { PartitionRestoreAction as Action, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { Semaphore } from '@millrace/tiering'
 import type { ShardContext } from '../../shard/shard-context.ts'
 import { BackupError, isPermanentError } from '../remote-state.ts'
 import { rewriteKeys } from './key-rewrite.ts'
