@@ -20,7 +20,6 @@ import type { AnyJoinOptions } from './steps/join-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { SinkStep } from './steps/stateless-steps.ts'
-import { Step } from './steps/step.ts'
 import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps/window-step.ts'
 import { Stream } from './stream.ts'
 import { RunState } from './task/run-state.ts'
@@ -98,8 +97,6 @@ export function planRun(
   if (method === 'aggregate')
     warnOfUnknownOptions(cluster.warnings, 'window', options.window, WINDOW_OPTION_NAMES)
   const plan = createStatePlan(planner, call, route, given.group)
-  // The application may go on to pass a branch to another run.
-  void Promise.resolve().then(() => warnOfUnplannedBranches(planner, given.group, cluster))
   const topics = plan.stages.flatMap(({ inputs }) => inputs.map(({ topic }) => topic))
   // The repartition topic of `by` holds the records of the input, and so uses its serdes.
   const serdesOf: Route['serdesOf'] =
@@ -118,7 +115,7 @@ export function planRun(
 }
 
 function planPipeline(planner: StagePlanner, { topics, options }: RunCall): RunArguments['subscription'] {
-  const ends = [topics].flat().map((end) => Stream.plan(end, planner, 'pipeline').tail)
+  const ends = Stream.planEnds([topics].flat(), planner).map(({ tail }) => tail)
   if (ends.length === 0 || !ends.every((end) => end instanceof SinkStep || end instanceof KeyedStep))
     throw new ConfigError(
       "a pipeline must end with to or process, or its results would be lost: stream(orders).to('results')",
@@ -127,17 +124,6 @@ function planPipeline(planner: StagePlanner, { topics, options }: RunCall): RunA
     throw new ConfigError('each input of a pipeline has its own event time: write stream(orders, { time })')
   planner.finish()
   return { serdes: planner.sources, pattern: null }
-}
-
-/** This is no error, because another process may run the branch. */
-function warnOfUnplannedBranches({ streams }: StagePlanner, group: string, { warnings }: Cluster): void {
-  for (const stream of streams) {
-    if (!stream.hasUnplannedBranch()) continue
-    const { tail, input } = stream.branch
-    const where = tail instanceof Step ? `the step ${tail.name}` : `stream(${input.topic})`
-    const text = `group ${group} does not run a branch that begins after ${where}. Unless another run does, pass its end too: consumer.pipeline([one, other])`
-    warnings.warn(`pipeline:branch:${group}:${where}`, text)
-  }
 }
 
 function planSingleStep(planner: StagePlanner, sources: readonly Branch[], call: RunCall): Branch {

@@ -53,8 +53,6 @@ export class StagePlanner {
   /** Upstream stages come first. */
   readonly stages: Stage[] = []
   readonly sources = new Map<string, ConsumedTopic<unknown, unknown>>()
-  /** The application's streams that were planned. One may have a further branch, which no run has planned so far. */
-  readonly streams: { readonly branch: Branch; hasUnplannedBranch(): boolean }[] = []
   readonly #group: string
   readonly #isPipeline: boolean
   readonly #names = new Set<string>()

@@ -32,6 +32,7 @@ import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps
 import type { AnyAggregation } from './steps/window-step.ts'
 
 type Plan = (planner: StagePlanner) => Branch
+type AddNamed = (planner: StagePlanner, branch: Branch) => Branch
 
 /** A serde's `encode` is a method, which TypeScript would also accept if it took only some of the values. */
 type SinkTopic<Key, Value> = Topic<unknown, unknown, Key, Value> & {
@@ -70,18 +71,27 @@ export class Stream<Key, Value> {
   readonly #addSteps: Plan
   /** However many branches use this stream, a run has its steps once. */
   readonly #branches = new WeakMap<StagePlanner, Branch>()
-  /** How many of the streams that continue this one no run has planned. */
-  #unplannedCount = 0
+  /** The names of the joins up to here, in the order in which they are planned. A merge has the empty name. */
+  readonly #joins: readonly string[]
 
   /** @internal Use `stream`. @unpublished */
-  constructor(addSteps: Plan) {
+  constructor(addSteps: Plan, joins: readonly string[] = []) {
     this.#addSteps = addSteps
+    this.#joins = joins
   }
 
-  /** @internal @unpublished */
-  static plan(given: unknown, planner: StagePlanner, method: string): Branch {
-    if (given instanceof Stream) return given.#plan(planner)
-    throw new ConfigError(`${method} takes a stream, such as stream(orders)`)
+  /**
+   * Whether a join repartitions one side depends on the joins and merges that were planned before it. So these decide the order of
+   * the ends, and not the application's list.
+   *
+   * @internal @unpublished
+   */
+  static planEnds(given: readonly unknown[], planner: StagePlanner): Branch[] {
+    return given
+      .map((end) => requireStream('pipeline', end))
+      .map((end) => ({ end, rank: end.#joins.join() }))
+      .sort((one, other) => Number(one.rank > other.rank) - Number(one.rank < other.rank))
+      .map(({ end }) => end.#plan(planner))
   }
 
   /** Keeps the records for which `keeps` is true. It may be asynchronous. */
@@ -148,11 +158,14 @@ export class Stream<Key, Value> {
 
   /** Adds the records of another stream, which must be co-partitioned with this one. */
   merge<Other>(other: Stream<Key, Other>): Stream<Key, Value | Other> {
-    return this.#continue((planner) => {
-      const [first, second] = [this.#plan(planner), Stream.plan(other, planner, 'merge')]
-      const mayShareIds = [...first.origins].some((topic) => second.origins.has(topic))
-      return planner.add(new MergeStep(mayShareIds), first, second)
-    })
+    return new Stream(
+      (planner) => {
+        const [first, second] = [this.#plan(planner), requireStream('merge', other).#plan(planner)]
+        const mayShareIds = [...first.origins].some((topic) => second.origins.has(topic))
+        return planner.add(new MergeStep(mayShareIds), first, second)
+      },
+      this.#joinsWith('', other),
+    )
   }
 
   /** Keeps only the first of a key's records with the same id. */
@@ -206,13 +219,14 @@ export class Stream<Key, Value> {
     other: Stream<Key, Other>,
     options: StreamJoinOptions<Value, Other, Result, Kind>,
   ): Stream<Key, Result> {
-    return this.#appendNamed('join', name, (planner, branch) => {
-      const right = Stream.plan(other, planner, 'join')
+    const add: AddNamed = (planner, branch) => {
+      const right = requireStream('join', other).#plan(planner)
       requireKnownOptions('join', options, JOIN_OPTION_NAMES)
       const sides = planner.colocate(name, branch, right)
       const leadMs = sides[0].isHeld ? Math.max(0, sides[0].lagMs - sides[1].lagMs) : 0
       return planner.add(new JoinStep(name, options as AnyJoinOptions, { leadMs }), ...sides)
-    })
+    }
+    return this.#appendNamed('join', name, add, this.#joinsWith(name, other))
   }
 
   /** Combines each record with the row that its key had in a topic at the record's event time. A null value deletes a row. */
@@ -221,7 +235,7 @@ export class Stream<Key, Value> {
     table: ConsumedTopic<Key, Row>,
     options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>,
   ): Stream<Key, Result> {
-    return this.#appendNamed('joinTable', name, (planner, branch) => {
+    const add: AddNamed = (planner, branch) => {
       requireKnownOptions('joinTable', options, ['combine', 'kind', 'graceMs', 'historyMs', 'time'])
       const source = planner.source(requireOneTopic('joinTable', table), {
         time: options.time,
@@ -236,7 +250,8 @@ export class Stream<Key, Value> {
         planner.add(buffer, records),
         rows,
       )
-    })
+    }
+    return this.#appendNamed('joinTable', name, add, this.#joinsWith(name, table))
   }
 
   /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
@@ -263,35 +278,34 @@ export class Stream<Key, Value> {
     if (known !== undefined) return known
     const branch = this.#addSteps(planner)
     this.#branches.set(planner, branch)
-    planner.streams.push({ branch, hasUnplannedBranch: () => this.#unplannedCount > 0 })
     return branch
   }
 
-  #continue<NewKey, Result>(addSteps: Plan): Stream<NewKey, Result> {
-    let isPlanned = false
-    this.#unplannedCount++
-    return new Stream((planner) => {
-      if (!isPlanned) this.#unplannedCount--
-      isPlanned = true
-      return addSteps(planner)
-    })
+  #joinsWith(name: string, other: unknown): string[] {
+    return [...new Set([...this.#joins, ...(other instanceof Stream ? other.#joins : []), name])]
   }
 
   #append<Result>(createStep: () => Step): Stream<Key, Result> {
-    return this.#continue((planner) => planner.add(createStep(), this.#plan(planner)))
+    return new Stream((planner) => planner.add(createStep(), this.#plan(planner)), this.#joins)
   }
 
   #appendNamed<NewKey, Result>(
     method: string,
     name: string,
-    add: (planner: StagePlanner, branch: Branch) => Branch,
+    add: AddNamed,
+    joins = this.#joins,
   ): Stream<NewKey, Result> {
-    return this.#continue((planner) => {
+    return new Stream((planner) => {
       const branch = this.#plan(planner)
       planner.claimName(method, name)
       return add(planner, branch)
-    })
+    }, joins)
   }
+}
+
+function requireStream(method: string, given: unknown): Stream<unknown, unknown> {
+  if (given instanceof Stream) return given as Stream<unknown, unknown>
+  throw new ConfigError(`${method} takes a stream, such as stream(orders)`)
 }
 
 function hasWindow(options: unknown): options is { readonly window: object } {

@@ -9,7 +9,10 @@ const by = (name, input) => input.keyBy(name, String)
 /** Each stage as its inputs, of which the first names it. */
 function stagesOf(...ends) {
   const planner = new StagePlanner('g', true)
-  for (const end of ends) Stream.plan(end.to('out'), planner, 'pipeline')
+  Stream.planEnds(
+    ends.map((end) => end.to('out')),
+    planner,
+  )
   planner.finish()
   return planner.stages.map(({ inputs }) =>
     inputs.map(({ topic }) => topic.replace('store.g._by-', '')).join(),
@@ -28,4 +31,12 @@ it('names a stage alike in any order of its branches', () => {
 
 it('keeps branches that never meet in stages of their own', () => {
   expect(stagesOf(by('x', a), by('y', a), b)).toEqual(['a', 'x', 'y', 'b'])
+})
+
+it.each([
+  ['two joins', (pair) => [a.join('i', b, pair), by('x', a).join('j', b, pair)]],
+  ['a merge and a join', (pair) => [a.merge(b), by('x', a).join('j', b, pair)]],
+])('plans the same stages for %s, in any order of the ends', (_name, build) => {
+  const ends = build({ withinMs: 1, combine: String })
+  expect([stagesOf(...ends), stagesOf(...ends.toReversed())]).toEqual(Array(2).fill(['a,b', 'x,j']))
 })

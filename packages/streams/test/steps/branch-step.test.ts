@@ -106,20 +106,6 @@ it('looks up one table before and after a keyBy, each time as of the record', ()
     { partitions: 3 },
   ))
 
-it('warns of a branch that no run has', () =>
-  withPipeline(async ({ sim, start, consumer, warnings }) => {
-    const [shared, forgetful] = [source(), source()]
-    const other = shared.to(prices)
-    forgetful.to(prices)
-    start(shared.to(results))
-    start(other, {}, consumer({ group: 'other' }))
-    start(forgetful.to(results), {}, consumer({ group: 'forgetful' }))
-    await sim.sleep(1)
-    expect(warnings).toEqual([
-      expect.stringContaining('forgetful does not run a branch that begins after the step filter'),
-    ])
-  }))
-
 it('lets two lookups share a table', () =>
   withPipeline(async ({ producer, put, start, advance, values }) => {
     const lookUp = (name) =>
