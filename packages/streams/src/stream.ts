@@ -15,7 +15,7 @@ import type {
 } from './pipeline-options.ts'
 import type { StreamJoinOptions, StreamRecord, TableJoinOptions } from './pipeline-options.ts'
 import type { Branch, StagePlanner } from './stage-planner.ts'
-import { ConcurrentMapStep, MappedStep } from './steps/concurrent-map-step.ts'
+import { ConcurrentMapStep } from './steps/concurrent-map-step.ts'
 import { DeduplicateStep } from './steps/deduplicate-step.ts'
 import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
@@ -126,8 +126,7 @@ export class Stream<Key, Value> {
     const name = first as string
     return this.#appendNamed('map with concurrency', name, (planner, branch) => {
       requireKnownOptions('map', options, ['concurrency'])
-      const step = new ConcurrentMapStep(name, valueOf as () => unknown, options!.concurrency)
-      return planner.add(new MappedStep(name), planner.add(step, branch))
+      return planner.add(new ConcurrentMapStep(name, valueOf as () => unknown, options!.concurrency), branch)
     })
   }
 

@@ -53,6 +53,8 @@ export interface BufferPlace {
   readonly after: string
   /** The other branches that take the same records as the buffer. */
   readonly beside: readonly string[]
+  /** Set for a `map` with `concurrency`. A `map` without a name may take its place. */
+  readonly isMap?: true
 }
 
 /** An input partition with the group's committed offset. */

@@ -5,6 +5,7 @@
  */
 import type { BufferPlace } from '../core/checkpoint.ts'
 import { linksOf } from './branch-step.ts'
+import { ConcurrentMapStep } from './concurrent-map-step.ts'
 import { ForwardedStep } from './repartition.ts'
 import { SortStep } from './sort-step.ts'
 import type { Stage, StageInput } from './stage.ts'
@@ -37,6 +38,7 @@ export class BufferPlaces {
         before: this.#describeUpTo(source!),
         after: describeFrom(linksAfter(buffer)),
         beside: beside.map((link) => describeFrom([link])),
+        ...(buffer instanceof ConcurrentMapStep && { isMap: true as const }),
       }
       return [[buffer.stores[0]!.name, place]]
     })
@@ -47,7 +49,7 @@ export class BufferPlaces {
    * @returns the steps that take the buffer's records now; none if they can't be determined safely
    */
   find(name: string, place: BufferPlace | undefined): StepLink[] {
-    const sources = [...this.#sources.keys()].filter((source) => !(source instanceof SortStep))
+    const sources = [...this.#sources.keys()].filter((source) => !sortsForNext(source))
     const step = sources.find((each): each is Step => each instanceof Step && nameOf(each) === name)
     if (step !== undefined) return [{ step, side: 0 }]
     const found = sources
@@ -65,7 +67,7 @@ export class BufferPlaces {
 }
 
 /** The other branches of the source have already had the records. */
-function findLinks(source: Source, { after, beside }: BufferPlace): StepLink[] {
+function findLinks(source: Source, { after, beside, isMap }: BufferPlace): StepLink[] {
   const links = [...linksOf(source)]
   for (const branch of beside) {
     const at = links.findIndex((link) => describeFrom([link]) === branch)
@@ -74,7 +76,7 @@ function findLinks(source: Source, { after, beside }: BufferPlace): StepLink[] {
   }
   const isRenamed =
     links.length === 1 &&
-    nameOf(links[0]!.step) !== null &&
+    (nameOf(links[0]!.step) !== null || (isMap === true && links[0]!.step.name === 'map')) &&
     describeFrom(linksAfter(links[0]!.step)) === after
   // Records that have passed no step yet may take any.
   const isStart = beside.length === 0 && (!(source instanceof Step) || source instanceof ForwardedStep)
@@ -88,7 +90,11 @@ function describeFrom(links: readonly StepLink[]): string {
 
 /** A step and its buffer count as one. */
 function linksAfter(step: Step): readonly StepLink[] {
-  return linksOf(step instanceof SortStep ? step.next!.step : step)
+  return linksOf(sortsForNext(step) ? step.next!.step : step)
+}
+
+function sortsForNext(source: Source): boolean {
+  return source instanceof SortStep && !(source instanceof ConcurrentMapStep)
 }
 
 function nameOf(step: Step): string | null {

@@ -8,7 +8,6 @@ import { andThen } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
 import { SortStep } from './sort-step.ts'
 import { requireResult } from './stateless-steps.ts'
-import { Step } from './step.ts'
 import type { StepContext, StoreSpec, TaskView } from './step.ts'
 
 interface Call {
@@ -22,6 +21,7 @@ interface Call {
 /** One task's calls, oldest first. They may include one of a failed attempt, and they lack those of restored entries. */
 interface Calls {
   readonly list: Call[]
+  /** The due time of the newest entry. That of a restored one is at most the store's floor. */
   dueMs: number
   /** Whether the watermark has fallen below `dueMs`. The buffer must then run empty, so that due times can fall too. */
   isAhead: boolean
@@ -52,7 +52,10 @@ export class ConcurrentMapStep extends SortStep {
     const calls = this.#callsOf(context.task)
     const { list } = calls
     const dueMs = Math.max(EARLIEST_MS, context.progressMs - this.lagMs)
-    calls.dueMs = list.length === 0 ? dueMs : Math.max(dueMs, calls.dueMs)
+    const isEmpty =
+      list.length === 0 && context.task.tables[this.firstTable]!.firstDue(Number.MAX_VALUE) === undefined
+    calls.dueMs = isEmpty ? dueMs : Math.max(dueMs, calls.dueMs)
+    context.raiseFloor(this.firstTable, calls.dueMs)
     calls.isAhead = calls.dueMs > dueMs
     const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
     list.push({ entryKey, record, result: null, isSettled: false })
@@ -101,14 +104,8 @@ export class ConcurrentMapStep extends SortStep {
 
   #callsOf(task: TaskView): Calls {
     let calls = this.#calls.get(task)
-    if (calls === undefined) this.#calls.set(task, (calls = { list: [], dueMs: -Infinity, isAhead: false }))
+    if (calls === undefined)
+      this.#calls.set(task, (calls = { list: [], dueMs: task.floors[this.firstTable]!, isAhead: false }))
     return calls
-  }
-}
-
-/** Follows a `ConcurrentMapStep`, because `BufferPlaces` expects each buffer to be followed by the step that it belongs to. */
-export class MappedStep extends Step {
-  onRecord(context: StepContext, record: Envelope): unknown {
-    return this.forward(context, record)
   }
 }

@@ -1,7 +1,7 @@
 import { json, stream, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
-import { at, listing, source, time, withPipeline } from '../pipeline-rig.ts'
+import { at, listing, passOn, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
 
 /** A call that takes 10 to 100 ms, so that later ones often end first. */
@@ -109,6 +109,25 @@ it('writes each result once and in order across kills, also without a key', () =
     const written = await sim.records(output)
     expect(written.map(({ key, value }) => [key, value])).toEqual(range(300).map((value) => [null, value]))
   }))
+
+it.each([
+  ['removes a buffer before it', (call) => source().map('m', call, { concurrency: 4 })],
+  ['removes its concurrency', (call) => source().process('p', passOn).map(call)],
+])('keeps the order of waiting records if a deploy %s', (_name, after) =>
+  withPipeline(async ({ sim, put, start, advance, values, late }) => {
+    await put(at(1, 2, 5000, 5001))
+    const hanging = source()
+      .process('p', passOn)
+      .map('m', () => new Promise(() => undefined), { concurrency: 4 })
+    const run = start(hanging.to(results), { timeoutMs: 3000, retry: { attempts: Infinity } })
+    await sim.sleep(2500)
+    await run.close()
+    await advance()
+    start(after(({ value }) => -value).to(results))
+    await sim.sleep(5000)
+    expect([await values(), await late()]).toEqual([[-1, -2, -5000, -5001], []])
+  }),
+)
 
 it('goes on when its input gains partitions', () =>
   withPipeline(async ({ sim, admin, producer, put, start, values, drain }) => {
