@@ -169,7 +169,7 @@ function requireSum(callback: string, sum: unknown): unknown {
 function copyValueOf(item: Item): DataCopy | null {
   try {
     const copy = new DataCopy(item.value)
-    return copy.isExact ? copy : null
+    return copy.isIndependentTree ? copy : null
   } catch {
     // The value can't be decoded. That fails the record only if `add` reads it.
     return null

@@ -1,5 +1,6 @@
 /** Passes each record to all steps that take the same stream, one after another and in the same attempt. */
 import { MillraceError } from '@millrace/client'
+import { DataCopy } from './data-copy.ts'
 import { Envelope } from './envelope.ts'
 import { eachInOrder, isThenable } from './maybe-async.ts'
 import { Step } from './step.ts'
@@ -76,38 +77,6 @@ class BranchEnvelope extends Envelope {
   }
 }
 
-/**
- * Copies the types that state can hold. An instance of another class is shared, because it may have private fields.
- * @param copies the containers that are already copied, so that a cycle ends
- */
-function copyOf(value: unknown, copies?: Map<unknown, unknown>): unknown {
-  if (typeof value !== 'object' || value === null) return value
-  if (copies?.has(value)) return copies.get(value)
-  const type: unknown = Object.getPrototypeOf(value)
-  if (type === Object.prototype || type === Array.prototype || type === null) {
-    const copy = (
-      Array.isArray(value)
-        ? value.slice()
-        : type === null
-          ? Object.assign(Object.create(null), value)
-          : { ...value }
-    ) as Record<string, unknown>
-    copies?.set(value, copy)
-    for (const name in copy) {
-      const field = copy[name]
-      if (typeof field === 'object' && field !== null)
-        copy[name] = copyOf(field, (copies ??= new Map([[value, copy]])))
-    }
-    return copy
-  }
-  if (type === Date.prototype) return new Date(value as Date)
-  if (Buffer.isBuffer(value)) return Buffer.from(value)
-  if (type === Uint8Array.prototype) return (value as Uint8Array).slice()
-  if (type !== Map.prototype && type !== Set.prototype) return value
-  const copy = type === Map.prototype ? new Map() : new Set()
-  copies = (copies ?? new Map()).set(value, copy)
-  for (const [key, item] of (value as Map<unknown, unknown>).entries())
-    if (copy instanceof Map) copy.set(copyOf(key, copies), copyOf(item, copies))
-    else copy.add(copyOf(item, copies))
-  return copy
+function copyOf(value: unknown): unknown {
+  return typeof value === 'object' ? new DataCopy(value).value : value
 }
