@@ -47,3 +47,12 @@ export interface Stage {
 export function toPipelineStore(store: StoreSpec, step: Step): StageStore {
   return { ...store, step, changelog: PIPELINE_CHANGELOG, keyPrefix: `${store.name}/` }
 }
+
+/** See `TaskView.keepsOffsetOrder`. Two repartition topics with the same writer are two routes, as is a second change of key. */
+export function keepsOffsetOrder({ inputs }: Stage): boolean {
+  const writers = inputs.flatMap(({ upstream }) => upstream ?? [])
+  return (
+    new Set(writers).size === writers.length &&
+    writers.every((writer) => writer.inputs.every(({ upstream }) => upstream === null))
+  )
+}

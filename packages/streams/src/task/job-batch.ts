@@ -6,15 +6,13 @@
  */
 import type { FeedHost, RunningAttempt } from '@millrace/handlers'
 import type { StateJob } from './state-job.ts'
+import type { TaskOutput } from './task-output.ts'
 
 export interface BatchTask {
   /** The next job, unless it must go through the scheduler. */
-  nextInBatch(): StateJob | null
+  next(isInBatch: true): StateJob | null
   finish(job: StateJob): void
-  /** Puts another job in the place of the task's last one. */
-  replaceLast(job: StateJob): void
-  /** Stops the run, after an error that is no job's fault. */
-  fail(error: unknown): void
+  stopRun(error: Error): void
 }
 
 const BATCH_MS = 1
@@ -25,13 +23,15 @@ const CLOCK_INTERVAL_JOBS = 16
 
 export class JobBatch {
   readonly #task: BatchTask
+  readonly #output: TaskOutput
   readonly #host: FeedHost
   /** The scheduler's job while it only stands for the batch, and the batch's job that is running. */
   #carrier: StateJob | null = null
   #running: StateJob | null = null
 
-  constructor(task: BatchTask, host: FeedHost) {
+  constructor(task: BatchTask, output: TaskOutput, host: FeedHost) {
     this.#task = task
+    this.#output = output
     this.#host = host
   }
 
@@ -45,7 +45,7 @@ export class JobBatch {
     const { batches, env } = this.#host
     if (!batches.mayContinue(first.queue, attempt)) return undefined
     let job: StateJob | null = first.clone()
-    this.#task.replaceLast(job)
+    this.#output.replaceOnly(job)
     this.#carrier = first
     first.isMessage = false
     const endMs = env.clock.monoMs() + BATCH_MS
@@ -71,16 +71,17 @@ export class JobBatch {
     try {
       this.#task.finish(finished)
       if (finished.isMessage) this.#host.batches.onHandled()
-      if (mayContinue) this.#running = this.#task.nextInBatch()
+      if (mayContinue) this.#running = this.#task.next(true)
     } catch (error) {
-      this.#task.fail(error)
+      // The error is no job's fault, so it must not fail the attempt.
+      this.#task.stopRun(error as Error)
     }
     return this.#running
   }
 
   #handOver(carrier: StateJob, job: StateJob): void {
     this.#carrier = this.#running = null
-    this.#task.replaceLast(carrier.become(job))
+    this.#output.replaceOnly(carrier.become(job))
   }
 }
 

@@ -3,27 +3,22 @@
  * messages and timers are totally ordered, and each commit covers a prefix of that order.
  *
  * Life cycle: waits for all its inputs → restores → runs → closes when it loses any input.
- * Invariant: a finished job's writes are visible at once, but enter the output buffer only after those of all earlier jobs.
  */
-import { StateFileError, changelogTopicOf, ZERO_UUID } from '@millrace/base'
+import { StateFileError, changelogTopicOf } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import type { FeedHost, OutputRecord, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
+import type { FeedHost, PartitionFeed, PartitionOutcomes } from '@millrace/handlers'
 import type { JobSource, PartitionQueue } from '@millrace/member'
 import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
-import { estimateWriteBytes } from '../core/change-log.ts'
 import { checkpointedClock } from '../core/checkpoint.ts'
-import type { StateLayout } from '../core/checkpoint.ts'
 import type { StateTable, TableSlot } from '../core/state-table.ts'
 import { WriteBuffer } from '../core/write-buffer.ts'
-import { BufferPlaces } from '../steps/buffer-place.ts'
-import { PACK_BYTES_MAX } from '../steps/packed-record.ts'
-import { PackedOutput } from '../steps/repartition-pack.ts'
-import type { OutgoingPart } from '../steps/step.ts'
+import { keepsOffsetOrder } from '../steps/stage.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import { JobBatch } from './job-batch.ts'
+import type { BatchTask } from './job-batch.ts'
 import { encodeFailureRecord, getOutputRecords } from './job-results.ts'
 import { StateRestorer } from './restore.ts'
 import type { RestoreResult } from './restore.ts'
@@ -41,13 +36,12 @@ import { TaskCommitUnit } from './task-commit-unit.ts'
 import type { TaskGate } from './task-gate.ts'
 import type { TaskHost } from './task-host.ts'
 import { TaskInputs } from './task-inputs.ts'
+import { describeLayout, wasRepartitionTopicRecreated } from './task-layout.ts'
+import { TaskOutput } from './task-output.ts'
 import { TaskPartition } from './task-partition.ts'
 import type { PartitionOwner } from './task-partition.ts'
 
-/** Caps a change set at this fraction of `outputBytesMax`. A slow transaction can be split only between change sets. */
-const CHANGE_SET_SHARE = 1 / 16
-
-export class StreamTask implements JobSource, PartitionOwner, StateHolder {
+export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHolder {
   /** The name of the partition of the stage's first input. */
   readonly name: string
   readonly partition: number
@@ -74,21 +68,14 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   readonly #host: TaskHost<StreamTask>
   readonly #feedHost: FeedHost
   readonly #closing = new AbortController()
+  readonly #output: TaskOutput
   #input: TaskInputs | null = null
   /** Set while the task is running, if its policy has a gate. */
   #gate: TaskGate | null = null
   /** The last watermark that was known, because a watermark can be withdrawn for a moment. */
   #eventTimeMs = -Infinity
-  /** The head and tail of the list of queued jobs that are not in the `ChangeLog` yet. */
-  #firstUnloggedJob: StateJob | null = null
-  #lastUnloggedJob: StateJob | null = null
-  /** The bytes of results that can't be committed yet, because an earlier job is unfinished. */
-  #waitingBytes = 0
-  #loggedCount = 0
   /** The number of the checkpoint that was restored, and of the calls of `nextSequence` since. */
   readonly #sequence = { checkpoint: 0, count: 0 }
-  /** The output of the open change set. */
-  #openOutput = new PackedOutput()
 
   /** @param inputs fewer than the stage's only if it has no state */
   constructor(
@@ -108,15 +95,14 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     this.cacheKey = host.plan.isPipeline
       ? `s${host.plan.stages.indexOf(stage)}-${partition}`
       : String(partition)
-    this.keepsOffsetOrder = stage.inputs
-      .flatMap(({ upstream }) => upstream ?? [])
-      .every(
-        (writer, at, all) => all.indexOf(writer) === at && !writer.inputs.some(({ upstream }) => upstream),
-      )
+    this.keepsOffsetOrder = keepsOffsetOrder(stage)
     this.#host = host
     this.#feedHost = feedHost
     this.queue = feedHost.addQueue(this.name, this)
-    this.batch = host.plan.isPipeline ? this.#createBatch() : null
+    this.#output = new TaskOutput(this, host.outputBytesMax, (...sealed) =>
+      host.addChangeSet(this, ...sealed),
+    )
+    this.batch = host.plan.isPipeline ? new JobBatch(this, this.#output, feedHost) : null
     this.account = new TaskCommitUnit(this, host)
     this.restore = new StateRestorer(host, this.stage, this, this.#closing.signal)
   }
@@ -194,7 +180,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     if (inputs === null) return this.partitions.map(({ stored }) => stored.watermark)
     const { watermarkMs } = inputs
     let dueMs = this.#earliestDueMs(watermarkMs)
-    for (let job = this.#firstUnloggedJob; job !== null; job = job.following)
+    for (let job = this.#output.firstUnloggedJob; job !== null; job = job.following)
       if (job.due !== null) dueMs = Math.min(dueMs, job.timeMs)
     const outputMs = Math.min(watermarkMs, dueMs - 1) - this.stage.lagMs
     return inputs.clocks.map((input, at) => {
@@ -214,7 +200,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     } catch (error) {
       this.#onStoreError(error)
     }
-    for (let job = this.#firstUnloggedJob; job !== null; job = job.following)
+    for (let job = this.#output.firstUnloggedJob; job !== null; job = job.following)
       if (job.due?.tableIndex === 0) dueMs = Math.min(dueMs, job.due.slot.dueMs)
     return dueMs
   }
@@ -244,57 +230,20 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   }
 
   async #restoreState(): Promise<void> {
-    const { stage, plan } = this
-    const checkpointTopicId = this.#host.stateTopics.topicIdOf(stage.checkpointStore)
-    const layout: StateLayout = {
-      shape: stage.shape,
-      inputs: this.partitions.map(({ feed: { topic, cursor, storedOffset }, stored }) => ({
-        topic,
-        topicId: cursor.topicId ?? '',
-        offset: storedOffset,
-        sequence: stored.checkpoint ?? null,
-        partCount: new Map(stored.parts).get(storedOffset),
-        committedTopicId: stored.topic?.split(':').at(-1),
-      })),
-      checkpointTopicId: checkpointTopicId === ZERO_UUID ? undefined : checkpointTopicId,
-      partitionCount: this.partitionCountOf(stage.inputs[0]!.topic),
-      graceMs: stage.stores[0]?.step.graceMs ?? 0,
-      packsRecords: this.packsRecords,
-      stores: stage.stores.map((store) => (plan.isPipeline ? store : { ...store, shape: undefined })),
-      otherStores: plan.stages.flatMap((other) =>
-        other.stores === stage.stores ? [] : other.stores.map(({ name }) => name),
-      ),
-      places: new BufferPlaces(stage).list(),
-      ttls: stage.stores.flatMap(({ name, ttlMs = Infinity }) =>
-        ttlMs < Infinity ? [[name, ttlMs] as const] : [],
-      ),
-    }
+    const layout = describeLayout(this, this.#host.stateTopics)
     try {
       const restored = await this.restore.run(layout)
       if (this.#closing.signal.aborted) return
       this.stage = restored.stage
       const mismatch =
         restored.mismatch ??
-        (this.#wasRepartitionTopicRecreated(restored, layout) ? ({ kind: 'lost' } as const) : null)
+        (wasRepartitionTopicRecreated(restored, layout) ? ({ kind: 'lost' } as const) : null)
       if (mismatch !== null) this.#host.onMismatch(this, mismatch, restored.checkpoint?.sequence ?? 0)
       else this.#becomeRunning(restored)
     } catch (error) {
       if (error instanceof StateFileError) this.onError(error)
       else if (!this.#closing.signal.aborted) this.#host.stop(error as Error)
     }
-  }
-
-  /** A recreated or restored repartition topic has lost unread records. One that was migrated with the checkpoint has not. */
-  #wasRepartitionTopicRecreated(
-    { checkpoint }: RestoreResult,
-    { inputs, checkpointTopicId }: StateLayout,
-  ): boolean {
-    return inputs.some(
-      ({ topic, topicId, committedTopicId }, at) =>
-        this.stage.inputs[at]!.upstream !== null &&
-        (committedTopicId !== topicId || checkpoint?.topicId === checkpointTopicId) &&
-        checkpoint?.inputs.some((stored) => stored.topic === topic && stored.topicId !== topicId),
-    )
   }
 
   #becomeRunning({ layout, checkpoint, tables }: RestoreResult): void {
@@ -402,7 +351,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
 
   next(isInBatch = false): StateJob | null {
     if (this.#input === null || this.isClosed) return null
-    this.#appendFinishedJobs()
+    this.#output.logFinishedJobs()
     if (!this.#hasCapacity()) return null
     let job: StateJob | null = null
     try {
@@ -410,24 +359,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     } catch (error) {
       this.#onStoreError(error)
     }
-    if (job === null) return null
-    if (this.#lastUnloggedJob === null) this.#firstUnloggedJob = job
-    else this.#lastUnloggedJob.following = job
-    return (this.#lastUnloggedJob = job)
-  }
-
-  /** A pipeline's task runs one job at a time, so that job is the only one that is not in the `ChangeLog`. */
-  #createBatch(): JobBatch {
-    const task = {
-      nextInBatch: () => this.next(true),
-      finish: (job: StateJob) => this.#onFinished(job),
-      replaceLast: (job: StateJob) => void (this.#firstUnloggedJob = this.#lastUnloggedJob = job),
-      fail: (error: unknown) => {
-        this.close()
-        this.#host.stop(error as Error)
-      },
-    }
-    return new JobBatch(task, this.#feedHost)
+    if (job !== null) this.#output.onQueued(job)
+    return job
   }
 
   /** Looks up a key in a table. Closes the task and returns undefined if the state file can't be read. */
@@ -445,8 +378,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   }
 
   flush(): void {
-    this.#appendFinishedJobs()
-    this.#sealChangeSet(null)
+    this.#output.flush()
   }
 
   onCommitted(): void {
@@ -468,20 +400,20 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       stopOffset: () =>
         account.stopOffset === Infinity ? Infinity : Math.max(0, account.committed!.offsets[input]!),
       metadataAt: () => {
-        this.#appendFinishedJobs()
+        this.#output.logFinishedJobs()
         const shown =
           this.#gate?.report ?? this.#input?.clocks[input]!.report ?? this.statistics.restorePercent
         return {
-          step: `${this.#loggedCount},${shown},${this.queue.isClosed},${this.#host.time.knowsWriters}`,
+          step: `${this.#output.loggedCount},${shown},${this.queue.isClosed},${this.#host.time.knowsWriters}`,
         }
       },
       onFinished: (job) => {
-        if (this.batch?.resolve(job) !== null) this.#onFinished(job)
+        if (this.batch?.resolve(job) !== null) this.finish(job)
       },
       copy: async (job, planned) => {
         const copy = await encodeFailureRecord(this.#host, job, planned, this.#closing.signal)
         Object.assign(job, { copy, records: [copy.whole] })
-        this.#waitingBytes += resultBytes(job)
+        this.#output.onResults(job)
       },
       onDrop: () => this.close(),
     }
@@ -494,10 +426,11 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
   #hasCapacity(job?: StateJob): boolean {
     const { commits, outputBytesMax } = this.#host
     if (this.isClosed || commits.ledger.isFull(this.account)) return false
-    return this.#waitingBytes < outputBytesMax || job === this.queue.firstUnfinishedJob
+    return this.#output.waitingBytes < outputBytesMax || job === this.queue.firstUnfinishedJob
   }
 
-  #onFinished(job: StateJob): void {
+  /** Makes the job's writes visible to later jobs, and collects its output. */
+  finish(job: StateJob): void {
     if (this.isClosed) return
     const {
       draft: { writes },
@@ -518,7 +451,7 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
     if (written !== null) job.records = job.records.length === 0 ? written : [...job.records, ...written]
     // An error message about rejected output names the timer.
     if (job.attempt!.timerName === null) job.attempt = null
-    this.#waitingBytes += resultBytes(job)
+    this.#output.onResults(job)
     if (late === null) return
     job.lateCount = late.length
     // On a quiet input, a late record may be the newest. Its delay must not hold the idle watermark back.
@@ -528,54 +461,8 @@ export class StreamTask implements JobSource, PartitionOwner, StateHolder {
       for (const report of late) warnOfLateRecord(this.#host, report, this.lateTopic)
   }
 
-  #appendFinishedJobs(): void {
-    const { log } = this.account
-    if (log === null || this.isClosed) return
-    for (
-      let job = this.#firstUnloggedJob;
-      job !== null && job !== this.firstUnfinishedJob;
-      job = this.#firstUnloggedJob
-    ) {
-      this.#firstUnloggedJob = job.following
-      job.following = null
-      if (this.#firstUnloggedJob === null) this.#lastUnloggedJob = null
-      this.#waitingBytes -= resultBytes(job)
-      this.#loggedCount++
-      // A job whose output a topic may reject gets a change set of its own, so that the rejection can be traced to it.
-      const isAlone = job.records.length > 0 && job.records.some(this.#mayBeRejected)
-      if (isAlone) this.#sealChangeSet(null)
-      log.add(job)
-      const output = this.#openOutput
-      // A record may be a view of its message's bytes. A packed one is a copy.
-      if (job.records.some((record) => 'record' in record)) output.bytes += job.bytes
-      for (const record of job.records) output.add(record)
-      if (isAlone) this.#sealChangeSet(job)
-      else if (log.openBytes + output.bytes > this.#host.outputBytesMax * CHANGE_SET_SHARE)
-        this.#sealChangeSet(null)
-    }
-  }
-
-  /** A repartition topic does not reject a record of a pack's size, so such records can share a change set. */
-  readonly #mayBeRejected = (item: OutputRecord | OutgoingPart): boolean =>
-    'record' in item && (!this.stage.repartitionTopics.includes(item.topic) || item.bytes > PACK_BYTES_MAX)
-
-  #sealChangeSet(job: StateJob | null): void {
-    const { log } = this.account
-    if (log === null || log.openCount === 0) return
-    const output = { records: this.#openOutput.finish(), bytes: this.#openOutput.bytes }
-    this.#host.addChangeSet(this, log.sealChangeSet(), output, job)
-    this.#openOutput = new PackedOutput()
-  }
-
   #onStoreError(error: unknown): void {
     if (!(error instanceof StateFileError)) throw error
     this.onError(error)
   }
-}
-
-function resultBytes({ writes, records }: StateJob): number {
-  let bytes = 0
-  for (const write of writes) bytes += estimateWriteBytes(write)
-  for (const record of records) bytes += 'record' in record ? record.bytes : record.packed.length
-  return bytes
 }
