@@ -111,6 +111,12 @@ export function lastWritesByTable(changeSets: readonly ChangeSet[]): Map<StateTa
   return Map.groupBy(last.values(), ({ table }) => table)
 }
 
+/** Serializes the tail of each key's last write now. Once later jobs have changed it, it would have to be rebuilt. */
+export function serializeTails(changeSets: readonly ChangeSet[]): void {
+  for (const { writes } of changeSets)
+    for (const write of writes) if (write.tail !== null && write.slot.logged === write) write.tail.serialize()
+}
+
 export function estimateWriteBytes({ key, head }: StateWrite): number {
   return WRITE_BYTES + key.length + (head?.length ?? 0)
 }

@@ -27,6 +27,8 @@ interface SumLog {
   readonly additions: Addition[]
   value: unknown
   unreportedBytes: number
+  /** Set once any version is serialized. The log then takes no more records, or each commit would rebuild more of it. */
+  isClosed: boolean
 }
 
 /** A rough size of a decoded value, relative to its serialized form. */
@@ -44,12 +46,19 @@ export class DecodedSum implements ValueTail {
 
   static decode(base: string, codec: SumCodec): DecodedSum {
     const unreportedBytes = MEMORY_FACTOR * base.length
-    return new DecodedSum({ base, codec, additions: [], value: codec.decode(base), unreportedBytes })
+    return new DecodedSum({
+      base,
+      codec,
+      additions: [],
+      value: codec.decode(base),
+      unreportedBytes,
+      isClosed: false,
+    })
   }
 
-  /** False once a record has been added to it, even without success, or it has been serialized, which starts a new log. */
+  /** False once a record has been added to it, even without success, or its log is closed. */
   get isCurrent(): boolean {
-    return this.#stored === null && this.#count === this.#log.additions.length
+    return !this.#log.isClosed && this.#count === this.#log.additions.length
   }
 
   /** The caller must neither change nor keep it. */
@@ -70,12 +79,14 @@ export class DecodedSum implements ValueTail {
 
   serialize(): string {
     if (this.#stored !== null) return this.#stored
-    const { base, codec, additions } = this.#log
+    const { base, codec, additions, value: latest } = this.#log
     if (this.#count === 0) return base
+    this.#log.isClosed = true
     try {
-      const value = this.isCurrent
-        ? this.value
-        : additions.slice(0, this.#count).reduce((sum, addition) => addition(sum), codec.decode(base))
+      const value =
+        this.#count === additions.length
+          ? latest
+          : additions.slice(0, this.#count).reduce((sum, addition) => addition(sum), codec.decode(base))
       return (this.#stored = codec.encode(value, this.#count))
     } catch (error) {
       return codec.onInvalid(error)

@@ -17,7 +17,7 @@ import type { ProducerRecord, Transaction } from '@millrace/producer-client'
 import { formatCommitMetadata } from '@millrace/protocol'
 import type { CommitMetadata, CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { PartitionCursor } from '@millrace/reader'
-import { ChangeLog, lastWritesByTable } from '../core/change-log.ts'
+import { ChangeLog, lastWritesByTable, serializeTails } from '../core/change-log.ts'
 import type { ChangeSet, TaskPosition } from '../core/change-log.ts'
 import { mayOweResults } from '../core/abandoned-stores.ts'
 import { createCheckpoint, resumePosition } from '../core/checkpoint.ts'
@@ -94,6 +94,7 @@ export class TaskCommitUnit extends CommitUnit {
 
   begin(): PendingCommit {
     this.#task.flush()
+    serializeTails(this.changeSets)
     const watermarks = this.#task.describeWatermarks()
     const nextDueMs = this.#task.describeNextDue()
     const uncappedOffsets = this.#task.partitions.map((input, at): InputOffset => {

@@ -37,6 +37,25 @@ it.each([
   }),
 )
 
+it.each([
+  ['once', 1, (input, slowly, count) => count(slowly(input))],
+  ['at most twice, if its attempt is running then', 2, (input, slowly, count) => slowly(count(input))],
+])('adds each record %s, while records keep coming during commits', (_name, callsMax, connect) =>
+  withPipeline(async ({ sim, put, start, values }) => {
+    let callCount = 0
+    const counting = large(Array, (list) => list.push(callCount++))
+    const steps = connect(
+      source(),
+      (input) => input.map(async ({ value }) => (await sim.sleep(2), value)),
+      (input) => input.aggregate('list', counting).map(({ value }) => value.data.length),
+    )
+    await put(records(300))
+    start(steps.to(results))
+    expect(await values(300)).toEqual(range(300, 1))
+    expect(callCount).toBeLessThanOrEqual(300 * callsMax)
+  }),
+)
+
 it('undoes an add that changes the aggregate and then throws', () =>
   withPipeline(async ({ put, consumer, advance, values, failures }) => {
     const failing = large(Array, (list, { at }) => {
