@@ -14,6 +14,8 @@ interface FieldCodec<Value> {
 type FieldKey = Exclude<keyof CommitMetadata, 'topic' | 'unknown'>
 
 const TOPIC_PREFIX = 'topic:'
+/** Kafka's default for `offset.metadata.max.bytes`. */
+const BYTES_MAX = 4096
 const STATISTICS = /^(-?\d{1,16})?,(\d{1,15}),(\d{1,2})?((?:,[\w-]{1,64}=\d{1,15}\/\d{1,15}){0,32})$/
 
 /** Fields are written in this order. Earlier releases recognize `tries` and `alone` only as the first field. */
@@ -76,11 +78,16 @@ export function parseCommitMetadata(text: string | null | undefined): CommitMeta
   return unknown.length === 0 ? metadata : { ...metadata, unknown }
 }
 
+/** If the text would be too long for the brokers, it leaves out the statistics of the stores with the fewest keys. */
 export function formatCommitMetadata(metadata: CommitMetadata): string {
   let text = metadata.topic === undefined ? '' : TOPIC_PREFIX + metadata.topic
   for (const [key, field] of ENTRIES)
     if (metadata[key] !== undefined) text += `;${field.name}:${field.format(metadata[key])}`
-  return [text, ...(metadata.unknown ?? [])].join(';')
+  text = [text, ...(metadata.unknown ?? [])].join(';')
+  const { statistics } = metadata
+  if (text.length <= BYTES_MAX || !statistics?.stores.length) return text
+  const stores = statistics.stores.toSorted((one, other) => other.keys - one.keys).slice(0, -1)
+  return formatCommitMetadata({ ...metadata, statistics: { ...statistics, stores } })
 }
 
 function parseNumber(text: string): number | undefined {

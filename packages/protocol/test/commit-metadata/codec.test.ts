@@ -132,3 +132,17 @@ it.each([
 ])('in cluster %s with topic id %s, the offset is for another topic: %s', (clusterId, topicId, expected) => {
   expect(isForOtherTopic({ topic }, clusterId, topicId as Uuid)).toBe(expected)
 })
+
+it("leaves out the statistics of the smallest stores, rather than exceed the brokers' default limit", () => {
+  const stores = Array.from({ length: 32 }, (_, keys) => ({
+    name: `_${keys}`.padEnd(62, 'x'),
+    keys,
+    bytes: 1e9,
+  }))
+  const statistics = { stores, eventTime: null, late: 7, restorePercent: null }
+  const text = formatCommitMetadata({ topic, statistics, known: 'x'.repeat(2000) })
+  expect(text.length).toBeLessThanOrEqual(4096)
+  const kept = parseCommitMetadata(text).statistics!
+  expect(kept).toEqual({ ...statistics, stores: stores.toReversed().slice(0, kept.stores.length) })
+  expect(kept.stores.length).toBeGreaterThan(20)
+})
