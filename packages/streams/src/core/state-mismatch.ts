@@ -70,9 +70,19 @@ function isFromCopy(checkpoint: Checkpoint | null, layout: StateLayout, input: I
   return hasNewId(checkpoint, input) && (hasRead || input.offset > 0)
 }
 
-/** Whether the checkpoint has offsets of other topics than the task reads. Until it is replaced, it can't vouch for theirs. */
+/** Whether the checkpoint was written for other topics than the task reads. Until it is replaced, it can't vouch for their offsets. */
 export function isOutdated(checkpoint: Checkpoint | null, { inputs }: StateLayout): boolean {
-  return checkpoint !== null && inputs.some((input) => hasNewId(checkpoint, input))
+  if (checkpoint === null) return false
+  return (
+    checkpoint.inputs[0]?.topic !== inputs[0]!.topic || inputs.some((input) => hasNewId(checkpoint, input))
+  )
+}
+
+/** Whether the checkpoint vouches only for offsets, so that a task can take another stage's in its place. */
+export function hasNoState(checkpoint: Checkpoint | null, { stores }: StateLayout): boolean {
+  const matters = ([name, { keys }]: Checkpoint['stores'][number]): boolean =>
+    keys > 0 || stores.some((store) => store.name === name)
+  return checkpoint?.stores.some(matters) !== true
 }
 
 function hasNewId({ inputs }: Checkpoint, { topic, topicId }: InputStart): boolean {

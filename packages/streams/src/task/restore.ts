@@ -13,7 +13,7 @@ import { findAbandonedStores, needsItsStep } from '../core/abandoned-stores.ts'
 import type { AbandonedStore } from '../core/abandoned-stores.ts'
 import { parseCheckpoint } from '../core/checkpoint.ts'
 import type { Checkpoint, StateLayout } from '../core/checkpoint.ts'
-import { findLayoutMismatch, findStoreMismatch } from '../core/state-mismatch.ts'
+import { findLayoutMismatch, findStoreMismatch, hasNoState } from '../core/state-mismatch.ts'
 import type { StateMismatch } from '../core/state-mismatch.ts'
 import type { PartitionState } from '../core/partition-state.ts'
 import type { StateTable } from '../core/state-table.ts'
@@ -95,10 +95,10 @@ export class StateRestorer {
     const changelogs = (): string[] => this.#stage.stores.map(({ changelog }) => changelog)
     const [checkpointEnd = 0, ...ends] =
       this.checkpointKey === null ? [] : await this.#fetchEndOffsets([stage.checkpointStore, ...changelogs()])
-    const checkpoint = await this.#readLastCheckpoint(checkpointEnd)
     const inputs = committed.inputs.map((input) =>
       this.sharesSequence ? input : { ...input, sequence: input.sequence && 0 },
     )
+    const checkpoint = await this.#findCheckpoint({ ...committed, inputs }, checkpointEnd)
     const layout = plan.policy.resumeAt({ ...committed, inputs }, checkpoint)
     const mismatch = findLayoutMismatch(checkpoint, layout)
     if (mismatch !== null) return { stage, layout, checkpoint, tables: [], mismatch }
@@ -201,7 +201,27 @@ export class StateRestorer {
     return stores.map((name) => ends[distinct.indexOf(name)]!.offset)
   }
 
-  async #readLastCheckpoint(endOffset: number): Promise<Checkpoint | null> {
+  /** A stage's checkpoints are stored under its first topic. If a deploy has changed that, the offsets name another stage's. */
+  async #findCheckpoint(layout: StateLayout, endOffset: number): Promise<Checkpoint | null> {
+    const isPipeline = this.#stage.shape === PIPELINE_SHAPE
+    const own = await this.#readLastCheckpoint(
+      endOffset,
+      ({ shape }, key) => !isPipeline || shape !== PIPELINE_SHAPE || key === this.checkpointKey,
+    )
+    const sequence = Math.max(...layout.inputs.map((input) => input.sequence ?? 0))
+    if (!isPipeline || sequence <= (own?.sequence ?? 0) || !hasNoState(own, layout)) return own
+    const { topic } = layout.inputs.find((input) => input.sequence === sequence)!
+    const other = await this.#readLastCheckpoint(
+      endOffset,
+      (found) => found.sequence === sequence && found.inputs.some((input) => input.topic === topic),
+    )
+    return other !== null && hasNoState(other, layout) ? other : own
+  }
+
+  async #readLastCheckpoint(
+    endOffset: number,
+    isWanted: (checkpoint: Checkpoint, key: string) => boolean,
+  ): Promise<Checkpoint | null> {
     for (let count = TAIL_OFFSETS; endOffset > 0; count *= TAIL_OFFSETS) {
       const offset = Math.max(0, endOffset - count)
       let last: Checkpoint | null = null
@@ -210,11 +230,7 @@ export class StateRestorer {
       for await (const { raw, offset: recordOffset } of reader) {
         endsWithMarker = recordOffset < endOffset - 1
         const found = parseCheckpoint(String(raw.value))
-        const isOfOtherStage =
-          this.#stage.shape === PIPELINE_SHAPE &&
-          found?.shape === PIPELINE_SHAPE &&
-          String(raw.key) !== this.checkpointKey
-        if (!isOfOtherStage) last = found ?? last
+        if (found !== null && isWanted(found, String(raw.key))) last = found
       }
       // Earlier releases don't name the checkpoint's topic. But they write in transactions, whose markers a copy lacks.
       if (last !== null) return endsWithMarker ? last : { topicId: ANOTHER_TOPIC_ID, ...last }

@@ -161,3 +161,31 @@ describe('a pipeline stops', () => {
       expect(countedIn(await values(1))).toEqual([1, 3])
     }))
 })
+
+describe('the first topic of a merge', () => {
+  it('can change, and the merge can be split, while it has no state', () =>
+    withPipeline(async ({ put, drain, values }) => {
+      const [left, right] = [source, () => source(prices)]
+      const deploys = [
+        left().merge(right()).to(results),
+        right().merge(left()).to(results),
+        [left().to(results), right().to(results)],
+        left().merge(right()).to(results),
+      ]
+      for (const [number, pipeline] of deploys.entries()) {
+        await put(at(2 * number))
+        await put(at(2 * number + 1), prices)
+        await drain(pipeline)
+      }
+      expect(sorted(await values())).toEqual(range(8))
+    }))
+
+  it('cannot change while a buffer behind it has records', () =>
+    withPipeline(async ({ put, start, drain }) => {
+      await put(at(1))
+      await drain(source().merge(source(prices)).process('p', passOn).to(results))
+      await expect(start(source(prices).merge(source()).to(results)).done).rejects.toMatchObject({
+        code: 'STATE_MISMATCH',
+      })
+    }))
+})
