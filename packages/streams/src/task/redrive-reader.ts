@@ -17,8 +17,9 @@ import { findTableJoin, TableJoinStep } from '../steps/table-join-step.ts'
 import type { StreamTask } from './stream-task.ts'
 
 const POLL_MS = 5000
-/** While no task has reported a record, only every so many polls take place. Records from before a reset may still be redriven. */
+/** A poll lists all topics. So only every tenth takes place, unless a task has reported a record within the last ten minutes. */
 const QUIET_POLLS = 10
+const QUIET_AFTER_POLLS = 120
 const TASK_POLL_MS = 100
 
 export class RedriveReader {
@@ -51,10 +52,13 @@ export class RedriveReader {
   async #watch(): Promise<never> {
     const { cluster, group, topics } = this.#host
     const signal = this.#signal
+    let reported = { lateCount: 0, atCount: -Infinity }
     for (let count = 0; ; count++) {
       await delay(cluster.env.timers, POLL_MS, signal)
       const tasks = this.#runningTasks().filter(({ stage }) => hasTableJoin(stage))
-      const isQuiet = tasks.every(({ account }) => account.committed!.lateCount === 0)
+      const lateCount = tasks.reduce((sum, { account }) => sum + account.committed!.lateCount, 0)
+      if (lateCount !== reported.lateCount) reported = { lateCount, atCount: count }
+      const isQuiet = count - reported.atCount > QUIET_AFTER_POLLS
       if (tasks.length === 0 || (isQuiet && count % QUIET_POLLS > 0)) continue
       try {
         // A lookup by name would make a broker with ACLs log a denial.

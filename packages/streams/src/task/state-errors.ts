@@ -1,6 +1,7 @@
 /** The errors that stop a run whose results would be wrong, and the warnings for a run that can continue. */
 import { shellWord, changelogTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
+import { lateRedriveTopic } from '@millrace/handlers'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import type { OffsetOutOfRangeError } from '@millrace/reader'
 import { findAbandonedStores } from '../core/abandoned-stores.ts'
@@ -231,7 +232,7 @@ export function warnOfLateRecord(
     future: ['is too far ahead of the clock', "Correct its producer's clock, or raise futureMaxMs"],
     'no-row': [
       'has no row',
-      `Give the table's rows earlier times, or use kind: 'left'. Once the row exists, millrace dead-letters redrive ${shellWord(group)} --topic ${lateTopic} brings the record back`,
+      `Give the table's rows earlier times, or use kind: 'left'. Once the row exists, millrace dead-letters redrive ${shellWord(group)} --topic ${lateTopic} brings the record back, if this client may read ${lateRedriveTopic(group)}`,
     ],
     failed: [`has failed (${error})`, 'Fix that step, or the later one that threw'],
     removed: ['was left behind', 'A deploy has removed that step: send the record again'],
