@@ -39,6 +39,8 @@ export interface CommittedWatermark {
   readonly writers: readonly string[]
   /** Those of `writers` that no record of the input topic has named. */
   readonly unprovenWriters?: readonly string[] | undefined
+  /** The groups that name the input topic as an output, but for which the run no longer waits. */
+  readonly ignoredWriters?: readonly string[] | undefined
   /** The input's `idleMs`, unless that is the default. */
   readonly idleMs?: number | undefined
   /** Whether the task has open windows, timers or buffered records. Undefined in a run without state. */
@@ -65,8 +67,10 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
   const list = (at: number, separator = '.'): string[] => parts[at]!.split(separator).filter(Boolean)
   const [inputs, siblings] = parts[8]!.split('+').map((hashes) => hashes.split('.').filter(Boolean))
   const leads = [...(parts[12] ?? '').matchAll(LEAD)].map(([, hash, ms]) => [hash!, Number(ms)] as const)
-  const writers = list(11, '/').map((group) => group.replaceAll(/%(?:25|2C|2F|3B)/g, decodeURIComponent))
-  const [unproven = '', idle = '', owes = ''] = parts.slice(13)
+  const groups = (at: number): string[] =>
+    list(at, '/').map((group) => group.replaceAll(/%(?:25|2C|2F|3B)/g, decodeURIComponent))
+  const writers = groups(11)
+  const [unproven = '', idle = '', owes = '', ignored = ''] = parts.slice(13)
   return {
     outputMs: number(0),
     inputMs: number(1),
@@ -85,12 +89,15 @@ export function parseWatermark(text: string): CommittedWatermark | undefined {
     ...(/^[01]+$/.test(unproven) && { unprovenWriters: writers.filter((_, at) => unproven[at] === '1') }),
     ...(/^(?:\d{1,16}|Infinity)$/.test(idle) && { idleMs: Number(idle) }),
     ...(/^[01]$/.test(owes) && { owesResults: owes === '1' }),
+    ...(ignored !== '' && { ignoredWriters: groups(16) }),
   }
 }
 
 export function formatWatermark(field: CommittedWatermark): string {
   const time = (ms: number): number | string => (ms === -Infinity ? '' : Math.floor(ms))
-  const { writers, unprovenWriters = [], idleMs, owesResults } = field
+  const groups = (names: readonly string[]): string =>
+    names.map((group) => group.replaceAll(/[%,/;]/g, encodeURIComponent)).join('/')
+  const { writers, unprovenWriters = [], ignoredWriters = [], idleMs, owesResults } = field
   const optional = [
     [...(field.leads ?? [])].map(([hash, ms]) => `${hash}+${time(ms)}`).join('.'),
     unprovenWriters.length === 0
@@ -98,6 +105,7 @@ export function formatWatermark(field: CommittedWatermark): string {
       : writers.map((group) => Number(unprovenWriters.includes(group))).join(''),
     idleMs === undefined ? '' : Math.ceil(idleMs),
     owesResults === undefined ? '' : Number(owesResults),
+    groups(ignoredWriters),
   ]
   while (optional.at(-1) === '') optional.pop()
   return [
@@ -108,7 +116,7 @@ export function formatWatermark(field: CommittedWatermark): string {
     ...[field.producerMs, field.suspectMs, field.newestMs, field.delayMs].map(time),
     field.inputs.join('.') + (field.siblings?.length ? `+${field.siblings.join('.')}` : ''),
     ...[field.outputs, field.upstream].map((hashes) => hashes.join('.')),
-    writers.map((group) => group.replaceAll(/[%,/;]/g, encodeURIComponent)).join('/'),
+    groups(writers),
     ...optional,
   ].join()
 }

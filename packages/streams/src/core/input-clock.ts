@@ -13,7 +13,10 @@ import { WriterClock } from './writer-clock.ts'
 export type NewestRecord = Pick<CommittedWatermark, 'newestMs' | 'delayMs'>
 
 export type ClockStart = NewestRecord &
-  Pick<CommittedWatermark, 'inputMs' | 'producerMs' | 'suspectMs' | 'writers' | 'unprovenWriters'>
+  Pick<
+    CommittedWatermark,
+    'inputMs' | 'producerMs' | 'suspectMs' | 'writers' | 'unprovenWriters' | 'ignoredWriters'
+  >
 
 /** What a run attaches to each record that it writes. */
 export interface WriterStamp {

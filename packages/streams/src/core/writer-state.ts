@@ -9,7 +9,7 @@
 import { getOrInsert } from '@millrace/base'
 import { HoldTimer } from './hold-timer.ts'
 import type { ReadProgress } from './hold-timer.ts'
-import type { InputClock } from './input-clock.ts'
+import type { ClockStart, InputClock } from './input-clock.ts'
 import { IDLE_MS_DEFAULT } from './producer-clock.ts'
 import type { InputSummary, TopicSummary } from './input-summary.ts'
 import type { WriterClock } from './writer-clock.ts'
@@ -70,10 +70,11 @@ export class WriterStates {
   readonly #clock: InputClock
   readonly #entries = new Map<string, Entry>()
 
-  /** @param unproven those of the clock's writers that no record has named */
-  constructor(clock: InputClock, unproven: readonly string[]) {
+  constructor(clock: InputClock, { unprovenWriters = [], ignoredWriters = [] }: Partial<ClockStart> = {}) {
     this.#clock = clock
-    for (const { group } of clock.writers) this.#entries.set(group, newEntry(!unproven.includes(group)))
+    for (const group of ignoredWriters) this.#entries.set(group, { ...newUnprovenEntry(), state: 'ignored' })
+    for (const { group } of clock.writers)
+      this.#entries.set(group, newEntry(!unprovenWriters.includes(group)))
   }
 
   groupsIn(state: WriterState): string[] {

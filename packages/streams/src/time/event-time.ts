@@ -125,7 +125,7 @@ export class EventTime implements TimeHost {
   addInput(options: TimedInputOptions): TimedInput {
     const { start, feed } = options
     const found = [...this.#watch.writersOf(feed.topic).keys()].filter(
-      (group) => !start.writers.includes(group),
+      (group) => !start.writers.includes(group) && !start.ignoredWriters?.includes(group),
     )
     const writers = [...start.writers, ...found]
     const unprovenWriters = [...(start.unprovenWriters ?? []), ...found]
@@ -158,9 +158,12 @@ export class EventTime implements TimeHost {
       ...this.#watch.upstream,
     ])
     let length = 0
-    const writers = [...new Set([clock.slowestWriter, ...clock.writers])].flatMap((writer) =>
-      writer !== null && (length += writer.group.length) <= WRITERS_LENGTH_MAX ? writer.group : [],
-    )
+    const stillClaims = (group: string): boolean =>
+      !this.knowsWriters || this.#watch.writersOf(feed.topic).has(group)
+    const fits = (group: string): boolean => (length += group.length) <= WRITERS_LENGTH_MAX
+    const writers = [...new Set([clock.slowestWriter, ...clock.writers])]
+      .flatMap((writer) => writer?.group ?? [])
+      .filter(fits)
     return {
       ...times,
       reason,
@@ -175,6 +178,7 @@ export class EventTime implements TimeHost {
       upstream: [...upstream].filter((hash) => !inputs.includes(hash)).slice(0, 2 * LISTED_TOPICS_MAX),
       writers,
       unprovenWriters: writers.filter((group) => !input.writers.isProven(group)),
+      ignoredWriters: input.writers.groupsIn('ignored').filter((group) => stillClaims(group) && fits(group)),
       idleMs: input.idleMs === IDLE_MS_DEFAULT ? undefined : input.idleMs,
     }
   }

@@ -103,7 +103,7 @@ export class TimedInput {
       { idleMs, ignoresDelay: isTable, confirmsDelay: options.confirmsDelay },
       host.reference.monoMs,
     )
-    this.writers = new WriterStates(this.clock, fedBy ? [] : (start.unprovenWriters ?? []))
+    this.writers = new WriterStates(this.clock, fedBy ? {} : start)
     this.idleMs = idleMs
     this.#host = host
     this.#startedAtMs = host.reference.monoMs

@@ -12,7 +12,7 @@ const directory = join(import.meta.dirname, '../../../../test/scenario/writers')
 
 function createDriver() {
   const clock = new InputClock(NEW_CLOCK, { idleMs: 10_000, ignoresDelay: false }, 0)
-  const states = new WriterStates(clock, [])
+  const states = new WriterStates(clock)
   const run = { newestMs: -Infinity, presentMs: -Infinity }
   const topic = { newestMs: -Infinity, hasProducers: false, provenWriters: new Set() }
   const progress = { monoMs: 0, readOffset: 0, endOffset: 0, isCaughtUp: true }

@@ -212,18 +212,23 @@ it.each(['has unread records', 'may not be described'])(
     }),
 )
 
-it('stops waiting for a running group that only names the topic as its output', () =>
+it('stops waiting for a running group that only names the topic as its output, also after a restart', () =>
   withChain(async ({ sim, put, consumer, cleaner, counts, warnings }) => {
     await put([['a', 1]])
     await cleaner({ outputs: [clean], time: () => Date.now() - HOUR_MS }, () => {}).ready
     await put([['a', 1]], clean)
-    consumer().aggregate(clean, counting(1000))
+    const run = consumer().aggregate(clean, counting(1000))
     await sim.sleep(25_000)
     expect(await counts()).toEqual([])
     expect([await counts(1), warnings]).toEqual([
       [1],
       [expect.stringContaining('no longer waits for group cleaner')],
     ])
+    await run.close()
+    consumer().aggregate(clean, counting(1000))
+    await put([['a', 2]], clean)
+    await sim.sleep(8000)
+    expect(await counts()).toEqual([1, 1])
   }))
 
 it('closes no window early for a group that claims the topic with a watermark from the future', () =>
