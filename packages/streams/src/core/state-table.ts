@@ -177,11 +177,15 @@ export class StateTable {
       const loaded = this.#lastLoadedDueRow
       if (loaded === null || loaded.dueMs > nowMs || (first !== undefined && !isAfter(first, loaded)))
         return first !== undefined && first.dueMs <= nowMs ? first : undefined
-      const rows = this.#file!.listDueAfter(loaded.dueMs, loaded.key, DUE_PAGE_ROWS)
-      for (const row of rows) this.#verifyRowHash(row)
-      for (const row of rows) if (!this.#slots.has(row.key)) this.#loadRow(row)
-      this.#lastLoadedDueRow = rows.length < DUE_PAGE_ROWS ? null : rows.at(-1)!
+      this.#loadDueRowsAfter(loaded)
     }
+  }
+
+  /** All slots that have a due time, claimed or not, earliest first. @throws StateFileError */
+  listDue(): TableSlot[] {
+    while (this.#lastLoadedDueRow !== null) this.#loadDueRowsAfter(this.#lastLoadedDueRow)
+    const slots = [...this.#slots.values()].filter(({ dueMs }) => dueMs !== Infinity)
+    return slots.sort((one, other) => (isAfter(one, other) ? 1 : -1))
   }
 
   /** A quick check that lets callers skip a key lookup: false means that no entry is due. @throws StateFileError */
@@ -307,6 +311,13 @@ export class StateTable {
     this.#slots.set(key, slot)
     this.memoryBytes += SLOT_BYTES + key.length
     return slot
+  }
+
+  #loadDueRowsAfter({ dueMs, key }: Pick<StateRow, 'dueMs' | 'key'>): void {
+    const rows = this.#file!.listDueAfter(dueMs, key, DUE_PAGE_ROWS)
+    for (const row of rows) this.#verifyRowHash(row)
+    for (const row of rows) if (!this.#slots.has(row.key)) this.#loadRow(row)
+    this.#lastLoadedDueRow = rows.length < DUE_PAGE_ROWS ? null : rows.at(-1)!
   }
 
   #loadRow({ key, value, dueMs, hash }: StateRow): TableSlot {

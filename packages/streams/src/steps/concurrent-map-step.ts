@@ -3,6 +3,7 @@
  * call. Entries are due at once, in the order of arrival. Their due time only keeps later steps from getting ahead of them.
  */
 import { requireBetween } from '@millrace/client'
+import { isRun } from '../core/sorted-runs.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
@@ -18,7 +19,7 @@ interface Call {
   isSettled: boolean
 }
 
-/** One task's calls, oldest first. They may include one of a failed attempt, and they lack those of restored entries. */
+/** One task's calls, oldest first. They may include one of a failed attempt, and may lack that of a restored entry. */
 interface Calls {
   readonly list: Call[]
   /** The due time of the newest entry. That of a restored one is at most the store's floor. */
@@ -48,8 +49,9 @@ export class ConcurrentMapStep extends SortStep {
     this.#concurrency = concurrency
   }
 
-  override onRecord(context: StepContext, record: Envelope): void {
-    const calls = this.#callsOf(context.task)
+  override onRecord(context: StepContext, record: Envelope): unknown {
+    const calls = this.#calls.get(context.task)
+    if (calls === undefined) return this.#restoreCalls(context).then(() => this.onRecord(context, record))
     const { list } = calls
     const dueMs = Math.max(EARLIEST_MS, context.progressMs - this.lagMs)
     const isEmpty =
@@ -60,15 +62,19 @@ export class ConcurrentMapStep extends SortStep {
     const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
     list.push({ entryKey, record, result: null, isSettled: false })
     if (list.length <= this.#concurrency) void this.#start(list.at(-1)!)
+    return undefined
   }
 
   override mayPostpone(task: TaskView, entryKey: string): boolean {
-    const { list, isAhead } = this.#callsOf(task)
+    const calls = this.#calls.get(task)
+    if (calls === undefined) return false
+    const { list, isAhead } = calls
     return list[0]?.entryKey === entryKey && !list[0].isSettled && list.length < this.#concurrency && !isAhead
   }
 
   override onDue(context: StepContext, entryKey: string): unknown {
-    const { list } = this.#callsOf(context.task)
+    const list = this.#calls.get(context.task)?.list
+    if (list === undefined) return this.#restoreCalls(context).then(() => this.onDue(context, entryKey))
     const call = this.#skipTo(list, entryKey)
     return andThen(this.take(context, entryKey), async (record) => {
       const running = this.#start(call ?? { entryKey, record, result: null, isSettled: false })
@@ -102,10 +108,22 @@ export class ConcurrentMapStep extends SortStep {
     return call.result
   }
 
-  #callsOf(task: TaskView): Calls {
-    let calls = this.#calls.get(task)
-    if (calls === undefined)
-      this.#calls.set(task, (calls = { list: [], dueMs: task.floors[this.firstTable]!, isAhead: false }))
-    return calls
+  /** Starts the calls of the entries that the partition's earlier owner has left. */
+  async #restoreCalls(context: StepContext): Promise<void> {
+    const { task } = context
+    const list: Call[] = []
+    // A deploy may have turned a sorting step into this one, whose buffer then has runs.
+    const slots = task.tables[this.firstTable]!.listDue().filter(({ key }) => !isRun(key))
+    for (const [entryKey, value] of slots.map((slot) => [slot.key, slot.value!] as const))
+      try {
+        const record = await this.read(context, entryKey, value)
+        list.push({ entryKey, record, result: null, isSettled: false })
+      } catch {
+        // The entry's own job reads it again, so that the error is not blamed on another record.
+      }
+    // The attempt may have timed out, and its retry may have been faster.
+    if (this.#calls.has(task)) return
+    this.#calls.set(task, { list, dueMs: task.floors[this.firstTable]!, isAhead: false })
+    if (!task.isClosed) this.#startWaiting(list)
   }
 }

@@ -39,7 +39,7 @@ export class SortStep extends Step {
     return { name: `_${name}-buffer`, shape: SORT_SHAPE }
   }
 
-  onRecord(context: StepContext, record: Envelope): void {
+  onRecord(context: StepContext, record: Envelope): unknown {
     const view = this.viewOf(context, record.requireKey())
     const { task } = context
     const { message, ownId, series, time } = record
@@ -57,7 +57,7 @@ export class SortStep extends Step {
     if (packed !== null) return runs.add(view, time, packed)
     // A large record takes its place between the runs.
     runs.close()
-    this.store(context, record, nextRunName(task, message.topic, message.partition), time + 1)
+    return void this.store(context, record, nextRunName(task, message.topic, message.partition), time + 1)
   }
 
   override onDue(context: StepContext, entryKey: string): unknown {
@@ -100,8 +100,13 @@ export class SortStep extends Step {
     else draft.set(table, entryKey, value!.slice(first.end), timeAt(value!, first.end) + 1)
     context.raiseFloor(this.firstTable, dueMs)
     if (first !== null) return restoreRecord(context, this, first.fields, first)
+    return this.read(context, entryKey, value!)
+  }
+
+  /** The record of an entry that is no run. */
+  protected read(context: StepContext, entryKey: string, value: string): MaybeAsync<Envelope> {
     const hasKey = !entryKey.startsWith(NO_KEY, entryKey.indexOf(':') - 1)
-    return deserializeRecord(context, this, hasKey ? this.keyOf(entryKey) : null, value!)
+    return deserializeRecord(context, this, hasKey ? this.keyOf(entryKey) : null, value)
   }
 
   #runsOf(task: TaskView, { topic, partition }: TopicPartition): SortedRuns {

@@ -107,6 +107,17 @@ it.each([1, 600])(
   },
 )
 
+it('lists the slots with a due time, also claimed ones and those in the file', () => {
+  const { table, spill } = withFile()
+  const keys = Array.from({ length: 1100 }, (_, at) => String(1000 + at))
+  for (const [at, key] of keys.entries()) table.replay(key, 'v', Math.floor(at / 3))
+  table.replay('never', 'v', Infinity)
+  spill()
+  written(table, keys.pop(), null)
+  table.claimDue(table.firstDue(0))
+  expect(table.listDue().map(({ key }) => key)).toEqual(keys)
+})
+
 it('reads a key from the file once, and never from an empty file', () => {
   const { table, file, spill } = withFile()
   table.replay('a', 'value', Infinity)

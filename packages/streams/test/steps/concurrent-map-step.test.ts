@@ -129,6 +129,20 @@ it.each([
   }),
 )
 
+it.each([40, 10])('calls %i at once for the records that an earlier owner has buffered', (concurrency) =>
+  withPipeline(async ({ sim, put, start, values }) => {
+    const steps = (call, options) => source().map('m', call, options).to(results)
+    const { seen, call } = slowCalls(sim)
+    await put(at(...range(30)))
+    sim.start('worker', () => start(steps(() => new Promise(() => {}), { concurrency: 40 })).done)
+    await sim.sleep(5000)
+    await sim.kill('worker')
+    start(steps(call, { concurrency }))
+    expect(await values(30)).toEqual(range(30))
+    expect(seen).toEqual({ count: 30, running: 0, runningMax: Math.min(30, concurrency) })
+  }),
+)
+
 it('goes on when its input gains partitions', () =>
   withPipeline(async ({ sim, admin, producer, put, start, values, drain }) => {
     const steps = source().map('m', slowCalls(sim).call, { concurrency: 2 }).to(results)
