@@ -13,6 +13,8 @@ import type { StepContext, StoreSpec, TaskView } from './step.ts'
 
 interface Call {
   readonly entryKey: string
+  /** The wall-clock time at which the record arrived. */
+  readonly sinceMs: number
   readonly record: Envelope
   /** Null until the call starts. */
   result: Promise<unknown> | null
@@ -60,16 +62,19 @@ export class ConcurrentMapStep extends SortStep {
     context.raiseFloor(this.firstTable, calls.dueMs)
     calls.isAhead = calls.dueMs > dueMs
     const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
-    list.push({ entryKey, record, result: null, isSettled: false })
+    list.push(createCall(context, entryKey, record))
     if (list.length <= this.#concurrency) void this.#start(list.at(-1)!)
     return undefined
   }
 
-  override mayPostpone(task: TaskView, entryKey: string): boolean {
+  override mayPostpone(task: TaskView, entryKey: string, timeoutMs: number): boolean {
     const calls = this.#calls.get(task)
     if (calls === undefined) return false
     const { list, isAhead } = calls
-    return list[0]?.entryKey === entryKey && !list[0].isSettled && list.length < this.#concurrency && !isAhead
+    const [first] = list
+    if (first?.entryKey !== entryKey || first.isSettled) return false
+    // Only a job can time out, so a call that hangs must get one.
+    return list.length < this.#concurrency && !isAhead && task.wallMs - first.sinceMs < timeoutMs
   }
 
   override onDue(context: StepContext, entryKey: string): unknown {
@@ -77,7 +82,7 @@ export class ConcurrentMapStep extends SortStep {
     if (list === undefined) return this.#restoreCalls(context).then(() => this.onDue(context, entryKey))
     const call = this.#skipTo(list, entryKey)
     return andThen(this.take(context, entryKey), async (record) => {
-      const running = this.#start(call ?? { entryKey, record, result: null, isSettled: false })
+      const running = this.#start(call ?? createCall(context, entryKey, record))
       // A retry calls the function again.
       if (call !== undefined) list.shift()
       const value = await running
@@ -117,7 +122,7 @@ export class ConcurrentMapStep extends SortStep {
     for (const [entryKey, value] of slots.map((slot) => [slot.key, slot.value!] as const))
       try {
         const record = await this.read(context, entryKey, value)
-        list.push({ entryKey, record, result: null, isSettled: false })
+        list.push(createCall(context, entryKey, record))
       } catch {
         // The entry's own job reads it again, so that the error is not blamed on another record.
       }
@@ -126,4 +131,8 @@ export class ConcurrentMapStep extends SortStep {
     this.#calls.set(task, { list, dueMs: task.floors[this.firstTable]!, isAhead: false })
     if (!task.isClosed) this.#startWaiting(list)
   }
+}
+
+function createCall({ task }: StepContext, entryKey: string, record: Envelope): Call {
+  return { entryKey, sinceMs: task.wallMs, record, result: null, isSettled: false }
 }

@@ -133,7 +133,7 @@ export abstract class Step {
   onDue?(context: StepContext, entryKey: string, tableIndex: number): unknown
 
   /** Whether the task should rather take a record, or an earlier step's entry, than this one. */
-  mayPostpone?(task: TaskView, entryKey: string): boolean
+  mayPostpone?(task: TaskView, entryKey: string, timeoutMs: number): boolean
 
   /** Reports and removes a buffered record on which the later steps keep failing. */
   onFailed?(context: StepContext, entryKey: string, error: unknown): unknown

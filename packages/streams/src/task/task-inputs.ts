@@ -215,9 +215,13 @@ export class TaskInputs {
 
   /** The entries of later steps wait with a postponed one, because its record may belong into their windows. */
   #skipPostponed(first: DueEntry, mayFireClockTimer: boolean): DueEntry | null {
-    const { task } = this.#options
+    const { task, treatment } = this.#options
+    const { timeoutMs } = treatment.route.settings
     let due: DueEntry | null = first
-    while (due !== null && task.stage.stores[due.tableIndex]!.step.mayPostpone?.(task, due.slot.key) === true)
+    while (
+      due !== null &&
+      task.stage.stores[due.tableIndex]!.step.mayPostpone?.(task, due.slot.key, timeoutMs) === true
+    )
       due = this.#firstDue(mayFireClockTimer, due.tableIndex)
     return due
   }

@@ -91,6 +91,16 @@ it('times a hanging call out', () =>
     expect(await values(3)).toEqual([0, 1, 2])
   }))
 
+it('times a hanging call out during a backlog that brings no further calls', () =>
+  withPipeline(async ({ sim, put, start, values }) => {
+    let [readCount, callCount] = [0, 0]
+    const call = () => (callCount++ === 0 ? new Promise(() => undefined) : readCount)
+    const rare = source().filter(async () => (await sim.sleep(10), readCount++ === 0))
+    await put(at(...range(200)))
+    start(rare.map('m', call, { concurrency: 2 }).to(results), { timeoutMs: 500, retry: { attempts: 2 } })
+    expect((await values(1))[0]).toBeLessThan(100)
+  }))
+
 it('writes each result once and in order across kills, also without a key', () =>
   withPipeline(async ({ sim, producer, consumer }) => {
     const [input, output] = ['orders', 'results'].map((name) => topic(name, { value: json() }))
