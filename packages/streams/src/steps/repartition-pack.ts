@@ -65,7 +65,8 @@ export class PackedOutput {
 /** @returns null if the message is no pack @throws Error if the pack is malformed */
 export function unpack(message: AnyMessage): ForwardedRecord[] | null {
   const header = Message.lastHeader(message, PACK_HEADER)
-  if (header === null) return null
+  // A single record keeps its producer's headers, which can have any name.
+  if (header === null || Message.lastHeader(message, FORWARDED_HEADER) !== null) return null
   const { topic, partition, offset, timestamp, signal } = message
   const source = { topic, partition, key: raw(), value: raw(), lost: signal }
   const groupWatermarkMs = Number(header)

@@ -110,3 +110,14 @@ it('stops at a pack that is cut off', () =>
     await producer.send(REPARTITION, { value: 'short', headers: { 'millrace.pack': '0' } })
     await expect(run.done).rejects.toThrow('a packed record is cut off')
   }))
+
+it.each([true, false])(
+  "does not take a producer's record for a pack because of its header (%s)",
+  (packRecords) =>
+    withPipeline(async ({ producer, drain, values }) => {
+      const value = { at: 7, text: 'x'.repeat(5000) }
+      await producer.send(events, { key: 'a', value, headers: { 'millrace.pack': '1' } })
+      await drain(keyed.map(({ header }) => header('millrace.pack')).to(results), { packRecords })
+      expect(await values()).toEqual(['1'])
+    }),
+)
