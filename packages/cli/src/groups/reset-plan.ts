@@ -3,6 +3,7 @@ import type { Admin, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
 import { groupPositions, type OffsetChange, planOffsetChanges } from '@millrace/client/offset-plan'
 import { retriedTopicOf } from '@millrace/operations/lag'
+import { parseCommitMetadata } from '@millrace/protocol'
 import { usageError } from '../program/cli-error.ts'
 import { selectTopicPartitions } from '../partitions/selection.ts'
 import type { StartPosition } from '../records/start-position.ts'
@@ -33,6 +34,15 @@ export async function planReset(
     throw usageError(
       `group ${group} has committed nothing`,
       'Name the topics to set offsets for: --topic NAME.',
+    )
+  const chosen = new Set(partitions.map(partitionName))
+  const packed = committed.find(
+    (each) => chosen.has(partitionName(each)) && parseCommitMetadata(each.metadata).parts !== undefined,
+  )
+  if (shiftBy !== undefined && packed !== undefined)
+    throw usageError(
+      `--shift-by counts records, but an offset of ${partitionName(packed)} can hold many of them`,
+      "To pass only a failing record, set the pipeline's onFailure. To pass all records before an offset, use --to.",
     )
   const positions = await groupPositions(admin, partitions, committed)
   return await planOffsetChanges(admin, positions, shiftBy === undefined ? (to ?? 'beginning') : { shiftBy })

@@ -59,6 +59,18 @@ test.each([
   expect((await admin.listGroupOffsets(name)).map(({ offset }) => offset)).toEqual(offsets)
 })
 
+test('group reset-offsets does not take a pack of a pipeline for one record', async () => {
+  await topicWithGroup('packed')
+  const commit = { topic: 'packed', partition: 1, offset: 2 }
+  await admin.alterGroupOffsets('packed', [commit], { metadata: ';parts:2x5' })
+  expect(await cli('reset-offsets packed --topic packed:1 --shift-by 1 --execute')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('onFailure'),
+  })
+  expect(await cli('reset-offsets packed --topic packed:0 --shift-by 1 --execute')).toMatchObject({ code: 0 })
+  expect((await admin.listGroupOffsets('packed')).map(({ offset }) => offset)).toEqual([3, 2, 2])
+})
+
 test('group reset-offsets changes nothing when the choice of partitions is wrong', async () => {
   await topicWithGroup('e')
   for (const [choice, code] of [
