@@ -136,7 +136,7 @@ class Redrive {
     const target = isToSource ? origin.topic : redriveTargetOf(this.#call)
     const headers = isToSource
       ? headersWithEventTime(deadLetter)
-      : headersForGroup(deadLetter, this.#call.group)
+      : headersForGroup(deadLetter, duplicates, this.#call.group)
     const { edit } = this.#options
     const copy =
       edit === undefined
@@ -239,9 +239,15 @@ function sourcePartition({ key, failure: { origin } }: DeadLetter, partitionCoun
   return key === null ? origin.partition % partitionCount : hashPartition(key, partitionCount)
 }
 
-function headersForGroup({ topic, headers, timestamp }: DeadLetter, group: string): RecordCopy['headers'] {
+function headersForGroup(
+  { topic, headers, timestamp }: DeadLetter,
+  duplicates: readonly LetterPosition[],
+  group: string,
+): RecordCopy['headers'] {
   if (topic !== lateRecordTopic(group)) return headers
-  return [...headers, { key: REPORTED_HEADER, value: Buffer.from(String(timestamp)) }]
+  // With `includeRedriven`, the duplicates include a record's later reports. The run has already taken the earlier ones.
+  const reportedMs = Math.max(timestamp, ...duplicates.map((each) => each.timestamp))
+  return [...headers, { key: REPORTED_HEADER, value: Buffer.from(String(reportedMs)) }]
 }
 
 /** The copy gets a new timestamp, so that retention does not delete it early. A header keeps the original one as its event time. */
