@@ -25,7 +25,7 @@ export interface LetterPlace {
 export interface DeadLettersOptions {
   /** Default: the consumer's `group`. */
   readonly group?: string | undefined
-  /** The dead-letter topic. Default `dlq.<group>`. `store.<group>._late` selects the records that a `joinTable` has reported. */
+  /** The dead-letter topic. Default `dlq.<group>`. `store.<group>._late` selects the records that a pipeline's `joinTable` or `map` has reported. */
   readonly topic?: string | undefined
 }
 

@@ -4,6 +4,7 @@
  */
 import { requireBetween } from '@millrace/client'
 import { isRun } from '../core/sorted-runs.ts'
+import { DEDUPLICATION_SHAPE } from '../core/stored-shape.ts'
 import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
@@ -46,7 +47,10 @@ export class ConcurrentMapStep extends SortStep {
     super(name, 0)
     requireFunction('the second argument of map', valueOf, 'async ({ value }) => …')
     requireBetween('the concurrency of map', concurrency, 1, CONCURRENCY_MAX)
-    this.stores = [{ ...SortStep.storeOf(name), isUnkeyed: true }]
+    this.stores = [
+      { ...SortStep.storeOf(name), isUnkeyed: true },
+      { name: `_${name}-redriven`, shape: DEDUPLICATION_SHAPE, isUnkeyed: true },
+    ]
     this.#valueOf = valueOf as (record: Envelope) => unknown
     this.#concurrency = concurrency
   }
@@ -65,6 +69,10 @@ export class ConcurrentMapStep extends SortStep {
     list.push(createCall(context, entryKey, record))
     if (list.length <= this.#concurrency) void this.#start(list.at(-1)!)
     return undefined
+  }
+
+  override onRedriven(context: StepContext, record: Envelope): unknown {
+    return this.onRecord(context, record)
   }
 
   override mayPostpone(task: TaskView, entryKey: string, timeoutMs: number): boolean {

@@ -4,8 +4,10 @@ import { failureHeaders, REPORTED_HEADER } from '@millrace/handlers'
 import { Message } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
 import type { Envelope } from './envelope.ts'
-import type { MaybeAsync } from './maybe-async.ts'
+import { andThen } from './maybe-async.ts'
+import type { Stage } from './stage.ts'
 import type { Step, StepContext } from './step.ts'
+import { toEntryPrefix } from './stored-form.ts'
 import { fieldsOf, restoreRecord } from './stored-record.ts'
 import type { RecordFields } from './stored-record.ts'
 
@@ -17,7 +19,7 @@ export interface RedrivenRecord {
   readonly id: string
   readonly fields: RecordFields
   readonly contents: {
-    readonly key: string
+    readonly key: string | null
     readonly value: Buffer | null
     readonly headers: MessageHeader[]
   }
@@ -60,22 +62,39 @@ export function redriveHeaders(
 export function readRedriven(message: Message<Buffer | null, Buffer | null>): RedrivenRecord | null {
   const [key, reportedAt] = [Message.keyBytes(message), Message.lastHeader(message, REPORTED_HEADER)]
   const header = parseHeader(Message.lastHeader(message, REDRIVE_HEADER))
-  if (key === null || reportedAt === null || header === null) return null
+  if (reportedAt === null || header === null) return null
   const [step, partition, ownCount, fields] = header
   const { value, headers } = message
   const id = [reportedAt, ...fields.slice(0, 5), value && crc32c(value)].join('/')
   return { step, partition, id, fields, contents: { key, value, headers: headers.slice(0, ownCount) } }
 }
 
-/** The record gets the step's present watermark, so that it is late for the windows that have closed since it was reported. */
-export function restoreRedriven(
+export function findRedriveStep({ stores }: Stage, name: string): Step | undefined {
+  return stores.find(({ step }) => step.onRedriven !== undefined && step.name === name)?.step
+}
+
+/**
+ * Gives a record back to the step that has reported it, unless the store shows that this was done before.
+ * @param failure why the steps keep failing on the record; null if they have not
+ */
+export function takeRedriven(
   context: StepContext,
   step: Step,
-  { fields, contents }: RedrivenRecord,
-): MaybeAsync<Envelope> {
+  { id, fields, contents }: RedrivenRecord,
+  failure: { readonly error: unknown } | null,
+): unknown {
+  const table = context.task.tables[step.firstTable + step.stores.length - 1]!
+  const entryKey = `r${toEntryPrefix(id)}:${contents.key ?? ''}`
+  if (context.draft.get(table, entryKey).value !== null) return undefined
+  context.draft.set(table, entryKey, '1', Infinity)
   const [, , , , timeMs] = fields
+  // With the step's present watermark, the record is late for the windows that have closed since it was reported.
   const watermark = context.taskWatermarkMs - step.lagMs - timeMs
-  return restoreRecord(context, step, withWatermark(fields, watermark), contents)
+  return andThen(restoreRecord(context, step, withWatermark(fields, watermark), contents), (record) =>
+    failure === null
+      ? step.onRedriven!(context, record)
+      : context.reportLate(record, step.name, 'failed', failure.error),
+  )
 }
 
 function withWatermark(fields: RecordFields, watermark: number | null): RecordFields {

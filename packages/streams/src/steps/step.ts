@@ -138,6 +138,9 @@ export abstract class Step {
   /** Reports and removes a buffered record on which the later steps keep failing. */
   onFailed?(context: StepContext, entryKey: string, error: unknown): unknown
 
+  /** Takes a record that the step has reported as `no-row` or `failed`. The step's last store remembers which it has taken. */
+  onRedriven?(context: StepContext, record: Envelope): unknown
+
   keyOf(entryKey: string): string {
     return recordKeyOfEntry(entryKey)
   }

@@ -7,13 +7,9 @@ import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
 import { requireDuration, requireFunction, requireSync, resolveChoice } from './option-checks.ts'
-import { restoreRedriven } from './redriven-record.ts'
-import type { RedrivenRecord } from './redriven-record.ts'
 import type { SortStep } from './sort-step.ts'
-import type { Stage } from './stage.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
-import { toEntryPrefix } from './stored-form.ts'
 import { parseRecord, restoreRecord, serializeRecord } from './stored-record.ts'
 
 export type AnyTableJoinOptions = TableJoinOptions<unknown, never, unknown, unknown, string>
@@ -21,12 +17,6 @@ export type AnyTableJoinOptions = TableJoinOptions<unknown, never, unknown, unkn
 interface ParsedRow {
   readonly parsed: ReturnType<typeof parseRecord>
   primitive?: Pick<Envelope, 'value'>
-}
-
-export function findTableJoin({ stores }: Stage, name: string): TableJoinStep | undefined {
-  return stores
-    .map(({ step }) => step)
-    .find((step): step is TableJoinStep => step instanceof TableJoinStep && step.name === name)
 }
 
 /** Longer than a month, so that a record whose monthly window is open finds its row. */
@@ -59,24 +49,9 @@ export class TableJoinStep extends Step {
     return this.#lookUp(context, rows, record, false)
   }
 
-  /**
-   * Takes a record that this step has reported, unless the store shows that it did so before.
-   * @param failure why the later steps keep failing on the record; null if they have not
-   */
-  onRedriven(
-    context: StepContext,
-    redriven: RedrivenRecord,
-    failure: { readonly error: unknown } | null,
-  ): unknown {
-    const view = this.viewOf(context, redriven.contents.key)
-    const entryKey = `r${toEntryPrefix(redriven.id)}:${view.key}`
-    if (view.draft.get(view.table, entryKey).value !== null) return undefined
-    view.draft.set(view.table, entryKey, '1', Infinity)
-    return andThen(restoreRedriven(context, this, redriven), (record) =>
-      failure === null
-        ? this.#lookUp(context, new VersionedRows(view, this.#historyMs), record, !this.#isLeftJoin)
-        : context.reportLate(record, this.name, 'failed', failure.error),
-    )
+  override onRedriven(context: StepContext, record: Envelope): unknown {
+    const rows = new VersionedRows(this.viewOf(context, record.requireKey()), this.#historyMs)
+    return this.#lookUp(context, rows, record, !this.#isLeftJoin)
   }
 
   #lookUp(context: StepContext, rows: VersionedRows, record: Envelope, acceptsLaterRow: boolean): unknown {

@@ -10,10 +10,9 @@ import type { TopicListing, TopicPartition } from '@millrace/client'
 import { lateRedriveTopic } from '@millrace/handlers'
 import type { OutcomeSinkHost } from '@millrace/handlers'
 import type { Message } from '@millrace/reader'
-import { readRedriven } from '../steps/redriven-record.ts'
+import { findRedriveStep, readRedriven } from '../steps/redriven-record.ts'
 import type { RedrivenRecord } from '../steps/redriven-record.ts'
 import type { Stage } from '../steps/stage.ts'
-import { findTableJoin, TableJoinStep } from '../steps/table-join-step.ts'
 import type { StreamTask } from './stream-task.ts'
 
 const POLL_MS = 5000
@@ -43,7 +42,7 @@ export class RedriveReader {
   }
 
   start(): void {
-    if (!this.#stages.some(hasTableJoin)) return
+    if (!this.#stages.some(takesRedrives)) return
     this.#watch().catch((error: unknown) => {
       if (!this.#signal.aborted) this.#host.stop(error as Error)
     })
@@ -55,7 +54,7 @@ export class RedriveReader {
     let reported = { lateCount: 0, atCount: -Infinity }
     for (let count = 0; ; count++) {
       await delay(cluster.env.timers, POLL_MS, signal)
-      const tasks = this.#runningTasks().filter(({ stage }) => hasTableJoin(stage))
+      const tasks = this.#runningTasks().filter(({ stage }) => takesRedrives(stage))
       const lateCount = tasks.reduce((sum, { account }) => sum + account.committed!.lateCount, 0)
       if (lateCount !== reported.lateCount) reported = { lateCount, atCount: count }
       const isQuiet = count - reported.atCount > QUIET_AFTER_POLLS
@@ -118,10 +117,12 @@ export class RedriveReader {
   #handOver(message: Message<Buffer | null, Buffer | null>, tasks: readonly StreamTask[]): void {
     const { cluster, group } = this.#host
     const record = readRedriven(message)
-    const hasStep = record !== null && this.#stages.some((stage) => findTableJoin(stage, record.step))
+    const hasStep = record !== null && this.#stages.some((stage) => findRedriveStep(stage, record.step))
     if (hasStep) return void tasks.find((task) => isOwner(task, record))?.redriven.push(record)
     const problem =
-      record === null ? 'no redrive has written it' : `its pipeline has no joinTable named ${record.step}`
+      record === null
+        ? 'no redrive has written it'
+        : `its pipeline has no joinTable or map named ${record.step}`
     const text = `group ${group} leaves out the record at offset ${message.offset} of ${partitionName(message)}, because ${problem}`
     cluster.warnings.warn(`state:redrive:${group}:${record?.step}`, text)
   }
@@ -138,10 +139,10 @@ export class RedriveReader {
   }
 }
 
-function hasTableJoin({ stores }: Stage): boolean {
-  return stores.some(({ step }) => step instanceof TableJoinStep)
+function takesRedrives({ stores }: Stage): boolean {
+  return stores.some(({ step }) => step.onRedriven !== undefined)
 }
 
 function isOwner({ stage, partition }: StreamTask, record: RedrivenRecord): boolean {
-  return partition === record.partition && findTableJoin(stage, record.step) !== undefined
+  return partition === record.partition && findRedriveStep(stage, record.step) !== undefined
 }

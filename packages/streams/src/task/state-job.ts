@@ -5,12 +5,12 @@ import { Message } from '@millrace/reader'
 import type { FinishedJob } from '../core/change-log.ts'
 import type { StateWrite } from '../core/state-table.ts'
 import { Envelope } from '../steps/envelope.ts'
+import { findRedriveStep, takeRedriven } from '../steps/redriven-record.ts'
 import type { RedrivenRecord } from '../steps/redriven-record.ts'
 import { ForwardedStep } from '../steps/repartition.ts'
 import type { DueRecord, OutgoingPart } from '../steps/step.ts'
 import type { ForwardedRecord } from '../steps/stored-record.ts'
 import { toText } from '../steps/stored-form.ts'
-import { findTableJoin } from '../steps/table-join-step.ts'
 import { TimedJob } from '../time/timed-input.ts'
 import type { TimedInput } from '../time/timed-input.ts'
 import { StepAttempt } from './step-attempt.ts'
@@ -76,7 +76,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   override get culprit(): string | null {
     const timerName = this.attempt?.timerName ?? null
     if (this.redriven !== null)
-      return `a redriven record of the key ${JSON.stringify(toText(this.redriven.contents.key))}`
+      return `a redriven record of the key ${JSON.stringify(toText(this.redriven.contents.key ?? ''))}`
     if (this.due === null && timerName === null) return null
     const step = this.due && this.task.stage.stores[this.due.tableIndex]!.step
     const entry = step?.onFailed ? 'a buffered record' : 'the end of a window'
@@ -171,7 +171,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   }
 
   #handleRedriven(attempt: StepAttempt, redriven: RedrivenRecord): unknown {
-    return findTableJoin(this.task.stage, redriven.step)!.onRedriven(attempt, redriven, this.#failure)
+    return takeRedriven(attempt, findRedriveStep(this.task.stage, redriven.step)!, redriven, this.#failure)
   }
 
   #handleDue(attempt: StepAttempt, { tableIndex, slot }: DueEntry): unknown {

@@ -10,11 +10,10 @@ import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from '../steps/envelope.ts'
 import { isThenable } from '../steps/maybe-async.ts'
 import type { MaybeAsync } from '../steps/maybe-async.ts'
-import { redriveHeaders } from '../steps/redriven-record.ts'
+import { findRedriveStep, redriveHeaders } from '../steps/redriven-record.ts'
 import type { Stage } from '../steps/stage.ts'
 import { formatStateJson, hasDateOrBuffer } from '../steps/state-json.ts'
 import type { OutgoingPart, StepContext, TaskView } from '../steps/step.ts'
-import { findTableJoin } from '../steps/table-join-step.ts'
 import { OutputTime } from '../time/stage-output.ts'
 import type { StageOutput } from '../time/stage-output.ts'
 import type { StatePlan } from './state-plan.ts'
@@ -159,11 +158,7 @@ export class StepAttempt implements StepContext, OutputStamper {
       { key: LATE_HEADER, value: JSON.stringify({ reason, step, id, error }) },
       { key: TIME_HEADER, value: String(time) },
     ]
-    if (
-      (reason === 'no-row' || reason === 'failed') &&
-      record.stateKey !== null &&
-      findTableJoin(stage, step)
-    )
+    if ((reason === 'no-row' || reason === 'failed') && findRedriveStep(stage, step))
       headers.push(
         ...redriveHeaders(record, {
           group: stageOutput.group,

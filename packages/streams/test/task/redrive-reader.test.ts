@@ -1,3 +1,4 @@
+import { stream } from '@millrace/consumer-client'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
@@ -165,7 +166,36 @@ it('rejects an edit and the source as the target, and warns of records that it l
     start(source().joinTable('renamed', prices, { time, combine }).to(results))
     await settle()
     expect(warnings.filter((text) => text.includes('leaves out'))).toEqual([
-      expect.stringContaining('has no joinTable named priced'),
+      expect.stringContaining('has no joinTable or map named priced'),
       expect.stringContaining('no redrive has written it'),
     ])
+  }))
+
+it('takes the records that have failed in a concurrent map through it again, once, also without a key', () =>
+  withRedrive(async ({ sim, producer, start, late, letters, settle }) => {
+    let failing = [1, 2, 3]
+    const call = async ({ value }) => {
+      if (failing.includes(Number(value))) throw new Error('the service is down')
+      return Number(value)
+    }
+    const restart = () =>
+      start(stream('orders').map('called', call, { concurrency: 4 }).to('results'), {
+        onFailure: 'dead-letter',
+      })
+    await producer.sendMany(
+      'orders',
+      range(5).map((n) => ({ key: n === 2 ? null : 'a', value: String(n) })),
+    )
+    const run = restart()
+    await late(3)
+    failing = [3]
+    expect(await letters.redrive()).toEqual({ sent: 3 })
+    expect((await late(4)).at(-1)).toMatchObject({ step: 'called', reason: 'failed', value: '3' })
+    failing = []
+    await letters.redrive({ includeRedriven: true })
+    await settle()
+    await run.close()
+    restart()
+    await settle()
+    expect((await sim.records('results')).map(({ value }) => value).join()).toBe('0,4,1,2,3')
   }))
