@@ -172,19 +172,23 @@ function createStatePlan(
       requireTopicName("a store's topic", topic, 'Rename the group')
   }
   const hasLateRecords = call.method !== 'transform' && stages.some((stage) => stage.stores.length > 0)
+  // A concurrent map has stores only for its calls, and takes a record whatever its time is.
+  const reportsFutureRecords =
+    hasLateRecords && stages.some((stage) => stage.stores.some(({ isUnkeyed }) => !isUnkeyed))
   return {
     ...resolveStateSettings(options),
     stages,
     serdesOf: (topic) => (topics.includes(topic) ? serdesOf(topic) : UNKNOWN_SERDES),
     isPipeline: call.method === 'pipeline',
     needsTime:
-      hasLateRecords ||
+      reportsFutureRecords ||
       (onTimer ?? time) !== undefined ||
       topics.length > 1 ||
       stores.some(({ ttlMs }) => ttlMs < Infinity),
     removedSteps,
     packRecords: call.method === 'pipeline' && packRecords,
     hasLateRecords,
+    reportsFutureRecords,
     failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,
     onLate,
     policy: PIPELINE_POLICY,

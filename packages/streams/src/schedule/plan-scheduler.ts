@@ -56,6 +56,7 @@ export function planScheduler(
     needsTime: false,
     removedSteps: [],
     hasLateRecords: false,
+    reportsFutureRecords: false,
     failsFutureRecords: false,
     onLate: undefined,
     policy: createPolicy(target, step),

@@ -166,7 +166,7 @@ export class StateJob extends TimedJob implements FinishedJob {
       timeMs === -Infinity ? message.timestamp : timeMs,
       watermarkMs,
     )
-    if (this.trust === 'future' && plan.hasLateRecords) return attempt.reportLate(record, '', 'future')
+    if (this.trust === 'future' && plan.reportsFutureRecords) return attempt.reportLate(record, '', 'future')
     return step.onRecord(attempt, record, side)
   }
 

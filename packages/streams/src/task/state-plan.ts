@@ -17,6 +17,7 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
   /** Whether a message without an event time fails. */
   readonly needsTime: boolean
   readonly hasLateRecords: boolean
+  readonly reportsFutureRecords: boolean
   /** Whether a message beyond `futureMaxMs` fails, instead of being reported as late. */
   readonly failsFutureRecords: boolean
   readonly onLate: ((item: never, output: Output, attempt: Attempt) => unknown) | undefined

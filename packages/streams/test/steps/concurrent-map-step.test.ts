@@ -174,3 +174,11 @@ it.each([
     expect(() => start(steps.to(results))).toThrow(message)
   }),
 )
+
+it('passes a record from the future on, as any map does', () =>
+  withPipeline(async ({ sim, put, drain, values }) => {
+    const times = [Date.now() + 7_200_000, 2]
+    await put(at(...times))
+    await drain(source().map('m', slowCalls(sim).call, { concurrency: 2 }).to(results), { onFailure: 'skip' })
+    expect(await values()).toEqual(times)
+  }))
