@@ -8551,7 +8551,7 @@ interface LetterPlace {
 interface DeadLettersOptions {
   /** Default: the consumer's `group`. */
   readonly group?: string | undefined;
-  /** The dead-letter topic. Default `dlq.<group>`. `store.<group>._late` selects the records that a `joinTable` has reported. */
+  /** The dead-letter topic. Default `dlq.<group>`. `store.<group>._late` selects the records that a pipeline's `joinTable` or `map` has reported. */
   readonly topic?: string | undefined;
 }
 /**
@@ -9725,7 +9725,7 @@ interface LateRecord extends StreamRecord<unknown, unknown> {
 }
 /** Options of `consumer.pipeline`. */
 interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
-  /** How many partitions may wait for an asynchronous step at once. Default 1. */
+  /** How many partitions may wait for an asynchronous step at once. Default 1, or 64 if a `map` has `concurrency`. */
   readonly concurrency?: number | undefined;
   /** The names of former steps whose open windows, timers and unmatched join records are deleted, with a warning. Default: none. */
   readonly removedSteps?: readonly string[] | undefined;

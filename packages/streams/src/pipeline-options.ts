@@ -29,7 +29,7 @@ export interface LateRecord extends StreamRecord<unknown, unknown> {
 
 /** Options of `consumer.pipeline`. */
 export interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLate'> {
-  /** How many partitions may wait for an asynchronous step at once. Default 1. */
+  /** How many partitions may wait for an asynchronous step at once. Default 1, or 64 if a `map` has `concurrency`. */
   readonly concurrency?: number | undefined
   /** The names of former steps whose open windows, timers and unmatched join records are deleted, with a warning. Default: none. */
   readonly removedSteps?: readonly string[] | undefined

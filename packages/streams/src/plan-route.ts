@@ -45,6 +45,9 @@ const OPTIONS_BY_METHOD = {
   pipeline: ['onLate', 'removedSteps', 'packRecords'],
 }
 
+/** The default `concurrency` of a pipeline with a concurrent `map`, whose partitions would otherwise take turns. */
+const CONCURRENT_MAP_PARTITIONS = 64
+
 /** For stored records from a topic that only another deploy reads. Steps must not get their bytes instead of a value. */
 const UNKNOWN_SERDES: ReturnType<Route['serdesOf']> = {
   key: raw(),
@@ -81,7 +84,14 @@ export function planRun(
     ...STATE_OPTION_NAMES,
     ...OPTIONS_BY_METHOD[method],
   ]
-  const route = { ...planRoute({ ...call, subscription }, given, cluster, names), isTransform: true }
+  const waitsForCalls = planner.stages.some(({ stores }) => stores.some(({ step }) => step.isDueAtOnce))
+  const concurrency = options.concurrency ?? (waitsForCalls ? CONCURRENT_MAP_PARTITIONS : undefined)
+  const run = {
+    ...call,
+    subscription,
+    options: concurrency === undefined ? options : { ...options, concurrency },
+  }
+  const route = { ...planRoute(run, given, cluster, names), isTransform: true }
   const settings = { ...resolveTransformSettings(options), ...resolveTimeSettings(options) }
   const group = { ...given, commitIntervalMs: settings.commitIntervalMs }
   if (method === 'transform' && isStateless(options))

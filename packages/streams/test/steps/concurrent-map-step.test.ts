@@ -35,6 +35,19 @@ it.each([
   }),
 )
 
+it("lets no partition wait for another's calls", () =>
+  withPipeline(
+    async ({ sim, producer, start, values }) => {
+      const call = ({ value }) => (value === 0 ? new Promise(() => undefined) : value)
+      await producer.send('orders', { key: 'a', value: '0', partition: 0 })
+      start(source().map('m', call, { concurrency: 2 }).to(results), { drainMs: 100 })
+      await sim.sleep(3000)
+      await producer.send('orders', { key: 'b', value: '1', partition: 1 })
+      expect(await values(1)).toEqual([1])
+    },
+    { partitions: 2 },
+  ))
+
 it('closes no later window before its records have their results', () =>
   withPipeline(async ({ sim, put, advance, start, values, late }) => {
     const mapped = source().map('m', slowCalls(sim).call, { concurrency: 50 })
