@@ -1,4 +1,5 @@
 /** A stage is the steps that are connected without a change of key. Each partition number of its input topics is one stream task. */
+import type { StateTotals } from '@millrace/base'
 import type { StoredShape } from '../core/stored-shape.ts'
 import type { TimeSource } from '../time/time-settings.ts'
 import type { KeyEncoder } from './key-encoder.ts'
@@ -55,4 +56,11 @@ export function keepsOffsetOrder({ inputs }: Stage): boolean {
     new Set(writers).size === writers.length &&
     writers.every((writer) => writer.inputs.every(({ upstream }) => upstream === null))
   )
+}
+
+export function statisticsOf(
+  { name, entriesPerKey = 1 }: StoreSpec,
+  { keys, bytes }: StateTotals,
+): { name: string; keys: number; bytes: number } {
+  return { name, keys: Math.ceil(keys / entriesPerKey), bytes }
 }

@@ -18,6 +18,8 @@ export interface StoreSpec {
   readonly shape?: StoredShape
   readonly ttlMs?: number
   readonly isDueByClock?: true
+  /** How many entries the statistics count as one key. Default 1. */
+  readonly entriesPerKey?: number
   /** Set if it does not matter in which partition a key's entries are. */
   readonly isUnkeyed?: true
   readonly floorShiftMs?: number

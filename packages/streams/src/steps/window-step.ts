@@ -79,7 +79,10 @@ export class WindowStep extends Step {
       emitsUpdates,
       latenessMs: emitsUpdates ? 0 : latenessMs,
     })
-    this.stores = [{ name: `_${name || 'windows'}`, shape: aggregateShape(shape, hasBy, emitsUpdates) }]
+    const entriesPerKey = emitsUpdates && windows instanceof FixedWindows ? 2 : 1
+    this.stores = [
+      { name: `_${name || 'windows'}`, shape: aggregateShape(shape, hasBy, emitsUpdates), entriesPerKey },
+    ]
     this.graceMs = resolveGrace(window.graceMs) + (emitsUpdates ? latenessMs : 0)
     // An update leaves at once, and like a correction, it does not make later steps wait for the allowed lateness.
     this.holdMs = emitsUpdates ? -latenessMs : (window.gapMs ?? 0)

@@ -17,6 +17,7 @@ import type { AssignedPartitionInit } from '@millrace/reader'
 import type { StateMismatch } from '../core/state-mismatch.ts'
 import { REPARTITION_SHAPE } from '../core/stored-shape.ts'
 import { nodeStateFiles } from '../sqlite/state-files.ts'
+import { statisticsOf } from '../steps/stage.ts'
 import type { Stage, StageInput } from '../steps/stage.ts'
 import { EventTime } from '../time/event-time.ts'
 import { StageOutput } from '../time/stage-output.ts'
@@ -239,7 +240,7 @@ export class RunState implements OutcomeSink {
       stores: this.#plan.stages.flatMap((stage) =>
         stage.stores.map((store, at) => {
           const totals = running.flatMap((task) =>
-            task.stage.stores[at] === store ? task.tables[at]!.totals : [],
+            task.stage.stores[at] === store ? statisticsOf(store, task.tables[at]!.totals) : [],
           )
           return { name: store.name, keys: sumField(totals, 'keys'), bytes: sumField(totals, 'bytes') }
         }),

@@ -159,7 +159,7 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
       }
     }
     return {
-      stores: this.tables.map(({ name, totals }) => ({ name, ...totals })),
+      stores: this.tables.map(({ totals }, at) => statisticsOf(this.stage.stores[at]!, totals)),
       eventTime: this.eventTimeMs === -Infinity ? null : this.eventTimeMs,
       late: this.account.committed!.lateCount,
       restorePercent: null,

@@ -25,6 +25,7 @@ import type { Checkpoint, StateLayout } from '../core/checkpoint.ts'
 import { isOutdated } from '../core/state-mismatch.ts'
 import type { StateTable, StateWrite } from '../core/state-table.ts'
 import { isInnerJoinShape, REPARTITION_SHAPE } from '../core/stored-shape.ts'
+import { statisticsOf } from '../steps/stage.ts'
 import type { Stage } from '../steps/stage.ts'
 import { toRecordBytes } from '../steps/stored-form.ts'
 import { DUE_HEADER } from './restore.ts'
@@ -161,7 +162,7 @@ export class TaskCommitUnit extends CommitUnit {
         inputOffsets,
         position,
         checkpoint,
-        statisticsAfter(this.#task.statistics, totals, position!),
+        statisticsAfter(this.#task, totals, position!),
       ),
       send: (transaction) => this.#sendStateChanges(transaction, writes, checkpoint, endOffsets),
       onCommitted: () => {
@@ -262,14 +263,14 @@ function finiteOrUndefined(timeMs: number | null | undefined): number | undefine
 }
 
 function statisticsAfter(
-  statistics: StateStatistics,
+  { statistics, stage }: CommittableTask,
   totals: ReadonlyMap<string, StateTotals>,
   { lateCount }: TaskPosition,
 ): StateStatistics {
   return {
     ...statistics,
     late: lateCount,
-    stores: [...totals].map(([name, each]) => ({ name, ...each })),
+    stores: stage.stores.map((store) => statisticsOf(store, totals.get(store.name)!)),
   }
 }
 
