@@ -162,10 +162,10 @@ const TABLE = {
     }),
   },
   pipelines: {
-    about: 'random pipelines and chains of runs, with default settings',
+    about: 'random pipelines and chains of runs, with deploys',
     known: [],
-    // Two backfills, and a slow worker clock.
-    checked: [8, 140, 196633309],
+    // A backfill with objects as keys and a replay, added partitions, and deploys with branches and a slow worker clock.
+    checked: [57868, 35058, 56032],
     load: async () => ({
       drawPlan: (await import('./pipelines/pipeline-plan.ts')).drawPipelinePlan,
       run: (await import('./pipelines/pipeline-run.ts')).runPipelineSeed,

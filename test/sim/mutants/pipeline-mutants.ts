@@ -1,11 +1,11 @@
-/** Bugs of event time in pipelines and chains of runs. The seeds of `pipelines/` find them. */
+/** Bugs of event time, order and deploys in pipelines and chains of runs. The seeds of `pipelines/` find them. */
 import type { Mutant } from './mutant.ts'
 
 export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'writer-watermark-before-records',
     trap: 0,
-    foundBy: 'pipelines seed 12569',
+    foundBy: 'pipelines seed 3529',
     title: "A writer's committed watermark takes effect before the records of that commit are read",
     edits: [
       {
@@ -18,7 +18,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'idle-timeout-for-writer',
     trap: 0,
-    foundBy: 'pipelines seed 39744',
+    foundBy: 'pipelines seed 3784',
     title: 'The wall clock advances the watermark of a topic whose writer is down',
     edits: [
       {
@@ -32,7 +32,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'fastest-writer-counts',
     trap: 0,
-    foundBy: 'pipelines seed 3279',
+    foundBy: 'pipelines seed 3784',
     title: 'A topic with two writers has the watermark of the faster one',
     edits: [
       {
@@ -45,7 +45,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'first-partition-counts',
     trap: 0,
-    foundBy: 'pipelines seed 39022',
+    foundBy: 'pipelines seed 34317',
     title: "A writer's watermark is that of its first partition",
     edits: [
       {
@@ -58,7 +58,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'time-header-ignored',
     trap: 0,
-    foundBy: 'pipelines seed 12569',
+    foundBy: 'pipelines seed 3529',
     title: "A run takes the write time of another run's output for its event time",
     edits: [
       {
@@ -71,7 +71,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'fast-clock-trusted',
     trap: 0,
-    foundBy: 'pipelines seed 15284',
+    foundBy: 'pipelines seed 44173',
     title: 'A record from a fast clock advances the watermark',
     edits: [
       {
@@ -84,7 +84,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'worker-clock-trusted',
     trap: 0,
-    foundBy: 'pipelines seed 65752',
+    foundBy: 'pipelines seed 323308',
     title: "Idle partitions follow the worker's clock, although the broker's disagrees",
     edits: [
       {
@@ -97,7 +97,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'late-record-dropped',
     trap: 0,
-    foundBy: 'pipelines seed 20377',
+    foundBy: 'pipelines seed 3784',
     title: 'A late record is not written to the late topic',
     edits: [
       {
@@ -110,7 +110,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'closed-windows-forgotten',
     trap: 0,
-    foundBy: 'pipelines seed 20377',
+    foundBy: 'pipelines seed 34317',
     title: 'After a restart, a delayed record reopens a window that the idle timeout has closed',
     edits: [
       {
@@ -123,7 +123,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'latest-row-joined',
     trap: 0,
-    foundBy: 'pipelines seed 39859',
+    foundBy: 'pipelines seed 3529',
     title: "A table join uses the latest row, instead of the one at the record's time",
     edits: [
       {
@@ -136,7 +136,7 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'open-windows-hold-nothing',
     trap: 0,
-    foundBy: 'pipelines seed 36587',
+    foundBy: 'pipelines seed 34317',
     title:
       "A run commits its input's watermark for its output, although results before that time are still to come",
     edits: [
@@ -150,13 +150,52 @@ export const pipelineMutants: readonly Mutant[] = [
   {
     id: 'retry-holds-nothing',
     trap: 0,
-    foundBy: 'pipelines seed 12569',
+    foundBy: 'pipelines seed 3529',
     title: "A record that waits in a retry topic does not hold back the output's watermark",
     edits: [
       {
         file: 'packages/streams/src/task/stateless-sink.ts',
         find: '{ outputMs: inputMs,',
         replace: '{ outputMs: this.#input.options.fedBy ? 2 ** 42 : inputMs,',
+      },
+    ],
+  },
+  {
+    id: 'inner-join-holds-watermark',
+    trap: 0,
+    foundBy: 'pipelines seed 4835',
+    title: 'An inner join delays later steps by withinMs',
+    edits: [
+      {
+        file: 'packages/streams/src/steps/join-step.ts',
+        find: "kind === 'left' ? withinMs : 0",
+        replace: 'withinMs',
+      },
+    ],
+  },
+  {
+    id: 'updates-sorted-by-id',
+    trap: 0,
+    foundBy: 'pipelines seed 50868',
+    title: 'A sort orders the updates that have the same time by their ids',
+    edits: [
+      {
+        file: 'packages/streams/src/steps/sort-step.ts',
+        find: 'series === null ? record.id : ',
+        replace: 'true ? record.id : ',
+      },
+    ],
+  },
+  {
+    id: 'removed-buffer-discarded',
+    trap: 0,
+    foundBy: 'pipelines seed 15656',
+    title: 'The buffered records of a removed step are deleted',
+    edits: [
+      {
+        file: 'packages/streams/src/steps/removed-steps.ts',
+        find: 'if (bufferOf === null) return',
+        replace: 'if (true) return',
       },
     ],
   },

@@ -22,6 +22,9 @@ export const DAY_MS = 86_400_000
 export const INPUT_START_MS = Date.parse('2026-10-25T22:59:40Z')
 export const INPUT_MS = 45_000
 export const DELAY_MS = 50_000
+export const DISORDER_MS_MAX = 950
+/** When a source gets more partitions. */
+export const GROWTH_MS = INPUT_START_MS + 15_000
 
 /** In a backlog, a fast clock is recognized only if this many later records of the partition contradict it. */
 const WITNESS_COUNT = 3
@@ -38,24 +41,31 @@ export function drawInput(plan: PipelinePlan): InputRecord[] {
   ].toSorted((one, other) => one.sendMs - other.sendMs)
 }
 
-/** A replay can't see that a producer was silent. And it takes enough slow records for proof that the other clocks are fast. */
+/** A replay can't see that a producer was silent, or a partition new. And it takes enough slow records for proof that the other clocks are fast. */
 export function mayReplayCountMore({ flaw }: PipelinePlan, input: readonly InputRecord[]): boolean {
-  return flaw === 'delay' || input.filter(({ aheadMs }) => aheadMs < 0).length >= WITNESS_COUNT
+  return (
+    flaw === 'delay' ||
+    flaw === 'added-partitions' ||
+    input.filter(({ aheadMs }) => aheadMs < 0).length >= WITNESS_COUNT
+  )
 }
 
-function drawEvents({ flaw, keyCount, sources }: PipelinePlan, rng: Rng, topic: string): InputRecord[] {
+function drawEvents(plan: PipelinePlan, rng: Rng, topic: string): InputRecord[] {
+  const { flaw, keyCount, sources, sparseSources, grownSource } = plan
   const records: InputRecord[] = []
-  const disorderMs = pick(rng, [0, 300, 950])
-  const intervalMs = pick(rng, [600, 1500, 3000])
+  const disorderMs = pick(rng, [0, 300, DISORDER_MS_MAX])
+  const intervalMs = sparseSources.includes(topic) ? 20_000 : pick(rng, [600, 1500, 3000])
   const wrongMs = {
     none: 0,
     delay: 0,
+    'added-partitions': 0,
     'fast-clock': pick(rng, [5000, 40_000]),
     future: 400 * DAY_MS,
     'slow-clock': -40_000,
   }[flaw]
   const add = (key: string, atMs: number, aheadMs: number): void => {
     const isDelayed = flaw === 'delay' && atMs > INPUT_MS / 2
+    const mayBeUnseen = topic === grownSource && INPUT_START_MS + atMs >= GROWTH_MS
     records.push({
       topic,
       key,
@@ -63,7 +73,7 @@ function drawEvents({ flaw, keyCount, sources }: PipelinePlan, rng: Rng, topic: 
       timeMs: INPUT_START_MS + atMs + aheadMs - rng.below(disorderMs + 1),
       sendMs: INPUT_START_MS + atMs + (isDelayed ? DELAY_MS : 0),
       aheadMs,
-      mayBeReported: isDelayed || (aheadMs !== 0 && flaw !== 'fast-clock'),
+      mayBeReported: isDelayed || mayBeUnseen || (aheadMs !== 0 && flaw !== 'fast-clock'),
     })
   }
   // Multiples of 50 often fall on the boundary of a window.

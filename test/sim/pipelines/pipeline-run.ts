@@ -1,6 +1,6 @@
 /** Plays a seed of `--pipelines`: the runs work under faults until every window has closed, and fresh groups may then replay the input. */
-import { changelogTopicOf, type Env, messageOf } from '@millrace/base'
-import { Admin } from '@millrace/client'
+import { type Env, messageOf } from '@millrace/base'
+import { Admin, type ClientOptions } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { EventKind, type SimNode } from '@millrace/sim'
@@ -10,10 +10,12 @@ import { sleep, within } from '../rude/stage.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
 import { MemberSlot } from '../state/member-slot.ts'
 import { strike } from '../state/state-faults.ts'
+import { type Disturbance, IDLE_MS, recoveryMsOf } from './delays.ts'
 import {
   DAY_MS,
   DELAY_MS,
   drawInput,
+  GROWTH_MS,
   INPUT_MS,
   INPUT_START_MS,
   type InputRecord,
@@ -22,7 +24,8 @@ import {
 import { type Evidence, judge, judgeReplay } from './pipeline-judge.ts'
 import { PipelineMember } from './pipeline-member.ts'
 import { drawPipelinePlan, type PipelinePlan } from './pipeline-plan.ts'
-import { idOf, type Value } from './step-logic.ts'
+import { ResultWatch, writtenTopicsOf } from './result-watch.ts'
+import { TypedTopics } from './typed-topics.ts'
 
 interface PipelineVerdict {
   readonly violations: Map<string, string>
@@ -38,6 +41,8 @@ const LEAD_MS = { live: 5000, history: 0, backfill: 25_000 }
 const SECOND_WRITER_LEAD_MS = 8000
 /** Faults wait this long after old input appears. Until a writer has committed, it is unknown, or still claims an idle watermark. */
 const FIRST_COMMIT_MS = 3000
+/** Idle partitions follow the clock again only after it was compared with the broker's. */
+const CLOCK_JUMP_RECOVERY_MS = 5000
 
 /** @throws Violation when the cluster breaks an invariant, or the run never ends */
 export async function runPipelineSeed(seed: number): Promise<PipelineVerdict> {
@@ -53,7 +58,14 @@ export async function runPipelineSeed(seed: number): Promise<PipelineVerdict> {
     )
   }
   // The cluster is not under test here, so it is as cheap to simulate as possible.
-  const shape = { controllers: 1, brokers: 1, isCombined: true, timeoutFactor: 3, flushPolicy: 'os' as const }
+  const shape = {
+    controllers: 1,
+    brokers: 1,
+    isCombined: true,
+    timeoutFactor: 3,
+    flushPolicy: 'os' as const,
+    usesRegistry: plan.keys !== 'string',
+  }
   await runScripted({ id: 'pipelines', title: 'pipelines equal a plain computation', shape, script }, seed)
   return verdict!
 }
@@ -62,13 +74,18 @@ class PipelineDirector {
   readonly #plan: PipelinePlan
   readonly #cluster: SimCluster
   readonly #env: Env
+  readonly #client: ClientOptions
   readonly #admin: Admin
   readonly #consumer: Consumer
-  readonly #producer: Producer
   readonly #input: readonly InputRecord[]
   /** The members of each run. */
   readonly #slots: MemberSlot[][]
   readonly #violations = new Map<string, string>()
+  /** The members that the last deploy has reached have its version. */
+  readonly #changed = new Set<MemberSlot>()
+  readonly #disturbances: Disturbance[] = []
+  #importMs = -Infinity
+  #hasKeyAdvice = false
   #prefix: '' | 'replay-' = ''
 
   constructor(plan: PipelinePlan, cluster: SimCluster, env: Env) {
@@ -79,18 +96,31 @@ class PipelineDirector {
     this.#env = env
     this.#admin = new Admin(client)
     this.#consumer = new Consumer(client)
-    this.#producer = new Producer(client)
+    this.#client = client
     this.#input = drawInput(plan)
     this.#slots = plan.runs.map((run) =>
       Array.from({ length: run.members }, (_, member) => {
         const onStopped = (error: unknown): void =>
           this.#violate('keeps-running', `${run.group}: ${messageOf(error)}`)
         const node = world.addNode(`${run.group}-${member}`)
-        const slot = new MemberSlot(
+        const slot: MemberSlot = new MemberSlot(
           world,
           node,
           null,
-          (own) => new PipelineMember({ plan, run, prefix: this.#prefix, env: own, bootstrap, onStopped }),
+          (own, start) =>
+            new PipelineMember({
+              plan,
+              run,
+              prefix: this.#prefix,
+              isChanged: this.#changed.has(slot),
+              packRecords: { packed: undefined, unpacked: false, both: (member + start) % 2 === 0 }[
+                plan.format
+              ],
+              env: own,
+              bootstrap,
+              onStopped,
+              onKeyAdvice: () => this.#onKeyAdvice(),
+            }),
         )
         slot.holds++
         this.#outside(() => slot.supervise())
@@ -100,34 +130,46 @@ class PipelineDirector {
   }
 
   async play(): Promise<PipelineVerdict> {
-    const { arrival, sources, tables, workerClock, hasCalendar, hasReplay, flaw } = this.#plan
+    const { arrival, sources, tables, workerClock, hasLongWindows, hasReplay, flaw } = this.#plan
     const startMs = INPUT_START_MS + (arrival === 'live' ? -LEAD_MS.live : 3 * DAY_MS)
     this.#advanceAllClocks(startMs - this.#env.clock.wallMs())
     if (workerClock !== null) this.#slots[workerClock.run]![0]!.node.clock.jumpWall(workerClock.aheadMs)
     await this.#createTopics([...sources, ...tables])
     if (arrival === 'history') await this.#write()
+    const watch = await this.#watchOutputs()
     await Promise.all([
-      this.#startRuns().then(() => this.#injectFaults()),
+      this.#startRuns().then(() => Promise.all([this.#injectFaults(), this.#deploy()])),
       arrival === 'history' ? null : sleep(this.#env, LEAD_MS[arrival]).then(() => this.#write()),
       flaw === 'delay' ? this.#restartBeforeDelayedInput() : null,
     ])
-    if (hasCalendar) {
+    if (hasLongWindows) {
       await sleep(this.#env, JUDGE_INTERVAL_MS)
-      this.#advanceAllClocks(5 * DAY_MS)
+      await this.#disturb(CLOCK_JUMP_RECOVERY_MS, () => this.#advanceAllClocks(5 * DAY_MS))
     }
-    const first = await this.#finish()
-    if (hasReplay && this.#violations.size === 0) {
+    const first = await this.#finish(watch)
+    if (hasReplay && !this.#isDecided) {
       this.#prefix = 'replay-'
+      const replayWatch = await this.#watchOutputs()
       await this.#startRuns()
-      const finding = judgeReplay(first, await this.#finish())
+      const finding = judgeReplay(this.#plan, first, await this.#finish(replayWatch))
       if (finding !== null && !mayReplayCountMore(this.#plan, this.#input)) this.#violate(...finding)
     }
-    await Promise.all([this.#producer.close(), this.#consumer.close(), this.#admin.close()])
+    await Promise.all([this.#consumer.close(), this.#admin.close()])
     return { violations: this.#violations, handledCount: this.#input.length }
   }
 
+  /** Nothing more is promised, so the runs end. */
+  #onKeyAdvice(): void {
+    this.#hasKeyAdvice = true
+    for (const slot of this.#slots.flat()) slot.holds++
+  }
+
+  get #isDecided(): boolean {
+    return this.#hasKeyAdvice || this.#violations.size > 0
+  }
+
   #violate(invariant: string, text: string): void {
-    if (this.#violations.size === 0)
+    if (!this.#isDecided)
       this.#violations.set(invariant, this.#prefix === '' ? text : `in the replay, ${text}`)
   }
 
@@ -150,25 +192,81 @@ class PipelineDirector {
     await this.#admin.createTopics([...new Set(names)].map((name) => ({ name, partitions, configs })))
   }
 
+  /** No result is due while `act` works, or in the time after it. */
+  async #disturb(recoveryMs: number, act: () => unknown): Promise<void> {
+    const { clock } = this.#env
+    const startMs = clock.wallMs()
+    await act()
+    this.#disturbances.push({ startMs, endMs: clock.wallMs() + recoveryMs })
+  }
+
+  async #watchOutputs(): Promise<ResultWatch> {
+    await this.#createTopics(writtenTopicsOf(this.#plan).map((name) => this.#prefix + name))
+    return new ResultWatch({
+      plan: this.#plan,
+      prefix: this.#prefix,
+      env: this.#env,
+      admin: this.#admin,
+      consumer: this.#consumer,
+    })
+  }
+
   async #startRuns(): Promise<void> {
     const { runs } = this.#plan
-    await this.#createTopics(runs.map(({ output }) => this.#prefix + output))
     for (const [at, { output }] of runs.entries()) {
       for (const slot of this.#slots[at]!) slot.holds--
       if (runs.findIndex((run) => run.output === output) < at) await sleep(this.#env, SECOND_WRITER_LEAD_MS)
     }
+    // A replay is a backfill too.
+    this.#disturbances.push({
+      startMs: -Infinity,
+      endMs: this.#env.clock.wallMs() + (this.#prefix === '' ? 0 : IDLE_MS),
+    })
   }
 
   async #write(): Promise<void> {
     const { clock } = this.#env
+    const { arrival, timeFrom, partitions } = this.#plan
+    const topics = new TypedTopics(this.#plan, '')
+    let { grownSource } = this.#plan
+    let producer = new Producer(this.#client)
     const sent: Promise<unknown>[] = []
     for (const { topic, key, id, timeMs, sendMs, aheadMs } of this.#input) {
       if (sendMs > clock.wallMs()) await sleep(this.#env, sendMs - clock.wallMs())
-      const value = id === null ? null : JSON.stringify({ id, time: timeMs })
-      const timestamp = this.#plan.timeFrom === 'timestamp' ? timeMs : clock.wallMs() + aheadMs
-      sent.push(this.#producer.send(topic, { key, value, timestamp }))
+      if (grownSource !== null && sendMs >= GROWTH_MS) {
+        const grown = [{ name: grownSource, totalPartitions: partitions + 2 }]
+        await this.#disturb(0, () => Promise.all([producer.close(), this.#admin.createPartitions(grown)]))
+        // Only a new producer uses the new partitions at once.
+        producer = new Producer(this.#client)
+        grownSource = null
+      }
+      const value = id === null ? null : { id, time: timeMs }
+      const timestamp = timeFrom === 'timestamp' ? timeMs : clock.wallMs() + aheadMs
+      sent.push(producer.send(topics.get(topic), { key: topics.keyOf(key), value, timestamp }))
     }
     await Promise.all(sent)
+    await producer.close()
+    if (arrival === 'live') return
+    this.#importMs = clock.wallMs()
+    // A record from before the idle watermark holds the watermark for the idle timeout.
+    this.#disturbances.push({ startMs: -Infinity, endMs: this.#importMs + IDLE_MS })
+  }
+
+  /** Replaces one member after another. */
+  async #deploy(): Promise<void> {
+    await sleep(this.#env, LEAD_MS.live)
+    for (const [at, { run, pauseBeforeMs, intervalMs }] of this.#plan.deploys.entries()) {
+      await sleep(this.#env, pauseBeforeMs)
+      await this.#disturb(recoveryMsOf('restart'), async () => {
+        for (const slot of this.#slots[run]!) {
+          if (at % 2 === 0) this.#changed.add(slot)
+          else this.#changed.delete(slot)
+          await this.#stop([slot])
+          slot.holds--
+          await sleep(this.#env, intervalMs)
+        }
+      })
+    }
   }
 
   async #injectFaults(): Promise<void> {
@@ -177,73 +275,50 @@ class PipelineDirector {
     for (const fault of this.#plan.faults) {
       let heal: () => void
       await sleep(this.#env, fault.pauseBeforeMs)
-      this.#outside(() => (heal = strike(this.#cluster, this.#slots[fault.run]!, fault)))
-      await sleep(this.#env, fault.durationMs)
-      this.#outside(() => heal())
+      await this.#disturb(recoveryMsOf(fault.kind), async () => {
+        this.#outside(() => (heal = strike(this.#cluster, this.#slots[fault.run]!, fault)))
+        await sleep(this.#env, fault.durationMs)
+        this.#outside(() => heal())
+      })
     }
   }
 
   /** The new members must know which windows the idle timeout has closed. */
   async #restartBeforeDelayedInput(): Promise<void> {
     await sleep(this.#env, INPUT_MS / 2 + DELAY_MS)
-    await this.#stopRuns()
+    await this.#disturb(recoveryMsOf('restart'), () => this.#stop(this.#slots.flat()))
     for (const slot of this.#slots.flat()) slot.holds--
   }
 
-  async #stopRuns(): Promise<void> {
-    const slots = this.#slots.flat()
+  async #stop(slots: readonly MemberSlot[]): Promise<void> {
     for (const slot of slots) slot.holds++
     if (!(await within(this.#env, PATIENCE_MS, () => slots.every(({ isEmpty }) => isEmpty))))
       this.#violate('liveness', 'a close never settles')
   }
 
   /** Waits for the right results, stops the runs, and judges what they have written. */
-  async #finish(): Promise<Evidence> {
-    for (
-      let waitedMs = 0;
-      waitedMs < PATIENCE_MS && this.#violations.size === 0;
-      waitedMs += JUDGE_INTERVAL_MS
-    ) {
+  async #finish(watch: ResultWatch): Promise<Evidence> {
+    const read = async (): Promise<Evidence> => ({
+      ...(await watch.read()),
+      disturbances: this.#disturbances,
+      importMs: this.#importMs,
+    })
+    for (let waitedMs = 0; waitedMs < PATIENCE_MS && !this.#isDecided; waitedMs += JUDGE_INTERVAL_MS) {
       await sleep(this.#env, JUDGE_INTERVAL_MS)
-      const finding = judge(this.#plan, this.#input, await this.#read())
+      const finding = judge(this.#plan, this.#input, await read())
       // With flawed input, a result can look wrong until a late record has been reported.
       const mayResolve =
         finding?.[0] === 'all-accounted-for' || this.#input.some(({ mayBeReported }) => mayBeReported)
       if (finding === null || !mayResolve) break
     }
-    const watermarks = this.#slots.flat().map(({ member }) => member?.run.status().watermark)
-    await this.#stopRuns()
-    const evidence = await this.#read()
+    const watermarks = this.#slots.flat().map(({ member }) => member?.run?.status().watermark)
+    await this.#stop(this.#slots.flat())
+    const evidence = await read()
+    await watch.close()
     const finding = judge(this.#plan, this.#input, evidence)
     if (finding?.[0] === 'all-accounted-for')
       this.#violate(finding[0], `${finding[1]}, with the watermarks ${JSON.stringify(watermarks)}`)
     else if (finding !== null) this.#violate(...finding)
-    return evidence
-  }
-
-  async #read(): Promise<Evidence> {
-    const { runs } = this.#plan
-    const outputs = new Map(runs.map(({ output }) => [this.#prefix + output, output]))
-    const groups = new Map(runs.map(({ group }) => [changelogTopicOf(this.#prefix + group, '_late'), group]))
-    const evidence: Evidence = {
-      results: new Map(runs.map(({ output }) => [output, []])),
-      reports: new Map(runs.map(({ group }) => [group, []])),
-    }
-    const topics = (await this.#admin.listTopics())
-      .map(({ name }) => name)
-      .filter((name) => outputs.has(name) || groups.has(name))
-    await using reader = this.#consumer.read(topics, { from: 'beginning', until: 'end' })
-    for await (const message of reader) {
-      const value = JSON.parse(String(message.value)) as Value
-      const group = groups.get(message.topic)
-      if (group === undefined) {
-        const timeMs = Number.parseInt(message.header('millrace.time') ?? '', 10)
-        evidence.results.get(outputs.get(message.topic)!)!.push({ key: String(message.key), value, timeMs })
-      } else
-        evidence.reports
-          .get(group)!
-          .push({ ...JSON.parse(message.header('millrace.late')!), id: idOf(value) })
-    }
     return evidence
   }
 }

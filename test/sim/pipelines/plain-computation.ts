@@ -1,169 +1,270 @@
 /**
- * Computes a run's results from whole arrays. A record that the run has reported is left out at the step that reported it, so equal
- * results prove that counted plus reported records equal the input.
+ * Computes a run's results from whole arrays, each with its place in the order and the time by which it is due. A record that the run
+ * has reported is left out at the step that reported it, so equal results prove that counted plus reported records equal the input.
  *
- * Must not know: partitions, watermarks, the order of arrival, or any code of the product.
+ * Must not know: partitions, or any code of the product. Of the order of arrival, it knows only which revisions were written.
  */
-import type { Flow, RunPlan, Step, Window } from './pipeline-plan.ts'
-import { BUCKET_MS, combine, idOf, newKeyOf, TIMER_GRACE_MS, type Value, valuesOf } from './step-logic.ts'
+import { COMMIT_MS, RETRY_DELAY_MS } from './delays.ts'
+import { type Aggregation, type Flow, isBranchMeeting, isRevising, type Step, type Window } from './flow.ts'
+import { Lags } from './lags.ts'
+import type { PipelinePlan, RunPlan } from './pipeline-plan.ts'
+import { checkRevisions, lastMsOf, windowsOf } from './plain-windows.ts'
+import {
+  type Finding,
+  type Report,
+  type Result,
+  resultOf,
+  type Row,
+  rowText,
+  some,
+  type TopicRows,
+} from './row.ts'
+import {
+  BUCKET_MS,
+  combine,
+  entryOf,
+  idOf,
+  newKeyOf,
+  sleepMsOf,
+  TIMER_GRACE_MS,
+  valuesOf,
+} from './step-logic.ts'
 
-export interface Row {
-  readonly key: string
-  readonly value: Value
-  readonly timeMs: number
-  readonly mayBeReported?: boolean
-  readonly isDeletion?: boolean
+type Rows = readonly Row[]
+
+interface Given {
+  readonly plan: PipelinePlan
+  readonly run: RunPlan
+  /** What the run's inputs should hold. */
+  readonly topics: ReadonlyMap<string, TopicRows>
+  /** What the runs have written, by topic. */
+  readonly results: ReadonlyMap<string, readonly Result[]>
+  readonly reports: readonly Report[]
 }
-
-/** A record of a late topic. */
-export interface Report {
-  readonly step: string
-  readonly reason: string
-  readonly id: string
-}
-
-const HOUR_MS = 3_600_000
 
 export class PlainComputation {
-  readonly results: readonly Row[]
+  /** By topic, earlier steps first. */
+  readonly outputs = new Map<string, TopicRows>()
   /** The reports that no flaw of the input explains. */
   readonly unexplained: Report[]
-  /** The records without a table row that were not reported. */
-  readonly unreported: Row[] = []
+  /** The first finding about revisions, or about records without a table row. */
+  finding: Finding | null = null
+  /** How long the application's functions sleep in all. */
+  busyMs = 0
+  readonly #given: Given
   readonly #isPipeline: boolean
-  readonly #topics: ReadonlyMap<string, readonly Row[]>
+  readonly #lags: Lags
+  readonly #known = new Map<Flow, Rows>()
 
-  constructor(
-    { method, flow }: RunPlan,
-    topics: ReadonlyMap<string, readonly Row[]>,
-    reports: readonly Report[],
-  ) {
-    this.#isPipeline = method === 'pipeline'
-    this.#topics = topics
+  constructor(given: Given) {
+    const { run, topics, reports } = given
+    this.#given = given
+    this.#isPipeline = run.method === 'pipeline'
+    this.#lags = new Lags(
+      run,
+      (topic) => topics.get(topic)!.lagMs,
+      (step) => this.#mayRepartition(step),
+    )
     this.unexplained = [...reports]
-    this.results = this.#rowsOf(flow)
+    const rows = this.#of(run.flow)
+    for (const end of run.ends) this.#of(end)
+    this.#write(run.output, run.flow, run.method === 'retrying' ? retried(rows) : rows)
   }
 
-  #rowsOf(flow: Flow): readonly Row[] {
-    if (typeof flow === 'string')
-      return this.#topics
-        .get(flow)!
-        .filter((row) => !(row.mayBeReported && this.#takeReport('', 'future', row)))
-    const rows = this.#counted(flow, flow.input)
-    switch (flow.kind) {
+  #of(flow: Flow): Rows {
+    if (!this.#known.has(flow))
+      this.#known.set(
+        flow,
+        typeof flow === 'string'
+          ? this.#unreported(this.#given.topics.get(flow)!.rows, '', 'future')
+          : this.#compute(flow),
+      )
+    return this.#known.get(flow)!
+  }
+
+  #compute(step: Step): Rows {
+    const rows = this.#side(step, step.input)
+    const lagMs = this.#lags.after(step)
+    switch (step.kind) {
       case 'filter':
       case 'map':
       case 'flatMap':
-        return rows.flatMap((row) => valuesOf(flow, row.value).map((value) => ({ ...row, value })))
+        for (const { value } of this.#isPipeline ? rows : []) this.busyMs += sleepMsOf(step, value)
+        return rows.flatMap((row) => valuesOf(step, row.value).map((value) => ({ ...row, value })))
+      case 'to':
+        return this.#write(step.name, step, rows)
       case 'keyBy':
-        return rows.map((row) => ({ ...row, key: newKeyOf(flow, row.value) }))
+        return committed(
+          rows
+            .map((row) => ({ ...row, key: newKeyOf(step, row.value) }))
+            .map((row) => inBranch(row, row.key)),
+        )
       case 'merge':
-        return [...rows, ...this.#rowsOf(flow.other)]
+        return [rows, this.#side(step, step.other)].flatMap((side, at) =>
+          side.map((row) => inBranch(row, at)),
+        )
       case 'deduplicate':
-        return [...new Map(rows.map((row) => [`${row.key} ${idOf(row.value)}`, row])).values()]
-      case 'aggregate':
-        return aggregate(rows, flow.window, 'gapMs' in flow.window ? 0 : -1)
+        return deduplicate(this.#isPipeline ? ordered(rows, step.order ?? 'either', lagMs) : rows)
+      case 'relay': {
+        const order = step.order ?? (step.method === 'process' ? 'event-time' : 'either')
+        return ordered(rows, step.change === undefined ? order : 'either', lagMs)
+      }
       case 'process':
-        return aggregate(rows, { sizeMs: BUCKET_MS }, this.#isPipeline ? 0 : TIMER_GRACE_MS)
+        return this.#finalResults(
+          step,
+          rows,
+          { sizeMs: BUCKET_MS },
+          (end) => end + (this.#isPipeline ? 0 : TIMER_GRACE_MS),
+        )
+      case 'aggregate':
+        if (isRevising(step)) return this.#revisions(step, ordered(rows, step.order ?? 'arrival', lagMs))
+        return this.#finalResults(step, rows, step.window!, (end) => lastMsOf(step.window!, end))
       case 'join':
-        return join(rows, this.#counted(flow, flow.other), flow)
+        return join(step, rows, this.#side(step, step.other), lagMs)
       case 'joinTable':
-        return rows.flatMap((row) => this.#lookUp(row, flow))
+        return this.#lookUp(step, ordered(rows, 'event-time', lagMs))
     }
   }
 
-  #counted({ name }: Step, input: Flow): Row[] {
-    const step = this.#isPipeline ? name : ''
-    return this.#rowsOf(input).filter((row) => !(row.mayBeReported && this.#takeReport(step, 'late', row)))
+  /** The rows of one input that the step counts. */
+  #side(step: Step, input: Flow): Rows {
+    const rows = this.#unreported(this.#of(input), this.#isPipeline ? step.name : '', 'late')
+    return this.#mayRepartition(step) ? committed(rows) : rows
   }
 
-  #lookUp(row: Row, { name, table, isLeft }: Step & { kind: 'joinTable' }): Row[] {
-    const version = this.#topics
-      .get(table)!
-      .findLast(({ key, timeMs }) => key === row.key && timeMs <= row.timeMs)
-    const found = version === undefined || version.isDeletion ? null : version.value
-    if (found !== null || isLeft) return [{ ...row, value: combine(row.value, found) }]
-    if (!this.#takeReport(name, 'no-row', row)) this.unreported.push(row)
-    return []
+  /** Keys with different serdes may need a `keyBy` before they meet, and so do branches. */
+  #mayRepartition(step: Step): boolean {
+    return (
+      isBranchMeeting(step) || (this.#given.plan.keys !== 'string' && ('other' in step || 'table' in step))
+    )
   }
 
-  #takeReport(step: string, reason: string, { value }: Row): boolean {
+  #write(topic: string, step: Step, rows: Rows): Rows {
+    this.outputs.set(topic, { rows: committed(rows), lagMs: this.#lags.ofTopicAfter(step) })
+    return rows
+  }
+
+  #finalResults(step: Step, rows: Rows, window: Window, timeAt: (end: number) => number): Rows {
+    const knowsTimes = this.#given.run.method !== 'aggregate'
+    const lagMs = this.#lags.after(step)
+    return windowsOf(rows, window).map(({ key, start, end, members }) => {
+      const value = {
+        start,
+        end,
+        value: members.map((row) => entryOf(row.value, knowsTimes ? row.timeMs : undefined)),
+      }
+      return {
+        ...resultOf(members, { key, value, timeMs: timeAt(end) }, end + lagMs),
+        series: [`${step.name}/${key}`],
+      }
+    })
+  }
+
+  #revisions(step: Step & Aggregation, input: Rows): Rows {
+    const written = this.#given.results.get(step.name)!
+    const { rows, finding } = checkRevisions(
+      step,
+      windowsOf(input, step.window),
+      written,
+      this.#lags.after(step),
+    )
+    this.finding ??= finding
+    return this.#write(step.name, step, rows)
+  }
+
+  #lookUp({ name, table, isLeft }: Step & { kind: 'joinTable' }, rows: Rows): Rows {
+    // Of two rows with the same time, the one that was written later counts.
+    const places = new Map(this.#given.results.get(table)?.map((result, at) => [rowText(result), at]))
+    const placeOf = (row: Row): number => places.get(rowText(row)) ?? 0
+    const versions = this.#of(table).toSorted(
+      (one, other) => one.timeMs - other.timeMs || placeOf(one) - placeOf(other),
+    )
+    const unreported: Row[] = []
+    const joined = rows.flatMap((row) => {
+      const found =
+        versions.findLast(({ key, timeMs }) => key === row.key && timeMs <= row.timeMs)?.value ?? null
+      if (found !== null || isLeft) return [{ ...row, value: combine(row.value, found) }]
+      if (!this.#takeReport(name, 'no-row', row)) unreported.push(row)
+      return []
+    })
+    if (unreported.length > 0)
+      this.finding ??= ['all-accounted-for', `${name} does not report ${some(unreported.map(rowText))}`]
+    return joined
+  }
+
+  #unreported(rows: Rows, step: string, reason: string): Rows {
+    return rows.filter((row) => !(row.mayBeReported && this.#takeReport(step, reason, row)))
+  }
+
+  /** With `by`, a report has the record's own key. */
+  #takeReport(step: string, reason: string, { key, value, timeMs }: Row): boolean {
     const at = this.unexplained.findIndex(
-      (each) => each.step === step && each.reason === reason && each.id === idOf(value),
+      (each) =>
+        each.step === step &&
+        each.reason === reason &&
+        each.timeMs === timeMs &&
+        (each.key === key || !this.#isPipeline) &&
+        idOf(each.value) === idOf(value),
     )
     if (at >= 0) this.unexplained.splice(at, 1)
     return at >= 0
   }
 }
 
-function join(
-  lefts: readonly Row[],
-  rights: readonly Row[],
-  { withinMs, isLeft }: Step & { kind: 'join' },
-): Row[] {
-  return lefts.flatMap((left) => {
-    const partners = rights.filter(
-      ({ key, timeMs }) => key === left.key && Math.abs(timeMs - left.timeMs) <= withinMs,
-    )
-    if (partners.length === 0 && isLeft) return [{ ...left, value: combine(left.value, null) }]
-    return partners.map((right) => ({
-      key: left.key,
-      value: combine(left.value, right.value),
-      timeMs: Math.max(left.timeMs, right.timeMs),
-      mayBeReported: left.mayBeReported || right.mayBeReported,
-    }))
+function committed(rows: Rows): Rows {
+  return rows.map((row) => ({ ...row, dueMs: row.dueMs + COMMIT_MS }))
+}
+
+function retried(rows: Rows): Rows {
+  return committed(rows.map((row) => ({ ...row, dueMs: row.dueMs + RETRY_DELAY_MS, series: [] })))
+}
+
+/** Rows that take different ways have no common order any more. */
+function inBranch(row: Row, branch: string | number): Row {
+  return { ...row, series: row.series.map((name) => `${name}/${branch}`) }
+}
+
+/** @param order `either` if the step may or may not sort */
+function ordered(rows: Rows, order: 'event-time' | 'arrival' | 'either', lagMs: number): Rows {
+  if (order === 'arrival') return rows
+  return rows
+    .map((row) => {
+      const hasPlace = !row.mayBeReported && !(order === 'either' && row.mayBeUnsorted)
+      return {
+        ...row,
+        dueMs: Math.max(row.dueMs, row.timeMs + lagMs),
+        series: hasPlace ? row.series : [],
+        mayBeUnsorted: false,
+      }
+    })
+    .toSorted((one, other) => one.timeMs - other.timeMs)
+}
+
+function deduplicate(rows: Rows): Rows {
+  return [...Map.groupBy(rows, rowText).values()].map((copies) => {
+    const { series, mayBeUnsorted } = copies[0]!
+    const common = series.filter((name) => copies.every((copy) => copy.series.includes(name)))
+    return { ...resultOf(copies, copies[0]!), series: common, mayBeUnsorted }
   })
 }
 
-/** @param afterEndMs the time of a result, relative to the end of its window */
-function aggregate(rows: readonly Row[], window: Window, afterEndMs: number): Row[] {
-  return [...Map.groupBy(rows, ({ key }) => key)].flatMap(([key, ofKey]) => {
-    const times = ofKey.map(({ timeMs }) => timeMs).toSorted((one, other) => one - other)
-    const entries = ofKey.flatMap((row) =>
-      spansOf(window, row.timeMs, times).map(([start, end]) => ({ row, start, end })),
-    )
-    return [...Map.groupBy(entries, ({ start }) => start)].map(([start, members]) => ({
-      key,
-      value: { start, end: members[0]!.end, value: members.map(({ row }) => idOf(row.value)) },
-      timeMs: members[0]!.end + afterEndMs,
-      mayBeReported: members.some(({ row }) => row.mayBeReported),
-    }))
+/** The pairs of one partner keep the order of a series. */
+function join({ withinMs, isLeft }: Step & { kind: 'join' }, lefts: Rows, rights: Rows, lagMs: number): Rows {
+  const seriesWith = (row: Row, partner: string): readonly string[] =>
+    row.mayBeUnsorted || row.mayBeReported ? [] : inBranch(row, partner).series
+  return lefts.flatMap((left, leftAt) => {
+    const { key } = left
+    const pairs = rights.flatMap((right, rightAt) => {
+      if (right.key !== key || Math.abs(right.timeMs - left.timeMs) > withinMs) return []
+      const pair = {
+        key,
+        value: combine(left.value, right.value),
+        timeMs: Math.max(left.timeMs, right.timeMs),
+      }
+      const series = [...seriesWith(left, `right${rightAt}`), ...seriesWith(right, `left${leftAt}`)]
+      return [{ ...resultOf([left, right], pair), series }]
+    })
+    if (pairs.length > 0 || !isLeft) return pairs
+    return [resultOf([left], { ...left, value: combine(left.value, null) }, left.timeMs + lagMs)]
   })
-}
-
-/** The windows that contain `timeMs`. @param times those of all the key's records, ascending */
-function spansOf(window: Window, timeMs: number, times: readonly number[]): [start: number, end: number][] {
-  if ('gapMs' in window) {
-    const start = times.reduceRight(
-      (first, each) => (each < first && first - each <= window.gapMs ? each : first),
-      timeMs,
-    )
-    return [
-      [
-        start,
-        times.reduce((last, each) => (each > last && each - last <= window.gapMs ? each : last), timeMs),
-      ],
-    ]
-  }
-  if ('calendar' in window) return [dayOf(timeMs - (timeMs % HOUR_MS), window.timeZone)]
-  const { sizeMs, advanceMs = sizeMs } = window
-  return Array.from({ length: sizeMs / advanceMs }, (_, back) => {
-    const start = timeMs - (timeMs % advanceMs) - back * advanceMs
-    return [start, start + sizeMs]
-  })
-}
-
-/** Formatting dates is slow. */
-const days = new Map<string, [number, number]>()
-
-function dayOf(hourMs: number, timeZone: string): [number, number] {
-  const cacheKey = `${hourMs} ${timeZone}`
-  if (!days.has(cacheKey)) {
-    const dates = new Intl.DateTimeFormat('en', { timeZone })
-    let [start, end] = [hourMs, hourMs]
-    while (dates.format(start - 1) === dates.format(hourMs)) start -= HOUR_MS
-    while (dates.format(end) === dates.format(hourMs)) end += HOUR_MS
-    days.set(cacheKey, [start, end])
-  }
-  return days.get(cacheKey)!
 }
