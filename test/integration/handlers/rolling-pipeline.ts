@@ -46,7 +46,7 @@ const runs = [
     idleMs: Infinity,
   }),
 ]
-process.once('SIGTERM', () => Promise.all(consumers.map((consumer) => consumer.close())))
+process.once('SIGTERM', () => void Promise.all(consumers.map((consumer) => consumer.close())))
 await Promise.all(runs.map(({ ready }) => ready))
 console.log('ready')
 await Promise.all(runs.map(({ done }) => done))
