@@ -91,6 +91,8 @@ export class StateWrite {
 /** The approximate heap overhead of a slot, including its string headers and its map entry. */
 const SLOT_BYTES = 200
 const DUE_PAGE_ROWS = 512
+/** Pages of large rows would exceed the memory limit, and be evicted and loaded again all the time. */
+const DUE_PAGE_BYTES = 64 * 1024
 const FIRST_DUE = { dueMs: -Number.MAX_VALUE, key: '' }
 
 export class StateTable {
@@ -314,10 +316,11 @@ export class StateTable {
   }
 
   #loadDueRowsAfter({ dueMs, key }: Pick<StateRow, 'dueMs' | 'key'>): void {
-    const rows = this.#file!.listDueAfter(dueMs, key, DUE_PAGE_ROWS)
+    const count = Math.min(DUE_PAGE_ROWS, Math.ceil((DUE_PAGE_BYTES * (this.#keys + 1)) / (this.#bytes + 1)))
+    const rows = this.#file!.listDueAfter(dueMs, key, count)
     for (const row of rows) this.#verifyRowHash(row)
     for (const row of rows) if (!this.#slots.has(row.key)) this.#loadRow(row)
-    this.#lastLoadedDueRow = rows.length < DUE_PAGE_ROWS ? null : rows.at(-1)!
+    this.#lastLoadedDueRow = rows.length < count ? null : rows.at(-1)!
   }
 
   #loadRow({ key, value, dueMs, hash }: StateRow): TableSlot {

@@ -5,6 +5,7 @@
  *   time, watermark, offset: float64 · the lengths of the next four parts: uint16 · origin · key · extras · value
  *
  * The origin is `FORM PARTITION TOPIC`. The extras are JSON, or empty. A value with the length 0xffff is null.
+ * The bytes of the numbers are XORed with 0x20, because a state file must escape each zero byte.
  */
 import { assert } from '@millrace/base'
 import type { MessageHeader } from '@millrace/reader'
@@ -20,6 +21,7 @@ export const PACK_BYTES_MAX = 4096
 const NUMBERS_BYTES = 24
 const HEAD_BYTES = NUMBERS_BYTES + 8
 const NULL_LENGTH = 0xffff
+const MASK = 0x20
 const NO_HEADERS: MessageHeader[] = []
 
 type Extras = [id: string | null, series: string | null, headers: StoredHeader[]]
@@ -65,6 +67,7 @@ export function packRecord(
   headView.setUint16(NUMBERS_BYTES + 2, key.length)
   headView.setUint16(NUMBERS_BYTES + 4, extras.length)
   headView.setUint16(NUMBERS_BYTES + 6, value === null ? NULL_LENGTH : stored.length)
+  for (let at = 0; at < HEAD_BYTES; at++) head[at]! ^= MASK
   return head.toString('latin1') + origin + key + extras + stored
 }
 
@@ -108,7 +111,7 @@ export class PackedRecord implements RecordContents {
 }
 
 function readHead(pack: string, start: number, length: number): void {
-  for (let at = 0; at < length; at++) head[at] = pack.charCodeAt(start + at)
+  for (let at = 0; at < length; at++) head[at] = pack.charCodeAt(start + at) ^ MASK
 }
 
 function originOf(topic: string, partition: number, form: ValueForm): string {

@@ -118,6 +118,14 @@ it('lists the slots with a due time, also claimed ones and those in the file', (
   expect(table.listDue().map(({ key }) => key)).toEqual(keys)
 })
 
+it('pages few rows in if they are large', () => {
+  const { table, spill } = withFile()
+  for (let at = 0; at < 600; at++) table.replay(String(at), 'v'.repeat(4000), at)
+  spill()
+  expect(table.firstDue(600).key).toBe('0')
+  expect(table.memoryBytes).toBeLessThan(100_000)
+})
+
 it('reads a key from the file once, and never from an empty file', () => {
   const { table, file, spill } = withFile()
   table.replay('a', 'value', Infinity)
