@@ -9790,6 +9790,11 @@ interface TableJoinOptions<Value, RowMessage, Row, Result, Kind> extends SourceO
   readonly kind?: Kind | undefined;
   /** How long a record waits, in event time, for rows that arrive out of order. Default 1,000. */
   readonly graceMs?: number | undefined;
+  /**
+   * While no rows arrive, records wait this long plus `graceMs` for them. A row that takes longer from its event time to the topic
+   * misses those records. Default: the run's `idleMs`, but at most 10,000.
+   */
+  readonly idleMs?: number | undefined;
   /** How long a row is kept after it was replaced. A record that needs an older row is late. Default: 35 days. */
   readonly historyMs?: number | undefined;
 }

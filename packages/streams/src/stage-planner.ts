@@ -68,14 +68,17 @@ export class StagePlanner {
   }
 
   /** @throws ConfigError */
-  source(topic: ConsumedTopic<unknown, unknown>, { time, isTable }: TimeSource): Branch {
+  source(topic: ConsumedTopic<unknown, unknown>, { time, isTable, idleMs }: TimeSource): Branch {
     if (time !== undefined) requireFunction('time', time, '({ value }) => value.createdAt')
     const known = this.#sourceBranches.get(topic.name)
     if (known !== undefined) {
-      requireSameSource({ ...this.sources.get(topic.name)!, ...known.input }, { ...topic, time, isTable })
+      requireSameSource(
+        { ...this.sources.get(topic.name)!, ...known.input },
+        { ...topic, time, isTable, idleMs },
+      )
       return known
     }
-    const input = { topic: topic.name, time, isTable, upstream: null, next: null }
+    const input = { topic: topic.name, time, isTable, idleMs, upstream: null, next: null }
     const branch = this.#addInput(input, topic.key, null)
     this.sources.set(topic.name, topic)
     this.#sourceBranches.set(topic.name, branch)
@@ -278,7 +281,9 @@ function requireSameSource(known: Source, given: Source): void {
       ? 'time function'
       : known.key !== given.key || known.value !== given.value
         ? 'serdes'
-        : null
+        : known.idleMs !== given.idleMs
+          ? 'idleMs'
+          : null
   if (difference !== null)
     throw new ConfigError(
       `a pipeline reads ${given.name} once, so each use needs the same ${difference}: define ${given.isTable ? 'the topic and time' : 'the stream'} once, and use the variable several times`,

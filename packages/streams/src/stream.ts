@@ -21,7 +21,7 @@ import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import type { KeyedHandlers } from './steps/keyed-step.ts'
-import { requireFunction, resolveChoice } from './steps/option-checks.ts'
+import { requireDuration, requireFunction, resolveChoice } from './steps/option-checks.ts'
 import { SortStep } from './steps/sort-step.ts'
 import { FunctionStep, MergeStep, SinkStep } from './steps/stateless-steps.ts'
 import type { Step } from './steps/step.ts'
@@ -235,10 +235,11 @@ export class Stream<Key, Value> {
     options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>,
   ): Stream<Key, Result> {
     const add: AddNamed = (planner, branch) => {
-      requireKnownOptions('joinTable', options, ['combine', 'kind', 'graceMs', 'historyMs', 'time'])
+      requireKnownOptions('joinTable', options, ['combine', 'kind', 'graceMs', 'historyMs', 'time', 'idleMs'])
       const source = planner.source(requireOneTopic('joinTable', table), {
         time: options.time,
         isTable: true,
+        idleMs: options.idleMs === undefined ? undefined : requireDuration('idleMs', options.idleMs),
       })
       const [records, rows] = planner.colocate(name, branch, source)
       const buffer = new SortStep(name, options.graceMs)

@@ -155,6 +155,9 @@ export class InputClock implements NewestRecord {
       this.#setNewest(Math.min(timeMs, writerTimeMs), writerTimeMs)
       this.#newestTimestampMs = timestampMs
     }
+    // A writer's grace periods put the watermark of each record behind its time. Such a record still proves that watermark.
+    if (writerTimeMs > watermarkMs)
+      this.newestMs = Math.max(this.newestMs, watermarkMs - Math.max(delayMs, this.delayMs))
     const isLong = delayMs > IDLE_MS_DEFAULT
     this.#longDelayScore = Math.max(-SCORE_MAX, Math.min(SCORE_MAX, this.#longDelayScore + (isLong ? 1 : -1)))
     // Long delays mean a backfill if most records have them, and otherwise a few slow clocks.

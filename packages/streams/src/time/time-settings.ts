@@ -9,6 +9,8 @@ import { requireDuration, requireFunction, resolveChoice } from '../steps/option
 export interface TimeSource {
   readonly time: ((message: never) => unknown) | undefined
   readonly isTable: boolean
+  /** Replaces the run's `idleMs` for a table. */
+  readonly idleMs?: number | undefined
 }
 
 export type TimeSettings = typeof DEFAULTS &

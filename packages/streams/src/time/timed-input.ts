@@ -95,7 +95,8 @@ export class TimedInput {
   constructor(host: TimeHost, options: TimedInputOptions) {
     const { feed, stage, start, fedBy, isTable } = options
     // A table is silent most of the time, and the upstream stage has already applied `idleMs` to an internal topic.
-    const idleMs = isTable || fedBy ? Math.min(stage.settings.idleMs, IDLE_MS_DEFAULT) : stage.settings.idleMs
+    const idleMs =
+      options.idleMs ?? Math.min(stage.settings.idleMs, isTable || fedBy ? IDLE_MS_DEFAULT : Infinity)
     const writers = fedBy ? [stage.group] : start.writers
     this.options = options
     this.clock = new InputClock(

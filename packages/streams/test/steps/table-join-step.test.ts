@@ -1,3 +1,4 @@
+import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { at, describeRecord, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -91,3 +92,19 @@ it('reads a quiet table from its beginning, and puts an invalid row aside', () =
     expect(await values(1)).toEqual(['6 at old'])
     expect(await failures()).toMatchObject([{ origin: { topic: 'prices', offset: 2 } }])
   }))
+
+it.each([
+  [undefined, 10_000, 13_000],
+  [200, 0, 2500],
+])('waits for a quiet table as long as its idleMs of %s says', (idleMs, fromMs, toMs) =>
+  withPipeline(async ({ sim, producer, put, start }) => {
+    await producer.send(prices, { key: 'a', value: 2, timestamp: 0 })
+    const steps = stream(events).joinTable('t', prices, { idleMs, combine: (units, price) => units * price })
+    start(steps.to(results), { idleMs: undefined })
+    await sim.sleep(20_000)
+    const startMs = Date.now()
+    while ((await sim.records(results)).length === 0) await Promise.all([put([['a', 1]]), sim.sleep(200)])
+    expect(Date.now() - startMs).toBeGreaterThan(fromMs)
+    expect(Date.now() - startMs).toBeLessThan(toMs)
+  }),
+)

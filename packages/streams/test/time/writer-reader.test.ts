@@ -141,6 +141,16 @@ it("keeps a finished writer's own idleMs while no other record is newer", () =>
     expect([await rig.counts(), run.status().watermark.reason]).toEqual([[], 'writer'])
   }))
 
+it.each([HOUR_MS, Infinity])('follows a writer that sorts, although idleMs is %d', (idleMs) =>
+  withChain(async ({ sim, put, consumer, counts }) => {
+    const sorted = stream(events).process('p', { onRecord: ({ value }, { emit }) => emit(value) })
+    consumer({ group: 'cleaner' }).pipeline(sorted.to(clean))
+    consumer().aggregate(clean, { ...counting(1000), idleMs })
+    for (const value of range(10)) await Promise.all([put([['a', value]]), sim.sleep(1000)])
+    expect((await counts(1)).length).toBeGreaterThan(2)
+  }),
+)
+
 it('waits for a stopped writer that has an open window', () =>
   withChain(async ({ sim, put, consumer, counts, finished, nextWindow }) => {
     const start = () => consumer({ group: 'cleaner' }).aggregate(events, { ...counting(4000), to: clean })
