@@ -34,7 +34,7 @@ it('results are exact, whichever release has buffered, repartitioned or aggregat
     return records.map(({ key, value }) => [key, JSON.parse(value)])
   }
   const start = async (library, options = {}) => {
-    const worker = join(import.meta.dirname, 'handlers/rolling-pipeline.ts')
+    const worker = join(import.meta.dirname, 'handlers/rolling-pipeline-worker.ts')
     const args = [worker, cluster.bootstrap, library, JSON.stringify(options)]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
     onTestFinished(() => void child.kill('SIGKILL'))
