@@ -6,7 +6,7 @@
 import type { BufferPlace } from '../core/checkpoint.ts'
 import { linksOf } from './branch-step.ts'
 import { ConcurrentMapStep } from './concurrent-map-step.ts'
-import { ForwardedStep } from './repartition.ts'
+import { ForwardedStep, RepartitionStep } from './repartition.ts'
 import { SortStep } from './sort-step.ts'
 import type { Stage, StageInput } from './stage.ts'
 import { SinkStep } from './stateless-steps.ts'
@@ -99,5 +99,7 @@ function sortsForNext(source: Source): boolean {
 
 function nameOf(step: Step): string | null {
   if (step instanceof SinkStep) return `to ${step.topic.name}`
+  // A join's own repartition topic has the join's name.
+  if (step instanceof ForwardedStep || step instanceof RepartitionStep) return `keyBy ${step.name}`
   return UNNAMED.includes(step.name) && step.stores.length === 0 ? null : step.name
 }

@@ -50,7 +50,7 @@ export class KeyCheck implements StepCheck {
 
   /** @throws ConfigError if the serdes alone show that no keys can meet */
   requireCompatibleSerdes(): void {
-    if (this.#mayStop && areIncompatible(this.#sides[0]!.serde, this.#sides[1]!.serde))
+    if (this.#mayStop && this.#hasIncompatibleSerdes)
       throw new ConfigError(describeKeyProblem(this.#problemOf(null), true))
   }
 
@@ -90,6 +90,8 @@ export class KeyCheck implements StepCheck {
       this.#failure ??= new ConfigError(describeChangedSerde(this.#group, this.stepName!, side, key))
       return
     }
+    // A later step can fail to decode a merged key before the other side has had any, so this can't wait for an example.
+    if (this.#hasIncompatibleSerdes) this.#warn(this.#problemOf(null), warnings)
     const own = [...this.#examples[this.#sides.indexOf(side)]!.values()]
     for (const others of [
       own,
@@ -117,9 +119,18 @@ export class KeyCheck implements StepCheck {
     const isFinal = isCertain || (kind !== 'format' && pair.some(({ side }) => side.isEncoded))
     const isFatal = this.#mayStop && isFinal && !mayMeet && this.#knowsAllForms
     const problem = this.#problemOf({ kind, pair })
-    const text = describeKeyProblem(problem, isFatal)
-    if (isFatal) this.#failure ??= new ConfigError(text)
-    else warnings.warn(`state:keys:${this.#group}:${this.stepName}:${problem.isTableMixed}`, text)
+    if (isFatal) this.#failure ??= new ConfigError(describeKeyProblem(problem, true))
+    else this.#warn(problem, warnings)
+  }
+
+  #warn(problem: KeyProblem, warnings: Warnings): void {
+    const cause = `state:keys:${this.#group}:${this.stepName}:${problem.isTableMixed}`
+    warnings.warn(cause, describeKeyProblem(problem, false))
+  }
+
+  get #hasIncompatibleSerdes(): boolean {
+    const [first, second] = this.#sides
+    return second !== undefined && areIncompatible(first!.serde, second.serde)
   }
 
   #problemOf(found: KeyProblem['found']): KeyProblem {

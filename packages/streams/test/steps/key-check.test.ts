@@ -312,3 +312,13 @@ it("stops if a deploy changes the serde of a keyBy, and not for any step's own k
       expect(await deploy(registry.avro('string'))).toContain("which the serde of keyBy k can't have written")
     }
   }))
+
+it('names the keyBy at the first record of a merge whose key serdes are incompatible', () =>
+  withPipeline(async ({ sim, producer, start, warnings }) => {
+    const numbered = topic('prices', { key: int32(), value: json() })
+    await producer.send(numbered, { key: 7, value: 1 })
+    const merged = stream(topic('orders', { key: json(), value: json() })).merge(stream(numbered))
+    start(merged.aggregate('w', listing()).to('results'))
+    await sim.waitFor(() => warnings.some((warning) => /keyBy.*\{ serde: /.test(warning)))
+    expect(warnings).toHaveLength(1)
+  }))

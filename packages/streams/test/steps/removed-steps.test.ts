@@ -162,3 +162,15 @@ it.each([
     ])
   }),
 )
+
+it('drains a buffer behind a join that has a repartition topic of its own name', () => {
+  const input = source()
+  const joined = input.join(
+    'j',
+    input.keyBy('k', ({ key }) => key),
+    { withinMs: 0, combine: (value) => value },
+  )
+  return withDeploy(sorting(joined).to(results), joined.to(results), async ({ values }) =>
+    expect(await values(5)).toEqual(range(5, 1)),
+  )
+})
