@@ -45,6 +45,16 @@ it('trusts every time with an unlimited futureMaxMs', () =>
     expect(await counts(1)).toEqual([1])
   }))
 
+it('stays idle across a gap between fetches as long as that of a move to another connection', () =>
+  withChain(async ({ sim, put, consumer }) => {
+    await put([['a', 1, Date.now()]])
+    const run = consumer().aggregate(events, { ...counting(1000), idleMs: 10_000 })
+    await sim.waitFor(() => run.status().watermark?.reason === 'idle')
+    await sim.pause(1, 1990)
+    await sim.sleep(4000)
+    expect(Date.now() - run.status().watermark.time).toBeLessThan(11_000)
+  }))
+
 it('is not idle while a transaction is open', () =>
   withChain(async ({ sim, put, consumer, producer, counts }) => {
     const timestamp = Date.now()
