@@ -11,6 +11,9 @@ export const COMMIT_MS = 2000
 /** The watermark reaches the next topic: an idle run commits it every five seconds, and the reader polls for it. */
 export const WATERMARK_COMMIT_MS = 6000
 
+/** A record proves a worker's clock slow only if it is this far ahead of that clock. */
+export const SLOW_CLOCK_PROOF_MS = 10_000
+
 /** A time in which the runs need not work, in wall time. */
 export interface Disturbance {
   readonly startMs: number

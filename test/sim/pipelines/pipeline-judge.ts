@@ -23,6 +23,8 @@ export interface Evidence {
   readonly disturbances: readonly Disturbance[]
   /** When old input was written; −Infinity for live input. */
   readonly importMs: number
+  /** How far idle partitions lag because they follow a slow clock that no record has disproved. */
+  readonly slowClockMs: number
 }
 
 export function judge(plan: PipelinePlan, input: readonly InputRecord[], evidence: Evidence): Finding | null {
@@ -79,7 +81,7 @@ function producedRows(
   { timeFrom, grownSource }: PipelinePlan,
   topic: string,
   input: readonly InputRecord[],
-  { importMs }: Evidence,
+  { importMs, slowClockMs }: Evidence,
 ): TopicRows {
   const records = input.filter((record) => record.topic === topic)
   const rows = records.map(({ key, id, timeMs, sendMs, mayBeReported }) => ({
@@ -96,7 +98,7 @@ function producedRows(
     ({ sendMs, aheadMs, timeMs }) => Math.max(sendMs, importMs) + Math.min(0, aheadMs) - timeMs,
   )
   const hasDelay = timeFrom === 'value' || importMs === -Infinity
-  return { rows, lagMs: IDLE_MS + Math.max(DISORDER_MS_MAX, ...(hasDelay ? delays : [])) }
+  return { rows, lagMs: IDLE_MS + slowClockMs + Math.max(DISORDER_MS_MAX, ...(hasDelay ? delays : [])) }
 }
 
 /** After a disturbance, the sources must become idle again, and their watermarks must pass every topic. */

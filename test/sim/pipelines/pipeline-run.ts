@@ -10,7 +10,7 @@ import { sleep, within } from '../rude/stage.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
 import { MemberSlot } from '../state/member-slot.ts'
 import { strike } from '../state/state-faults.ts'
-import { type Disturbance, IDLE_MS, recoveryMsOf } from './delays.ts'
+import { type Disturbance, IDLE_MS, recoveryMsOf, SLOW_CLOCK_PROOF_MS } from './delays.ts'
 import {
   DAY_MS,
   DELAY_MS,
@@ -85,6 +85,7 @@ class PipelineDirector {
   readonly #changed = new Set<MemberSlot>()
   readonly #disturbances: Disturbance[] = []
   #importMs = -Infinity
+  #slowClockMs = 0
   #hasKeyAdvice = false
   #prefix: '' | 'replay-' = ''
 
@@ -149,6 +150,9 @@ class PipelineDirector {
     const first = await this.#finish(watch)
     if (hasReplay && !this.#isDecided) {
       this.#prefix = 'replay-'
+      const slowMs = Math.max(0, -(workerClock?.aheadMs ?? 0))
+      const provingMs = this.#env.clock.wallMs() - slowMs + SLOW_CLOCK_PROOF_MS
+      if (this.#input.every(({ timeMs }) => timeMs <= provingMs)) this.#slowClockMs = slowMs
       const replayWatch = await this.#watchOutputs()
       await this.#startRuns()
       const finding = judgeReplay(this.#plan, first, await this.#finish(replayWatch))
@@ -302,6 +306,7 @@ class PipelineDirector {
       ...(await watch.read()),
       disturbances: this.#disturbances,
       importMs: this.#importMs,
+      slowClockMs: this.#slowClockMs,
     })
     for (let waitedMs = 0; waitedMs < PATIENCE_MS && !this.#isDecided; waitedMs += JUDGE_INTERVAL_MS) {
       await sleep(this.#env, JUDGE_INTERVAL_MS)
