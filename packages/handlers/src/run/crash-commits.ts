@@ -3,6 +3,7 @@ import type { ClientEnv, TimerId } from '@millrace/base'
 import { delay, MillraceError, partitionName, type MillraceErrorCode } from '@millrace/client'
 import type { CommitMetadata } from '@millrace/protocol'
 import type { ResolvedGroupOptions } from '@millrace/reader'
+import type { MessageJob } from './message-job.ts'
 import type { PartitionFeed } from './partition-feed.ts'
 
 export interface CrashCommitsOptions {
@@ -34,6 +35,8 @@ export class CrashCommits {
   readonly #options: CrashCommitsOptions
   /** The time at which each partition's first message was about to run. */
   readonly #startedAtMs = new Map<PartitionFeed, number>()
+  /** The same for each partition's first due entry. */
+  readonly #firstEntryAtMs = new Map<PartitionFeed, number>()
   /** The partitions that this run lost without a final commit. The process survived, so these don't count as crashes. */
   readonly #lostPartitions = new Set<string>()
   /** The offset of each partition's poison message, until a later offset is committed. */
@@ -50,7 +53,7 @@ export class CrashCommits {
 
   /** Whether messages are being handled one at a time, to find a poison message. */
   get isSearching(): boolean {
-    return this.#options.feeds().some(isBeingSearched)
+    return this.#options.feeds().some((feed) => feed.isSearching)
   }
 
   /** The partitions that wait for their offset to pass a poison message. */
@@ -68,7 +71,7 @@ export class CrashCommits {
     if (guard.isInSearchRange(offset)) {
       const text = `members of group ${group.group} keep dying after offset ${offset} of ${name}. To find the message that kills them, this one runs the next messages one at a time`
       warn(`run:alone:${name}`, text)
-      const wasSearching = this.#options.feeds().some((other) => other !== feed && isBeingSearched(other))
+      const wasSearching = this.#options.feeds().some((other) => other !== feed && other.isSearchingMessages)
       if (!wasSearching) this.#search = { sinceMs: env.clock.monoMs(), attempts: 0, hasFound: false }
       this.#search.hasFound = false
     }
@@ -81,12 +84,29 @@ export class CrashCommits {
     this.#maybeCommitEagerly()
   }
 
+  /** Resolves when the partition's first due entry may run. */
+  async onFirstEntry(feed: PartitionFeed): Promise<void> {
+    const { env, group, warn } = this.#options
+    const name = partitionName(feed.cursor)
+    feed.guard.onFirstEntry(this.#lostPartitions.delete(name))
+    this.#firstEntryAtMs.set(feed, env.clock.monoMs())
+    if (feed.guard.isSearchingEntries) {
+      const text = `members of group ${group.group} keep dying after they start on the timers, windows or buffered records of ${name}. To find the one that kills them, this member runs them one at a time`
+      warn(`run:alone:entries:${name}`, text)
+    }
+    // Defer the commit, as for the first message.
+    await Promise.resolve()
+    await this.commit(feed)
+  }
+
   metadataFor(feed: PartitionFeed, offset: number): CommitMetadata {
     const { env, group } = this.#options
     // Tell the crash guard that this owner has started the partition without crashing. Do so after only half a commit interval,
     // so that the first periodic commit already records it.
     const livedMs = env.clock.monoMs() - (this.#startedAtMs.get(feed) ?? Infinity)
     if (livedMs >= group.commitIntervalMs / 2) feed.guard.onSurvived(offset)
+    const entriesMs = env.clock.monoMs() - (this.#firstEntryAtMs.get(feed) ?? Infinity)
+    if (entriesMs >= group.commitIntervalMs / 2) feed.guard.onEntriesSurvived(entriesMs >= POISON_SEARCH_MS)
     if (offset > (this.#poisonOffsets.get(feed) ?? Infinity)) void this.#commitAndEndSearch(feed)
     return feed.guard.metadataAt(offset)
   }
@@ -109,10 +129,10 @@ export class CrashCommits {
     return false
   }
 
-  /** Called when the message at `offset` is identified as the cause of earlier crashes, and goes to `onFailure`. */
-  onPoisonMessage(feed: PartitionFeed, offset: number): void {
-    feed.guard.onFatal(offset)
-    this.#poisonOffsets.set(feed, offset)
+  /** Called when the job is identified as the cause of earlier crashes, and goes to `onFailure`. */
+  onPoisonMessage(feed: PartitionFeed, { offset, crashId }: Pick<MessageJob, 'offset' | 'crashId'>): void {
+    feed.guard.onFatal(crashId)
+    if (crashId === offset) this.#poisonOffsets.set(feed, offset)
   }
 
   onIsolatedAttemptEnded(): void {
@@ -122,17 +142,19 @@ export class CrashCommits {
       ++search.attempts >= 2 * runningMax && env.clock.monoMs() - search.sinceMs >= POISON_SEARCH_MS
     if (!isOver && !search.hasFound) return
     for (const feed of feeds())
-      if (search.hasFound || feed.guard.hasAdvanced(nextOffset(feed))) feed.guard.endSearch()
+      if (search.hasFound || feed.guard.hasAdvanced(feed.nextOffset)) feed.guard.endSearch()
   }
 
   onLost(feed: PartitionFeed): void {
-    if (this.#startedAtMs.has(feed)) this.#lostPartitions.add(partitionName(feed.cursor))
+    if (this.#startedAtMs.has(feed) || this.#firstEntryAtMs.has(feed))
+      this.#lostPartitions.add(partitionName(feed.cursor))
   }
 
   /** Called when the partition stops handling messages. A final commit then records that this owner did not crash. */
   onClosed(feed: PartitionFeed): void {
     feed.guard.onCleanHandover()
     this.#startedAtMs.delete(feed)
+    this.#firstEntryAtMs.delete(feed)
     this.#suspects.delete(feed)
     this.#poisonOffsets.delete(feed)
     if (this.#startedAtMs.size > 0 || this.#timer === null) return
@@ -175,12 +197,4 @@ export class CrashCommits {
       (feed) => feed.guard.suspectsCrash && this.#startedAtMs.get(feed)! > sinceMs,
     )
   }
-}
-
-function isBeingSearched(feed: PartitionFeed): boolean {
-  return feed.guard.isSearching && feed.guard.isInSearchRange(nextOffset(feed))
-}
-
-function nextOffset({ unfinishedOffset, cursor }: PartitionFeed): number {
-  return Math.min(unfinishedOffset, cursor.position)
 }

@@ -64,6 +64,11 @@ export class MessageJob extends Job<JobHandling> {
     return null
   }
 
+  /** What the crash guard counts the job's crashes under. */
+  get crashId(): number {
+    return this.offset
+  }
+
   /** Whether this member holds the job by a lock on its record, and not by the assignment of its partition. */
   get isLocked(): boolean {
     return false

@@ -51,6 +51,8 @@ export interface FeedHost {
   readonly isSuccessFinal: boolean
   /** Commits the crash guard's initial metadata. Resolves when the commit succeeds or the partition is gone. */
   readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>
+  /** The same, before the first due state entry. */
+  readonly onFirstEntry: (feed: PartitionFeed) => Promise<void>
   readonly addQueue: (name: string, feed: JobSource) => PartitionQueue
   /** Tells the scheduler that the partition may have a job ready. */
   readonly wake: (feed: PartitionFeed) => void
@@ -102,6 +104,7 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   #pendingJob: Item | null = null
   #isWaiting = false
   #hasStartedCrashGuard = false
+  #entryGuard: 'new' | 'committing' | 'started' = 'new'
   /** Whether the latest job was in the offset range that the crash guard searches for a poison message. */
   #wasInPoisonSearch = false
   /** When the retry delay of `#pendingMessage` ends, on the monotonic clock; null until computed. */
@@ -140,6 +143,20 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     let offset = Math.min(this.#pendingMessage?.offset ?? Infinity, this.lowestOffset)
     for (const message of this.#peeked) offset = Math.min(offset, message.offset)
     return offset
+  }
+
+  /** Whether its messages or state entries run one at a time, to find one that crashes the process. */
+  get isSearching(): boolean {
+    return this.isSearchingMessages || this.guard.isSearchingEntries
+  }
+
+  get isSearchingMessages(): boolean {
+    return this.guard.isSearching && this.guard.isInSearchRange(this.nextOffset)
+  }
+
+  /** The offset that a commit would have. */
+  get nextOffset(): number {
+    return Math.min(this.unfinishedOffset, this.cursor.position)
   }
 
   get peekedCount(): number {
@@ -203,6 +220,23 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     }
     this.#pendingMessage = message
     return this.#takePendingJob(message)
+  }
+
+  /** Whether a due state entry may get a job. If not, the partition is woken once the crash guard's metadata is committed. */
+  mayStartEntry(): boolean {
+    if (this.#entryGuard !== 'new') return this.#entryGuard === 'started'
+    this.#entryGuard = 'committing'
+    void this.#host.onFirstEntry(this).then(() => {
+      this.#entryGuard = 'started'
+      if (!this.queue.isClosed) this.#host.wake(this)
+    })
+    return false
+  }
+
+  /** Applies what the crash guard knows to the job of a state entry. */
+  guardEntry(job: Item): void {
+    job.isAlone = this.guard.isSearchingEntries
+    if (job.isAlone && this.guard.isFatal(job.crashId)) job.kind = withCrashError(job.kind, 'it ran alone')
   }
 
   close(): void {
@@ -308,7 +342,12 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   #prepareJob(offset: number, message: AnyMessage, handling: JobHandling): Item {
     this.#wasInPoisonSearch = this.guard.isInSearchRange(offset)
     const isAlone = this.guard.mustRunAlone(offset) || handling.isSuspect === true
-    let kind = isAlone && this.guard.isFatal(offset) ? withCrashError(handling, message) : handling
+    let kind = handling
+    if (isAlone && this.guard.isFatal(offset))
+      kind = withCrashError(
+        handling,
+        `its handler had only the message at offset ${message.offset} of ${partitionName(message)}`,
+      )
     if (this.#host.hasSucceeded(this.queue, offset, message)) kind = { ...handling, hasSucceeded: true }
     let key: OrderKey | null | undefined = null
     try {
@@ -330,7 +369,7 @@ export function feedOf({ feed }: MessageJob): PartitionFeed {
   return feed as PartitionFeed
 }
 
-function withCrashError(handling: JobHandling, message: AnyMessage): JobHandling {
-  const text = `the process has died or hung twice while its handler had only the message at offset ${message.offset} of ${partitionName(message)}`
+function withCrashError(handling: JobHandling, during: string): JobHandling {
+  const text = `the process has died or hung twice while ${during}`
   return { ...handling, problem: { error: new MillraceError('HANDLER_CRASHED', text), mayBeSkipped: true } }
 }

@@ -203,6 +203,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       ),
       isSuccessFinal: this.outcomes.commits === null,
       onFirstMessage: (feed, offset) => this.#crashCommits.onFirstMessage(feed, offset),
+      onFirstEntry: (feed) => this.#crashCommits.onFirstEntry(feed),
       addQueue: (name, feed) => this.scheduler.addQueue(name, feed),
       wake: (feed) => this.#wake(feed),
       // If a handler succeeded after its partition was lost, the message need not be handled again. That does not apply to a
@@ -414,8 +415,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
     else if ((!isAlone && !outcomesOf(job).hasRoom(job)) || this.#areStartsBlocked(nowMs))
       this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + CAPACITY_POLL_MS })
     else if (kind.problem !== null) {
-      const isCrash = isAlone && feedOf(job).guard.isFatal(job.offset)
-      if (isCrash) this.#crashCommits.onPoisonMessage(feedOf(job), job.offset)
+      const isCrash = isAlone && feedOf(job).guard.isFatal(job.crashId)
+      if (isCrash) this.#crashCommits.onPoisonMessage(feedOf(job), job)
       this.failures.onAttemptFailed(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startIsolated(task)
     else this.#startAttempt(task, nowMs)
@@ -439,7 +440,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   async #startIsolated(task: MessageTask): Promise<void> {
     const feed = feedOf(task.jobs[0]!)
-    feed.guard.onIsolatedAttemptStart(task.jobs[0]!.offset)
+    feed.guard.onIsolatedAttemptStart(task.jobs[0]!.crashId)
     const isStored = await this.#crashCommits.commit(feed)
     if (isStored && this.#mayDeliver) this.#startAttempt(task, this.#options.cluster.env.clock.monoMs())
     else this.#onSettled(task, { error: null, wasInterrupted: true })

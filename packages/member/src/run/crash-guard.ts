@@ -12,12 +12,17 @@
  * 4. The driver ends the search when such a message is skipped or dead-lettered, or when many messages have run alone without a
  * crash.
  * 5. After the last message that must run alone, the owner begins again with step 1.
+ *
+ * A stateful run also has entries that become due: timers, windows and buffered records. Offsets can advance while one of those
+ * keeps crashing, so they have a count of their own, `entry-tries:N`. At 3, every entry runs alone, under an id instead of an offset.
  */
 import type { CommitMetadata } from '@millrace/protocol'
 
 const TRIES_MAX = 3
 const CRASHES_MAX = 2
 const SUSPECTS_MAX = 16
+/** No offset gets this high. */
+const FIRST_ENTRY_ID = 9e14
 
 export interface CrashGuardStart {
   /** The offset of the first message that this owner will run. */
@@ -30,6 +35,9 @@ export interface CrashGuardStart {
 
 export class CrashGuard {
   #tries: number
+  #entryTries: number
+  /** How far this owner has got with entries. One that is due out of event-time order may have overtaken the one that crashes. */
+  #entryProgress: 'none' | 'started' | 'out-of-order' | 'in-order' = 'none'
   /** Messages below this offset run one at a time, so that a crash can be attributed to one of them. */
   #searchEndOffset = -1
   /** Crash counts by offset: how often the message was started and never ended. The most recently started comes last. */
@@ -44,12 +52,18 @@ export class CrashGuard {
   #startOffset = Infinity
 
   /** @param offset the committed offset that came with the metadata; −1 if the group has none */
-  constructor({ tries = 0, alone, suspects = [] }: CommitMetadata, offset: number) {
+  constructor({ tries = 0, entryTries = 0, alone, suspects = [] }: CommitMetadata, offset: number) {
     for (const [at, count] of suspects) this.#setCrashes(at, count)
     this.#tries = tries
+    this.#entryTries = entryTries
     if (alone === undefined) return
     this.#searchEndOffset = alone.endOffset
     if (alone.crashes > 0) this.#setCrashes(offset, alone.crashes)
+  }
+
+  /** @param hash 32 bits that every owner computes alike @returns what the other methods take as the entry's offset */
+  static entryIdOf(hash: number): number {
+    return FIRST_ENTRY_ID + (hash >>> 0)
   }
 
   /**
@@ -65,13 +79,20 @@ export class CrashGuard {
     return this.#startOffset !== Infinity && this.#searchEndOffset >= 0
   }
 
+  /** Whether every due entry must run alone. */
+  get isSearchingEntries(): boolean {
+    return this.#entryProgress !== 'none' && this.#entryTries === TRIES_MAX
+  }
+
   /** The metadata to commit with this offset. */
   metadataAt(offset: number): CommitMetadata {
     const lowest = this.isInSearchRange(offset) ? offset + 1 : offset
     const counts = [...this.#crashes].filter(([at]) => at >= lowest).slice(-SUSPECTS_MAX)
     const suspects = counts.length === 0 ? undefined : counts
-    if (!this.isInSearchRange(offset)) return { tries: this.#tries === 0 ? undefined : this.#tries, suspects }
-    return { alone: { endOffset: this.#searchEndOffset, crashes: this.#crashesAt(offset) }, suspects }
+    const common = { suspects, entryTries: this.#entryTries === 0 ? undefined : this.#entryTries }
+    if (!this.isInSearchRange(offset))
+      return { tries: this.#tries === 0 ? undefined : this.#tries, ...common }
+    return { alone: { endOffset: this.#searchEndOffset, crashes: this.#crashesAt(offset) }, ...common }
   }
 
   /** Whether the offset is in the range that is being searched for the message that crashes the process. */
@@ -91,10 +112,7 @@ export class CrashGuard {
   /** Called before the partition's first message runs, and again after a crash search. The caller then commits the metadata. */
   onStart({ offset, suspectEndOffset, hasSurvived }: CrashGuardStart): void {
     this.#startOffset = offset
-    if (hasSurvived) {
-      this.#tries = 0
-      this.#crashes.clear()
-    }
+    if (hasSurvived) this.#forgetCrashes()
     if (this.isInSearchRange(offset)) return
     this.#searchEndOffset = -1
     if (++this.#tries < TRIES_MAX) return
@@ -105,6 +123,25 @@ export class CrashGuard {
   /** Called after a while without a crash. Resets the restart count if processing has advanced to a later `offset`. */
   onSurvived(offset: number): void {
     if (offset > this.#startOffset) this.#tries = 0
+  }
+
+  /** Called before this owner's first due entry runs. The caller then commits the metadata. */
+  onFirstEntry(hasSurvived: boolean): void {
+    if (hasSurvived) this.#forgetCrashes()
+    this.#entryProgress = 'started'
+    this.#entryTries = Math.min(TRIES_MAX, this.#entryTries + 1)
+  }
+
+  /** Called when the next commit will include the entry's results. */
+  onEntryFinished(isInOrder: boolean): void {
+    if (this.#entryProgress !== 'in-order') this.#entryProgress = isInOrder ? 'in-order' : 'out-of-order'
+  }
+
+  /** Called after a while without a crash since the first entry. @param isLong whether it was long enough to end a search */
+  onEntriesSurvived(isLong: boolean): void {
+    const progress = this.#entryProgress
+    if (progress === 'in-order' ? isLong || !this.isSearchingEntries : progress === 'out-of-order' && isLong)
+      this.#forgetEntries()
   }
 
   /** Counts a crash in advance for a message that will run alone. The caller commits that count before running it. */
@@ -146,6 +183,17 @@ export class CrashGuard {
     // run again once the handler is fixed.
     for (const offset of this.#fatalOffsets) this.#crashes.delete(offset)
     if (this.#startOffset !== Infinity) this.#tries = 0
+    if (this.#entryProgress !== 'none') this.#forgetEntries()
+  }
+
+  #forgetCrashes(): void {
+    this.#tries = this.#entryTries = 0
+    this.#crashes.clear()
+  }
+
+  #forgetEntries(): void {
+    this.#entryTries = 0
+    for (const id of this.#crashes.keys()) if (id >= FIRST_ENTRY_ID) this.#crashes.delete(id)
   }
 
   #crashesAt(offset: number): number {

@@ -146,3 +146,43 @@ describe('the crash guard', () => {
     },
   )
 })
+
+describe('the crash guard, with state entries', () => {
+  const id = CrashGuard.entryIdOf(-1)
+  const searching = () => {
+    const guard = guardOf(`suspects:5x1,${id}x1;entry-tries:3`, 0)
+    guard.onFirstEntry(false)
+    return guard
+  }
+
+  it('searches from the third start on, whatever the offsets do', () => {
+    let fields = ''
+    const searches = [1, 2, 3, 4].map((offset) => {
+      const guard = guardOf(fields, offset)
+      guard.onStart({ offset, suspectEndOffset: END, hasSurvived: false })
+      guard.onFirstEntry(false)
+      guard.onSurvived(offset + 1)
+      guard.onEntriesSurvived(true)
+      fields = fieldsAt(guard, offset + 1)
+      return guard.isSearchingEntries
+    })
+    expect([searches, fields]).toEqual([[false, false, true, true], 'entry-tries:3'])
+  })
+
+  it('ends a search only after progress and a long time, and keeps the counts of messages', () => {
+    const guard = searching()
+    guard.onEntryFinished(true)
+    guard.onEntriesSurvived(false)
+    expect(fieldsAt(guard, 0)).toBe(`suspects:5x1,${id}x1;entry-tries:3`)
+    guard.onEntriesSurvived(true)
+    expect([fieldsAt(guard, 0), guard.isSearchingEntries]).toEqual(['suspects:5x1', false])
+  })
+
+  it('counts neither a handover nor a lost partition as a crash', () => {
+    const released = searching()
+    released.onCleanHandover()
+    const lost = guardOf(`suspects:${id}x2;entry-tries:3`, 0)
+    lost.onFirstEntry(true)
+    expect([fieldsAt(released, 0), fieldsAt(lost, 0)]).toEqual(['suspects:5x1', 'entry-tries:1'])
+  })
+})

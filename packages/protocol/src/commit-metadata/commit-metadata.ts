@@ -40,8 +40,10 @@ export interface CommitMetadata {
   readonly tries?: number | undefined
   /** Messages below `endOffset` are processed one at a time. `crashes` counts process crashes at the committed offset. */
   readonly alone?: { readonly endOffset: number; readonly crashes: number } | undefined
-  /** The crash counts of messages other than the one at the committed offset. */
+  /** The crash counts of messages other than the one at the committed offset, and of state entries. */
   readonly suspects?: OffsetCounts | undefined
+  /** Like `tries`, for the state entries that become due, such as timers and buffered records. */
+  readonly entryTries?: number | undefined
   readonly throttle?: ThrottleReason | undefined
   /** The offset of the failed message that stopped the consumer. It is stale unless it equals the committed offset. */
   readonly stopped?: number | undefined

@@ -67,7 +67,7 @@ export class ConcurrentMapStep extends SortStep {
     calls.isAhead = calls.dueMs > dueMs
     const entryKey = this.store(context, record, context.task.nextSequence(), calls.dueMs)
     list.push(createCall(context, entryKey, record))
-    if (list.length <= this.#concurrency) void this.#start(list.at(-1)!)
+    this.#startWaiting(context.task, list)
     return undefined
   }
 
@@ -80,7 +80,7 @@ export class ConcurrentMapStep extends SortStep {
     if (calls === undefined) return false
     const { list, isAhead } = calls
     const [first] = list
-    if (first?.entryKey !== entryKey || first.isSettled) return false
+    if (first?.entryKey !== entryKey || first.isSettled || first.result === null) return false
     // Only a job can time out, so a call that hangs must get one.
     return list.length < this.#concurrency && !isAhead && task.wallMs - first.sinceMs < timeoutMs
   }
@@ -94,7 +94,7 @@ export class ConcurrentMapStep extends SortStep {
       // A retry calls the function again.
       if (call !== undefined) list.shift()
       const value = await running
-      if (!context.task.isClosed) this.#startWaiting(list)
+      this.#startWaiting(context.task, list)
       return await this.forward(context, record.withValue(value))
     })
   }
@@ -106,7 +106,8 @@ export class ConcurrentMapStep extends SortStep {
     return at < 0 ? undefined : list[0]
   }
 
-  #startWaiting(list: readonly Call[]): void {
+  #startWaiting(task: TaskView, list: readonly Call[]): void {
+    if (task.isClosed || task.isSearching) return
     let at = Math.min(list.length, this.#concurrency)
     while (at > 0 && list[at - 1]!.result === null) at--
     for (const call of list.slice(at, this.#concurrency)) void this.#start(call)
@@ -137,7 +138,7 @@ export class ConcurrentMapStep extends SortStep {
     // The attempt may have timed out, and its retry may have been faster.
     if (this.#calls.has(task)) return
     this.#calls.set(task, { list, dueMs: task.floors[this.firstTable]!, isAhead: false })
-    if (!task.isClosed) this.#startWaiting(list)
+    this.#startWaiting(task, list)
   }
 }
 

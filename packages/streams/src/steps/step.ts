@@ -38,6 +38,8 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly outageEndMs: number
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
+  /** Whether the task looks for what crashes the process. The application's code must then run only within its own job. */
+  readonly isSearching: boolean
   /** See `PipelineOptions.packRecords`. */
   readonly packsRecords: boolean
   /** Whether the records of a source partition arrive in the order of their offsets. After a second change of key, they don't. */

@@ -1,8 +1,10 @@
 /** A job of a stream task: a message, a redriven record, or a due state entry such as a timer or a window's end. */
 import type { AnyMessage, FailureRecord, JobHandling, OutputRecord, RunningAttempt } from '@millrace/handlers'
+import { CrashGuard } from '@millrace/member'
 import type { OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
 import type { FinishedJob } from '../core/change-log.ts'
+import { rowHash } from '../core/row-hash.ts'
 import type { StateWrite } from '../core/state-table.ts'
 import { Envelope } from '../steps/envelope.ts'
 import { findRedriveStep, takeRedriven } from '../steps/redriven-record.ts'
@@ -84,6 +86,16 @@ export class StateJob extends TimedJob implements FinishedJob {
     return `${what} of the key ${JSON.stringify(toText(this.#dueRecord?.key ?? this.stateKey ?? ''))}${step?.name ? ` in the step ${step.name}` : ''}`
   }
 
+  override get crashId(): number {
+    return this.input < 0 ? CrashGuard.entryIdOf(rowHash(this.identity, '', Infinity)) : this.offset
+  }
+
+  /** Whether every owner handles the job's entry only after those that are earlier in event time, and before later ones. */
+  get isInEventTimeOrder(): boolean {
+    const store = this.due && this.task.stage.stores[this.due.tableIndex]!
+    return store !== null && store.isDueByClock !== true && !store.step.isDueAtOnce
+  }
+
   /** Whether the scheduler has nothing to add to the job's first attempt. */
   get isPlain(): boolean {
     return this.kind.problem === null && !this.isAlone && this.failures === 0
@@ -149,6 +161,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   override reportFailure(error: unknown): boolean {
     if (!this.canReportFailure) return false
     this.#failure = { error }
+    this.kind = { ...this.kind, problem: null }
     return true
   }
 

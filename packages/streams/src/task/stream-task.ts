@@ -125,6 +125,10 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
     return this.partition >= (this.plan.policy.partitionCount ?? Infinity)
   }
 
+  get isSearching(): boolean {
+    return this.partitions.some(({ feed }) => feed.isSearching)
+  }
+
   get packsRecords(): boolean {
     return this.#host.stateTopics.packsRecords
   }

@@ -82,9 +82,8 @@ export class TaskInputs {
     const mayFireClockTimer = !this.#wasClockTimerLast || earliest === null || isBlocked
     const first = this.#firstDue(mayFireClockTimer)
     const due = first && this.#skipPostponed(first, mayFireClockTimer)
-    if (due !== null) return this.#createDueJob(due)
-    if (this.#options.task.redriven.length > 0) return this.#createRedrivenJob()
-    if (earliest === null || isBlocked) return first && this.#createDueJob(first)
+    if (due !== null || this.#options.task.redriven.length > 0) return this.#nextEntry(due, isInBatch)
+    if (earliest === null || isBlocked) return first && this.#nextEntry(first, isInBatch)
     if (isInBatch && !earliest.isPlain) return null
     const earlierMs = this.#admittedWatermarkMs()
     this.#wasClockTimerLast = false
@@ -251,29 +250,37 @@ export class TaskInputs {
     return Math.max(taskWatermarkMs - lagMs, clock.watermarkMs - graceMs)
   }
 
-  /** No clock sees the job, so the record's old time has no effect on the watermark. */
-  #createRedrivenJob(): StateJob {
-    const { task, partitions, treatment, rejectionOf } = this.#options
-    const redriven = task.redriven.shift()!
-    const job = new StateJob(task, -1, -1, redriven.contents.key, 0, treatment, this.#placeholderMessage)
-    job.feed = partitions[0]!.feed
+  /** @param due null for the next redriven record */
+  #nextEntry(due: DueEntry | null, isInBatch: boolean): StateJob | null {
+    const { task, partitions, rejectionOf } = this.#options
+    const { feed } = partitions[0]!
+    // A scheduler's entries run none of the application's code.
+    if (task.plan.policy.hasEventTime && !feed.mayStartEntry()) return null
+    if (isInBatch && feed.guard.isSearchingEntries) return null
+    const job = due === null ? this.#createRedrivenJob() : this.#createDueJob(due)
+    job.feed = feed
     job.isMessage = false
-    job.redriven = redriven
-    job.taskWatermarkMs = this.watermarkMs
+    feed.guardEntry(job)
     const rejection = rejectionOf(job)
     if (rejection !== undefined) job.reportFailure(rejection)
     return job
   }
 
+  /** No clock sees the job, so the record's old time has no effect on the watermark. */
+  #createRedrivenJob(): StateJob {
+    const { task, treatment } = this.#options
+    const redriven = task.redriven.shift()!
+    const job = new StateJob(task, -1, -1, redriven.contents.key, 0, treatment, this.#placeholderMessage)
+    job.redriven = redriven
+    job.taskWatermarkMs = this.watermarkMs
+    return job
+  }
+
   #createDueJob(due: DueEntry): StateJob {
-    const { task, partitions, treatment, rejectionOf } = this.#options
+    const { task, treatment } = this.#options
     const { step, isDueByClock = false } = task.stage.stores[due.tableIndex]!
     const job = new StateJob(task, -1, -1, step.keyOf(due.slot.key), 0, treatment, this.#placeholderMessage)
-    job.feed = partitions[0]!.feed
-    job.isMessage = false
     job.due = due
-    const rejection = rejectionOf(job)
-    if (rejection !== undefined) job.reportFailure(rejection)
     job.timeMs = isDueByClock ? Infinity : due.slot.dueMs + step.lagMs
     job.taskWatermarkMs = this.watermarkMs
     task.tables[due.tableIndex]!.claimDue(due.slot)

@@ -10,7 +10,7 @@ import { PACK_BYTES_MAX } from '../steps/packed-record.ts'
 import { PackedOutput } from '../steps/repartition-pack.ts'
 import type { OutgoingPart } from '../steps/step.ts'
 import type { StateJob } from './state-job.ts'
-import type { PartitionOwner } from './task-partition.ts'
+import type { PartitionOwner, TaskPartition } from './task-partition.ts'
 
 /** @param job the single job that produced the change set's output records; null if there is none, or several share it */
 type OnSealed = (
@@ -20,6 +20,7 @@ type OnSealed = (
 ) => void
 
 interface OutputTask extends Pick<PartitionOwner, 'stage' | 'isClosed' | 'firstUnfinishedJob'> {
+  readonly partitions: readonly TaskPartition[]
   readonly account: { readonly log: ChangeLog | null }
 }
 
@@ -75,6 +76,7 @@ export class TaskOutput {
       if (this.firstUnloggedJob === null) this.#lastUnloggedJob = null
       this.waitingBytes -= resultBytes(job)
       this.loggedCount++
+      if (job.input < 0) task.partitions[0]!.feed.guard.onEntryFinished(job.isInEventTimeOrder)
       // A job whose output a topic may reject gets a change set of its own, so that the rejection can be traced to it.
       const isAlone = job.records.length > 0 && job.records.some(this.#mayBeRejected)
       if (isAlone) this.#sealChangeSet(null)
