@@ -1,6 +1,6 @@
 /** Compares each topic that runs have written with the plain computation. Only the first difference counts, because later ones follow from it. */
 import { deadlineOf, type Disturbance, IDLE_MS, RETRY_DELAY_MS, WATERMARK_COMMIT_MS } from './delays.ts'
-import { isRevising, stepsOf } from './flow.ts'
+import { isRevising, stepsOf, topicsOf } from './flow.ts'
 import { DISORDER_MS_MAX, type InputRecord } from './pipeline-input.ts'
 import type { PipelinePlan } from './pipeline-plan.ts'
 import { PlainComputation } from './plain-computation.ts'
@@ -23,7 +23,7 @@ export interface Evidence {
   readonly disturbances: readonly Disturbance[]
   /** When old input was written; −Infinity for live input. */
   readonly importMs: number
-  /** How far idle partitions lag because they follow a slow clock that no record has disproved. */
+  /** How far the idle partitions of `workerClock.run` lag because they follow a slow clock that no record has disproved. */
   readonly slowClockMs: number
 }
 
@@ -78,7 +78,7 @@ export function judgeReplay({ runs }: PipelinePlan, first: Evidence, replay: Evi
 }
 
 function producedRows(
-  { timeFrom, grownSource }: PipelinePlan,
+  { timeFrom, grownSource, workerClock, runs }: PipelinePlan,
   topic: string,
   input: readonly InputRecord[],
   { importMs, slowClockMs }: Evidence,
@@ -98,7 +98,13 @@ function producedRows(
     ({ sendMs, aheadMs, timeMs }) => Math.max(sendMs, importMs) + Math.min(0, aheadMs) - timeMs,
   )
   const hasDelay = timeFrom === 'value' || importMs === -Infinity
-  return { rows, lagMs: IDLE_MS + slowClockMs + Math.max(DISORDER_MS_MAX, ...(hasDelay ? delays : [])) }
+  const slowRun = workerClock && runs[workerClock.run]!
+  const isReadSlowly = slowRun !== null && topicsOf(slowRun.flow, ...slowRun.ends).includes(topic)
+  return {
+    rows,
+    lagMs:
+      IDLE_MS + (isReadSlowly ? slowClockMs : 0) + Math.max(DISORDER_MS_MAX, ...(hasDelay ? delays : [])),
+  }
 }
 
 /** After a disturbance, the sources must become idle again, and their watermarks must pass every topic. */

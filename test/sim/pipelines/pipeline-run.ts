@@ -85,6 +85,7 @@ class PipelineDirector {
   readonly #changed = new Set<MemberSlot>()
   readonly #disturbances: Disturbance[] = []
   #importMs = -Infinity
+  #newestTimestampMs = -Infinity
   #slowClockMs = 0
   #hasKeyAdvice = false
   #prefix: '' | 'replay-' = ''
@@ -152,7 +153,7 @@ class PipelineDirector {
       this.#prefix = 'replay-'
       const slowMs = Math.max(0, -(workerClock?.aheadMs ?? 0))
       const provingMs = this.#env.clock.wallMs() - slowMs + SLOW_CLOCK_PROOF_MS
-      if (this.#input.every(({ timeMs }) => timeMs <= provingMs)) this.#slowClockMs = slowMs
+      if (this.#newestTimestampMs <= provingMs) this.#slowClockMs = slowMs
       const replayWatch = await this.#watchOutputs()
       await this.#startRuns()
       const finding = judgeReplay(this.#plan, first, await this.#finish(replayWatch))
@@ -246,6 +247,7 @@ class PipelineDirector {
       }
       const value = id === null ? null : { id, time: timeMs }
       const timestamp = timeFrom === 'timestamp' ? timeMs : clock.wallMs() + aheadMs
+      this.#newestTimestampMs = Math.max(this.#newestTimestampMs, timestamp)
       sent.push(producer.send(topics.get(topic), { key: topics.keyOf(key), value, timestamp }))
     }
     await Promise.all(sent)

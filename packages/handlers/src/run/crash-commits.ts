@@ -35,8 +35,6 @@ export class CrashCommits {
   readonly #options: CrashCommitsOptions
   /** The time at which each partition's first message was about to run. */
   readonly #startedAtMs = new Map<PartitionFeed, number>()
-  /** The same for each partition's first due entry. */
-  readonly #firstEntryAtMs = new Map<PartitionFeed, number>()
   /** The partitions that this run lost without a final commit. The process survived, so these don't count as crashes. */
   readonly #lostPartitions = new Set<string>()
   /** The offset of each partition's poison message, until a later offset is committed. */
@@ -51,7 +49,7 @@ export class CrashCommits {
     this.#options = options
   }
 
-  /** Whether messages are being handled one at a time, to find a poison message. */
+  /** Whether messages or due state entries are being handled one at a time, to find one that crashes the process. */
   get isSearching(): boolean {
     return this.#options.feeds().some((feed) => feed.isSearching)
   }
@@ -84,19 +82,18 @@ export class CrashCommits {
     this.#maybeCommitEagerly()
   }
 
-  /** Resolves when the partition's first due entry may run. */
-  async onFirstEntry(feed: PartitionFeed): Promise<void> {
+  /** Resolves when the store's first due entry may run. */
+  async onFirstEntry(feed: PartitionFeed, store: number): Promise<void> {
     const { env, group, warn } = this.#options
     const name = partitionName(feed.cursor)
-    feed.guard.onFirstEntry(this.#lostPartitions.delete(name))
-    this.#firstEntryAtMs.set(feed, env.clock.monoMs())
-    if (feed.guard.isSearchingEntries) {
+    feed.guard.onFirstEntry(store, this.#lostPartitions.delete(name))
+    if (feed.guard.entries.isSearchingIn(store)) {
       const text = `members of group ${group.group} keep dying after they start on the timers, windows or buffered records of ${name}. To find the one that kills them, this member runs them one at a time`
       warn(`run:alone:entries:${name}`, text)
     }
     // Defer the commit, as for the first message.
     await Promise.resolve()
-    await this.commit(feed)
+    if (await this.commit(feed)) feed.guard.entries.onCommitted(store, env.clock.monoMs())
   }
 
   metadataFor(feed: PartitionFeed, offset: number): CommitMetadata {
@@ -105,8 +102,7 @@ export class CrashCommits {
     // so that the first periodic commit already records it.
     const livedMs = env.clock.monoMs() - (this.#startedAtMs.get(feed) ?? Infinity)
     if (livedMs >= group.commitIntervalMs / 2) feed.guard.onSurvived(offset)
-    const entriesMs = env.clock.monoMs() - (this.#firstEntryAtMs.get(feed) ?? Infinity)
-    if (entriesMs >= group.commitIntervalMs / 2) feed.guard.onEntriesSurvived(entriesMs >= POISON_SEARCH_MS)
+    feed.guard.entries.onSurvived(env.clock.monoMs(), group.commitIntervalMs / 2, POISON_SEARCH_MS)
     if (offset > (this.#poisonOffsets.get(feed) ?? Infinity)) void this.#commitAndEndSearch(feed)
     return feed.guard.metadataAt(offset)
   }
@@ -146,7 +142,7 @@ export class CrashCommits {
   }
 
   onLost(feed: PartitionFeed): void {
-    if (this.#startedAtMs.has(feed) || this.#firstEntryAtMs.has(feed))
+    if (this.#startedAtMs.has(feed) || feed.guard.entries.isUsed)
       this.#lostPartitions.add(partitionName(feed.cursor))
   }
 
@@ -154,7 +150,6 @@ export class CrashCommits {
   onClosed(feed: PartitionFeed): void {
     feed.guard.onCleanHandover()
     this.#startedAtMs.delete(feed)
-    this.#firstEntryAtMs.delete(feed)
     this.#suspects.delete(feed)
     this.#poisonOffsets.delete(feed)
     if (this.#startedAtMs.size > 0 || this.#timer === null) return

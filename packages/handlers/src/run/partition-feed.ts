@@ -51,8 +51,10 @@ export interface FeedHost {
   readonly isSuccessFinal: boolean
   /** Commits the crash guard's initial metadata. Resolves when the commit succeeds or the partition is gone. */
   readonly onFirstMessage: (feed: PartitionFeed, offset: number) => Promise<void>
-  /** The same, before the first due state entry. */
-  readonly onFirstEntry: (feed: PartitionFeed) => Promise<void>
+  /** The same, before the first due entry of a state store. */
+  readonly onFirstEntry: (feed: PartitionFeed, store: number) => Promise<void>
+  /** @returns false if the partition is gone */
+  readonly commitCrashGuard: (feed: PartitionFeed) => Promise<boolean>
   readonly addQueue: (name: string, feed: JobSource) => PartitionQueue
   /** Tells the scheduler that the partition may have a job ready. */
   readonly wake: (feed: PartitionFeed) => void
@@ -104,7 +106,6 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   #pendingJob: Item | null = null
   #isWaiting = false
   #hasStartedCrashGuard = false
-  #entryGuard: 'new' | 'committing' | 'started' = 'new'
   /** Whether the latest job was in the offset range that the crash guard searches for a poison message. */
   #wasInPoisonSearch = false
   /** When the retry delay of `#pendingMessage` ends, on the monotonic clock; null until computed. */
@@ -147,7 +148,7 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
 
   /** Whether its messages or state entries run one at a time, to find one that crashes the process. */
   get isSearching(): boolean {
-    return this.isSearchingMessages || this.guard.isSearchingEntries
+    return this.isSearchingMessages || this.guard.entries.isSearching
   }
 
   get isSearchingMessages(): boolean {
@@ -222,21 +223,34 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     return this.#takePendingJob(message)
   }
 
-  /** Whether a due state entry may get a job. If not, the partition is woken once the crash guard's metadata is committed. */
-  mayStartEntry(): boolean {
-    if (this.#entryGuard !== 'new') return this.#entryGuard === 'started'
-    this.#entryGuard = 'committing'
-    void this.#host.onFirstEntry(this).then(() => {
-      this.#entryGuard = 'started'
-      if (!this.queue.isClosed) this.#host.wake(this)
-    })
-    return false
+  /** Whether a due entry of the store may get a job. If not, the partition is woken once the crash guard's metadata is committed. */
+  mayStartEntry(store: number): boolean {
+    const phase = this.guard.entries.phaseOf(store)
+    if (phase === 'unused') void this.#host.onFirstEntry(this, store).then(() => this.#host.wake(this))
+    return phase === 'started' || phase === 'advanced'
   }
 
-  /** Applies what the crash guard knows to the job of a state entry. */
-  guardEntry(job: Item): void {
-    job.isAlone = this.guard.isSearchingEntries
+  /** Applies what the crash guard knows to the job of a due entry. */
+  guardEntry(job: Item, store: number): void {
+    job.isAlone = this.guard.entries.isSearchingIn(store)
     if (job.isAlone && this.guard.isFatal(job.crashId)) job.kind = withCrashError(job.kind, 'it ran alone')
+  }
+
+  /** Handles an entry within an attempt that runs alone, so that a crash is blamed on the entry. @throws MillraceError */
+  async runNested(id: number, handle: () => unknown): Promise<unknown> {
+    const { guard } = this
+    if (guard.isFatal(id)) {
+      guard.onFatal(id)
+      throw createCrashError('it ran alone')
+    }
+    guard.onNestedStart(id)
+    try {
+      if (await this.#host.commitCrashGuard(this)) return await handle()
+      throw new MillraceError('PARTITION_LOST', `this member no longer has ${this.cursor.name}`)
+    } finally {
+      guard.onNestedEnd(id)
+      await this.#host.commitCrashGuard(this)
+    }
   }
 
   close(): void {
@@ -370,6 +384,9 @@ export function feedOf({ feed }: MessageJob): PartitionFeed {
 }
 
 function withCrashError(handling: JobHandling, during: string): JobHandling {
-  const text = `the process has died or hung twice while ${during}`
-  return { ...handling, problem: { error: new MillraceError('HANDLER_CRASHED', text), mayBeSkipped: true } }
+  return { ...handling, problem: { error: createCrashError(during), mayBeSkipped: true } }
+}
+
+function createCrashError(during: string): MillraceError {
+  return new MillraceError('HANDLER_CRASHED', `the process has died or hung twice while ${during}`)
 }

@@ -203,7 +203,8 @@ export class RunWork implements GroupWork<PartitionFeed> {
       ),
       isSuccessFinal: this.outcomes.commits === null,
       onFirstMessage: (feed, offset) => this.#crashCommits.onFirstMessage(feed, offset),
-      onFirstEntry: (feed) => this.#crashCommits.onFirstEntry(feed),
+      onFirstEntry: (feed, store) => this.#crashCommits.onFirstEntry(feed, store),
+      commitCrashGuard: (feed) => this.#crashCommits.commit(feed),
       addQueue: (name, feed) => this.scheduler.addQueue(name, feed),
       wake: (feed) => this.#wake(feed),
       // If a handler succeeded after its partition was lost, the message need not be handled again. That does not apply to a
@@ -458,9 +459,10 @@ export class RunWork implements GroupWork<PartitionFeed> {
    * attempt starts, so that a crash in the next attempt is not blamed on this message.
    */
   async #settleIsolated(task: MessageTask, thrown: AttemptFailure | null): Promise<void> {
-    const feed = feedOf(task.jobs[0]!)
+    const job = task.jobs[0]!
+    const feed = feedOf(job)
     feed.guard.onIsolatedAttemptEnd()
-    this.#crashCommits.onIsolatedAttemptEnded()
+    if (job.crashId === job.offset) this.#crashCommits.onIsolatedAttemptEnded()
     await this.#crashCommits.commit(feed)
     this.#reportResult(task, thrown)
   }

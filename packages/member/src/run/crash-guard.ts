@@ -13,12 +13,11 @@
  * crash.
  * 5. After the last message that must run alone, the owner begins again with step 1.
  *
- * A stateful run also has entries that become due: timers, windows and buffered records. Offsets can advance while one of those
- * keeps crashing, so they have a count of their own, `entry-tries:N`. At 3, every entry runs alone, under an id instead of an offset.
+ * For due state entries, `EntrySearch` takes the place of steps 1 and 4. Their crashes are counted under an id instead of an offset.
  */
 import type { CommitMetadata } from '@millrace/protocol'
+import { EntrySearch, TRIES_MAX } from './entry-search.ts'
 
-const TRIES_MAX = 3
 const CRASHES_MAX = 2
 const SUSPECTS_MAX = 16
 /** No offset gets this high. */
@@ -34,10 +33,8 @@ export interface CrashGuardStart {
 }
 
 export class CrashGuard {
+  readonly entries: EntrySearch
   #tries: number
-  #entryTries: number
-  /** How far this owner has got with entries. One that is due out of event-time order may have overtaken the one that crashes. */
-  #entryProgress: 'none' | 'started' | 'out-of-order' | 'in-order' = 'none'
   /** Messages below this offset run one at a time, so that a crash can be attributed to one of them. */
   #searchEndOffset = -1
   /** Crash counts by offset: how often the message was started and never ended. The most recently started comes last. */
@@ -47,15 +44,17 @@ export class CrashGuard {
    * count is cleared when the attempt ends.
    */
   #runningOffset: number | null = null
+  /** The attempts that have called the one at `#runningOffset`, outermost first. Their advance counts are taken back meanwhile. */
+  readonly #callers: number[] = []
   /** The offsets of the messages that this member has passed to `onFailure` because they crashed the process. */
   readonly #fatalOffsets: number[] = []
   #startOffset = Infinity
 
   /** @param offset the committed offset that came with the metadata; −1 if the group has none */
-  constructor({ tries = 0, entryTries = 0, alone, suspects = [] }: CommitMetadata, offset: number) {
+  constructor({ tries = 0, entryTries = [], alone, suspects = [] }: CommitMetadata, offset: number) {
     for (const [at, count] of suspects) this.#setCrashes(at, count)
     this.#tries = tries
-    this.#entryTries = entryTries
+    this.entries = new EntrySearch(entryTries)
     if (alone === undefined) return
     this.#searchEndOffset = alone.endOffset
     if (alone.crashes > 0) this.#setCrashes(offset, alone.crashes)
@@ -79,17 +78,12 @@ export class CrashGuard {
     return this.#startOffset !== Infinity && this.#searchEndOffset >= 0
   }
 
-  /** Whether every due entry must run alone. */
-  get isSearchingEntries(): boolean {
-    return this.#entryProgress !== 'none' && this.#entryTries === TRIES_MAX
-  }
-
   /** The metadata to commit with this offset. */
   metadataAt(offset: number): CommitMetadata {
     const lowest = this.isInSearchRange(offset) ? offset + 1 : offset
     const counts = [...this.#crashes].filter(([at]) => at >= lowest).slice(-SUSPECTS_MAX)
     const suspects = counts.length === 0 ? undefined : counts
-    const common = { suspects, entryTries: this.#entryTries === 0 ? undefined : this.#entryTries }
+    const common = { suspects, entryTries: this.entries.counts }
     if (!this.isInSearchRange(offset))
       return { tries: this.#tries === 0 ? undefined : this.#tries, ...common }
     return { alone: { endOffset: this.#searchEndOffset, crashes: this.#crashesAt(offset) }, ...common }
@@ -125,23 +119,10 @@ export class CrashGuard {
     if (offset > this.#startOffset) this.#tries = 0
   }
 
-  /** Called before this owner's first due entry runs. The caller then commits the metadata. */
-  onFirstEntry(hasSurvived: boolean): void {
+  /** Called before this owner's first due entry of the store runs. */
+  onFirstEntry(store: number, hasSurvived: boolean): void {
     if (hasSurvived) this.#forgetCrashes()
-    this.#entryProgress = 'started'
-    this.#entryTries = Math.min(TRIES_MAX, this.#entryTries + 1)
-  }
-
-  /** Called when the next commit will include the entry's results. */
-  onEntryFinished(isInOrder: boolean): void {
-    if (this.#entryProgress !== 'in-order') this.#entryProgress = isInOrder ? 'in-order' : 'out-of-order'
-  }
-
-  /** Called after a while without a crash since the first entry. @param isLong whether it was long enough to end a search */
-  onEntriesSurvived(isLong: boolean): void {
-    const progress = this.#entryProgress
-    if (progress === 'in-order' ? isLong || !this.isSearchingEntries : progress === 'out-of-order' && isLong)
-      this.#forgetEntries()
+    this.entries.onFirstEntry(store)
   }
 
   /** Counts a crash in advance for a message that will run alone. The caller commits that count before running it. */
@@ -153,7 +134,24 @@ export class CrashGuard {
   /** Clears the message's crash count, because its attempt ended without a crash. */
   onIsolatedAttemptEnd(): void {
     if (this.#runningOffset !== null) this.#crashes.delete(this.#runningOffset)
+    for (const offset of this.#callers.splice(0)) this.#crashes.delete(offset)
     this.#runningOffset = null
+  }
+
+  /** Moves the advance count to an entry that the running attempt handles, such as a timer that fires before a message. */
+  onNestedStart(id: number): void {
+    const caller = this.#runningOffset
+    if (caller === null) return
+    this.#setCrashes(caller, this.#crashesAt(caller) - 1)
+    this.#callers.push(caller)
+    this.onIsolatedAttemptStart(id)
+  }
+
+  /** Does nothing if the attempt has ended first, as after a timeout. */
+  onNestedEnd(id: number): void {
+    if (this.#runningOffset !== id) return
+    this.#crashes.delete(id)
+    this.onIsolatedAttemptStart(this.#callers.pop()!)
   }
 
   /**
@@ -183,17 +181,15 @@ export class CrashGuard {
     // run again once the handler is fixed.
     for (const offset of this.#fatalOffsets) this.#crashes.delete(offset)
     if (this.#startOffset !== Infinity) this.#tries = 0
-    if (this.#entryProgress !== 'none') this.#forgetEntries()
+    if (this.entries.isUsed)
+      for (const id of this.#crashes.keys()) if (id >= FIRST_ENTRY_ID) this.#crashes.delete(id)
+    this.entries.onCleanHandover()
   }
 
   #forgetCrashes(): void {
-    this.#tries = this.#entryTries = 0
+    this.#tries = 0
+    this.entries.clear()
     this.#crashes.clear()
-  }
-
-  #forgetEntries(): void {
-    this.#entryTries = 0
-    for (const id of this.#crashes.keys()) if (id >= FIRST_ENTRY_ID) this.#crashes.delete(id)
   }
 
   #crashesAt(offset: number): number {

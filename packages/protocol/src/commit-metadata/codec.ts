@@ -34,7 +34,7 @@ const FIELDS: { readonly [Key in FieldKey]: FieldCodec<NonNullable<CommitMetadat
     format: ({ endOffset, crashes }) => `${endOffset} crashes:${crashes}`,
   },
   suspects: { name: 'suspects', parse: parseCounts, format: formatCounts },
-  entryTries: { name: 'entry-tries', parse: parseNumber, format: String },
+  entryTries: { name: 'entry-tries', parse: parseCounts, format: formatCounts },
   throttle: {
     name: 'brake',
     parse: (text) => THROTTLE_REASONS.find((each) => each === text),

@@ -42,8 +42,8 @@ export interface CommitMetadata {
   readonly alone?: { readonly endOffset: number; readonly crashes: number } | undefined
   /** The crash counts of messages other than the one at the committed offset, and of state entries. */
   readonly suspects?: OffsetCounts | undefined
-  /** Like `tries`, for the state entries that become due, such as timers and buffered records. */
-  readonly entryTries?: number | undefined
+  /** Like `tries`, for each store whose entries become due, such as timers and buffered records. */
+  readonly entryTries?: OffsetCounts | undefined
   readonly throttle?: ThrottleReason | undefined
   /** The offset of the failed message that stopped the consumer. It is stale unless it equals the committed offset. */
   readonly stopped?: number | undefined

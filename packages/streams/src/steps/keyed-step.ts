@@ -225,13 +225,18 @@ class KeyAttempt implements KeyState {
       },
     }
     const call = new HandlerCall(context.attempt, this, cause, context.outputAt(timeMs, timeMs))
-    const result = step.handlers.onTimer!({ key, name }, call)
-    if (step.name === '') return result
-    return andThen(result, () =>
-      andThen(keyMessage(context, step, stateKey), (message) =>
-        step.emit(context, new Envelope(message, stateKey, timeMs, timeMs), call),
-      ),
-    )
+    const fire = (): unknown => {
+      const result = step.handlers.onTimer!({ key, name }, call)
+      if (step.name === '') return result
+      return andThen(result, () =>
+        andThen(keyMessage(context, step, stateKey), (message) =>
+          step.emit(context, new Envelope(message, stateKey, timeMs, timeMs), call),
+        ),
+      )
+    }
+    return context.runAlone === null
+      ? fire()
+      : context.runAlone(JSON.stringify([step.name, stateKey, name]), fire)
   }
 
   get<Value>(store: Store<Value, never>): Value | undefined {

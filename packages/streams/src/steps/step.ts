@@ -66,6 +66,8 @@ export interface StepContext {
   readonly progressMs: number
   /** The timer that is firing, for error messages. */
   timerName: string | null
+  /** Set during a search for what crashes the process. A crash in `handle` is then blamed on `identity`, and not on the job. */
+  readonly runAlone: ((identity: string, handle: () => unknown) => Promise<unknown>) | null
   /** A watermark that all tasks of the stage have committed for a topic that it writes. */
   groupWatermarkOf(topic: string): number
   /** Notes a stored value that the application's code gets, for error messages. */

@@ -1,5 +1,12 @@
 /** A job of a stream task: a message, a redriven record, or a due state entry such as a timer or a window's end. */
-import type { AnyMessage, FailureRecord, JobHandling, OutputRecord, RunningAttempt } from '@millrace/handlers'
+import type {
+  AnyMessage,
+  FailureRecord,
+  JobHandling,
+  OutputRecord,
+  PartitionFeed,
+  RunningAttempt,
+} from '@millrace/handlers'
 import { CrashGuard } from '@millrace/member'
 import type { OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
@@ -87,13 +94,12 @@ export class StateJob extends TimedJob implements FinishedJob {
   }
 
   override get crashId(): number {
-    return this.input < 0 ? CrashGuard.entryIdOf(rowHash(this.identity, '', Infinity)) : this.offset
+    return this.input < 0 ? crashIdOf(this.identity) : this.offset
   }
 
-  /** Whether every owner handles the job's entry only after those that are earlier in event time, and before later ones. */
-  get isInEventTimeOrder(): boolean {
-    const store = this.due && this.task.stage.stores[this.due.tableIndex]!
-    return store !== null && store.isDueByClock !== true && !store.step.isDueAtOnce
+  get #runAlone(): StepAttempt['runAlone'] {
+    if (!this.isAlone) return null
+    return (identity, handle) => (this.feed as PartitionFeed).runNested(crashIdOf(identity), handle)
   }
 
   /** Whether the scheduler has nothing to add to the job's first attempt. */
@@ -123,6 +129,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   /** @returns undefined if the attempt has succeeded, and otherwise a promise */
   run(running: RunningAttempt): unknown {
     const attempt = (this.attempt = new StepAttempt(this.task, running, this.taskWatermarkMs, this.due))
+    attempt.runAlone = this.#runAlone
     try {
       return attempt.finish(
         this.due === null ? this.#handleMessage(attempt) : this.#handleDue(attempt, this.due),
@@ -192,4 +199,13 @@ export class StateJob extends TimedJob implements FinishedJob {
     if (this.#failure !== null) return step.onFailed!(attempt, slot.key, this.#failure.error)
     return step.onDue!(attempt, slot.key, tableIndex)
   }
+}
+
+/** The number by which the crash guard knows the entry's store. @param due null for a redriven record */
+export function guardedStoreOf(due: DueEntry | null): number {
+  return due === null ? 0 : due.tableIndex + 1
+}
+
+function crashIdOf(identity: string): number {
+  return CrashGuard.entryIdOf(rowHash(identity, '', Infinity))
 }

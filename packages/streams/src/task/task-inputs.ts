@@ -16,7 +16,7 @@ import type { ForwardedRecord } from '../steps/stored-record.ts'
 import type { EventTime } from '../time/event-time.ts'
 import { createFutureError } from '../time/timed-input.ts'
 import type { TimedInput } from '../time/timed-input.ts'
-import { StateJob } from './state-job.ts'
+import { guardedStoreOf, StateJob } from './state-job.ts'
 import type { DueEntry } from './step-attempt.ts'
 import type { PartitionOwner, TaskPartition } from './task-partition.ts'
 
@@ -254,13 +254,14 @@ export class TaskInputs {
   #nextEntry(due: DueEntry | null, isInBatch: boolean): StateJob | null {
     const { task, partitions, rejectionOf } = this.#options
     const { feed } = partitions[0]!
-    // A scheduler's entries run none of the application's code.
-    if (task.plan.policy.hasEventTime && !feed.mayStartEntry()) return null
-    if (isInBatch && feed.guard.isSearchingEntries) return null
+    const store = guardedStoreOf(due)
+    // Only scheduled messages have no event time, and they run none of the application's code.
+    if (task.plan.policy.hasEventTime && !feed.mayStartEntry(store)) return null
+    if (isInBatch && feed.guard.entries.isSearchingIn(store)) return null
     const job = due === null ? this.#createRedrivenJob() : this.#createDueJob(due)
     job.feed = feed
     job.isMessage = false
-    feed.guardEntry(job)
+    feed.guardEntry(job, store)
     const rejection = rejectionOf(job)
     if (rejection !== undefined) job.reportFailure(rejection)
     return job

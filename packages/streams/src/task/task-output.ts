@@ -9,6 +9,7 @@ import type { ChangeLog, ChangeSet } from '../core/change-log.ts'
 import { PACK_BYTES_MAX } from '../steps/packed-record.ts'
 import { PackedOutput } from '../steps/repartition-pack.ts'
 import type { OutgoingPart } from '../steps/step.ts'
+import { guardedStoreOf } from './state-job.ts'
 import type { StateJob } from './state-job.ts'
 import type { PartitionOwner, TaskPartition } from './task-partition.ts'
 
@@ -76,7 +77,7 @@ export class TaskOutput {
       if (this.firstUnloggedJob === null) this.#lastUnloggedJob = null
       this.waitingBytes -= resultBytes(job)
       this.loggedCount++
-      if (job.input < 0) task.partitions[0]!.feed.guard.onEntryFinished(job.isInEventTimeOrder)
+      if (job.input < 0) task.partitions[0]!.feed.guard.entries.onFinished(guardedStoreOf(job.due))
       // A job whose output a topic may reject gets a change set of its own, so that the rejection can be traced to it.
       const isAlone = job.records.length > 0 && job.records.some(this.#mayBeRejected)
       if (isAlone) this.#sealChangeSet(null)

@@ -1,27 +1,28 @@
 import { expect, it } from 'vitest'
 import { range } from '../../../handlers/test/run/run-rig.ts'
-import { at, listing, source, withPipeline } from '../pipeline-rig.ts'
-import { results } from '../state-rig.ts'
+import { at, listing, source, time, withPipeline } from '../pipeline-rig.ts'
+import { events, results } from '../state-rig.ts'
 
 const POISON = 7
 const healthy = range(20).filter((value) => value !== POISON)
 
 /** A supervised worker. Its function `check` returns a value, or kills the worker if that is poison. */
-function startWorker({ sim, start, consumer }, build, options = {}) {
+function supervise({ sim }, name, run) {
   const worker = { crashCount: 0, error: null }
   const check = (value) => {
     if (value !== POISON) return value
     worker.crashCount++
-    void sim.restart('worker')
+    void sim.restart(name)
     return new Promise(() => undefined)
   }
-  sim.start('worker', () =>
-    start(build(check), options, consumer({ groupInstanceId: 'one' })).done.catch(
-      (error) => (worker.error = error),
-    ),
-  )
+  sim.start(name, () => run(check).done.catch((error) => (worker.error = error)))
   return worker
 }
+
+const startWorker = (rig, build, options = {}) =>
+  supervise(rig, 'worker', (check) =>
+    rig.start(build(check), options, rig.consumer({ groupInstanceId: 'one' })),
+  )
 
 const sorting = (check) =>
   source()
@@ -73,7 +74,8 @@ it('finds a record that only idleness releases, although clock timers fire befor
         .process('p', { onRecord: async ({ value }, { emit }) => emit(await check(value)) })
         .to(results)
     await rig.put(at(...range(20)))
-    startWorker(rig, build, { onFailure: 'skip', idleMs: 5000 })
+    startWorker(rig, build, { onFailure: 'skip', idleMs: 40_000 })
+    await rig.sim.sleep(60_000)
     expect(await rig.values(19)).toEqual(healthy)
     expect(await rig.late(1)).toMatchObject([{ value: '7', reason: 'failed' }])
   }))
@@ -100,6 +102,63 @@ it.each([
     expect(await rig.values()).toEqual(range(POISON))
   }),
 )
+
+it.each([
+  ['an event-time timer that fires by itself', 'b', () => ({ eventTime: 100 })],
+  ['an event-time timer that fires before a record of its key', 'a', () => ({ eventTime: 100 })],
+  ['a clock timer', 'a', () => ({ clockTime: Date.now() + 1500 })],
+])('blames %s, and no record', (_, laterKey, dueAt) =>
+  withPipeline(async (rig) => {
+    const handle = async ({ value }, timers) => {
+      if (value === 0) timers.set('t', dueAt())
+      await rig.sim.sleep(1000)
+    }
+    await rig.put([['a', 0], ...range(4, 200).map((value) => [laterKey, value])])
+    await rig.advance()
+    const options = { onFailure: 'dead-letter' }
+    const transform = (check, member) =>
+      member.transform(events, (message, _output, { timers }) => handle(message, timers), {
+        ...options,
+        time,
+        onTimer: () => check(POISON),
+      })
+    const pipeline = (check) =>
+      source().process('p', {
+        onRecord: (record, { timers }) => handle(record, timers),
+        onTimer: () => check(POISON),
+      })
+    const workers = [
+      supervise(rig, 'transform', (check) =>
+        transform(check, rig.consumer({ group: 'g', groupInstanceId: 'one' })),
+      ),
+      startWorker(rig, pipeline, options),
+    ]
+    await rig.sim.waitFor(() => workers.every(({ error }) => error !== null), { timeoutMs: 120_000 })
+    for (const { error } of workers) {
+      expect(error.message).toContain('the timer "t" of the key "a"')
+      expect(error.cause.code).toBe('HANDLER_CRASHED')
+    }
+    expect([await rig.sim.records('dlq.g'), await rig.failures(), await rig.late()]).toEqual([[], [], []])
+  }),
+)
+
+it('blames a record although a timer fires just before it', () =>
+  withPipeline(async (rig) => {
+    await rig.put(at(0, POISON, 8))
+    const handler = async ({ key, value }, output, { timers }) => {
+      if (value === 0) timers.set('t', { eventTime: 5 })
+      output.send(results, { key, value: await check(value) })
+    }
+    const onTimer = ({ key }, output) => output.send(results, { key, value: 'fired' })
+    let check
+    supervise(rig, 'worker', (given) => {
+      check = given
+      return rig
+        .consumer({ groupInstanceId: 'one' })
+        .transform(events, handler, { time, onTimer, onFailure: 'skip' })
+    })
+    expect(await rig.values(3)).toEqual([0, 'fired', 8])
+  }))
 
 it('suspects nothing if kills come while buffered records advance', () =>
   withPipeline(async ({ sim, put, start, consumer, values }) => {
