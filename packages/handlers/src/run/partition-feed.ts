@@ -110,6 +110,8 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   #wasInPoisonSearch = false
   /** When the retry delay of `#pendingMessage` ends, on the monotonic clock; null until computed. */
   #dueAtMs: number | null = null
+  /** The retry topic had the messages below this offset at this monotonic time. */
+  #seen = { endOffset: -1, atMs: 0 }
   #timer: TimerId | null = null
 
   constructor(
@@ -329,13 +331,15 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     this.#host.wake(this)
   }
 
-  #isDue({ timestamp }: AnyMessage): boolean {
+  #isDue({ offset, timestamp }: AnyMessage): boolean {
     const delayMs = this.#delayMs
     if (delayMs === null) return true
     const { clock } = this.#host.env
     const nowMs = clock.monoMs()
-    // The writer's clock may be ahead of ours, so never wait longer than the delay itself.
-    this.#dueAtMs ??= nowMs + Math.min(delayMs, timestamp + delayMs - clock.wallMs())
+    if (offset >= this.#seen.endOffset)
+      this.#seen = { endOffset: Math.max(offset + 1, this.cursor.readableEnd), atMs: nowMs }
+    // The writer's clock may be ahead of ours, but the message was written before it was seen.
+    this.#dueAtMs ??= delayMs + Math.min(this.#seen.atMs, nowMs + timestamp - clock.wallMs())
     if (this.#dueAtMs <= nowMs) return true
     this.#sleep(Math.min(TIMER_MS_MAX, Math.ceil(this.#dueAtMs - nowMs)))
     return false

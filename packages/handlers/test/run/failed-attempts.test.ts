@@ -113,13 +113,13 @@ it("a retry is due one delay after it was written, and no later if the writer's 
     await until(run.ready)
     const start = now()
     put(
-      [-5000, -400, 60_000].map((aheadMs) => copyFrom('flights', { timestamp: start + aheadMs })),
+      [-5000, -400, 60_000, 60_000].map((aheadMs) => copyFrom('flights', { timestamp: start + aheadMs })),
       RETRY,
     )
     await advance(100)
-    expect(run.status()).toMatchObject({ waiting: 2, lag: 2 })
+    expect(run.status()).toMatchObject({ waiting: 3, lag: 3 })
     await advance(2000)
-    expect(handledAfterMs).toEqual([0, 600, 1600])
+    expect(handledAfterMs).toEqual([0, 600, 1000, 1000])
     put([copyFrom('flights', { timestamp: now() })], RETRY)
     await advance(0)
   }))
