@@ -9427,7 +9427,7 @@ interface RunStatus {
   readonly oldestMs: number;
   /** How long commits have been blocked by a failing message or a failing transaction; 0 if they are not blocked. */
   readonly failingMs: number;
-  /** Whether messages run one at a time, to find one that kills the process. */
+  /** Whether messages, timers or buffered records run one at a time, to find one that kills the process. */
   readonly isSearching: boolean;
   /** The number of abandoned attempts that are still running. They ignored their signal after `timeoutMs` and count as failed. */
   readonly leftBehind: number;

@@ -1,5 +1,5 @@
 /** A message in the scheduler, with its handler and its order key. */
-import { ConfigError } from '@millrace/client'
+import { ConfigError, MillraceError } from '@millrace/client'
 import { Job } from '@millrace/member'
 import type { JobSource, OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
@@ -118,4 +118,12 @@ export function orderKey(order: RunSettings['order'], message: AnyMessage): Orde
   if (Buffer.isBuffer(key)) return key.toString('latin1')
   // Reject objects: they compare by identity, so no two messages would share a key and nothing would be ordered.
   throw new ConfigError('the function in order has returned an object: return a string, a number or null')
+}
+
+export function withCrashError(handling: JobHandling, during: string): JobHandling {
+  return { ...handling, problem: { error: createCrashError(during), mayBeSkipped: true } }
+}
+
+export function createCrashError(during: string): MillraceError {
+  return new MillraceError('HANDLER_CRASHED', `the process has died or hung twice while ${during}`)
 }

@@ -6,7 +6,7 @@
  * `unfinishedOffset` covers all four.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
-import { MillraceError, partitionName } from '@millrace/client'
+import { partitionName } from '@millrace/client'
 import type { SchemaWait } from '@millrace/client'
 import {
   CrashGuard,
@@ -23,10 +23,11 @@ import {
   type ReaderWait,
 } from '@millrace/reader'
 import type { Attempts } from './attempts.ts'
+import { EntryGuard } from './entry-guard.ts'
 import type { FeedJobs } from './feed-jobs.ts'
 import { fetchLimit } from './fetch-limit.ts'
 import type { JobOutcomes } from './job-outcomes.ts'
-import { orderKey } from './message-job.ts'
+import { orderKey, withCrashError } from './message-job.ts'
 import type { JobHandling, MessageJob } from './message-job.ts'
 import type { RetryRecords } from './retry-record.ts'
 import type { AnyMessage } from './route.ts'
@@ -113,6 +114,7 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   /** The retry topic had the messages below this offset at this monotonic time. */
   #seen = { endOffset: -1, atMs: 0 }
   #timer: TimerId | null = null
+  #entryGuard: EntryGuard | null = null
 
   constructor(
     start: AssignedPartitionInit,
@@ -146,6 +148,11 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     let offset = Math.min(this.#pendingMessage?.offset ?? Infinity, this.lowestOffset)
     for (const message of this.#peeked) offset = Math.min(offset, message.offset)
     return offset
+  }
+
+  /** Created on demand, because only a stateful run has entries. */
+  get entryGuard(): EntryGuard {
+    return (this.#entryGuard ??= this.#createEntryGuard())
   }
 
   /** Whether its messages or state entries run one at a time, to find one that crashes the process. */
@@ -225,39 +232,17 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     return this.#takePendingJob(message)
   }
 
-  /** Whether a due entry of the store may get a job. If not, the partition is woken once the crash guard's metadata is committed. */
-  mayStartEntry(store: number): boolean {
-    const phase = this.guard.entries.phaseOf(store)
-    if (phase === 'unused') void this.#host.onFirstEntry(this, store).then(() => this.#host.wake(this))
-    return phase === 'started' || phase === 'advanced'
-  }
-
-  /** Applies what the crash guard knows to the job of a due entry. */
-  guardEntry(job: Item, store: number): void {
-    job.isAlone = this.guard.entries.isSearchingIn(store)
-    if (job.isAlone && this.guard.isFatal(job.crashId)) job.kind = withCrashError(job.kind, 'it ran alone')
-  }
-
-  /** Handles an entry within an attempt that runs alone, so that a crash is blamed on the entry. @throws MillraceError */
-  async runNested(id: number, handle: () => unknown): Promise<unknown> {
-    const { guard } = this
-    if (guard.isFatal(id)) {
-      guard.onFatal(id)
-      throw createCrashError('it ran alone')
-    }
-    guard.onNestedStart(id)
-    try {
-      if (await this.#host.commitCrashGuard(this)) return await handle()
-      throw new MillraceError('PARTITION_LOST', `this member no longer has ${this.cursor.name}`)
-    } finally {
-      guard.onNestedEnd(id)
-      await this.#host.commitCrashGuard(this)
-    }
-  }
-
   close(): void {
     this.#isWaiting = true
     if (this.#timer !== null) this.#host.env.timers.cancel(this.#timer)
+  }
+
+  #createEntryGuard(): EntryGuard {
+    const host = this.#host
+    return new EntryGuard(this.guard, {
+      onFirstEntry: (store) => void host.onFirstEntry(this, store).then(() => host.wake(this)),
+      commit: () => host.commitCrashGuard(this),
+    })
   }
 
   #takeFromBacklog(): AnyMessage | null {
@@ -385,12 +370,4 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
 /** Only for a job that comes from a partition, as every job does that runs alone. */
 export function feedOf({ feed }: MessageJob): PartitionFeed {
   return feed as PartitionFeed
-}
-
-function withCrashError(handling: JobHandling, during: string): JobHandling {
-  return { ...handling, problem: { error: createCrashError(during), mayBeSkipped: true } }
-}
-
-function createCrashError(during: string): MillraceError {
-  return new MillraceError('HANDLER_CRASHED', `the process has died or hung twice while ${during}`)
 }

@@ -99,7 +99,8 @@ export class StateJob extends TimedJob implements FinishedJob {
 
   get #runAlone(): StepAttempt['runAlone'] {
     if (!this.isAlone) return null
-    return (identity, handle) => (this.feed as PartitionFeed).runNested(crashIdOf(identity), handle)
+    return (identity, handle) =>
+      (this.feed as PartitionFeed).entryGuard.runNested(crashIdOf(identity), handle)
   }
 
   /** Whether the scheduler has nothing to add to the job's first attempt. */

@@ -256,12 +256,12 @@ export class TaskInputs {
     const { feed } = partitions[0]!
     const store = guardedStoreOf(due)
     // Only scheduled messages have no event time, and they run none of the application's code.
-    if (task.plan.policy.hasEventTime && !feed.mayStartEntry(store)) return null
+    if (task.plan.policy.hasEventTime && !feed.entryGuard.mayStart(store)) return null
     if (isInBatch && feed.guard.entries.isSearchingIn(store)) return null
     const job = due === null ? this.#createRedrivenJob() : this.#createDueJob(due)
     job.feed = feed
     job.isMessage = false
-    feed.guardEntry(job, store)
+    feed.entryGuard.prepare(job, store)
     const rejection = rejectionOf(job)
     if (rejection !== undefined) job.reportFailure(rejection)
     return job
