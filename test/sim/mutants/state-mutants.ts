@@ -164,7 +164,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'expiry-passes-timer',
     trap: 0,
-    foundBy: 'state seed 5',
+    foundBy: 'state seed 103',
     title: 'A value is deleted before an earlier timer that a running message has just set',
     edits: [{ file: KEYED, find: 'Math.min(watermarkMs, timerMs)', replace: 'watermarkMs' }],
   },
