@@ -23,10 +23,7 @@ import { WriterWatch } from './writer-watch.ts'
 /** An idle run ticks only to notice entries that are about to be due. */
 export const IDLE_TICK_MS = 1000
 const POLL_INTERVAL_MS = 500
-/**
- * A partition that changes its connection waits for a fetch of the others, and then for its own. A gap between its responses counts as
- * an outage only if it is this much longer than those two, which leaves time to try a port that a firewall blocks.
- */
+/** A fetch may take this much longer than `maxWaitMs` before it counts as an outage. */
 const FETCH_SLACK_MS = 1500
 /** Idle partitions commit their watermark every half `idleMs`, within these limits. */
 const REPORT_INTERVAL_MS_MIN = 500
@@ -75,7 +72,7 @@ export class EventTime implements TimeHost {
     isClockOnly = false,
   ) {
     this.#isClockOnly = isClockOnly
-    this.freshMs = 2 * host.maxWaitMs + FETCH_SLACK_MS
+    this.freshMs = host.maxWaitMs + FETCH_SLACK_MS
     this.#host = host
     this.#sourceTopics = sourceTopics
     this.#reportIntervalMs = Math.max(REPORT_INTERVAL_MS_MIN, Math.min(REPORT_INTERVAL_MS_MAX, idleMs / 2))

@@ -109,20 +109,24 @@ export class TimedInput {
     this.#host = host
     this.#startedAtMs = host.reference.monoMs
     this.#topicHash = topicHash(feed.topic)
-    this.#idle = new IdleDetector(idleMs, host.freshMs)
+    // A producer that doubles its backoff is held up for at most twice the gap, and the watermark allows for `idleMs`.
+    this.#idle = new IdleDetector(idleMs, Math.max(host.freshMs, this.clock.producers.settleMs / 2))
   }
 
   /** Whether all fetched messages are admitted, and a recent fetch has reached the end of the partition. */
   get isCaughtUp(): boolean {
-    const { feed } = this.options
-    const { position, readableEnd, readableEndAtMs, isStopped } = feed.cursor
-    const isFresh = this.#host.reference.monoMs - readableEndAtMs <= this.#host.freshMs
+    const { reference, freshMs } = this.#host
+    return this.#hasReadAll && reference.monoMs - this.options.feed.cursor.readableEndAtMs <= freshMs
+  }
+
+  /** As far as the last fetch knows, however long ago that was. */
+  get #hasReadAll(): boolean {
+    const { cursor, unreadOffset } = this.options.feed
     return (
       this.#head === null &&
-      isFresh &&
-      !isStopped &&
-      position >= readableEnd &&
-      feed.unreadOffset === Infinity
+      !cursor.isStopped &&
+      cursor.position >= cursor.readableEnd &&
+      unreadOffset === Infinity
     )
   }
 
@@ -240,9 +244,10 @@ export class TimedInput {
       isEmpty &&
       this.writers.groupsIn('possible').length > 0 &&
       monoMs - this.#startedAtMs < FIRST_RECORD_WAIT_MS
-    const isSilent = !awaitsWriter && isCaughtUp && cursor.heldBack.offset < 0
+    const isBusy = awaitsWriter || !this.#hasReadAll || cursor.heldBack.offset >= 0
+    const isSilent = !isBusy && isCaughtUp
     if (isCaughtUp) this.#awaitsFirstRecord = clock.producers.trustedMs === -Infinity
-    if (!isSilent && !isTable) this.#idle.onBusy()
+    if (isBusy && !isTable) this.#idle.onBusy()
     clock.onTick({
       monoMs,
       wallMs,

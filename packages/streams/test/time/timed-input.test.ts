@@ -45,15 +45,19 @@ it('trusts every time with an unlimited futureMaxMs', () =>
     expect(await counts(1)).toEqual([1])
   }))
 
-it('stays idle across a gap between fetches as long as that of a move to another connection', () =>
+it.each([
+  ['stays idle across a short gap between fetches, as in a move to another connection', 4000, true],
+  ['waits for idleMs again after an outage', 5500, false],
+])('%s', (_, gapMs, isIdle) =>
   withChain(async ({ sim, put, consumer }) => {
     await put([['a', 1, Date.now()]])
     const run = consumer().aggregate(events, { ...counting(1000), idleMs: 10_000 })
     await sim.waitFor(() => run.status().watermark?.reason === 'idle')
-    await sim.pause(1, 1990)
-    await sim.sleep(4000)
-    expect(Date.now() - run.status().watermark.time).toBeLessThan(11_000)
-  }))
+    await sim.pause(1, gapMs)
+    await sim.sleep(2000)
+    expect(Date.now() - run.status().watermark.time < 11_000).toBe(isIdle)
+  }),
+)
 
 it('is not idle while a transaction is open', () =>
   withChain(async ({ sim, put, consumer, producer, counts }) => {
