@@ -119,6 +119,8 @@ class StateDirector {
   }
 
   #onStopped(machine: string, error: unknown): void {
+    // A member that starts after one of two inputs has grown must refuse them.
+    if (codeOf(error) === 'PARTITIONS_DIFFER' && this.#hasGrown && this.#plan.inputs.length > 1) return
     const isMismatch = codeOf(error) === 'STATE_MISMATCH'
     if (isMismatch && this.#hasGrown) this.#mismatchCount++
     else if (this.#blamed.length === 0 || this.#plan.onFailure !== 'stop')
