@@ -47,7 +47,7 @@ export const CLIENT_ERROR_CODES = {
     'Redrive to the source.',
   ],
   HANDLER_CRASHED: [
-    'The message keeps killing the process, so it went to `onFailure`. The error is in the dead letter, or the `cause` of a `HandlerError`.',
+    'A message, timer or window keeps killing the process. The error is in the dead letter or the late topic, or is the `cause` of the one that stops the run.',
     'Fix the [handler](../build/consuming.md).',
   ],
   HANDLER_FAILED: [

@@ -119,7 +119,7 @@ class StateDirector {
   }
 
   #onStopped(machine: string, error: unknown): void {
-    // A member that starts after one of two inputs has grown must refuse them.
+    // A member that starts after one of two inputs has grown rejects them.
     if (codeOf(error) === 'PARTITIONS_DIFFER' && this.#hasGrown && this.#plan.inputs.length > 1) return
     const isMismatch = codeOf(error) === 'STATE_MISMATCH'
     if (isMismatch && this.#hasGrown) this.#mismatchCount++

@@ -41,6 +41,8 @@ export class CrashCommits {
   readonly #poisonOffsets = new Map<PartitionFeed, number>()
   /** The partitions whose previous owner may have crashed. Only these need frequent commits. */
   readonly #suspects = new Set<PartitionFeed>()
+  /** The partitions in which a search has begun, and may have ended. A pipeline asks `isSearching` for each record. */
+  readonly #searched = new Set<PartitionFeed>()
   #timer: TimerId | null = null
   /** The latest search for a poison message. */
   #search = { sinceMs: 0, attempts: 0, hasFound: false }
@@ -51,7 +53,11 @@ export class CrashCommits {
 
   /** Whether messages or due state entries are being handled one at a time, to find one that crashes the process. */
   get isSearching(): boolean {
-    return this.#options.feeds().some((feed) => feed.isSearching)
+    for (const feed of this.#searched) {
+      if (feed.isSearching) return true
+      this.#searched.delete(feed)
+    }
+    return false
   }
 
   /** The partitions that wait for their offset to pass a poison message. */
@@ -69,6 +75,7 @@ export class CrashCommits {
     if (guard.isInSearchRange(offset)) {
       const text = `members of group ${group.group} keep dying after offset ${offset} of ${name}. To find the message that kills them, this one runs the next messages one at a time`
       warn(`run:alone:${name}`, text)
+      this.#searched.add(feed)
       const wasSearching = this.#options.feeds().some((other) => other !== feed && other.isSearchingMessages)
       if (!wasSearching) this.#search = { sinceMs: env.clock.monoMs(), attempts: 0, hasFound: false }
       this.#search.hasFound = false
@@ -90,6 +97,7 @@ export class CrashCommits {
     if (feed.guard.entries.isSearchingIn(store)) {
       const text = `members of group ${group.group} keep dying after they start on the timers, windows or buffered records of ${name}. To find the one that kills them, this member runs them one at a time`
       warn(`run:alone:entries:${name}`, text)
+      this.#searched.add(feed)
     }
     // Defer the commit, as for the first message.
     await Promise.resolve()
@@ -151,6 +159,7 @@ export class CrashCommits {
     feed.guard.onCleanHandover()
     this.#startedAtMs.delete(feed)
     this.#suspects.delete(feed)
+    this.#searched.delete(feed)
     this.#poisonOffsets.delete(feed)
     if (this.#startedAtMs.size > 0 || this.#timer === null) return
     this.#options.env.timers.cancel(this.#timer)

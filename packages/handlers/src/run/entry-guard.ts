@@ -11,6 +11,15 @@ interface EntryGuardHost {
   readonly commit: () => Promise<boolean>
 }
 
+/** What a crash of the running attempt is counted against. */
+export interface CrashBlame {
+  readonly id: number
+  /** Resolves when that is committed. Rejects with `HANDLER_CRASHED` if the entry has crashed the process too often. */
+  moveTo(id: number): Promise<void>
+}
+
+const ALONE = 'only this entry was being handled'
+
 export class EntryGuard {
   readonly #guard: CrashGuard
   readonly #host: EntryGuardHost
@@ -20,7 +29,7 @@ export class EntryGuard {
     this.#host = host
   }
 
-  /** Whether an entry of the store may get a job now. */
+  /** Whether an entry of the store may get a job now. The first call starts the commit that must come before. */
   mayStart(store: number): boolean {
     const phase = this.#guard.entries.phaseOf(store)
     if (phase === 'unused') this.#host.onFirstEntry(store)
@@ -29,23 +38,32 @@ export class EntryGuard {
 
   prepare(job: MessageJob, store: number): void {
     job.isAlone = this.#guard.entries.isSearchingIn(store)
-    if (job.isAlone && this.#guard.isFatal(job.crashId)) job.kind = withCrashError(job.kind, 'it ran alone')
+    if (job.isAlone && this.#guard.isFatal(job.crashId)) job.kind = withCrashError(job.kind, ALONE)
   }
 
-  /** Handles an entry within an attempt that runs alone, so that a crash is blamed on the entry. @throws MillraceError */
-  async runNested(id: number, handle: () => unknown): Promise<unknown> {
+  /**
+   * For a job that runs alone. Moving the blame takes a commit, so only a job that has already been in a crash does that.
+   * @returns null if a crash needs no finer blame than the job
+   */
+  blameFor({ crashId }: MessageJob, attempt: { readonly signal: AbortSignal }): CrashBlame | null {
     const guard = this.#guard
-    if (guard.isFatal(id)) {
-      guard.onFatal(id)
-      throw createCrashError('it ran alone')
+    // The count includes the running attempt.
+    if (!guard.isFatal(crashId)) return null
+    const blame = {
+      id: crashId,
+      moveTo: async (id: number): Promise<void> => {
+        if (id === blame.id) return
+        attempt.signal.throwIfAborted()
+        if (guard.isFatal(id)) {
+          guard.onFatal(id)
+          throw createCrashError(ALONE)
+        }
+        guard.moveBlame((blame.id = id))
+        if (!(await this.#host.commit()))
+          throw new MillraceError('PARTITION_LOST', 'the partition was given up')
+        attempt.signal.throwIfAborted()
+      },
     }
-    guard.onNestedStart(id)
-    try {
-      if (await this.#host.commit()) return await handle()
-      throw new MillraceError('PARTITION_LOST', 'the partition was given up')
-    } finally {
-      guard.onNestedEnd(id)
-      await this.#host.commit()
-    }
+    return blame
   }
 }

@@ -58,7 +58,8 @@ export class FailedAttempts {
       return this.#retryWithoutPenalty(task, error, this.#retryAtMs(task))
     }
     const { throttle } = this.#options
-    const isTransient = task.jobs[0]!.kind.problem === null && !(error instanceof SerdeError)
+    const isTransient =
+      task.jobs[0]!.kind.problem === null && !(error instanceof SerdeError) && !isCrash(error)
     const requestedRetryAtMs = isTransient ? (throttle?.onRetryAfter(task, error) ?? null) : null
     if (requestedRetryAtMs !== null) return this.#retryWithoutPenalty(task, error, requestedRetryAtMs)
     const isRetriable = isTransient && this.#shouldRetry(task, error)

@@ -56,6 +56,8 @@ export interface FeedHost {
   readonly onFirstEntry: (feed: PartitionFeed, store: number) => Promise<void>
   /** @returns false if the partition is gone */
   readonly commitCrashGuard: (feed: PartitionFeed) => Promise<boolean>
+  /** Whether any partition of the run is being searched for what crashes the process. */
+  readonly isSearching: () => boolean
   readonly addQueue: (name: string, feed: JobSource) => PartitionQueue
   /** Tells the scheduler that the partition may have a job ready. */
   readonly wake: (feed: PartitionFeed) => void
@@ -111,8 +113,8 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
   #wasInPoisonSearch = false
   /** When the retry delay of `#pendingMessage` ends, on the monotonic clock; null until computed. */
   #dueAtMs: number | null = null
-  /** The retry topic had the messages below this offset at this monotonic time. */
-  #seen = { endOffset: -1, atMs: 0 }
+  /** The retry topic had the messages below this offset at this monotonic time. A later leader may have replaced them. */
+  #seen = { endOffset: -1, leaderEpoch: -1, atMs: 0 }
   #timer: TimerId | null = null
   #entryGuard: EntryGuard | null = null
 
@@ -321,8 +323,9 @@ export class PartitionFeed<Item extends MessageJob = MessageJob>
     if (delayMs === null) return true
     const { clock } = this.#host.env
     const nowMs = clock.monoMs()
-    if (offset >= this.#seen.endOffset)
-      this.#seen = { endOffset: Math.max(offset + 1, this.cursor.readableEnd), atMs: nowMs }
+    const { leaderEpoch } = this
+    if (offset >= this.#seen.endOffset || leaderEpoch !== this.#seen.leaderEpoch)
+      this.#seen = { endOffset: Math.max(offset + 1, this.cursor.readableEnd), leaderEpoch, atMs: nowMs }
     // The writer's clock may be ahead of ours, but the message was written before it was seen.
     this.#dueAtMs ??= delayMs + Math.min(this.#seen.atMs, nowMs + timestamp - clock.wallMs())
     if (this.#dueAtMs <= nowMs) return true

@@ -205,6 +205,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
       onFirstMessage: (feed, offset) => this.#crashCommits.onFirstMessage(feed, offset),
       onFirstEntry: (feed, store) => this.#crashCommits.onFirstEntry(feed, store),
       commitCrashGuard: (feed) => this.#crashCommits.commit(feed),
+      isSearching: () => this.isSearching,
       addQueue: (name, feed) => this.scheduler.addQueue(name, feed),
       wake: (feed) => this.#wake(feed),
       // If a handler succeeded after its partition was lost, the message need not be handled again. That does not apply to a

@@ -13,7 +13,7 @@
  * crash.
  * 5. After the last message that must run alone, the owner begins again with step 1.
  *
- * For due state entries, `EntrySearch` takes the place of steps 1 and 4. Their crashes are counted under an id instead of an offset.
+ * For due state entries, `EntrySearch` begins and ends the search. Otherwise an entry counts as a message, with an id as its offset.
  */
 import type { CommitMetadata } from '@millrace/protocol'
 import { EntrySearch, TRIES_MAX } from './entry-search.ts'
@@ -44,8 +44,8 @@ export class CrashGuard {
    * count is cleared when the attempt ends.
    */
   #runningOffset: number | null = null
-  /** The attempts that have called the one at `#runningOffset`, outermost first. Their advance counts are taken back meanwhile. */
-  readonly #callers: number[] = []
+  /** The others that the running attempt has blamed. Their advance counts are taken back. */
+  readonly #earlierBlamed = new Set<number>()
   /** The offsets of the messages that this member has passed to `onFailure` because they crashed the process. */
   readonly #fatalOffsets: number[] = []
   #startOffset = Infinity
@@ -134,24 +134,18 @@ export class CrashGuard {
   /** Clears the message's crash count, because its attempt ended without a crash. */
   onIsolatedAttemptEnd(): void {
     if (this.#runningOffset !== null) this.#crashes.delete(this.#runningOffset)
-    for (const offset of this.#callers.splice(0)) this.#crashes.delete(offset)
+    for (const offset of this.#earlierBlamed) this.#crashes.delete(offset)
+    this.#earlierBlamed.clear()
     this.#runningOffset = null
   }
 
-  /** Moves the advance count to an entry that the running attempt handles, such as a timer that fires before a message. */
-  onNestedStart(id: number): void {
-    const caller = this.#runningOffset
-    if (caller === null) return
-    this.#setCrashes(caller, this.#crashesAt(caller) - 1)
-    this.#callers.push(caller)
+  /** Moves the advance count, for example to a timer that fires before the running message. The caller commits it. */
+  moveBlame(id: number): void {
+    const earlier = this.#runningOffset
+    if (earlier === null) return
+    this.#setCrashes(earlier, this.#crashesAt(earlier) - 1)
+    this.#earlierBlamed.add(earlier)
     this.onIsolatedAttemptStart(id)
-  }
-
-  /** Does nothing if the attempt has ended first, as after a timeout. */
-  onNestedEnd(id: number): void {
-    if (this.#runningOffset !== id) return
-    this.#crashes.delete(id)
-    this.onIsolatedAttemptStart(this.#callers.pop()!)
   }
 
   /**

@@ -41,15 +41,15 @@ it('counts neither a handover nor a lost partition as a crash', () => {
   expect(fieldsOf(start(guardOf(fields), 1, true))).toBe('entry-tries:1x1')
 })
 
-it('counts a crash against a nested entry instead of its message', () => {
+it('counts a crash against a timer that fires before a message, instead of the message', () => {
   const guard = guardOf('suspects:5x1')
   guard.onIsolatedAttemptStart(5)
-  guard.onNestedStart(id)
+  guard.moveBlame(id)
   expect(fieldsOf(guard)).toBe(`suspects:5x1,${id}x1`)
-  guard.onNestedEnd(id)
+  guard.moveBlame(5)
   expect(fieldsOf(guard)).toBe('suspects:5x2')
-  guard.onNestedStart(id)
+  guard.moveBlame(id)
   guard.onIsolatedAttemptEnd()
-  guard.onNestedEnd(id)
+  guard.moveBlame(id)
   expect(fieldsOf(guard)).toBe('')
 })

@@ -16,7 +16,7 @@ import type { KeyState, KeyTimers, StateAttempt, Timer } from '../state-options.
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder, isThenable } from './maybe-async.ts'
 import { toTimestampMs } from './option-checks.ts'
-import { Step } from './step.ts'
+import { crashIdOf, Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { store as checkedStore } from './store.ts'
 import {
@@ -135,6 +135,8 @@ class KeyAttempt implements KeyState {
   #nowMs: number
   /** The key stored with the firing timer. Set only if decoding the raw key would need a validator or a schema lookup. */
   #serializedTimerKey: string | undefined
+  /** What a crash in the record's handler is blamed on. */
+  readonly #blamedId: number | undefined
   #firingCount = 0
   /** The table and the time of the timer that fired last. */
   #lastFired: readonly [StateTable, number] | null = null
@@ -151,6 +153,7 @@ class KeyAttempt implements KeyState {
     this.#context = context
     this.#draft = context.draft
     this.#record = record
+    this.#blamedId = context.blame?.id
     this.#key = key
     this.#nowMs = this.#watermarkMs = watermarkMs
   }
@@ -166,7 +169,7 @@ class KeyAttempt implements KeyState {
   }
 
   #fireTimersThenHandle(item: never): unknown {
-    const [step, context, record] = [this.#step, this.#context, this.#record]
+    const [context, record] = [this.#context, this.#record]
     for (let table = this.#dueTimerTable(); table !== null; table = this.#dueTimerTable()) {
       const result = this.#fireTimer(table)
       // A job without a record fires one timer, so that the timers of all keys fire in time order.
@@ -175,6 +178,12 @@ class KeyAttempt implements KeyState {
     }
     if (record === null) return undefined
     if (this.#firingCount > 0) context.timerName = null
+    if (context.blame === null) return this.#handle(record, item)
+    return context.blame.moveTo(this.#blamedId!).then(() => this.#handle(record, item))
+  }
+
+  #handle(record: Envelope, item: never): unknown {
+    const [step, context] = [this.#step, this.#context]
     this.#nowMs = this.#watermarkMs
     const call = new HandlerCall(
       context.attempt,
@@ -234,9 +243,10 @@ class KeyAttempt implements KeyState {
         ),
       )
     }
-    return context.runAlone === null
+    const { blame } = context
+    return blame === null
       ? fire()
-      : context.runAlone(JSON.stringify([step.name, stateKey, name]), fire)
+      : blame.moveTo(crashIdOf(JSON.stringify([step.name, stateKey, name]))).then(fire)
   }
 
   get<Value>(store: Store<Value, never>): Value | undefined {

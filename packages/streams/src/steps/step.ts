@@ -1,9 +1,11 @@
 /** One operator of a stage. A record passes all steps of its stage in one attempt, unless a step buffers it. */
 import { raw } from '@millrace/client'
 import type { Cluster, RawInput, SchemaWait, Serde } from '@millrace/client'
-import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
+import type { AnyMessage, Attempt, CrashBlame, Output, Route } from '@millrace/handlers'
+import { CrashGuard } from '@millrace/member'
 import type { ProducerRecord } from '@millrace/producer-client'
 import type { Message } from '@millrace/reader'
+import { rowHash } from '../core/row-hash.ts'
 import type { StateTable } from '../core/state-table.ts'
 import type { StoredShape } from '../core/stored-shape.ts'
 import { recordKeyOfEntry } from '../core/windows.ts'
@@ -38,7 +40,7 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly outageEndMs: number
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
-  /** Whether the task looks for what crashes the process. The application's code must then run only within its own job. */
+  /** Whether the run looks for what crashes the process. The application's code must then run only within its own job. */
   readonly isSearching: boolean
   /** See `PipelineOptions.packRecords`. */
   readonly packsRecords: boolean
@@ -66,8 +68,8 @@ export interface StepContext {
   readonly progressMs: number
   /** The timer that is firing, for error messages. */
   timerName: string | null
-  /** Set during a search for what crashes the process. A crash in `handle` is then blamed on `identity`, and not on the job. */
-  readonly runAlone: ((identity: string, handle: () => unknown) => Promise<unknown>) | null
+  /** Set if the job has been in a crash, whose cause may be one of the timers that it fires. */
+  readonly blame: CrashBlame | null
   /** A watermark that all tasks of the stage have committed for a topic that it writes. */
   groupWatermarkOf(topic: string): number
   /** Notes a stored value that the application's code gets, for error messages. */
@@ -181,4 +183,9 @@ export abstract class Step {
   protected itemOf(record: Envelope): never {
     return (this.name === '' ? record.message : record) as never
   }
+}
+
+/** @param identity names an entry, and is the same for every owner of the partition */
+export function crashIdOf(identity: string): number {
+  return CrashGuard.entryIdOf(rowHash(identity, '', Infinity))
 }

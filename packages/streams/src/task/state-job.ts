@@ -7,16 +7,15 @@ import type {
   PartitionFeed,
   RunningAttempt,
 } from '@millrace/handlers'
-import { CrashGuard } from '@millrace/member'
 import type { OrderKey } from '@millrace/member'
 import { Message } from '@millrace/reader'
 import type { FinishedJob } from '../core/change-log.ts'
-import { rowHash } from '../core/row-hash.ts'
 import type { StateWrite } from '../core/state-table.ts'
 import { Envelope } from '../steps/envelope.ts'
 import { findRedriveStep, takeRedriven } from '../steps/redriven-record.ts'
 import type { RedrivenRecord } from '../steps/redriven-record.ts'
 import { ForwardedStep } from '../steps/repartition.ts'
+import { crashIdOf } from '../steps/step.ts'
 import type { DueRecord, OutgoingPart } from '../steps/step.ts'
 import type { ForwardedRecord } from '../steps/stored-record.ts'
 import { toText } from '../steps/stored-form.ts'
@@ -97,12 +96,6 @@ export class StateJob extends TimedJob implements FinishedJob {
     return this.input < 0 ? crashIdOf(this.identity) : this.offset
   }
 
-  get #runAlone(): StepAttempt['runAlone'] {
-    if (!this.isAlone) return null
-    return (identity, handle) =>
-      (this.feed as PartitionFeed).entryGuard.runNested(crashIdOf(identity), handle)
-  }
-
   /** Whether the scheduler has nothing to add to the job's first attempt. */
   get isPlain(): boolean {
     return this.kind.problem === null && !this.isAlone && this.failures === 0
@@ -130,7 +123,7 @@ export class StateJob extends TimedJob implements FinishedJob {
   /** @returns undefined if the attempt has succeeded, and otherwise a promise */
   run(running: RunningAttempt): unknown {
     const attempt = (this.attempt = new StepAttempt(this.task, running, this.taskWatermarkMs, this.due))
-    attempt.runAlone = this.#runAlone
+    if (this.isAlone) attempt.blame = (this.feed as PartitionFeed).entryGuard.blameFor(this, running)
     try {
       return attempt.finish(
         this.due === null ? this.#handleMessage(attempt) : this.#handleDue(attempt, this.due),
@@ -205,8 +198,4 @@ export class StateJob extends TimedJob implements FinishedJob {
 /** The number by which the crash guard knows the entry's store. @param due null for a redriven record */
 export function guardedStoreOf(due: DueEntry | null): number {
   return due === null ? 0 : due.tableIndex + 1
-}
-
-function crashIdOf(identity: string): number {
-  return CrashGuard.entryIdOf(rowHash(identity, '', Infinity))
 }

@@ -57,7 +57,7 @@ export class StepAttempt implements StepContext, OutputStamper {
   written: (OutputRecord | OutgoingPart)[] | null = null
   readonly taskWatermarkMs: number
   timerName: string | null = null
-  runAlone: StepContext['runAlone'] = null
+  blame: StepContext['blame'] = null
   /** The task's floors with this attempt's changes; null if there are none. */
   floors: readonly number[] | null = null
   late: LateReport[] | null = null

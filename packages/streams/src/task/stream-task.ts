@@ -126,7 +126,7 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
   }
 
   get isSearching(): boolean {
-    return this.partitions.some(({ feed }) => feed.isSearching)
+    return this.#feedHost.isSearching()
   }
 
   get packsRecords(): boolean {

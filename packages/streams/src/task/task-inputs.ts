@@ -255,7 +255,7 @@ export class TaskInputs {
     const { task, partitions, rejectionOf } = this.#options
     const { feed } = partitions[0]!
     const store = guardedStoreOf(due)
-    // Only scheduled messages have no event time, and they run none of the application's code.
+    // The run that delivers scheduled messages, the only one without event time, calls no application code and needs no guard.
     if (task.plan.policy.hasEventTime && !feed.entryGuard.mayStart(store)) return null
     if (isInBatch && feed.guard.entries.isSearchingIn(store)) return null
     const job = due === null ? this.#createRedrivenJob() : this.#createDueJob(due)

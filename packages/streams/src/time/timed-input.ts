@@ -109,7 +109,7 @@ export class TimedInput {
     this.#host = host
     this.#startedAtMs = host.reference.monoMs
     this.#topicHash = topicHash(feed.topic)
-    // A producer that doubles its backoff is held up for at most twice the gap, and the watermark allows for `idleMs`.
+    // With a doubling backoff, an outage holds producers up for twice its length. The idle watermark allows for at least `settleMs`.
     this.#idle = new IdleDetector(idleMs, Math.max(host.freshMs, this.clock.producers.settleMs / 2))
   }
 

@@ -115,7 +115,7 @@ it.each([
     }
     await rig.put([['a', 0], ...range(4, 200).map((value) => [laterKey, value])])
     await rig.advance()
-    const options = { onFailure: 'dead-letter' }
+    const options = { onFailure: 'dead-letter', retry: { attempts: Infinity } }
     const transform = (check, member) =>
       member.transform(events, (message, _output, { timers }) => handle(message, timers), {
         ...options,
@@ -158,6 +158,23 @@ it('blames a record although a timer fires just before it', () =>
         .transform(events, handler, { time, onTimer, onFailure: 'skip' })
     })
     expect(await rig.values(3)).toEqual([0, 'fired', 8])
+  }))
+
+it('handles a healthy record behind thousands of timers in time, although it was in a crash', () =>
+  withPipeline(async (rig) => {
+    await rig.put(at(0, 3_600_000))
+    let killCount = 3
+    const tick = (_timer, _output, { time: timeMs, timers }) => timers.set('t', { eventTime: timeMs + 1000 })
+    supervise(rig, 'worker', (check) => {
+      const handler = async ({ key, value }, output, attempt) => {
+        if (value > 0 && killCount-- > 0) await check(POISON)
+        tick(null, output, attempt)
+        output.send(results, { key, value })
+      }
+      const options = { time, onTimer: tick, timeoutMs: 1000, retry: { attempts: 1 }, idleMs: Infinity }
+      return rig.consumer({ groupInstanceId: 'one' }).transform(events, handler, options)
+    })
+    expect(await rig.values(2)).toEqual([0, 3_600_000])
   }))
 
 it('suspects nothing if kills come while buffered records advance', () =>
