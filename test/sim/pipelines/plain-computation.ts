@@ -227,14 +227,19 @@ function inBranch(row: Row, branch: string | number): Row {
 /** @param order `either` if the step may or may not sort */
 function ordered(rows: Rows, order: 'event-time' | 'arrival' | 'either', lagMs: number): Rows {
   if (order === 'arrival') return rows
+  const highest = new Map<string, number>()
   return rows
     .map((row) => {
+      const hasOvertaken =
+        row.hasOvertaken === true || row.series.some((name) => highest.get(name)! > row.timeMs)
+      for (const name of row.series) highest.set(name, Math.max(row.timeMs, highest.get(name) ?? -Infinity))
       const hasPlace = !row.mayBeReported && !(order === 'either' && row.mayBeUnsorted)
       return {
         ...row,
         dueMs: Math.max(row.dueMs, row.timeMs + lagMs),
         series: hasPlace ? row.series : [],
         mayBeUnsorted: false,
+        hasOvertaken,
       }
     })
     .toSorted((one, other) => one.timeMs - other.timeMs)
@@ -242,16 +247,18 @@ function ordered(rows: Rows, order: 'event-time' | 'arrival' | 'either', lagMs: 
 
 function deduplicate(rows: Rows): Rows {
   return [...Map.groupBy(rows, rowText).values()].map((copies) => {
-    const { series, mayBeUnsorted } = copies[0]!
+    const { series, mayBeUnsorted, hasOvertaken = false } = copies[0]!
     const common = series.filter((name) => copies.every((copy) => copy.series.includes(name)))
-    return { ...resultOf(copies, copies[0]!), series: common, mayBeUnsorted }
+    return { ...resultOf(copies, copies[0]!), series: common, mayBeUnsorted, hasOvertaken }
   })
 }
 
-/** The pairs of one partner keep the order of a series. */
+/** The pairs of one partner keep the order of a series. If they have its time, a later sort restores their source's order. */
 function join({ withinMs, isLeft }: Step & { kind: 'join' }, lefts: Rows, rights: Rows, lagMs: number): Rows {
-  const seriesWith = (row: Row, partner: string): readonly string[] =>
-    row.mayBeUnsorted || row.mayBeReported ? [] : inBranch(row, partner).series
+  const seriesWith = (row: Row, partner: Row, name: string): readonly string[] =>
+    row.mayBeUnsorted || row.mayBeReported || (row.hasOvertaken === true && row.timeMs <= partner.timeMs)
+      ? []
+      : inBranch(row, name).series
   return lefts.flatMap((left, leftAt) => {
     const { key } = left
     const pairs = rights.flatMap((right, rightAt) => {
@@ -261,7 +268,10 @@ function join({ withinMs, isLeft }: Step & { kind: 'join' }, lefts: Rows, rights
         value: combine(left.value, right.value),
         timeMs: Math.max(left.timeMs, right.timeMs),
       }
-      const series = [...seriesWith(left, `right${rightAt}`), ...seriesWith(right, `left${leftAt}`)]
+      const series = [
+        ...seriesWith(left, right, `right${rightAt}`),
+        ...seriesWith(right, left, `left${leftAt}`),
+      ]
       return [{ ...resultOf([left, right], pair), series }]
     })
     if (pairs.length > 0 || !isLeft) return pairs

@@ -15,6 +15,8 @@ export interface Row extends KeyedValue {
   readonly series: readonly string[]
   /** Whether a sort may change the order of its series. */
   readonly mayBeUnsorted: boolean
+  /** Whether a sort has put it before a row of its series that had arrived earlier. */
+  readonly hasOvertaken?: boolean
 }
 
 export interface TopicRows {
