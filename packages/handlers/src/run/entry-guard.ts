@@ -54,7 +54,8 @@ export class EntryGuard {
       moveTo: async (id: number): Promise<void> => {
         if (id === blame.id) return
         attempt.signal.throwIfAborted()
-        if (guard.isFatal(id)) {
+        // The records of a pack share one id, which stays fatal after the guilty one.
+        if (id !== crashId && guard.isFatal(id)) {
           guard.onFatal(id)
           throw createCrashError(ALONE)
         }

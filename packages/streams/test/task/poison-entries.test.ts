@@ -160,6 +160,28 @@ it('blames a record although a timer fires just before it', () =>
     expect(await rig.values(3)).toEqual([0, 'fired', 8])
   }))
 
+it('blames no later record of the same pack, although a timer fires before it', () =>
+  withPipeline(async (rig) => {
+    await rig.put(at(0, POISON, 9))
+    const onRecord =
+      (check) =>
+      async ({ value }, { emit, timers }) => {
+        if (value === 0) timers.set('t', { eventTime: 8 })
+        emit(await check(value))
+      }
+    const build = (check) =>
+      source()
+        .keyBy('k', () => 'a')
+        .process('p', {
+          order: 'arrival',
+          onRecord: onRecord(check),
+          onTimer: (_timer, { emit }) => emit('fired'),
+        })
+        .to(results)
+    startWorker(rig, build, { onFailure: 'skip' })
+    expect(await rig.values(3)).toEqual([0, 'fired', 9])
+  }))
+
 it('handles a healthy record behind thousands of timers in time, although it was in a crash', () =>
   withPipeline(async (rig) => {
     await rig.put(at(0, 3_600_000))
