@@ -107,7 +107,8 @@ export class PlainComputation {
         return deduplicate(this.#isPipeline ? ordered(rows, step.order ?? 'either', lagMs) : rows)
       case 'relay': {
         const order = step.order ?? (step.method === 'process' ? 'event-time' : 'either')
-        return ordered(rows, step.change === undefined ? order : 'either', lagMs)
+        const sorted = ordered(rows, step.change === undefined ? order : 'either', lagMs)
+        return step.method === 'process' && step.change === undefined ? renumbered(sorted) : sorted
       }
       case 'process':
         return this.#finalResults(
@@ -140,7 +141,7 @@ export class PlainComputation {
   }
 
   #write(topic: string, step: Step, rows: Rows): Rows {
-    this.outputs.set(topic, { rows: committed(rows), lagMs: this.#lags.ofTopicAfter(step) })
+    this.outputs.set(topic, { rows: renumbered(committed(rows)), lagMs: this.#lags.ofTopicAfter(step) })
     return rows
   }
 
@@ -215,6 +216,11 @@ function committed(rows: Rows): Rows {
   return rows.map((row) => ({ ...row, dueMs: row.dueMs + COMMIT_MS }))
 }
 
+/** A topic and a `process` step make the present order the one that breaks ties. */
+function renumbered(rows: Rows): Rows {
+  return rows.map((row) => ({ ...row, hasOvertaken: false }))
+}
+
 function retried(rows: Rows): Rows {
   return committed(rows.map((row) => ({ ...row, dueMs: row.dueMs + RETRY_DELAY_MS, series: [] })))
 }
@@ -253,7 +259,7 @@ function deduplicate(rows: Rows): Rows {
   })
 }
 
-/** The pairs of one partner keep the order of a series. If they have its time, a later sort restores their source's order. */
+/** The pairs of one partner keep the order of a series. A swapped row with that partner's time has no place, because a sort may swap it back. */
 function join({ withinMs, isLeft }: Step & { kind: 'join' }, lefts: Rows, rights: Rows, lagMs: number): Rows {
   const seriesWith = (row: Row, partner: Row, name: string): readonly string[] =>
     row.mayBeUnsorted || row.mayBeReported || (row.hasOvertaken === true && row.timeMs <= partner.timeMs)
@@ -272,7 +278,13 @@ function join({ withinMs, isLeft }: Step & { kind: 'join' }, lefts: Rows, rights
         ...seriesWith(left, right, `right${rightAt}`),
         ...seriesWith(right, left, `left${leftAt}`),
       ]
-      return [{ ...resultOf([left, right], pair), series }]
+      return [
+        {
+          ...resultOf([left, right], pair),
+          series,
+          hasOvertaken: left.hasOvertaken === true || right.hasOvertaken === true,
+        },
+      ]
     })
     if (pairs.length > 0 || !isLeft) return pairs
     return [resultOf([left], { ...left, value: combine(left.value, null) }, left.timeMs + lagMs)]
