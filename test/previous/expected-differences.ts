@@ -23,6 +23,11 @@ export function matches(tests: Tests, { file, title, failure }: Result, isOfClie
 
 const of = (file: string, ...titles: string[]): Tests[] => titles.map((title) => ({ file, title }))
 
+const RETRY_DELAY: Difference = {
+  sentence: "no longer waits a retry topic's whole delay again for each message",
+  tests: of('run/failed-attempts', 'a retry is due one delay after it was written'),
+}
+
 /** By release. The entries of a release that is no longer tested have no effect, and can be deleted. */
 export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
   '0.5.0': [
@@ -45,8 +50,23 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
       // It needs the assignment that its seed gave. With the seeds 2 to 5, it fails in 0.5.0 too.
       tests: of('run/deploys', 'a passed-on retry visits each partition'),
     },
+    RETRY_DELAY,
+    {
+      sentence: "`removedSteps` deletes a step's open windows, timers and join records",
+      tests: of('task/pipeline-deploys', 'and keeps them for a rollback'),
+    },
+    {
+      sentence: 'The unread records of a removed `keyBy` go to the late topic',
+      tests: of('task/pipeline-deploys', 'if a removed keyBy has unread records'),
+    },
+    {
+      sentence: 'a quarter to three fifths of the CPU time',
+      // It waits for a read of its damaged file, and a new key no longer needs one.
+      tests: of('task/restore', 'if its disk damages every file'),
+    },
   ],
   '0.4.0': [
+    RETRY_DELAY,
     {
       sentence: "Messages and log lines use Kafka's terms",
       // There is a message, but with other words. The same tests of 0.5.0 have the new words, and no such entry.
