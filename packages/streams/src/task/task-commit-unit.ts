@@ -58,6 +58,9 @@ interface InputOffset extends OffsetDetails {
   readonly offset: number
 }
 
+/** The next owner then takes its event time from the checkpoint, and does not search for a state entry that crashes the process. */
+const OMITTED_FROM_SHORT_METADATA = { watermark: undefined, known: undefined, entryTries: undefined }
+
 export class TaskCommitUnit extends CommitUnit {
   /** The uncommitted change sets. Each has an entry in the output buffer, whose `offset` is the change set's number. */
   readonly changeSets: ChangeSet[] = []
@@ -248,8 +251,7 @@ export class TaskCommitUnit extends CommitUnit {
           parts: position === null ? stored.parts : this.#partsOf(position, at, offset),
           statistics: at === 0 && hasStatistics ? statistics : undefined,
           due: this.log === null ? stored.due : finiteOrUndefined(checkpoint?.nextDueMs),
-          // The next owner then takes its event time from the checkpoint.
-          ...(this.#options.commits.hasShortMetadata && { watermark: undefined, known: undefined }),
+          ...(this.#options.commits.hasShortMetadata && OMITTED_FROM_SHORT_METADATA),
         })
         const { topic, partition, lost: signal } = feed
         return { topic, partition, offset, leaderEpoch, signal, metadata }
