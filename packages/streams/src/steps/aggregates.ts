@@ -1,7 +1,8 @@
 /**
  * Applies the functions of an aggregation to stored aggregates. A small one is decoded and encoded for each record. A large one
  * stays decoded until it is committed, as long as the application can't tell: `add` gets its own copy of the record's value,
- * results are copies, and the aggregate must come back from its serde unchanged.
+ * results are copies, the aggregate must come back from its serde unchanged, and `add` must put no object of the program into it,
+ * which a later record could change. The first records of large aggregates test that.
  *
  * If a decoded aggregate turns out not to, or can't be stored, its records have already succeeded. The task then starts again from
  * its last commit, and encodes after each record for a while. So the right record fails.
@@ -37,14 +38,17 @@ const PREFIXES_BYTES_MAX = 64
 /** The approximate memory of a record, without its value. */
 const ITEM_BYTES = 400
 const FIRST_PAUSE_RECORDS = 1000
+const TRIAL_RECORDS = 100
 
 export class Aggregates {
   readonly #options: AggregateFunctions
   readonly #serde: Serde<unknown>
   readonly #label: string
-  /** How many more records are added to large aggregates as to small ones. The last one tests whether they may stay decoded. */
-  #pausedCount = 1
+  /** How many more records are added to large aggregates as to small ones. The last ones test whether they may stay decoded. */
+  #pausedCount = TRIAL_RECORDS
   #nextPauseCount = FIRST_PAUSE_RECORDS
+  /** The objects of tested aggregates. Each was decoded anew, so an object that occurs again belongs to the program. */
+  readonly #testedObjects = new WeakSet<object>()
 
   /** @param label names an aggregate in errors @param writesJson whether results go straight to a JSON topic @throws ConfigError */
   constructor(label: string, options: AggregateFunctions, writesJson = false) {
@@ -73,10 +77,17 @@ export class Aggregates {
     const earlier = sum === null ? null : serializeSum(sum)
     if (earlier !== null) context.onRead(earlier)
     const { initial } = this.#options
-    const value = this.#add(earlier === null ? initial() : this.decode(earlier), item)
-    const stored = this.#encode(value, context.task.cluster.warnings)
-    if (isLarge && this.#pausedCount > 0 && --this.#pausedCount === 0 && !this.#comesBack(value, stored))
-      this.#pause()
+    const { warnings } = context.task.cluster
+    const isPaused = isLarge && this.#pausedCount > 0
+    // A record's value can be in several windows, so a test needs a copy.
+    const copy = isPaused && this.#pausedCount <= TRIAL_RECORDS ? copyValueOf(item) : null
+    const value = this.#add(
+      earlier === null ? initial() : this.decode(earlier),
+      copy === null ? item : withCopy(item, copy.value),
+    )
+    const stored = this.#encode(value, warnings)
+    if (copy !== null && !this.#mayStayDecoded(value, stored, warnings, 'That is slow')) this.#pause()
+    else if (copy !== null || (isPaused && this.#pausedCount > TRIAL_RECORDS)) this.#pausedCount--
     return stored
   }
 
@@ -115,9 +126,12 @@ export class Aggregates {
     return {
       decode: (stored) => this.decode(stored),
       encode: (value, count) => {
-        const stored = this.#encode(value, task.cluster.warnings)
+        const { warnings } = task.cluster
+        const stored = this.#encode(value, warnings)
         checkEntrySize(table, PREFIXES_BYTES_MAX + key.length + stored.length)
-        if (count > 1 && !this.#comesBack(value, stored)) throw new TypeError('its serde changes it')
+        const risk = 'If add has changed that object since, results may be wrong'
+        if (count > 1 && !this.#mayStayDecoded(value, stored, warnings, risk))
+          throw new TypeError('decoding it would give a different value')
         return stored
       },
       onInvalid: (error) => {
@@ -133,8 +147,21 @@ export class Aggregates {
     }
   }
 
-  #comesBack(value: unknown, stored: string): boolean {
-    const { isStorable, hasSharedPart } = new DataCopy(value)
+  /** @param consequence for the warning, if the value has an object of the program */
+  #mayStayDecoded(value: unknown, stored: string, warnings: Warnings, consequence: string): boolean {
+    const { isStorable, hasSharedPart, originals } = new DataCopy(value)
+    for (const object of originals) {
+      if (this.#testedObjects.has(object)) {
+        this.#nextPauseCount = Infinity
+        warnings.warn(
+          `state:shared:${this.#label}`,
+          `add puts an object that the program keeps, such as a constant, into the ${this.#label}. ` +
+            `${consequence}: put in a copy, as structuredClone makes it`,
+        )
+        return false
+      }
+      this.#testedObjects.add(object)
+    }
     if (this.#serde === stateJson || hasSharedPart) return isStorable
     try {
       return isDeepStrictEqual(this.decode(stored), value)

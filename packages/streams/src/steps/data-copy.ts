@@ -18,6 +18,11 @@ export class DataCopy {
     this.value = this.#copy(original)
   }
 
+  /** The objects of the original. */
+  get originals(): Iterable<object> {
+    return this.#copies.keys()
+  }
+
   /** Whether the copy is a tree that shares nothing with the original. */
   get isIndependentTree(): boolean {
     return !this.hasSharedPart && !this.#hasUncopiedPart

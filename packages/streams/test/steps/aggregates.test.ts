@@ -8,11 +8,13 @@ import { events, results } from '../state-rig.ts'
 const TUMBLING = { sizeMs: 1000, graceMs: 0 }
 const PADDING = 'x'.repeat(3000)
 const records = (count, more = () => ({})) => range(count).map((at) => ['a', { at, ...more(at) }])
+/** These come first, because aggregates only stay decoded after 100 records. They change nothing. */
+const TRIALS = records(101, () => ({ at: 0, isTrial: true }))
 
 /** `change` changes the field `data` of a large aggregate in place. */
 const large = (data, change) => ({
   initial: () => ({ padding: PADDING, data: data() }),
-  add: (sum, record) => (change(sum.data, record.value, sum), sum),
+  add: (sum, { value }) => (value.isTrial || change(sum.data, value, sum), sum),
 })
 const listing = large(Array, (list, { at }) => list.push(at))
 const dataOf = ({ value }) => (value.value ?? value).data
@@ -28,12 +30,12 @@ it.each([
       .aggregate('list', { ...listing, window, serde, merge: (one) => one })
       .map(dataOf)
       .to(results)
-    await put(records(500))
+    await put([...TRIALS, ...records(500)])
     await drain(lists)
     await advance()
     await drain(lists)
     expect(await values(1)).toEqual([range(500)])
-    expect(count).toBeLessThan(10)
+    expect(count).toBeLessThan(TRIALS.length + 10)
   }),
 )
 
@@ -62,7 +64,7 @@ it('undoes an add that changes the aggregate and then throws', () =>
       list.push(at)
       if (at % 10 === 5) throw new Error('no tariff')
     })
-    await put(records(30))
+    await put([...TRIALS, ...records(30)])
     await advance()
     const options = { window: TUMBLING, time, to: results, onFailure: 'dead-letter', retry: { attempts: 2 } }
     consumer().aggregate(events, { ...failing, ...options })
@@ -72,8 +74,11 @@ it('undoes an add that changes the aggregate and then throws', () =>
 
 it('undoes an add if a later step fails, and gives that step a copy', () =>
   withPipeline(async ({ put, start, values }) => {
-    await put(records(8))
-    const totals = source().aggregate('list', listing).map(failingAt(5))
+    await put([...TRIALS, ...records(8)])
+    const totals = source()
+      .aggregate('list', listing)
+      .filter(({ value }) => value.data.length > 0)
+      .map(failingAt(5))
     const run = start(totals.map(({ value }) => value.data.splice(0)).to(results), { onFailure: 'skip' })
     const expected = [0, 1, 2, 3, 4, 6, 7]
     expect(await values(7)).toEqual(expected.map((_, at) => expected.slice(0, at + 1)))
@@ -81,22 +86,21 @@ it('undoes an add if a later step fails, and gives that step a copy', () =>
   }))
 
 it("lets add keep and change a record's value, in several windows and despite a failure", () =>
-  withPipeline(async ({ put, start, advance, values }) => {
+  withPipeline(async ({ put, start, advance, values, warnings }) => {
     const summing = large(Object, (byItem, value) => {
-      if (value.at === 25) throw new Error('no tariff')
+      if (value.at === 195) throw new Error('no tariff')
       if (value.item in byItem) byItem[value.item].count += value.count
       else byItem[value.item] = value
     })
-    await put(records(30, (at) => ({ item: Math.floor(at / 10), count: 1 })))
+    await put(records(200, (at) => ({ item: Math.floor(at / 10), count: 1 })))
     await advance()
     const sums = source().aggregate('sum', { ...summing, window: { ...TUMBLING, advanceMs: 500 } })
     start(sums.map((each) => Object.values(dataOf(each)).map(({ count }) => count)).to(results), {
       onFailure: 'skip',
     })
-    expect(await values(2)).toEqual([
-      [10, 10, 9],
-      [10, 10, 9],
-    ])
+    const counts = range(20).map((item) => (item < 19 ? 10 : 9))
+    expect(await values(2)).toEqual([counts, counts])
+    expect(warnings.join()).not.toContain('structuredClone')
   }))
 
 it.each([
@@ -108,7 +112,7 @@ it.each([
       types.push(typeof sum.link)
       sum.link = at >= from ? new URL('http://shop.test/') : ''
     })
-    await put(records(20))
+    await put([...(from > 0 ? TRIALS : []), ...records(20)])
     await advance()
     start(
       source()
@@ -127,7 +131,7 @@ it.each([
 ])('fails only the record after which the aggregate %s', (_name, bad, text, waitMs) =>
   withPipeline(async ({ sim, put, start, advance, values, failures }) => {
     const spoiling = large(Array, (list, { at }) => list.push(at === 10 ? bad : at))
-    await put(records(20))
+    await put([...TRIALS, ...records(20)])
     const lists = source().aggregate('list', { ...spoiling, window: TUMBLING })
     start(lists.map(dataOf).to(results), { onFailure: 'dead-letter' })
     await sim.sleep(waitMs)
@@ -151,9 +155,44 @@ it('commits the aggregate as of the last record whose output is accepted', () =>
         .map(dataOf)
         .to(results),
     ]
-    await put(records(20))
-    await expect(start(lists(10), { compression: 'none' }).done).rejects.toThrow('offset 10')
+    await put([...TRIALS, ...records(20)])
+    await expect(start(lists(10), { compression: 'none' }).done).rejects.toThrow(
+      `offset ${TRIALS.length + 10}`,
+    )
     await advance()
     await drain(lists(-1))
     expect(await values(1)).toEqual([range(20)])
+  }))
+
+const tallying = (first) =>
+  large(Object, (byItem, { item }) => {
+    if (item === undefined) return
+    if (item in byItem) byItem[item].count++
+    else byItem[item] = first
+  })
+
+it('never changes a constant that add puts into the aggregate', () =>
+  withPipeline(async ({ put, start, advance, values, warnings }) => {
+    const first = { count: 1 }
+    await put(records(600, (at) => ({ item: Math.floor(at / 3) })))
+    await advance()
+    const tallies = source().aggregate('tally', { ...tallying(first), window: TUMBLING })
+    start(tallies.map((each) => Object.values(dataOf(each))).to(results))
+    expect(await values(1)).toEqual([range(200).map(() => ({ count: 3 }))])
+    expect(first).toEqual({ count: 1 })
+    expect(warnings).toEqual([expect.stringMatching(/tally.*structuredClone/)])
+  }))
+
+it('warns of a constant that add first uses while the aggregate stays decoded', () =>
+  withPipeline(async ({ sim, put, start, advance, values, warnings }) => {
+    const tallies = source().aggregate('tally', { ...tallying({ count: 1 }), window: TUMBLING })
+    start(tallies.map(dataOf).to(results))
+    await put(TRIALS)
+    for (const item of ['tea', 'jam']) {
+      await put(records(3, (at) => (at === 0 ? { item } : {})))
+      await sim.sleep(5000)
+    }
+    await advance()
+    expect(await values(1)).toEqual([{ tea: { count: 1 }, jam: { count: 1 } }])
+    expect(warnings).toContainEqual(expect.stringMatching(/tally.*may be wrong/))
   }))
