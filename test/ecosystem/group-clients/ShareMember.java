@@ -21,16 +21,21 @@ public class ShareMember {
       });
       consumer.subscribe(List.of(args[1]));
       while (!isStopping) {
+        boolean hasRenewed = false;
         for (var record : consumer.poll(Duration.ofMillis(100))) {
           // Each poll returns a renewed record again.
           if (record.value().startsWith("renew") && renewals.merge(record.value(), 1, Integer::sum) <= RENEWALS) {
             consumer.acknowledge(record, AcknowledgeType.RENEW);
+            hasRenewed = true;
             continue;
           }
           System.out.println(record.value() + " " + record.deliveryCount().orElseThrow());
           if (isExplicit) consumer.acknowledge(record, typeOf(record));
         }
-        if (args[2].equals("explicit")) consumer.commitSync();
+        if (!args[2].equals("explicit")) continue;
+        // After commitSync, Java 4.2.0 waits for renewals forever if the last broker to respond has had none.
+        if (hasRenewed) consumer.commitAsync();
+        else consumer.commitSync();
       }
     }
   }
