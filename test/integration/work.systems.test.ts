@@ -83,9 +83,13 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     await using rig = await queue('listed', 4)
     const jobs = rig.consumer.jobs(rig.jobs)
     expect(await jobs.counts()).toEqual({ waiting: 4, active: null, delayed: 0, failed: 0 })
-    const release = Promise.withResolvers()
-    rig.consumer.work(rig.jobs, ({ value }) => value === '1' && release.promise, { concurrency: 2 })
+    const [release, last] = [Promise.withResolvers(), Promise.withResolvers()]
+    const waits = { 1: release.promise, 3: last.promise }
+    rig.consumer.work(rig.jobs, ({ value }) => waits[value], { concurrency: 2 })
     try {
+      // Kafka reports the start offset from before its last write, so job 0 must finish in an earlier one.
+      await expect.poll(() => jobs.counts()).toMatchObject({ waiting: 2 })
+      last.resolve()
       await expect.poll(() => jobs.counts()).toEqual({ waiting: 1, active: null, delayed: 0, failed: 0 })
       const listed = await jobs.list({ state: 'waiting' })
       expect(listed.map(({ value, state }) => `${value} ${state}`)).toEqual([
@@ -97,6 +101,7 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
       expect(await jobs.get('listed/0/0')).toBeNull()
       expect(await jobs.get('listed/0/1')).toMatchObject({ state: 'unknown' })
     } finally {
+      last.resolve()
       release.resolve()
     }
   })

@@ -168,6 +168,8 @@ const shareSessions: Row[] = [
     groupId: 'open-shares-both',
     memberId: user,
     shareSessionEpoch: 0,
+    // Kafka leaves out a share-partition that it is still loading when the wait ends.
+    maxWaitMs: 2000,
     topics: shareTopics(topicIds, []),
   })),
   row(
