@@ -28,6 +28,12 @@ const RETRY_DELAY: Difference = {
   tests: of('run/failed-attempts', 'a retry is due one delay after it was written'),
 }
 
+const SHARED_CONNECTIONS: Difference = {
+  sentence: 'The consumers of a process [share connections]',
+  // It needs the assignment that its seed gave. With the seeds 2 to 5, it fails in 0.5.0 too.
+  tests: of('run/deploys', 'a passed-on retry visits each partition'),
+}
+
 /** By release. The entries of a release that is no longer tested have no effect, and can be deleted. */
 export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
   '0.5.0': [
@@ -45,11 +51,7 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
       // It expects a closing worker to release a job whose backoff is now stored.
       tests: of('work/work', 'releases those that wait for a retry'),
     },
-    {
-      sentence: 'The consumers of a process [share connections]',
-      // It needs the assignment that its seed gave. With the seeds 2 to 5, it fails in 0.5.0 too.
-      tests: of('run/deploys', 'a passed-on retry visits each partition'),
-    },
+    SHARED_CONNECTIONS,
     RETRY_DELAY,
     {
       sentence: "`removedSteps` deletes a step's open windows, timers and join records",
@@ -57,7 +59,30 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
     },
     {
       sentence: 'The unread records of a removed `keyBy` go to the late topic',
-      tests: of('task/pipeline-deploys', 'if a removed keyBy has unread records'),
+      tests: of(
+        'task/pipeline-deploys',
+        'if a removed keyBy has unread records',
+        'if an older member leaves unread records behind',
+      ),
+    },
+    {
+      sentence: 'stop the run after five minutes instead of at its start',
+      tests: of('task/pipeline-deploys', 'if a keyBy is removed together with open windows'),
+    },
+    {
+      sentence: '[Pipelines](docs/build/pipelines.md) can branch',
+      // It expects an error if a stream is used twice.
+      tests: of('stage-planner', 'read orders only once'),
+    },
+    {
+      sentence: 'The limit of 32 stores applies between two `keyBy` steps.',
+      // The error has other words.
+      tests: of('stage-planner', 'its steps need 33'),
+    },
+    {
+      sentence: 'A run warns of any',
+      // The warning has other words.
+      tests: of('time/writer-watch', 'warns of a writer that stands still'),
     },
     {
       sentence: 'a quarter to three fifths of the CPU time',
@@ -66,6 +91,7 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
     },
   ],
   '0.4.0': [
+    SHARED_CONNECTIONS,
     RETRY_DELAY,
     {
       sentence: "Messages and log lines use Kafka's terms",
