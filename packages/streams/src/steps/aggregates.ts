@@ -1,8 +1,8 @@
 /**
  * Applies the functions of an aggregation to stored aggregates. A small one is decoded and encoded for each record. A large one
  * stays decoded until it is committed, as long as the application can't tell: `add` gets its own copy of the record's value,
- * results are copies, the aggregate must come back from its serde unchanged, and `add` must put no object of the program into it,
- * which a later record could change. The first records of large aggregates test that.
+ * results are copies, the aggregate must come back from its serde unchanged, and neither it nor a record's value may have an
+ * object of the program, which a later record could change and a copy would replace. The first records of large aggregates test that.
  *
  * If a decoded aggregate turns out not to, or can't be stored, its records have already succeeded. The task then starts again from
  * its last commit, and encodes after each record for a while. So the right record fails.
@@ -47,8 +47,8 @@ export class Aggregates {
   /** How many more records are added to large aggregates as to small ones. The last ones test whether they may stay decoded. */
   #pausedCount = TRIAL_RECORDS
   #nextPauseCount = FIRST_PAUSE_RECORDS
-  /** The objects of tested aggregates. Each was decoded anew, so an object that occurs again belongs to the program. */
-  readonly #testedObjects = new WeakSet<object>()
+  /** For each object of a tested value or aggregate, its record, or a token of its commit. One that occurs in two belongs to the program. */
+  readonly #testOfObject = new WeakMap<object, object>()
 
   /** @param label names an aggregate in errors @param writesJson whether results go straight to a JSON topic @throws ConfigError */
   constructor(label: string, options: AggregateFunctions, writesJson = false) {
@@ -79,15 +79,16 @@ export class Aggregates {
     const { initial } = this.#options
     const { warnings } = context.task.cluster
     const isPaused = isLarge && this.#pausedCount > 0
-    // A record's value can be in several windows, so a test needs a copy.
     const copy = isPaused && this.#pausedCount <= TRIAL_RECORDS ? copyValueOf(item) : null
-    const value = this.#add(
-      earlier === null ? initial() : this.decode(earlier),
-      copy === null ? item : withCopy(item, copy.value),
-    )
+    const value = this.#add(earlier === null ? initial() : this.decode(earlier), item)
     const stored = this.#encode(value, warnings)
-    if (copy !== null && !this.#mayStayDecoded(value, stored, warnings, 'That is slow')) this.#pause()
-    else if (copy !== null || (isPaused && this.#pausedCount > TRIAL_RECORDS)) this.#pausedCount--
+    if (copy !== null) {
+      const hasPassed =
+        !this.#hasProgramObject(copy, item) &&
+        this.#mayStayDecoded(value, stored, item, warnings, 'That is slow')
+      if (hasPassed) this.#pausedCount--
+      else this.#pause()
+    } else if (isPaused && this.#pausedCount > TRIAL_RECORDS) this.#pausedCount--
     return stored
   }
 
@@ -130,7 +131,7 @@ export class Aggregates {
         const stored = this.#encode(value, warnings)
         checkEntrySize(table, PREFIXES_BYTES_MAX + key.length + stored.length)
         const risk = 'If add has changed that object since, results may be wrong'
-        if (count > 1 && !this.#mayStayDecoded(value, stored, warnings, risk))
+        if (count > 1 && !this.#mayStayDecoded(value, stored, {}, warnings, risk))
           throw new TypeError('decoding it would give a different value')
         return stored
       },
@@ -148,27 +149,41 @@ export class Aggregates {
   }
 
   /** @param consequence for the warning, if the value has an object of the program */
-  #mayStayDecoded(value: unknown, stored: string, warnings: Warnings, consequence: string): boolean {
-    const { isStorable, hasSharedPart, originals } = new DataCopy(value)
-    for (const object of originals) {
-      if (this.#testedObjects.has(object)) {
-        this.#nextPauseCount = Infinity
-        warnings.warn(
-          `state:shared:${this.#label}`,
-          `add puts an object that the program keeps, such as a constant, into the ${this.#label}. ` +
-            `${consequence}: put in a copy, as structuredClone makes it`,
-        )
-        return false
-      }
-      this.#testedObjects.add(object)
+  #mayStayDecoded(
+    value: unknown,
+    stored: string,
+    test: object,
+    warnings: Warnings,
+    consequence: string,
+  ): boolean {
+    const copy = new DataCopy(value)
+    if (this.#hasProgramObject(copy, test)) {
+      warnings.warn(
+        `state:shared:${this.#label}`,
+        `add puts an object that the program keeps, such as a constant, into the ${this.#label}. ` +
+          `${consequence}: put in a copy, as structuredClone makes it`,
+      )
+      return false
     }
-    if (this.#serde === stateJson || hasSharedPart) return isStorable
+    if (this.#serde === stateJson || copy.hasSharedPart) return copy.isStorable
     try {
       return isDeepStrictEqual(this.decode(stored), value)
     } catch {
       // The next record of the aggregate fails with this error.
       return false
     }
+  }
+
+  /** If it has, the next pause never ends. */
+  #hasProgramObject({ originals }: DataCopy, test: object): boolean {
+    for (const object of originals) {
+      if ((this.#testOfObject.get(object) ?? test) !== test) {
+        this.#nextPauseCount = Infinity
+        return true
+      }
+      this.#testOfObject.set(object, test)
+    }
+    return false
   }
 
   #pause(): void {
@@ -196,11 +211,19 @@ function requireSum(callback: string, sum: unknown): unknown {
 function copyValueOf(item: Item): DataCopy | null {
   try {
     const copy = new DataCopy(item.value)
-    return copy.isIndependentTree ? copy : null
+    return copy.isIndependentTree && ![...copy.originals].some(hasUncopiedProperty) ? copy : null
   } catch {
     // The value can't be decoded. That fails the record only if `add` reads it.
     return null
   }
+}
+
+/** Such as a property that is not enumerable, or the `groups` of a regular expression's match. */
+function hasUncopiedProperty(object: object): boolean {
+  if (ArrayBuffer.isView(object)) return false
+  return (
+    Reflect.ownKeys(object).length > (Array.isArray(object) ? object.length + 1 : Object.keys(object).length)
+  )
 }
 
 function withCopy(item: Item, copy: unknown): Item {

@@ -196,3 +196,23 @@ it('warns of a constant that add first uses while the aggregate stays decoded', 
     expect(await values(1)).toEqual([{ tea: { count: 1 }, jam: { count: 1 } }])
     expect(warnings).toContainEqual(expect.stringMatching(/tally.*may be wrong/))
   }))
+
+const PAID = { name: 'paid' }
+
+it.each([
+  ['a match with groups', () => /(?<digit>\d)/.exec('n1'), (match) => match.groups.digit === '1'],
+  ['a match with an index', () => /\d/.exec('n1'), (match) => match.index === 1],
+  ['a hidden property', () => Object.defineProperty({}, 'id', { value: 1 }), ({ id }) => id === 1],
+  ['a constant of the program', () => ({ kind: PAID }), ({ kind }) => kind === PAID],
+])("gives add the record's own value if it has %s, which a copy would lose", (_name, make, isIntact) =>
+  withPipeline(async ({ put, start, advance, values }) => {
+    await put(records(200))
+    await advance()
+    const checking = large(Array, (checks, value) => checks.push(isIntact(value)))
+    const checks = source()
+      .map(make)
+      .aggregate('checks', { ...checking, window: TUMBLING })
+    start(checks.map(dataOf).to(results))
+    expect(await values(1)).toEqual([range(200).map(() => true)])
+  }),
+)
