@@ -76,6 +76,25 @@ describe.each(packages)('package $folder', ({ folder, manifest, references }) =>
   })
 })
 
+describe.each(Object.entries(layers.directories))('the directories of %s', (folder, order) => {
+  const entryOf = (path: string): string => path.split('/')[3]!
+
+  it('are all listed', () => {
+    expect(new Set(sourcesOf(folder).map(({ path }) => entryOf(path)))).toEqual(new Set(order))
+  })
+
+  it('import only those that are listed before them', () => {
+    const upwards = sourcesOf(folder).flatMap((source) =>
+      importsOf(source)
+        .filter((specifier) => specifier.startsWith('.'))
+        .map((specifier) => posix.join(source.path, '..', specifier))
+        .filter((target) => order.indexOf(entryOf(target)) > order.indexOf(entryOf(source.path)))
+        .map((target) => `${source.path} imports ${target}`),
+    )
+    expect(upwards).toEqual([])
+  })
+})
+
 it("the dashboard's server and its page share only the folder `shared`", () => {
   for (const source of sourcesOf('dashboard')) {
     const side = /\/src\/(page|shared)\//.exec(source.path)?.[1]

@@ -24,6 +24,7 @@ export interface Source {
 
 export interface Layers {
   readonly pure: readonly string[]
+  readonly directories: Readonly<Record<string, readonly string[]>>
   readonly imports: Readonly<Record<string, readonly string[]>>
 }
 

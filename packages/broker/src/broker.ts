@@ -11,7 +11,7 @@ import type { ScrubResult, ScrubStep, StorageReport } from './shard/storage-repo
 import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
 import type { RegistryResponse } from '@millrace/registry'
-import type { BrokerRegistryCall } from './registry/registry-calls.ts'
+import type { BrokerRegistryCall } from './context/registry-calls.ts'
 import type { WaitingCalls, WaitingCallsQuery } from './shard/waiting-calls.ts'
 
 export interface Broker {

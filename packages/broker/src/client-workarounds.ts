@@ -73,7 +73,7 @@ export const clientWorkarounds = {
       "which is before its offset, and moves on. If no such batch can be built, the response says that the log ends at the client's offset.",
     clients: 'clients that use Fetch before version 12',
     appliesTo: ({ apiVersion }: Pick<ClientInfo, 'apiVersion'>): boolean => apiVersion < 12,
-    file: 'broker/src/handlers/empty-tail.ts',
+    file: 'broker/src/fetch/empty-tail.ts',
   },
   stopBeforeWideGap: {
     title: 'A wide gap at the end of a log',
@@ -81,7 +81,7 @@ export const clientWorkarounds = {
     remedy: `If the empty batches cover more than ${TAIL_GAP_OFFSETS_MAX} offsets, the response says that the log ends at the client's offset.`,
     clients: 'clients that use Fetch version 11, as kafkajs does',
     appliesTo: ({ apiVersion }: Pick<ClientInfo, 'apiVersion'>): boolean => apiVersion === 11,
-    file: 'broker/src/handlers/empty-tail.ts',
+    file: 'broker/src/fetch/empty-tail.ts',
   },
   keepOldClientAtLeader: {
     title: "A dead follower in the consumer's rack",
@@ -90,7 +90,7 @@ export const clientWorkarounds = {
     remedy: 'The leader names no follower to them, unless `replica.selector.class` is set.',
     clients: 'clients that use Fetch version 11 without a leader epoch, except aiokafka',
     appliesTo: (client: ClientInfo): boolean => client.apiVersion === 11 && !isAiokafka(client),
-    file: 'broker/src/handlers/replica-selector.ts',
+    file: 'broker/src/fetch/replica-selector.ts',
   },
   recallFromDeadFollower: {
     title: 'A consumer that leaves a dead follower only for a new leader epoch',
@@ -101,7 +101,7 @@ export const clientWorkarounds = {
     clients: 'franz-go before 1.22.4',
     appliesTo: ({ clientSoftwareName, clientSoftwareVersion = '' }: ClientInfo): boolean =>
       clientSoftwareName === 'kgo' && isOlderThan(clientSoftwareVersion, [1, 22, 4]),
-    file: 'broker/src/handlers/replica-selector.ts',
+    file: 'broker/src/fetch/replica-selector.ts',
   },
   serveReturningConsumer: {
     title: "A follower that the consumer can't reach",
@@ -111,7 +111,7 @@ export const clientWorkarounds = {
       'If the client is back after more than 1 s and has read none of the waiting records, the leader serves it for up to 30 s.',
     clients: "all clients except Millrace's, which leave their rack out instead",
     appliesTo: isThirdPartyClient,
-    file: 'broker/src/handlers/replica-selector.ts',
+    file: 'broker/src/fetch/replica-selector.ts',
   },
   refreshUnknownFollower: {
     title: 'A follower that the consumer does not know yet',
@@ -123,7 +123,7 @@ export const clientWorkarounds = {
     clients: 'kafka-python, and aiokafka, which is recognized by its ApiVersions version 0',
     appliesTo: (client: ClientInfo): boolean =>
       client.clientSoftwareName === 'kafka-python' || isAiokafka(client),
-    file: 'broker/src/handlers/replica-selector.ts',
+    file: 'broker/src/fetch/replica-selector.ts',
   },
   nameLeaderAsReplica: {
     title: 'A follower that can no longer serve a consumer',
@@ -133,7 +133,7 @@ export const clientWorkarounds = {
     remedy: 'The follower responds without an error, and names the leader as the preferred replica.',
     clients: "clients in the broker's rack, except Millrace's",
     appliesTo: isThirdPartyClient,
-    file: 'broker/src/handlers/replica-selector.ts',
+    file: 'broker/src/fetch/replica-selector.ts',
   },
   refreshStaleLeader: {
     title: 'A consumer that mistakes a follower for the leader',
@@ -144,7 +144,7 @@ export const clientWorkarounds = {
     clients: 'clients that give a name, but no leader epoch',
     appliesTo: ({ clientSoftwareName }: ClientInfo): boolean =>
       Boolean(clientSoftwareName) && clientSoftwareName !== NATIVE_CLIENT_NAME,
-    file: 'broker/src/handlers/replica-selector.ts',
+    file: 'broker/src/fetch/replica-selector.ts',
   },
   assumeOneRequestInFlight: {
     title: 'A producer that the partition does not know',

@@ -212,7 +212,7 @@ export const clusterMutants: readonly Mutant[] = [
     title: 'A request that waited in a socket during a freeze counts as a live follower',
     edits: [
       {
-        file: 'packages/broker/src/handlers/replica-fetch/replica-serving.ts',
+        file: 'packages/broker/src/replica-fetch/replica-serving.ts',
         find: 'const ACTIVE_MIN_MS = 250',
         replace: 'const ACTIVE_MIN_MS = 0',
       },
@@ -231,7 +231,7 @@ export const clusterMutants: readonly Mutant[] = [
     title: 'A leader without a session trusts followers that reach a controller',
     edits: [
       {
-        file: 'packages/broker/src/handlers/replica-fetch/replica-serving.ts',
+        file: 'packages/broker/src/replica-fetch/replica-serving.ts',
         find: 'activity.reachesController &&',
         replace: 'false &&',
       },
@@ -244,7 +244,7 @@ export const clusterMutants: readonly Mutant[] = [
     title: 'Fetches of one partition confirm the leadership of all',
     edits: [
       {
-        file: 'packages/broker/src/handlers/replica-fetch/replica-serving.ts',
+        file: 'packages/broker/src/replica-fetch/replica-serving.ts',
         find: 'if (partition === undefined) return true',
         replace: 'return true',
       },

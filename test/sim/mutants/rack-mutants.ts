@@ -2,8 +2,8 @@
 import type { Mutant } from './mutant.ts'
 
 const FETCH = 'packages/broker/src/fetch/fetch-read.ts'
-const READER = 'packages/broker/src/handlers/replica-selector.ts'
-const REDIRECTIONS = 'packages/broker/src/handlers/redirections.ts'
+const READER = 'packages/broker/src/fetch/replica-selector.ts'
+const REDIRECTIONS = 'packages/broker/src/fetch/redirections.ts'
 const REPLICA = 'packages/replication/src/partition-replica.ts'
 const LEADER = 'packages/replication/src/roles/leader.ts'
 

@@ -2,7 +2,7 @@
 import { assert, type NodeId, offset as offsetOf } from '@millrace/base'
 import { ConnectionError, type DialNode, nodeDialler } from '../../../packages/net/src/index.ts'
 import { ReplicaReader } from '../../../packages/broker/src/shard/replica-reader.ts'
-import type { ShardContext } from '../../../packages/broker/src/shard/shard-context.ts'
+import type { ShardContext } from '../../../packages/broker/src/context/shard-context.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import {

@@ -3,7 +3,7 @@ import { type Logger, NO_NODE, type NodeId, type Offset, type TimestampMs, type 
 import type { EndOffsetsListed, EndOffsetsTask } from '@millrace/coordinator'
 import type { MetadataImage, PartitionImage } from '@millrace/metadata'
 import { ErrorCode, withDefaults } from '@millrace/protocol'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 
 export interface EndOffsetDependencies {
   readonly brokers: () => Pick<BrokerRequests, 'send'>

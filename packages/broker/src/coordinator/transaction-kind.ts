@@ -9,7 +9,7 @@ import type {
 import { isInternalTopic, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { decodeTransactionRecord, encodeTransactionRecord, type TransactionRecord } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
-import { NoProducerIdError, type ProducerIds } from '../handlers/producer-ids.ts'
+import { NoProducerIdError, type ProducerIds } from '../transactions/producer-ids.ts'
 import type { MarkerSender } from '../transactions/marker-sender.ts'
 import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
 import type { CoordinatorTopic } from './runtime/coordinator-topic.ts'

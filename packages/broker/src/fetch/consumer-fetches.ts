@@ -6,7 +6,7 @@
 import type { Clock } from '@millrace/base'
 import { type DispatchStep, mapResponse, type Permissions, type RequestContext } from '@millrace/net'
 import { DeferredResponse, ErrorCode, isFromReplica, NO_RESPONSE, type NoResponse } from '@millrace/protocol'
-import { READ_COMMITTED } from '../handlers/list-offsets.ts'
+import { READ_COMMITTED } from './fetch-source.ts'
 import { fetchPartitionsMax } from '../heap-shares.ts'
 import { DelayedFetch, type DelayedFetchDependencies } from './delayed-fetch.ts'
 import type { FetchRequest, FetchResponse } from './fetch-source.ts'

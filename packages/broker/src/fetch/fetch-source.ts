@@ -5,6 +5,9 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { MemoryWait } from '../unsent-records.ts'
 import type { BrokerAddress } from '../view/cluster-view.ts'
 
+/** The value of a request's `isolationLevel`. */
+export const READ_COMMITTED = 1
+
 export type FetchRequest = RequestOf<'Fetch'>
 export type FetchResponse = ResponseInputOf<'Fetch'>
 export type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
@@ -82,3 +85,13 @@ export interface FetchSource {
 }
 
 export const NO_RECORDS: Buffer = Buffer.alloc(0)
+
+/** Holds reads of partitions that are moving between shards. */
+export interface ReadGate {
+  readonly isHolding: boolean
+  /** @returns true if one of the partitions is moving. `read` then runs when the move has ended. */
+  tryHoldRead(
+    positions: Iterable<Pick<FetchPosition, 'topic' | 'topicId' | 'partition'>>,
+    read: () => void,
+  ): boolean
+}

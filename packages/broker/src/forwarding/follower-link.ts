@@ -9,10 +9,10 @@
 import { getOrInsert } from '@millrace/base'
 import type { ConnectedContext, Connection } from '@millrace/net'
 import { DeferredResponse, NO_RESPONSE, type NoResponse, type RequestOf } from '@millrace/protocol'
-import type { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
-import type { FetchResponse, FollowerConnection } from '../handlers/replica-fetch/replica-session.ts'
+import type { ReplicaServing } from '../replica-fetch/replica-serving.ts'
+import type { FetchResponse, FollowerConnection } from '../replica-fetch/replica-session.ts'
 import { nullIfPortClosed, type RpcChannel } from '../thread/rpc-channel.ts'
-import { copyByteFields } from './byte-fields.ts'
+import { copyByteFields } from '../context/byte-fields.ts'
 
 export interface FollowerCalls {
   /** @returns null if the connection has closed */

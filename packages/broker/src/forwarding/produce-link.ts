@@ -21,7 +21,7 @@ import {
   restoreResponse,
 } from './produce-slice.ts'
 import type { FlatRequest, FlatResponse } from './produce-slice.ts'
-import type { SliceOrigin } from './slice-context.ts'
+import type { SliceOrigin } from '../context/slice-context.ts'
 
 /** `requester` is null if the receiver has it in that slot already. `batches` is a region of the sender's ring, or a buffer. */
 type ProduceSlice = readonly [

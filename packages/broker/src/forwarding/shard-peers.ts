@@ -7,9 +7,8 @@
 import type { Disk, Timers } from '@millrace/base'
 import type { ConnectedContext, RequestContext } from '@millrace/net'
 import type { StagedWrites } from '@millrace/partition'
-import { DeferredResponse, NO_RESPONSE } from '@millrace/protocol'
+import { NO_RESPONSE } from '@millrace/protocol'
 import type {
-  ApiName,
   ApiNameOn,
   Handler,
   HandlersOf,
@@ -17,11 +16,12 @@ import type {
   RequestOf,
   ResponseInputOf,
 } from '@millrace/protocol'
+import { toResponsePromise } from '../context/response-promise.ts'
 import type { CoordinatorPeers, ForwardedCoordinatorCall } from '../coordinator/runtime/coordinator-router.ts'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import type { FetchSource } from '../fetch/fetch-source.ts'
 import type { PartitionWatches } from '../fetch/partition-watches.ts'
-import type { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
+import type { ReplicaServing } from '../replica-fetch/replica-serving.ts'
 import type { ShareCalls, ShareChannel, ShareLink } from '../share/share-link.ts'
 import { RpcChannel, nullIfPortClosed } from '../thread/rpc-channel.ts'
 import type { Port } from '../thread/port.ts'
@@ -31,8 +31,8 @@ import type { OwnerCalls, ReaderCalls } from './fetch-link.ts'
 import { type FollowerCalls, FollowerLink } from './follower-link.ts'
 import { type ProduceCalls, ProduceLink } from './produce-link.ts'
 import { RemoteSource } from './remote-source.ts'
-import { SliceContext } from './slice-context.ts'
-import type { SliceOrigin } from './slice-context.ts'
+import { SliceContext } from '../context/slice-context.ts'
+import type { SliceOrigin } from '../context/slice-context.ts'
 
 export type SlicedApi = ApiNameOn<'broker', 'partition-shard' | 'every-shard'>
 
@@ -240,19 +240,4 @@ export class ShardPeers implements CoordinatorPeers {
     this.#options.stagedWrites.scheduleWrite()
     return toResponsePromise(result)
   }
-}
-
-/** Turns a handler's response into a promise. A slice always has a response, because splitting turns acks=0 into acks=1. */
-export function toResponsePromise<N extends ApiName>(
-  answer: ReturnType<Handler<N, RequestContext>>,
-): Promise<ResponseInputOf<N>> {
-  type HandlerResponse = ResponseInputOf<N> | NoResponse
-  if (answer instanceof DeferredResponse) {
-    return new Promise((resolve) =>
-      (answer as DeferredResponse<HandlerResponse>).whenComplete((given) =>
-        resolve(given as ResponseInputOf<N>),
-      ),
-    )
-  }
-  return Promise.resolve(answer as HandlerResponse | Promise<HandlerResponse>) as Promise<ResponseInputOf<N>>
 }

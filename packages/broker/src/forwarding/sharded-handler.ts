@@ -17,8 +17,8 @@ import type { Handler, HandlersOf, RequestOf, ResponseInputOf } from '@millrace/
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { type PartitionedApi, splitRequestByShard } from './partition-slices.ts'
-import { SliceContext } from './slice-context.ts'
-import { toResponsePromise } from './shard-peers.ts'
+import { SliceContext } from '../context/slice-context.ts'
+import { toResponsePromise } from '../context/response-promise.ts'
 import type { SlicedApi, ShardPeers } from './shard-peers.ts'
 
 type SlicedHandlers = HandlersOf<SlicedApi, RequestContext>

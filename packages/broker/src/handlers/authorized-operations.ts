@@ -2,7 +2,7 @@
 import type { Permissions, RequestContext } from '@millrace/net'
 import { AclOperationCode, CLUSTER_NAME, clusterAction, ErrorCode } from '@millrace/protocol'
 import type { Handler, Operation, RequestAuthorizer, RequestOf, ResponseInputOf } from '@millrace/protocol'
-import { toResponsePromise } from '../forwarding/shard-peers.ts'
+import { toResponsePromise } from '../context/response-promise.ts'
 
 const CONFIG_OPERATIONS = ['DescribeConfigs', 'AlterConfigs'] as const
 const OPERATIONS: Readonly<Record<'topic' | 'group' | 'cluster', readonly Operation[]>> = {

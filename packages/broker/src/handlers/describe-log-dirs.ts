@@ -5,13 +5,21 @@
  * As in Kafka, a replica's lag is measured against the high watermark that it knows. The native protocol adds two things: each
  * follower's lag as the leader sees it, and how far each replica is compacted.
  */
-import { DiskError, type Env, getOrInsert } from '@millrace/base'
+import { DiskError, type Env, getOrInsert, type TimestampMs } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import { Partition } from '@millrace/partition'
-import type { CompactionState } from '../shard/log-cleaner.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
+
+export interface CompactionState {
+  /** Size of the segments that hold anything written since the last cleaning. */
+  readonly dirtyBytes: number
+  /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
+  readonly cleanedAt: TimestampMs
+  /** Why the log can't be compacted; null if nothing prevents it. */
+  readonly fault: string | null
+}
 
 type RequestedTopics = RequestOf<'DescribeLogDirs'>['topics']
 type Directory = ResponseInputOf<'DescribeLogDirs'>['results'][number]

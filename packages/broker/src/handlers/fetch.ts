@@ -24,7 +24,7 @@ import type { ConsumerFetches } from '../fetch/consumer-fetches.ts'
 import type { ShardPeers } from '../forwarding/shard-peers.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
-import { ReplicaServing } from './replica-fetch/replica-serving.ts'
+import { ReplicaServing } from '../replica-fetch/replica-serving.ts'
 
 interface FetchDependencies {
   readonly consumerFetches: ConsumerFetches

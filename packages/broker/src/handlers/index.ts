@@ -21,7 +21,7 @@ import {
 import type { ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
-import { hasByteFields, copyByteFields } from '../forwarding/byte-fields.ts'
+import { hasByteFields, copyByteFields } from '../context/byte-fields.ts'
 import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
 import {
   describeSharePartitionsHandler,

@@ -9,8 +9,8 @@ import type { Handler, ResponseInputOf } from '@millrace/protocol'
 import type { CoordinatorRouter } from '../coordinator/runtime/coordinator-router.ts'
 import type { TxnCoordinatorTypes } from '../coordinator/transaction-kind.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
-import { NoProducerIdError } from './producer-ids.ts'
-import type { ProducerIds } from './producer-ids.ts'
+import { NoProducerIdError } from '../transactions/producer-ids.ts'
+import type { ProducerIds } from '../transactions/producer-ids.ts'
 
 export interface InitProducerIdDependencies {
   readonly producerIds: Pick<ProducerIds, 'take'>

@@ -16,6 +16,7 @@ import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { Partition } from '@millrace/partition'
+import { READ_COMMITTED } from '../fetch/fetch-source.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { leaderPartitionOrError } from '../view/topic-table.ts'
 import type { TopicTable } from '../view/topic-table.ts'
@@ -31,8 +32,6 @@ import { SkippedOffsets } from './skipped-offsets.ts'
 type Request = RequestOf<'ListOffsets'>
 type PartitionRequest = Request['topics'][number]['partitions'][number]
 type PartitionResponse = ResponseInputOf<'ListOffsets'>['topics'][number]['partitions'][number]
-
-export const READ_COMMITTED = 1
 
 /** The first ListOffsets version that supports each special timestamp. */
 const MIN_VERSION_BY_TIMESTAMP: ReadonlyMap<number, number> = new Map([

@@ -23,7 +23,7 @@ import type { TransactionVerifier } from '../transactions/transaction-verifier.t
 import { localPartitionOrError } from '../view/topic-table.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
-import { LeaderHints } from './leader-hints.ts'
+import { LeaderHints } from '../fetch/leader-hints.ts'
 import { requiresSequenceZero, verifyBatch } from './produce-verification.ts'
 
 type ProduceResponse = ResponseInputOf<'Produce'>

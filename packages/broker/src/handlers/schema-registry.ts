@@ -1,8 +1,8 @@
 /** SchemaRegistry v0: the shard passes the call to the main thread, which has the registry and checks the permissions. */
 import type { RequestContext } from '@millrace/net'
 import type { Handler } from '@millrace/protocol'
-import { REGISTRY_BODY_BYTES_MAX } from '../registry/registry-calls.ts'
-import type { SupervisorCalls } from '../shard/shard-control.ts'
+import { REGISTRY_BODY_BYTES_MAX } from '../context/registry-calls.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 
 const PATH_LENGTH_MAX = 16_384
 const TOO_LARGE_BODY = JSON.stringify({

@@ -4,7 +4,7 @@
  */
 import type { RequestContext } from '@millrace/net'
 import { describeBrokerFault, type Handler } from '@millrace/protocol'
-import type { SupervisorCalls } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 
 export function scrubHandler({

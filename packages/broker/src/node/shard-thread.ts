@@ -16,16 +16,16 @@ import type {
   ShardControl,
   ShardListenOptions,
   ShardPorts,
-  ShardStartOptions,
   ShardCloseResult,
-  ShardUpdate,
 } from '../shard/shard-control.ts'
+import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TransitionClient } from '@millrace/net'
 import type { AnnouncedPorts, BrokerSessionState } from '../view/cluster-view.ts'
 import type { TopicPartition } from '@millrace/storage'
 import type { ClusterTime } from '../clock/time-estimate.ts'
-import type { DirtyLog, LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../shard/shard-control.ts'
+import type { DirtyLog } from '../shard/shard-control.ts'
+import type { LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import { RpcChannel, PortClosedError, RemoteError } from '../thread/rpc-channel.ts'
@@ -39,7 +39,7 @@ import type {
   SchemasAppendRequest,
   SchemasPosition,
   SchemasReadResult,
-} from '../registry/registry-calls.ts'
+} from '../context/registry-calls.ts'
 import type { WaitingCalls, WaitingCallsQuery } from '../shard/waiting-calls.ts'
 
 export interface ShardThreadOptions {

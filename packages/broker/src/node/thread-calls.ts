@@ -1,7 +1,9 @@
 /** The messages between the supervisor's thread and a shard's worker thread. */
 import type { Job, Logger } from '@millrace/base'
 import type { MessagePort } from 'node:worker_threads'
-import type { ShardControl, ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
+import type { ShardControl } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardStartOptions } from '../context/shard-start.ts'
 
 /** The startup message that is posted to a shard's worker. Later calls use the `supervisor` port. */
 export interface ShardWorkerData {

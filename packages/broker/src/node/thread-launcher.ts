@@ -1,6 +1,7 @@
 /** Runs shards on worker threads of this process, joined pairwise by pipes. */
 import type { Logger, Timers } from '@millrace/base'
-import type { ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardStartOptions } from '../context/shard-start.ts'
 import type { ShardLauncher } from '../supervisor/shard-launcher.ts'
 import type { PooledJobs } from './pooled-jobs.ts'
 import { ShardThread } from './shard-thread.ts'

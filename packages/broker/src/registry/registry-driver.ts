@@ -38,7 +38,7 @@ import type {
   SchemasPosition,
   SchemasReadResult,
   SubjectIds,
-} from './registry-calls.ts'
+} from '../context/registry-calls.ts'
 import { SchemasReader } from './schemas-reader.ts'
 import { SchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts'
 import { FairMutex } from './fair-mutex.ts'

@@ -3,7 +3,7 @@ import { messageOf, NO_OFFSET, type Offset } from '@millrace/base'
 import { SCHEMAS_TOPIC } from '@millrace/metadata'
 import { ErrorCode, errorInfo, type RequestOf, withDefaults } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import { leaderPartitionOrError, type TopicTable } from '../view/topic-table.ts'
 import type { FormerSchemasLeaders } from './former-schemas-leaders.ts'
 import type {
@@ -11,7 +11,7 @@ import type {
   SchemasAppendRequest,
   SchemasPosition,
   SchemasReadResult,
-} from './registry-calls.ts'
+} from '../context/registry-calls.ts'
 
 /** Bytes per fetch. Small enough for the main thread to replay in a few milliseconds. */
 const READ_BYTES = 512 * 1024

@@ -8,7 +8,7 @@ import { type Env, LogLimiter, NO_LEADER_EPOCH, NO_NODE, type Offset } from '@mi
 import { decodeRecord, type DecodedRecord, RegistryError, RegistryImage } from '@millrace/registry'
 import { RecordBatchView } from '@millrace/record'
 import { readCoordinatorRecords, UnreadableRecordError } from '../coordinator/runtime/coordinator-records.ts'
-import type { SchemasPosition, SchemasReadResult } from './registry-calls.ts'
+import type { SchemasPosition, SchemasReadResult } from '../context/registry-calls.ts'
 import { schemaGuid } from './schema-guid.ts'
 import type { SchemasTopic } from './schemas-topic.ts'
 

@@ -8,7 +8,7 @@ import {
   CoordinatorTopic,
   type CoordinatorTopicDependencies,
 } from '../coordinator/runtime/coordinator-topic.ts'
-import type { SchemasPosition } from './registry-calls.ts'
+import type { SchemasPosition } from '../context/registry-calls.ts'
 
 export interface SchemasTopicOptions extends CoordinatorTopicDependencies {
   readonly config: ShardConfig

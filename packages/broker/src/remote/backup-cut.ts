@@ -13,8 +13,8 @@ import { type MetadataImage, type PartitionImage, TRANSACTIONS_TOPIC } from '@mi
 import { CutStep, ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RemoteHead, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { pause } from '@millrace/tiering'
-import type { ShardContext } from '../shard/shard-context.ts'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { ShardContext } from '../context/shard-context.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import { BackupError, type RemoteState } from './remote-state.ts'
 import { type Blocker, nameOf, type StalePartitions } from './stale-partitions.ts'
 

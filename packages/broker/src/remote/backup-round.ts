@@ -20,8 +20,8 @@ import {
   topicsPrefix,
   writeCheckpoint,
 } from '@millrace/tiering'
-import type { ShardContext } from '../shard/shard-context.ts'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { ShardContext } from '../context/shard-context.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import { BackupCut, type CutOptions } from './backup-cut.ts'
 import { BackupHeads } from './backup-heads.ts'
 import {

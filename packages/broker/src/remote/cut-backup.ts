@@ -9,7 +9,7 @@ import type { BackupPoint, Deadline, Partition, Uploader } from '@millrace/parti
 import { CutStep, RepairOutcome, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { remoteHeadOf } from '@millrace/tiering'
 import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
-import type { ShardContext } from '../shard/shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 import type { MarkerHold } from '../transactions/marker-hold.ts'
 import { idOf } from './backup-cut.ts'
 import { objectExists } from './bucket-checks.ts'

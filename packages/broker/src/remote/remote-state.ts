@@ -3,7 +3,7 @@ import { messageOf, type ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
 import { ErrorCode, errorInfo, type RemoteStore, type RequestOf } from '@millrace/protocol'
-import type { ShardContext } from '../shard/shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 type RemoteStateChange = Partial<RequestOf<'AlterRemoteState'>>
 

@@ -5,7 +5,7 @@
 import { isAvailable, type MetadataImage } from '@millrace/metadata'
 import type { RemoteStore } from '@millrace/protocol'
 import { pause, type WatchedStore } from '@millrace/tiering'
-import type { ShardContext } from '../shard/shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 import { BackupError, PROBLEM_LENGTH_MAX, type RemoteState } from './remote-state.ts'
 
 const INTERVAL_MS = 5000

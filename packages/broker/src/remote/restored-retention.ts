@@ -7,7 +7,7 @@ import {
 } from '@millrace/metadata'
 import { topicSettings } from '@millrace/partition'
 import { type MetadataRecord, metadataRecord } from '@millrace/protocol'
-import type { ShardContext } from '../shard/shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 /** @returns the `retention.ms` of each topic to which this cluster would apply time-based retention */
 export function restoredRetentions(

@@ -2,7 +2,7 @@
 import { ConfigTable } from '@millrace/metadata'
 import type { RetentionPolicy } from '@millrace/tiering'
 import { backupRetentionKeys, DELETE_DELAY_MS_DEFAULT } from '../keys/remote-keys.ts'
-import type { ShardContext } from '../shard/shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 const table = new ConfigTable(backupRetentionKeys)
 

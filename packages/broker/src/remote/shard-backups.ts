@@ -1,8 +1,8 @@
 /** The parts of a shard that make and restore backups. */
 import type { RequestContext } from '@millrace/net'
 import { BackupAction, ErrorCode, type HandlersOf, withDefaults } from '@millrace/protocol'
-import type { ShardContext } from '../shard/shard-context.ts'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { ShardContext } from '../context/shard-context.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { MarkerHold } from '../transactions/marker-hold.ts'
 import { BackupHandler } from './backup-handler.ts'
 import { ShardCuts } from './cut-backup.ts'

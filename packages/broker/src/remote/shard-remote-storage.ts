@@ -2,7 +2,7 @@
 import { BufferPool, LogLimiter, type ObjectStore, ObjectStoreError, Semaphore } from '@millrace/base'
 import { type Partition, type RemoteDependencies, type Uploader, UploadQueue } from '@millrace/partition'
 import { BlockCache, Catalog, newestBackupKey, RateLimiter, WatchedStore } from '@millrace/tiering'
-import type { ShardContext } from '../shard/shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 import { requireClusterCheckpoint, requireClusterBackups } from './bucket-checks.ts'
 import { RemoteState } from './remote-state.ts'
 import { publishRequestProblems } from './request-problems.ts'

@@ -11,7 +11,7 @@ import { catchDiskError, isOutOfSpace, partitionName } from '@millrace/storage'
 import { Partition } from '@millrace/partition'
 import type { Deadlines } from '@millrace/partition'
 import type { LogIdentity, LogOpener } from './log-opener.ts'
-import type { SupervisorCalls } from './shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import { UnopenedReplica } from './unopened-replica.ts'
 
 export interface DirectoryRemovalsOptions {

@@ -1,7 +1,8 @@
 /** Closes a replica's log, and lists the offsets from which it can be opened again. */
 import type { CheckpointedReplica } from '@millrace/partition'
 import type { Log } from '@millrace/storage'
-import type { PartitionCheckpoint, RecoveryCheckpoint } from './shard-control.ts'
+import type { PartitionCheckpoint } from '../context/supervisor-calls.ts'
+import type { RecoveryCheckpoint } from '../context/shard-start.ts'
 
 /** The offsets of a replica that recovery and replication start from. */
 export function checkpointOf(replica: CheckpointedReplica): PartitionCheckpoint {

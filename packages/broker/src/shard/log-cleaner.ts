@@ -13,27 +13,19 @@ import {
   messageOf,
   NO_LIMIT,
 } from '@millrace/base'
-import type { Env, Offset, TimestampMs } from '@millrace/base'
+import type { Env, Offset } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
 import { AbandonedCleaningError, cleanSegments, CorruptLogError, runCleaning } from '@millrace/storage'
 import type { CleanableRange, CleaningLimits, CleaningTask, TopicPartition } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
 import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
+import type { CompactionState } from '../handlers/describe-log-dirs.ts'
 import type { DirtyLog } from './shard-control.ts'
 
 export interface LogCleanerOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'disk' | 'jobs' | 'entropy' | 'log'>
   readonly config: Pick<ShardConfig, 'cleaner' | 'jobThreads'>
   partitions(): Iterable<Partition>
-}
-
-export interface CompactionState {
-  /** Size of the segments that hold anything written since the last cleaning. */
-  readonly dirtyBytes: number
-  /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
-  readonly cleanedAt: TimestampMs
-  /** Why the log can't be compacted; null if nothing prevents it. */
-  readonly fault: string | null
 }
 
 interface CompactionFailure {

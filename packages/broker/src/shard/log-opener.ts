@@ -37,7 +37,8 @@ import type { CheckpointedReplica, ReplicaCheckpoint } from '@millrace/partition
 import type { ShardConfig } from '../config.ts'
 import { txnIndexBytesMax } from '../heap-shares.ts'
 import { closedLogCheckpoint } from './log-checkpoints.ts'
-import type { PartitionCheckpoint, RecoveryCheckpoint } from './shard-control.ts'
+import type { PartitionCheckpoint } from '../context/supervisor-calls.ts'
+import type { RecoveryCheckpoint } from '../context/shard-start.ts'
 
 export interface LogOpenerOptions {
   readonly env: Pick<Env, 'disk' | 'clock' | 'jobs' | 'log'>

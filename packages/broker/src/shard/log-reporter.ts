@@ -15,7 +15,7 @@ import { type ReplicaLogInfo, ReplicaLogState, type RequestOf } from '@millrace/
 import { mayHaveDiverged } from '@millrace/replication'
 import { recoveredEndOffset } from '@millrace/tiering'
 import type { PartitionSlot } from '../view/topic-table.ts'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 import { UnopenedReplica } from './unopened-replica.ts'
 
 type ReplicaLogReport = RequestOf<'AlterPartition'>['replicaLogs'][number]

@@ -6,8 +6,9 @@
  */
 import { type MoveReadiness, Partition } from '@millrace/partition'
 import { pause } from '@millrace/tiering'
-import type { ShardContext } from './shard-context.ts'
-import type { PartitionId, ReleasedPartition } from './shard-control.ts'
+import type { ShardContext } from '../context/shard-context.ts'
+import type { ReleasedPartition } from './shard-control.ts'
+import type { PartitionId } from '../context/shard-start.ts'
 import type { ShardReplication } from './shard-replication.ts'
 import type { ShardRequests } from './shard-requests.ts'
 import type { ShardStorage } from './shard-storage.ts'

@@ -20,13 +20,9 @@ import { DirectoryRemovals } from './directory-removals.ts'
 import type { DirectoryRemoval } from './directory-removals.ts'
 import type { LogIdentity, LogOpener } from './log-opener.ts'
 import { ReplicaAdmission } from './replica-admission.ts'
-import type {
-  PartitionCheckpoint,
-  ReleasedPartition,
-  ShardPlacement,
-  ShardCloseResult,
-  SupervisorCalls,
-} from './shard-control.ts'
+import type { ReleasedPartition, ShardCloseResult } from './shard-control.ts'
+import type { PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardPlacement } from '../context/shard-start.ts'
 import { UnopenedReplica } from './unopened-replica.ts'
 
 export interface PartitionHostOptions {

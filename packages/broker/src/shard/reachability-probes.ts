@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '@millrace/base'
 import { BrokerFault } from '@millrace/protocol'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 const CONNECT_TIMEOUT_MS = 2000
 

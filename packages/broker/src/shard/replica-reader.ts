@@ -12,7 +12,7 @@ import type { ReplicaBatches } from '@millrace/partition'
 import { ErrorCode, errorInfo, type RequestOf } from '@millrace/protocol'
 import { buildEmptyBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { DEBUGGING_CONSUMER } from '../fetch/fetch-read.ts'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 type Request = RequestOf<'ReadReplica'>
 

@@ -10,12 +10,12 @@ import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { Connection, RequestContext } from '@millrace/net'
 import { type ApiName, type Handler, type Handlers, mapApisOn, type RequestOf } from '@millrace/protocol'
 import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
-import type { FetchPosition } from '../fetch/fetch-source.ts'
-import { copyByteFields } from '../forwarding/byte-fields.ts'
+import type { FetchPosition, ReadGate } from '../fetch/fetch-source.ts'
+import { copyByteFields } from '../context/byte-fields.ts'
 import { namesPartition } from '../forwarding/partition-slices.ts'
-import { toResponsePromise } from '../forwarding/shard-peers.ts'
+import { toResponsePromise } from '../context/response-promise.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
-import type { PartitionId } from './shard-control.ts'
+import type { PartitionId } from '../context/shard-start.ts'
 
 interface Hold {
   /** The indexes of the moving partitions, by topic. */
@@ -25,7 +25,7 @@ interface Hold {
   readonly requests: (() => void)[]
 }
 
-export class RequestGate {
+export class RequestGate implements ReadGate {
   readonly #topics: TopicTable
   #hold: Hold | null = null
 
@@ -69,7 +69,6 @@ export class RequestGate {
       getOrInsert(this.#hold.partitions, topicId, () => new Set<number>()).add(partition)
   }
 
-  /** @returns true if one of the partitions is moving. `read` then runs when the move has ended. */
   tryHoldRead(
     positions: Iterable<Pick<FetchPosition, 'topic' | 'topicId' | 'partition'>>,
     read: () => void,

@@ -1,6 +1,6 @@
 /** Applies retention to a shard's partitions in time slices, so that deleting many files does not stall requests. */
 import type { Partition } from '@millrace/partition'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 /** After working for this long, the pass pauses for the same time. */
 const SLICE_MS = 10

@@ -1,6 +1,6 @@
 /** Measures how close a shard is to its limits, and which partitions cause its work, for `supervisor/scaling-policy.ts`. */
 import { stateBytesMax } from '../heap-shares.ts'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 import type { PartitionWork, ShardLoad } from './shard-control.ts'
 import type { ShardRequests } from './shard-requests.ts'
 import type { ShardStorage } from './shard-storage.ts'

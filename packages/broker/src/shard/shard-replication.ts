@@ -15,11 +15,11 @@ import {
 } from '@millrace/partition'
 import type { ReplicaDependencies } from '@millrace/partition'
 import { BrokerFault } from '@millrace/protocol'
-import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
+import { ReplicaServing } from '../replica-fetch/replica-serving.ts'
 import { LostLeaders } from '../view/lost-leaders.ts'
 import { checkpointOf } from './log-checkpoints.ts'
 import { ReachabilityProbes } from './reachability-probes.ts'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 import { StickyConsumers } from './sticky-consumers.ts'
 
 export class ShardReplication {

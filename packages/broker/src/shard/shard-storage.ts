@@ -14,10 +14,10 @@ import { LogCleaner } from './log-cleaner.ts'
 import { LogOpener } from './log-opener.ts'
 import { PartitionHost } from './partition-host.ts'
 import { verificationsMax } from '../heap-shares.ts'
-import { ProducerBudget } from './producer-budget.ts'
+import { ProducerBudget } from '../context/producer-budget.ts'
 import { ReplicaReader } from './replica-reader.ts'
 import type { ShardCloseResult } from './shard-control.ts'
-import type { ShardContext } from './shard-context.ts'
+import type { ShardContext } from '../context/shard-context.ts'
 
 /** The storage layer's calls to the coordinators, which load state from partitions and share the heap with producer state. */
 type CoordinatorHooks = Pick<ShardCoordinators, 'onOpened' | 'makeRoomSoon' | 'stateBytes'>

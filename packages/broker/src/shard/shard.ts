@@ -23,21 +23,16 @@ import type {
   DirtyLog,
   HealthReport,
   HealthVerdict,
-  LeaderLoss,
-  PartitionCheckpoint,
-  PartitionId,
   ReleasedPartition,
   ShardControl,
   ShardListenOptions,
-  ShardPlacement,
   ShardPorts,
-  ShardStartOptions,
   ShardCloseResult,
-  ShardUpdate,
-  SupervisorCalls,
 } from './shard-control.ts'
+import type { LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { PartitionId, ShardPlacement, ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { AnnouncedPorts, BrokerSessionState } from '../view/cluster-view.ts'
-import { ShardContext } from './shard-context.ts'
+import { ShardContext } from '../context/shard-context.ts'
 import { ShardReplication } from './shard-replication.ts'
 import { ShardRequests } from './shard-requests.ts'
 import { ShardStorage } from './shard-storage.ts'
@@ -47,7 +42,7 @@ import type {
   SchemasAppendRequest,
   SchemasPosition,
   SchemasReadResult,
-} from '../registry/registry-calls.ts'
+} from '../context/registry-calls.ts'
 import { FormerSchemasLeaders } from '../registry/former-schemas-leaders.ts'
 import { appendSchemas, readSchemas } from '../registry/schemas-partition.ts'
 import { readWaitingCalls, type WaitingCalls, type WaitingCallsQuery } from './waiting-calls.ts'

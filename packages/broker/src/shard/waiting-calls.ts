@@ -3,7 +3,7 @@ import { callWaitsUntilMs, SCHEDULE_CALL_HEADER, WAITING_CALLS_MAX } from '@mill
 import type { NodeId, Offset, Uuid } from '@millrace/base'
 import { ErrorCode, withDefaults } from '@millrace/protocol'
 import { isBatchError, readRecords } from '@millrace/record'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 
 export interface WaitingCallsQuery {
   readonly topicId: Uuid

@@ -3,7 +3,7 @@ import { type Clock, type NodeId, NO_NODE, NO_OFFSET, type TimestampMs } from '@
 import type { ShareGroupSettings } from '@millrace/metadata'
 import type { Partition } from '@millrace/partition'
 import { ErrorCode, withDefaults } from '@millrace/protocol'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { LogBounds } from './core/share-partition.ts'
 import type { LoadedState } from './share-state-client.ts'
 

@@ -8,12 +8,12 @@ import { checkShareVersion, shareGroupSettings } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode, type HandlersOf, ShareAcquireMode, ShareSessionEpoch } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
-import { copyByteFields } from '../forwarding/byte-fields.ts'
-import { SliceContext } from '../forwarding/slice-context.ts'
+import { copyByteFields } from '../context/byte-fields.ts'
+import { SliceContext } from '../context/slice-context.ts'
 import { shareBytesMax } from '../heap-shares.ts'
-import type { RequestGate } from '../shard/request-gate.ts'
-import type { ShardContext } from '../shard/shard-context.ts'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { ReadGate } from '../fetch/fetch-source.ts'
+import type { ShardContext } from '../context/shard-context.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 import { BatchCache } from './batch-cache.ts'
 import { invalidRequest, type ShareError } from './core/acknowledgements.ts'
@@ -29,7 +29,7 @@ import { ShareSessions } from './share-sessions.ts'
 import { ShareStateClient } from './share-state-client.ts'
 
 export interface ShardShareGroupsOptions {
-  readonly gate: RequestGate
+  readonly gate: ReadGate
   readonly brokers: BrokerRequests
   readonly unsentRecords: UnsentRecords
   /** Resolves when this shard has received all that the other shard has sent so far. */

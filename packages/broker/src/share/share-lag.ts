@@ -14,8 +14,8 @@ import {
   type ResponseInputOf,
   selectInFlight,
 } from '@millrace/protocol'
-import { toResponsePromise } from '../forwarding/shard-peers.ts'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import { toResponsePromise } from '../context/response-promise.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { leaderPartitionOrError, type TopicTable } from '../view/topic-table.ts'
 import type { SharePartitions } from './share-partitions.ts'

@@ -3,19 +3,13 @@
  *
  * Invariant: a session's calls for one partition arrive in the order in which they were made.
  */
+import type { ReadGate } from '../fetch/fetch-source.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import type { ShareOwner, TopicIdPartition } from './share-calls.ts'
 
 export interface ShareRouterOptions {
   readonly topics: TopicTable
-  /** The shard's `RequestGate`. */
-  readonly gate: {
-    readonly isHolding: boolean
-    tryHoldRead(
-      positions: readonly (TopicIdPartition & { readonly topic: string })[],
-      read: () => void,
-    ): boolean
-  }
+  readonly gate: ReadGate
   /** @returns undefined while that shard is down */
   ownerOn(shard: number): ShareOwner | undefined
 }

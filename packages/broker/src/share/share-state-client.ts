@@ -9,7 +9,7 @@ import type { MetadataImage } from '@millrace/metadata'
 import type { Deadlines } from '@millrace/partition'
 import { coordinatorPartitionFor, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
-import type { BrokerRequests } from '../transactions/broker-requests.ts'
+import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { StoredState } from './core/share-partition.ts'
 import type { TopicIdPartition } from './share-calls.ts'
 

@@ -6,13 +6,13 @@
 import { DiskError } from '@millrace/base'
 import type { Logger } from '@millrace/base'
 import { type LogDirectory, partitionName, type TopicPartition } from '@millrace/storage'
+import type { ReleasedPartition } from '../shard/shard-control.ts'
 import type {
   LogFailure,
   PartitionCheckpoint,
-  ReleasedPartition,
   RemovedDirectory,
   SupervisorCalls,
-} from '../shard/shard-control.ts'
+} from '../context/supervisor-calls.ts'
 
 export class CheckpointWriter implements Omit<
   SupervisorCalls,

@@ -1,6 +1,7 @@
 /** Runs a broker's shards on the calling thread: embedded clusters, small machines, the simulator. */
 import type { Env } from '@millrace/base'
-import type { ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardStartOptions } from '../context/shard-start.ts'
 import { Shard } from '../shard/shard.ts'
 import { memoryChannel } from '../thread/memory-channel.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'

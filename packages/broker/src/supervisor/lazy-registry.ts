@@ -8,7 +8,7 @@ import type {
   SchemasPosition,
   SchemasReadResult,
   SubjectIds,
-} from '../registry/registry-calls.ts'
+} from '../context/registry-calls.ts'
 import type { RegistryDriver, RegistryDriverOptions } from '../registry/registry-driver.ts'
 import type { ShardSlot } from './shard-slot.ts'
 

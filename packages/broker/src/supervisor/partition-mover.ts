@@ -13,7 +13,8 @@
  * The shard map changes as soon as the logs are closed, so a shard that is restarted opens exactly its own logs.
  */
 import type { Env, Timers } from '@millrace/base'
-import type { PartitionId, ReleasedPartition, ShardPlacement } from '../shard/shard-control.ts'
+import type { ReleasedPartition } from '../shard/shard-control.ts'
+import type { PartitionId, ShardPlacement } from '../context/shard-start.ts'
 import type { CheckpointWriter } from './checkpoint-writer.ts'
 import type { PartitionDirectories } from './partition-directories.ts'
 import type { ShardMap } from './shard-map.ts'

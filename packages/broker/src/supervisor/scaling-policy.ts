@@ -9,7 +9,8 @@
  * so that any placement is safe, or all shards that can start are in use and share it evenly.
  */
 import { assert } from '@millrace/base'
-import type { PartitionId, PartitionWork, ShardLoad } from '../shard/shard-control.ts'
+import type { PartitionWork, ShardLoad } from '../shard/shard-control.ts'
+import type { PartitionId } from '../context/shard-start.ts'
 
 export interface ScalingConfig {
   readonly shardsMax: number

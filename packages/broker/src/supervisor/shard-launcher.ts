@@ -1,5 +1,7 @@
 /** Starts shards, either on this thread or on worker threads. */
-import type { ShardControl, ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
+import type { ShardControl } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardStartOptions } from '../context/shard-start.ts'
 
 export interface LaunchedShard extends ShardControl {
   /** Ends the shard at once, because it failed to start or to apply metadata. */

@@ -9,7 +9,7 @@ import { getOrInsert, type NodeId, type Uuid } from '@millrace/base'
 import { isInternalTopic, type MetadataImage, SCHEMAS_TOPIC, type TopicImage } from '@millrace/metadata'
 import { partitionName } from '@millrace/storage'
 import type { TopicPartition } from '@millrace/storage'
-import type { PartitionId, ShardPlacement } from '../shard/shard-control.ts'
+import type { PartitionId, ShardPlacement } from '../context/shard-start.ts'
 import { ShardAssignment } from './shard-assignment.ts'
 
 interface PlacedTopic {

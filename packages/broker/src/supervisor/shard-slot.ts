@@ -5,7 +5,7 @@
  * caller waits for a dead shard.
  */
 import { nullIfPortClosed } from '../thread/rpc-channel.ts'
-import type { ShardUpdate } from '../shard/shard-control.ts'
+import type { ShardUpdate } from '../context/shard-start.ts'
 import { CrashLoopDetector } from './crash-loop.ts'
 import type { LaunchedShard } from './shard-launcher.ts'
 

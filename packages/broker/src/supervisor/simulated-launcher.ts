@@ -4,7 +4,9 @@
  */
 import type { Env, SimulatedThread } from '@millrace/base'
 import { FlushMonitor, withSpaceReserve } from '@millrace/storage'
-import type { ShardControl, ShardStartOptions, SupervisorCalls } from '../shard/shard-control.ts'
+import type { ShardControl } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardStartOptions } from '../context/shard-start.ts'
 import { Shard } from '../shard/shard.ts'
 import { memoryChannel, type MemoryPort } from '../thread/memory-channel.ts'
 import { nullIfPortClosed, RpcChannel } from '../thread/rpc-channel.ts'

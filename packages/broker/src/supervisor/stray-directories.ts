@@ -10,7 +10,7 @@ import { type Env, type NodeId, ZERO_UUID } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { partitionName, retiredDirectoryPath } from '@millrace/storage'
 import type { PartitionDirInfo } from '@millrace/storage'
-import type { SupervisorCalls } from '../shard/shard-control.ts'
+import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 
 export interface UnusedDirectories extends Pick<SupervisorCalls, 'forgetPartition'> {
   readonly nodeId: NodeId

@@ -27,14 +27,9 @@ import type { LifecycleState } from '../lifecycle/broker-lifecycle.ts'
 import type { MetadataUpdate } from '../metadata-publisher.ts'
 import { newQuotaMemory } from '@millrace/partition'
 import { newBudgetMemory } from '../quotas/shared-budgets.ts'
-import type {
-  ShardControl,
-  ControllerCall,
-  LeaderLoss,
-  ShardStartOptions,
-  ShardUpdate,
-  SupervisorCalls,
-} from '../shard/shard-control.ts'
+import type { ShardControl } from '../shard/shard-control.ts'
+import type { ControllerCall, LeaderLoss, SupervisorCalls } from '../context/supervisor-calls.ts'
+import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import type { BrokerSessionState } from '../view/cluster-view.ts'

@@ -14,7 +14,7 @@ import type { MetadataImage } from '@millrace/metadata'
 import type { Deadline, Deadlines } from '@millrace/partition'
 import { ErrorCode, errorInfo, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { partitionName } from '@millrace/storage'
-import type { TaskOwner } from '../coordinator/runtime/coordinator-task.ts'
+import type { TaskOwner } from './coordinator-task.ts'
 
 type Request = RequestOf<'WriteTxnMarkers'>
 type Response = ResponseInputOf<'WriteTxnMarkers'>

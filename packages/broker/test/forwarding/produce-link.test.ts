@@ -6,7 +6,7 @@ import { localRequester } from '@millrace/net'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { BatchRing } from '../../src/forwarding/batch-ring.ts'
 import { type ProduceCalls, ProduceLink, type ProduceLinkOptions } from '../../src/forwarding/produce-link.ts'
-import { SliceContext } from '../../src/forwarding/slice-context.ts'
+import { SliceContext } from '../../src/context/slice-context.ts'
 import { threadPort } from '../../src/node/thread-port.ts'
 import { RpcChannel } from '../../src/thread/rpc-channel.ts'
 

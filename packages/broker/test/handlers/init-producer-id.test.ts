@@ -2,7 +2,7 @@ import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { initProducerIdHandler } from '../../src/handlers/init-producer-id.ts'
-import { NoProducerIdError } from '../../src/handlers/producer-ids.ts'
+import { NoProducerIdError } from '../../src/transactions/producer-ids.ts'
 
 const context = {} as RequestContext
 const REQUEST = { transactionalId: null, transactionTimeoutMs: 1000, producerId: -1, producerEpoch: -1 }

@@ -6,10 +6,10 @@ import type { RequestOf } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { Deadlines } from '../../src/deadlines.ts'
 import { handleApiVersions } from './api-versions.ts'
-import { ReplicaSession } from '../../../broker/src/handlers/replica-fetch/replica-session.ts'
+import { ReplicaSession } from '../../../broker/src/replica-fetch/replica-session.ts'
 import { testQuota } from '../support/test-quota.ts'
 import { FetcherRig, stamped, TestFollower } from './fetcher/scripted-leader.ts'
-import { TestLeader } from '../../../broker/test/handlers/replica-fetch/session-rig.ts'
+import { TestLeader } from '../../../broker/test/replica-fetch/session-rig.ts'
 
 const RECORDS = {
   offset: offset(10),

@@ -9,7 +9,7 @@ import type { Deadlines, Partition } from '@millrace/partition'
 import type { ApiName, ErrorCode } from '@millrace/protocol'
 import type { LeadershipProof } from '../../view/cluster-view.ts'
 import type { RecordCodec } from './coordinator-records.ts'
-import type { CoreTask, TaskOwner } from './coordinator-task.ts'
+import type { CoreTask, TaskOwner } from '../../transactions/coordinator-task.ts'
 import type { TopicLayout } from './coordinator-topic.ts'
 import type { TransactionalCalls } from './transactional-calls.ts'
 

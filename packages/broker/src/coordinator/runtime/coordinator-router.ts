@@ -12,7 +12,7 @@ import {
   type ResponseInputOf,
   routeOf,
 } from '@millrace/protocol'
-import { copyByteFields } from '../../forwarding/byte-fields.ts'
+import { copyByteFields } from '../../context/byte-fields.ts'
 import type { TopicTable } from '../../view/topic-table.ts'
 import type { CoordinatorTypes } from './coordinator-kind.ts'
 import type { CoordinatorRuntime } from './coordinator-runtime.ts'

@@ -16,7 +16,7 @@ import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from 
 import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
 import { CoordinatorLoad } from './coordinator-load.ts'
 import { type LoadedSlice, encodeRecordBatches } from './coordinator-records.ts'
-import { retryingCommitWaiter, type TaskOwner } from './coordinator-task.ts'
+import { retryingCommitWaiter, type TaskOwner } from '../../transactions/coordinator-task.ts'
 import { verifyTransactionalCall } from './transactional-calls.ts'
 
 interface WaitingRequest<T extends CoordinatorTypes> {

@@ -10,7 +10,7 @@ import { type Partition, pause } from '@millrace/partition'
 import { errorInfo, ErrorCode, type RemoteHead } from '@millrace/protocol'
 import { RecordBatchBuilder, type RecordView } from '@millrace/record'
 import type { Catalog } from '@millrace/tiering'
-import type { ShardContext } from '../../shard/shard-context.ts'
+import type { ShardContext } from '../../context/shard-context.ts'
 import { BackupError } from '../remote-state.ts'
 import { localChunks, readLocalChunk, recordsOf, remoteChunks } from './committed-records.ts'
 

@@ -8,7 +8,7 @@ import type { RemoteHead } from '@millrace/protocol'
 import { checkBatch, RecordBatchView } from '@millrace/record'
 import { ProducerTracker } from '@millrace/storage'
 import { appendToRemoteLog, buildGapBatches, buildRestoreBatches } from '@millrace/tiering'
-import type { ShardContext } from '../../shard/shard-context.ts'
+import type { ShardContext } from '../../context/shard-context.ts'
 import { BackupError } from '../remote-state.ts'
 import { readLocalChunk } from './committed-records.ts'
 

@@ -7,7 +7,7 @@
 import { ObjectStoreError, Semaphore, type Uuid } from '@millrace/base'
 import { type Deadline, Partition, pause, type RemoteDependencies } from '@millrace/partition'
 import { PartitionRestoreAction as Action, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import type { ShardContext } from '../../shard/shard-context.ts'
+import type { ShardContext } from '../../context/shard-context.ts'
 import { BackupError, isPermanentError } from '../remote-state.ts'
 import { rewriteKeys } from './key-rewrite.ts'
 import { copyLog } from './log-copy.ts'

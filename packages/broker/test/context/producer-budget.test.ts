@@ -1,7 +1,7 @@
 import type { NodeId } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { describe, expect, it } from 'vitest'
-import { ProducerBudget } from '../../src/shard/producer-budget.ts'
+import { ProducerBudget } from '../../src/context/producer-budget.ts'
 import { batchOf, ErrorCode, ShardFixture } from '../support/shard-fixture.ts'
 
 describe('a shard with room for four producers', () => {

@@ -1,6 +1,6 @@
 import type { Timers } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
-import { withBatchedEndOfTurn } from '../../src/shard/turn-end.ts'
+import { withBatchedEndOfTurn } from '../../src/context/turn-end.ts'
 
 /** Turns that end when told, one by one, as those of an event loop. */
 class Turns implements Timers {

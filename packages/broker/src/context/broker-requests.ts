@@ -9,8 +9,8 @@ import type { MetadataImage } from '@millrace/metadata'
 import { BrokerChannel, type DialNode, localRequester, type RequestContext } from '@millrace/net'
 import { apiOf, DeferredResponse } from '@millrace/protocol'
 import type { Handler, HandlersOf, RequestInputOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
-import { copyByteFields } from '../forwarding/byte-fields.ts'
-import { SliceContext } from '../forwarding/slice-context.ts'
+import { copyByteFields } from './byte-fields.ts'
+import { SliceContext } from './slice-context.ts'
 
 /** The APIs that brokers call on each other for transactions, share groups, metrics, the schema registry and backups. */
 type InterBrokerApi =

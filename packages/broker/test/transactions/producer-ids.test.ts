@@ -1,6 +1,6 @@
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
-import { NoProducerIdError, ProducerIds } from '../../src/handlers/producer-ids.ts'
+import { NoProducerIdError, ProducerIds } from '../../src/transactions/producer-ids.ts'
 
 const log = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => log }
 

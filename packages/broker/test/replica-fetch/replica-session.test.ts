@@ -2,9 +2,9 @@ import { offset } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
-import type { ReplicationQuota } from '../../../../partition/src/replica/replication-quota.ts'
-import { testQuota } from '../../../../partition/test/support/test-quota.ts'
-import { VirtualTime } from '../../../../partition/test/support/virtual-time.ts'
+import type { ReplicationQuota } from '../../../partition/src/replica/replication-quota.ts'
+import { testQuota } from '../../../partition/test/support/test-quota.ts'
+import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
 import { SessionRig, TestLeader, TestRequest, TOPIC_ID } from './session-rig.ts'
 
 function leaders(count: number): TestLeader[] {

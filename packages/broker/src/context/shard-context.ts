@@ -11,7 +11,8 @@ import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
 import { MetadataWaits } from '../view/metadata-waits.ts'
 import { withBatchedEndOfTurn } from './turn-end.ts'
-import type { ShardStartOptions, SupervisorCalls } from './shard-control.ts'
+import type { SupervisorCalls } from './supervisor-calls.ts'
+import type { ShardStartOptions } from './shard-start.ts'
 
 export class ShardContext {
   readonly env: Env

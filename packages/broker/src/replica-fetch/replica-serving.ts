@@ -10,8 +10,8 @@ import type { NodeId } from '@millrace/base'
 import { ErrorCode, DeferredResponse } from '@millrace/protocol'
 import type { NoResponse, RequestOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
-import type { ClusterView } from '../../view/cluster-view.ts'
-import type { TopicTable } from '../../view/topic-table.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import type { TopicTable } from '../view/topic-table.ts'
 import {
   type FetchResponse,
   type FollowerConnection,

@@ -11,20 +11,20 @@ import {
 import { DeferredResponse } from '@millrace/protocol'
 import type { NoResponse } from '@millrace/protocol'
 import type { FetchReply, FollowerFetch } from '@millrace/replication'
-import { Deadlines } from '../../../../partition/src/deadlines.ts'
+import { Deadlines } from '../../../partition/src/deadlines.ts'
 import type {
   ReplicaFetchWaiter,
   ReplicaRead,
   ServingReplica,
-} from '../../../../partition/src/replica/replica-fetch.ts'
-import type { ReplicationQuota } from '../../../../partition/src/replica/replication-quota.ts'
+} from '../../../partition/src/replica/replica-fetch.ts'
+import type { ReplicationQuota } from '../../../partition/src/replica/replication-quota.ts'
 import {
   type FetchResponse,
   type PartitionResponse,
   ReplicaSession,
-} from '../../../src/handlers/replica-fetch/replica-session.ts'
-import { testQuota } from '../../../../partition/test/support/test-quota.ts'
-import { VirtualTime } from '../../../../partition/test/support/virtual-time.ts'
+} from '../../src/replica-fetch/replica-session.ts'
+import { testQuota } from '../../../partition/test/support/test-quota.ts'
+import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
 
 export const TOPIC_ID = 'bWlsbHJhY2UtYnJva2VyMQ' as Uuid
 export const FOLLOWER = nodeId(2)
