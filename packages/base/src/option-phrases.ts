@@ -15,5 +15,6 @@ export const OPTION_PHRASES = {
   tokenFailed: 'sasl.token failed',
   tokenMustGive: 'sasl.token must give',
   noBrokerTimeout: ' (noBrokerTimeoutMs)',
+  classicProtocol: "groupProtocol: 'classic'",
   redriveToSource: "Redrive to the source instead, with to: 'source'",
 } as const

@@ -5,6 +5,7 @@ export * from './handlers.ts'
 export * from './deferred-response.ts'
 export * from './message.ts'
 export { deletionDisabledError } from './topic-deletion.ts'
+export { hasErrorCause } from './error-cause.ts'
 export { errorCodesIn } from './error-codes-in.ts'
 export { NATIVE_CLIENT_NAME, NATIVE_PREAMBLE, NATIVE_WIRE_VERSION } from './native/wire.ts'
 export {

@@ -5,7 +5,8 @@ import { openObjectStore } from '@millrace/tiering/node'
 import { withBucket } from './bucket-session.ts'
 import type { RestoreOptions } from './restore-options.ts'
 
-export const TARGET_LABEL = "in the cluster's bucket, "
+/** An error of the cluster's bucket, as opposed to one of the source. */
+export class TargetBucketError extends ObjectStoreError {}
 
 const SOURCE_PREFIX = 'SOURCE_'
 const CREDENTIAL_VARIABLES = /\bAWS_(?:ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)\b/g
@@ -51,13 +52,17 @@ export function openTarget(options: RestoreOptions, plan: BackupResponse): Objec
     requestTimeoutMs: options.requestTimeout,
     ...(url.startsWith('file:') ? { endpoint: null, isPathStyle: null } : s3Settings),
   })
-  return labelErrors(store, (message) => TARGET_LABEL + message)
+  return labelErrors(store, (message) => `in the cluster's bucket, ${message}`, TargetBucketError)
 }
 
-function labelErrors(store: ObjectStore, label: (message: string) => string): ObjectStore {
+function labelErrors(
+  store: ObjectStore,
+  label: (message: string) => string,
+  ErrorClass = ObjectStoreError,
+): ObjectStore {
   const relabel = (error: unknown): never => {
     if (!(error instanceof ObjectStoreError)) throw error
-    throw new ObjectStoreError(error.failure, label(error.message), error)
+    throw new ErrorClass(error.failure, label(error.message), error)
   }
   return {
     ...store,

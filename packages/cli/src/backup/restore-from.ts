@@ -16,12 +16,13 @@ import {
   encodeImage,
   isLostObjectError,
 } from '@millrace/tiering'
+import { hasErrorCause } from '@millrace/protocol'
 import { CliError } from '../program/cli-error.ts'
 import type { Invocation } from '../program/command.ts'
 import { formatTimestamp } from '../records/record-format.ts'
 import { formatBytes } from '../terminal/units.ts'
 import { ProgressReporter } from './progress-reporter.ts'
-import { openTarget, TARGET_LABEL, withSource } from './restore-buckets.ts'
+import { openTarget, TargetBucketError, withSource } from './restore-buckets.ts'
 import { askForBackup } from './restore-choice.ts'
 import type { RestoreOptions } from './restore-options.ts'
 import { sendRestoreRequest } from './restore-request.ts'
@@ -106,7 +107,7 @@ async function requestPlan(
   const fields = { validateOnly: true, backupId: name.id, copyKey: name.key, copyRecords }
   const response = await sendRestoreRequest(cluster, invocation, fields).catch((error: unknown) => {
     // Only a broker that ignores `copyRecords` looks for the backup in its bucket.
-    if (!(error instanceof OperationError && error.message.includes('the bucket has no backup'))) throw error
+    if (!(error instanceof OperationError && hasErrorCause(error.message, 'unknownBackup'))) throw error
     throw new CliError(
       'UNSUPPORTED_VERSION',
       '--from needs brokers of a newer release',
@@ -179,7 +180,7 @@ async function copyToCluster(
 }
 
 function adviceFor(error: ObjectStoreError): string {
-  if (error.message.startsWith(TARGET_LABEL))
+  if (error instanceof TargetBucketError)
     return "This command writes to the cluster's bucket itself, with the credentials in AWS_*. If this machine reaches it in another way than the brokers, give --target-url, --target-endpoint or --target-credentials. "
   return isLostObjectError(error) && !error.isArchived
     ? 'The backup is damaged, or has expired meanwhile. Put the object back, choose another backup, or accept the loss with --allow-missing. '

@@ -12,6 +12,7 @@ import {
   TimeoutError,
 } from '@millrace/client'
 import { OperationError } from '@millrace/operations'
+import { hasErrorCause } from '@millrace/protocol'
 import type { CliErrorCode } from '../program/cli-error-codes.ts'
 import { CliError } from '../program/cli-error.ts'
 import { SETTINGS_HINT, replaceOptionNames } from './setting-names.ts'
@@ -120,7 +121,6 @@ const NO_CONTROLLER_HINT =
   'Start controllers until a majority of controller.quorum.voters runs, and check that they reach each other: their logs name the ones that do not respond.'
 const DISK_HINT =
   'The disk of that broker is full or broken: its log says which. `millrace topic delete` makes room, and so does a shorter retention.ms.'
-const CLASSIC_PROTOCOL_OPTION = "groupProtocol: 'classic'"
 const NO_RESPONSE_HINT =
   'The cluster was reached. `millrace cluster describe` shows which brokers are up, and `millrace partition list --leaderless` which partitions have no leader.'
 
@@ -178,11 +178,8 @@ function asCliError(error: MillraceError, { bootstrap, tls }: ConnectionOptions)
   if (error.code === 'TLS' || error.code === 'SASL')
     return new CliError(error.code, replaceOptionNames(error.message, tls), SETTINGS_HINT)
   // The broker lacks the consumer group protocol. Give no hint, because those in `HINTS` would be misleading here.
-  if (error.message.includes(CLASSIC_PROTOCOL_OPTION))
-    return new CliError(
-      error.code,
-      error.message.replace(CLASSIC_PROTOCOL_OPTION, 'the classic group protocol'),
-    )
+  const reworded = error.message.replace(OPTION_PHRASES.classicProtocol, 'the classic group protocol')
+  if (reworded !== error.message) return new CliError(error.code, reworded)
   const unreachable = error.code === 'CONNECTION' || error.code === 'TIMEOUT'
   const hint = unreachable
     ? `Start a broker there with \`millrace broker\`, or name another address than ${bootstrap} with --bootstrap.`
@@ -206,18 +203,17 @@ function partialFailureError({ code, failures, message }: PartialFailureError): 
   const hint = isLevelTooLow || errors.every(isCordonError) ? null : (HINTS.get(only) ?? null)
   const left = errors.slice(isLevelTooLow ? 1 : NAMED_FAILURES_MAX)
   if (left.length === 0) return new CliError(code, message, hint)
-  const shown = message.slice(0, message.indexOf(`; ${left[0]!.message}`))
+  // The message ends with those of all failures.
+  const shown = message.slice(0, -left.map((error) => `; ${error.message}`).join('').length)
   return new CliError(code, `${shown}; and ${left.length} more`, hint)
 }
 
-/** Whether the cluster's feature level is too low. Kafka has no error code for that, so the message is checked. */
 function isFeatureLevelError({ code, message }: MillraceError): boolean {
-  return code === 'UNSUPPORTED_VERSION' && message.includes('millrace.version')
+  return code === 'UNSUPPORTED_VERSION' && hasErrorCause(message, 'featureLevel')
 }
 
-/** Whether a cordoned broker caused the error. Kafka has no error code for that, so the message is checked. */
 function isCordonError({ message }: MillraceError): boolean {
-  return message.includes('cordoned.log.dirs')
+  return hasErrorCause(message, 'cordon')
 }
 
 /** Whether brokers kept responding, until the timeout, that no controller is active. */

@@ -14,6 +14,7 @@ import { Producer } from '@millrace/producer-client'
 import type { Compression, ScheduleOptions } from '@millrace/producer-client'
 import type { MessageHeader, RawMessage } from '@millrace/reader'
 import { checkCompressionSupport, CompressionType } from '@millrace/record'
+import { hasErrorCause } from '@millrace/protocol'
 
 export interface RecordCopy extends RawMessage {
   readonly headers: readonly MessageHeader[]
@@ -164,7 +165,7 @@ function remedyFor(topic: string, error: MillraceError): string | null {
   if (isTooLarge(error)) return `Raise max.message.bytes of ${topic}`
   if (error.code.endsWith('AUTHORIZATION_FAILED'))
     return `Allow this client to describe and write to ${topic}`
-  if (error.code === 'INVALID_RECORD' && error.message.includes('.schema.validation'))
+  if (error.code === 'INVALID_RECORD' && hasErrorCause(error.message, 'schemaValidation'))
     return `Copies keep the schema ids of their source: turn off schema validation for ${topic}`
   if (error.code === 'INVALID_RECORD' || error.code === 'CORRUPT_MESSAGE')
     return `A compacted topic needs keys: set cleanup.policy of ${topic} to delete`

@@ -9,6 +9,7 @@ import type {
   NewTopic,
   TopicDescription,
 } from '@millrace/client'
+import { hasErrorCause } from '@millrace/protocol'
 
 export interface FailureTopic {
   readonly name: string
@@ -144,15 +145,15 @@ async function createTopic(
 
 /**
  * Creates the error for INVALID_REPLICATION_FACTOR. The error is retriable if brokers are only down, and permanent if the cluster
- * has too few. The error code is the same in both cases, so this reads the broker's message.
+ * has too few.
  *
  * In the permanent case, the message of Kafka and Millrace says that too few brokers are registered. Other implementations count
  * only live brokers. If they reject a replication factor that a source topic already has, some brokers must be down.
  */
 function createTooFewBrokersError(kind: string, topic: NewTopic, error: BrokerError): MillraceError {
   const isOutage =
-    !error.message.includes('are registered') &&
-    (topic.replicationFactor !== undefined || /fenced|is live/.test(error.message))
+    !hasErrorCause(error.message, 'tooFewBrokers') &&
+    (topic.replicationFactor !== undefined || hasErrorCause(error.message, 'brokersDown'))
   const remedy = `${isOutage ? 'Start the brokers that are down' : 'Add brokers'}, or create it yourself with fewer replicas`
   const text = `the ${kind} topic ${topic.name} does not exist, and can't be created: ${messageOf(error)}. ${remedy}`
   return new MillraceError('CREATE_FAILED', text, isOutage, error)

@@ -1,5 +1,6 @@
 /** What the coordinator's errors mean for a member of the consumer protocol. */
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, hasErrorCause } from '@millrace/protocol'
+import { OPTION_PHRASES } from '@millrace/base'
 import type { MemberFailure } from '../effect.ts'
 
 interface Rejection {
@@ -21,13 +22,13 @@ export const MEMBERSHIP_ERRORS: ReadonlySet<number> = new Set([
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.UNSUPPORTED_VERSION,
-    "Turn the consumer protocol on in the cluster, or use groupProtocol: 'classic'",
+    `Turn the consumer protocol on in the cluster, or use ${OPTION_PHRASES.classicProtocol}`,
   ],
   [
     ErrorCode.UNSUPPORTED_ASSIGNOR,
     "Set serverAssignor to one of the brokers' group.consumer.assignors, or leave it out",
   ],
-  [ErrorCode.GROUP_ID_NOT_FOUND, "Stop the group's other members, or use groupProtocol: 'classic'"],
+  [ErrorCode.GROUP_ID_NOT_FOUND, `Stop the group's other members, or use ${OPTION_PHRASES.classicProtocol}`],
   [
     ErrorCode.UNRELEASED_INSTANCE_ID,
     'This member joins when the other one has closed, or its session has ended. Give each running member its own groupInstanceId',
@@ -37,8 +38,8 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
 /** Whether a rejected join can succeed once the group has changed. */
 export function isJoinRetriable({ errorCode, errorMessage }: Rejection): boolean {
   // GROUP_ID_NOT_FOUND can mean a classic group that can't be converted yet, which is worth a retry, or a share group, which is
-  // not. Only the error message tells the two apart.
-  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return errorMessage?.includes('classic') === true
+  // not.
+  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return hasErrorCause(errorMessage, 'classicGroup')
   // Kafka 4.2 returns this error if it tries to convert a classic group to the consumer protocol before the group has finished
   // its first rebalance.
   if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return true

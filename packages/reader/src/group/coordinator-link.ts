@@ -15,10 +15,10 @@ import {
 import type { Cluster } from '@millrace/client'
 import { responseTopicName, type CommitRequest, type MemberRequest } from '@millrace/member'
 import { ErrorCode, type ResponseOf } from '@millrace/protocol'
+import { OPTION_PHRASES } from '@millrace/base'
 import type { CommitSink } from './group-work.ts'
 
-const NO_CONSUMER_PROTOCOL_MESSAGE =
-  "the group's coordinator lacks the consumer protocol (KIP-848), which came with Apache Kafka 4.0: upgrade the brokers, or use groupProtocol: 'classic'"
+const NO_CONSUMER_PROTOCOL_MESSAGE = `the group's coordinator lacks the consumer protocol (KIP-848), which came with Apache Kafka 4.0: upgrade the brokers, or use ${OPTION_PHRASES.classicProtocol}`
 
 export class CoordinatorLink implements CommitSink {
   readonly #cluster: Cluster
