@@ -1,7 +1,6 @@
 /** The messages between the supervisor's thread and a shard's worker thread. */
 import type { Job, Logger } from '@millrace/base'
 import type { MessagePort } from 'node:worker_threads'
-import type { ShardControl } from '../shard/shard-control.ts'
 import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions } from '../context/shard-start.ts'
 
@@ -9,11 +8,6 @@ import type { ShardStartOptions } from '../context/shard-start.ts'
 export interface ShardWorkerData {
   readonly start: ShardStartOptions
   readonly supervisor: MessagePort
-}
-
-/** The supervisor's calls to a worker. */
-export type WorkerCalls = ShardControl & {
-  connectPeer(peer: { readonly shard: number; readonly port: MessagePort }): void
 }
 
 export interface LogLine {
@@ -28,6 +22,6 @@ interface RemoteJob extends Pick<Job<unknown, unknown>, 'pool' | 'module'> {
 
 /** A worker's calls to the supervisor's thread. */
 export type SupervisorThreadCalls = SupervisorCalls & {
-  log(line: LogLine): void
+  log(line: LogLine): Promise<void>
   runJob(job: RemoteJob): Promise<unknown>
 }

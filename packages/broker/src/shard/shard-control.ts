@@ -153,3 +153,8 @@ export interface ShardControl {
   /** Flushes and closes all logs. Call it only after all other shards have stopped forwarding requests to this shard. */
   close(): Promise<ShardCloseResult>
 }
+
+/** The supervisor's calls to a shard that has its own thread. */
+export type ShardThreadCalls<PeerPort> = ShardControl & {
+  connectPeer(peer: { readonly shard: number; readonly port: PeerPort }): void
+}

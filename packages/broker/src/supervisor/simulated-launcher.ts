@@ -3,17 +3,16 @@
  * connect the shards with each other and with the supervisor, and a shard can die alone.
  */
 import type { Env, SimulatedThread } from '@millrace/base'
-import { FlushMonitor, withSpaceReserve } from '@millrace/storage'
-import type { ShardControl } from '../shard/shard-control.ts'
 import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions } from '../context/shard-start.ts'
-import { Shard } from '../shard/shard.ts'
+import { serveShard } from '../shard/serve-shard.ts'
+import type { ShardThreadCalls } from '../shard/shard-control.ts'
 import { memoryChannel, type MemoryPort } from '../thread/memory-channel.ts'
 import { nullIfPortClosed, RpcChannel } from '../thread/rpc-channel.ts'
+import { remoteShard } from './remote-shard.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 
 type StartThread = NonNullable<Env['startThread']>
-type ThreadCalls = ShardControl & { connectPeer(shard: number): void }
 
 /** How long a thread may take to start, and its end to reach the supervisor. */
 const THREAD_DELAY_MS_MAX = 20
@@ -33,11 +32,8 @@ export class SimulatedLauncher implements ShardLauncher {
     supervisor: SupervisorCalls,
     onDeath: (reason: Error) => void,
   ): LaunchedShard {
-    const thread = new ShardThread(this.#env, this.#startThread, start, supervisor, onDeath)
-    const shard = forwardCalls<LaunchedShard>(thread.calls, {
-      close: () => thread.close(),
-      kill: () => thread.kill(),
-    })
+    const thread = new ShardThread(this.#env, this.#startThread, start, supervisor)
+    const shard = remoteShard(thread, onDeath)
     this.#threads.set(shard, thread)
     return shard
   }
@@ -48,37 +44,27 @@ export class SimulatedLauncher implements ShardLauncher {
 }
 
 class ShardThread {
-  readonly calls: RpcChannel<ThreadCalls, SupervisorCalls>
+  /** A `MemoryPort` can't be cloned, so `connectPeer` hands over its index in `#ports`. */
+  readonly calls: RpcChannel<ShardThreadCalls<number>, SupervisorCalls>
+  readonly ended: Promise<Error>
   readonly #shard: number
   readonly #thread: SimulatedThread
   /** The thread's ends of its channels. */
   readonly #ports: MemoryPort[] = []
-  /** The ends that `connectPeer` calls are about to hand over, in the order of the calls. */
-  readonly #peerPorts: MemoryPort[] = []
-  readonly #exit = Promise.withResolvers<void>()
   #hasEnded = false
-  #isClosing = false
 
-  constructor(
-    env: Env,
-    startThread: StartThread,
-    start: ShardStartOptions,
-    supervisor: SupervisorCalls,
-    onDeath: (reason: Error) => void,
-  ) {
+  constructor(env: Env, startThread: StartThread, start: ShardStartOptions, supervisor: SupervisorCalls) {
+    const exit = Promise.withResolvers<Error>()
+    this.ended = exit.promise
     this.#shard = start.shard
     this.#thread = startThread(`shard ${start.shard}`, () => {
       this.#hasEnded = true
       for (const port of this.#ports) port.abandon()
-      env.timers.after(env.rng.below(THREAD_DELAY_MS_MAX), () => {
-        this.calls.close()
-        if (!this.#isClosing) onDeath(new Error('the thread ended'))
-        this.#exit.resolve()
-      })
+      env.timers.after(env.rng.below(THREAD_DELAY_MS_MAX), () => exit.resolve(new Error('the thread ended')))
     })
     const [supervisorEnd, shardEnd] = memoryChannel(env, this.#thread.env)
     this.#ports.push(shardEnd)
-    this.calls = new RpcChannel<ThreadCalls, SupervisorCalls>(supervisorEnd, env.timers, supervisor)
+    this.calls = new RpcChannel(supervisorEnd, env.timers, supervisor)
     const cloned = structuredClone(start)
     this.#thread.env.timers.after(env.rng.below(THREAD_DELAY_MS_MAX), () => this.#serve(cloned, shardEnd))
   }
@@ -89,52 +75,23 @@ class ShardThread {
     peer.#connectPeer(this.#shard, peerEnd)
   }
 
-  async close(): ReturnType<ShardControl['close']> {
-    this.#isClosing = true
-    try {
-      return await this.calls.call('close', undefined)
-    } finally {
-      await this.kill()
-    }
-  }
-
-  kill(): Promise<void> {
-    this.#isClosing = true
+  terminate(): void {
     this.#thread.terminate()
-    return this.#exit.promise
   }
 
   #connectPeer(shard: number, port: MemoryPort): void {
     if (this.#hasEnded) return port.abandon()
-    this.#ports.push(port)
-    this.#peerPorts.push(port)
-    void this.calls.call('connectPeer', shard).catch(nullIfPortClosed)
+    void this.calls.call('connectPeer', { shard, port: this.#ports.push(port) - 1 }).catch(nullIfPortClosed)
   }
 
-  /** Does on the simulated thread what `node/shard.worker.ts` does on a real one. */
   #serve(start: ShardStartOptions, port: MemoryPort): void {
     const { env } = this.#thread
-    const { dataDirectory } = start.config
-    const disk = withSpaceReserve(env.disk, dataDirectory, (bytes) => void supervisor.writeRefused(bytes))
-    const flushes = new FlushMonitor({ ...env, disk }, dataDirectory)
-    const calls = forwardCalls<ThreadCalls>(
-      { call: (name: keyof ShardControl, argument) => shard[name](argument) },
-      {
-        connectPeer: (peer) => shard.connectPeer(peer, this.#peerPorts.shift()!),
-        checkHealth: async (verdict) => ({
-          ...(await shard.checkHealth(verdict)),
-          flushes: flushes.sample(),
-        }),
-      },
-    )
-    const channel = new RpcChannel<SupervisorCalls, ThreadCalls>(port, env.timers, calls)
-    const supervisor = forwardCalls<SupervisorCalls>(channel, {})
-    const log = env.log.child({ shard: start.shard })
-    const shard: Shard = new Shard(
-      { ...env, clock: { ...env.clock, threadCpuMs: randomCpuTime(env) }, log, disk: flushes.disk },
-      start,
-      supervisor,
-    )
+    const createEnv = (): Env => ({
+      ...env,
+      clock: { ...env.clock, threadCpuMs: randomCpuTime(env) },
+      log: env.log.child({ shard: start.shard }),
+    })
+    serveShard({ timers: env.timers, createEnv, openPeerPort: (at: number) => this.#ports[at]! }, port, start)
   }
 }
 
@@ -150,18 +107,4 @@ function randomCpuTime({ clock, rng }: Env): () => number {
     lastMs = clock.monoMs()
     return cpuMs
   }
-}
-
-/** Implements an interface whose methods take one argument: with those in `own`, and by calling `target` for all others. */
-function forwardCalls<Calls extends object>(
-  target: { call(name: never, argument: never): unknown },
-  own: Partial<Calls>,
-): Calls {
-  return new Proxy(own, {
-    get: (_, name) =>
-      // With a method `then`, the object would count as a promise.
-      name in own || name === 'then'
-        ? own[name as keyof Calls]
-        : (argument: never) => target.call(name as never, argument),
-  }) as Calls
 }
