@@ -246,6 +246,9 @@ importers:
       '@arethetypeswrong/core':
         specifier: 'catalog:'
         version: 0.18.5
+      '@millrace/backup':
+        specifier: workspace:*
+        version: link:packages/backup
       '@millrace/base':
         specifier: workspace:*
         version: link:packages/base
@@ -400,6 +403,33 @@ importers:
 
   packages/assignor: {}
 
+  packages/backup:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@millrace/net':
+        specifier: workspace:*
+        version: link:../net
+      '@millrace/partition':
+        specifier: workspace:*
+        version: link:../partition
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@millrace/record':
+        specifier: workspace:*
+        version: link:../record
+      '@millrace/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@millrace/tiering':
+        specifier: workspace:*
+        version: link:../tiering
+
   packages/base:
     dependencies:
       '@millrace/credentials':
@@ -412,6 +442,9 @@ importers:
 
   packages/broker:
     dependencies:
+      '@millrace/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
@@ -515,6 +548,9 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
     devDependencies:
+      '@millrace/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
@@ -1033,6 +1069,9 @@ importers:
 
   packages/server:
     dependencies:
+      '@millrace/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@millrace/base':
         specifier: workspace:*
         version: link:../base

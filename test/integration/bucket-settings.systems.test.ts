@@ -1,7 +1,7 @@
 /** Encryption, storage classes, versioning and Object Lock against MinIO. */
 import { createHash, randomBytes } from 'node:crypto'
 import type { ObjectStore, ObjectStoreConfig } from '@millrace/base'
-import { listBackups, listPins } from '@millrace/tiering'
+import { listBackups, listPins } from '@millrace/backup'
 import { openObjectStore } from '@millrace/tiering/node'
 import { AwsClient } from 'aws4fetch'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'

@@ -61,6 +61,7 @@ export type { LocatedPartition } from './image/topics-image.ts'
 export type { PartitionImage, TopicImage } from './image/topic-image.ts'
 export {
   collisionKey,
+  GROUPS_TOPIC,
   INTERNAL_TOPICS,
   validateTopicName,
   isInternalTopic,

@@ -5,13 +5,14 @@
 const NAME_LENGTH_MAX = 249
 const LEGAL_NAME = /^[a-zA-Z0-9._-]+$/
 
+export const GROUPS_TOPIC = '__consumer_offsets'
 export const TRANSACTIONS_TOPIC = '__transaction_state'
 /** The schema registry's topic. It is not an internal topic, because a mirror or another registry may write to it. */
 export const SCHEMAS_TOPIC = '_schemas'
 
 /** This name is reserved, because a topic with it would share the metadata log's directory. */
 const METADATA_TOPIC = '__cluster_metadata'
-export const INTERNAL_TOPICS: ReadonlySet<string> = new Set(['__consumer_offsets', TRANSACTIONS_TOPIC])
+export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([GROUPS_TOPIC, TRANSACTIONS_TOPIC])
 
 /** @returns why the name is invalid; null if it is valid */
 export function validateTopicName(name: string): string | null {

@@ -26,7 +26,7 @@ export interface CheckpointName {
   readonly atMs: number
   readonly writtenAtMs: number
   readonly cutId: Uuid
-  /** False if the checkpoint is written only to tell garbage collection (sweep.ts) which objects are in use. */
+  /** False if the checkpoint is written only to tell garbage collection which objects are in use. */
   readonly isBackup: boolean
   /** True for a backup in which some partitions are not up to date. `Checkpoint.stale` lists them. */
   readonly isPartial: boolean

@@ -1,11 +1,8 @@
 import { ObjectStoreError, seededRng } from '@millrace/base'
-import { MetadataDelta, MetadataImage } from '@millrace/metadata'
-import { metadataRecord } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { ProducerTracker } from '@millrace/storage'
 import { batch, TestClock } from '../../storage/test/rig.ts'
-import { writeCheckpoint } from '../src/checkpoint.ts'
-import { Catalog, checkpointName, RemoteLogDraft, EMPTY_MANIFEST } from '../src/index.ts'
+import { Catalog, RemoteLogDraft, EMPTY_MANIFEST } from '../src/index.ts'
 
 export const idOf = (letter) => letter.repeat(21) + 'A'
 export const STORE = idOf('s')
@@ -85,33 +82,6 @@ export class Uploads {
     await draft.addObject(source, 2 * this.batches.length, 2 ** 20)
     this.#producers = draft.producers
     this.head = { isTiered: true, isRestored: false, ...head, ...(await draft.finish(head.startOffset, 0)) }
-  }
-
-  /** @param head null if the topic is deleted */
-  async checkpoint(number, { head = this.head, isBackup = true, goneTopics = [], store = {} } = {}) {
-    const ids = { topicId: TOPIC, partitionId: 0 }
-    const state = { replicas: [1], isr: [1], removingReplicas: [], addingReplicas: [], directories: [] }
-    const topic = [
-      metadataRecord('TopicRecord', { name: 'orders', topicId: TOPIC }),
-      metadataRecord('PartitionRecord', { ...ids, ...state, leader: 1, leaderEpoch: 0, partitionEpoch: 0 }),
-      metadataRecord('RemoteLogRecord', { ...ids, head }),
-    ]
-    const records = [
-      ...(head === null ? [] : topic),
-      metadataRecord('RemoteStoreRecord', { store: storeOf(store) }),
-    ]
-    const empty = MetadataImage.empty('')
-    const image = new MetadataDelta(empty).replayAll(records).apply(empty.position)
-    const name = checkpointName({
-      storeId: this.storeId,
-      number,
-      atMs: 1000 * number - 900,
-      writtenAtMs: 1000 * number,
-      cutId: idOf('c'),
-      isBackup,
-    })
-    await writeCheckpoint(this.store, { name, image, goneTopics })
-    return { name, image }
   }
 }
 

@@ -3,11 +3,15 @@ import { assert, type Offset, type Uuid } from '@millrace/base'
 import { MetadataDelta, MetadataImage } from '@millrace/metadata'
 import { type MetadataRecord, metadataRecord, type RemoteStore } from '@millrace/protocol'
 import { Catalog } from '../../../packages/tiering/src/catalog.ts'
-import { type Checkpoint, readCheckpoint, writeCheckpoint } from '../../../packages/tiering/src/checkpoint.ts'
+import {
+  type Checkpoint,
+  readCheckpoint,
+  writeCheckpoint,
+} from '../../../packages/backup/src/store/checkpoint.ts'
 import { checkpointName, topicsPrefix } from '../../../packages/tiering/src/keys.ts'
-import { SeenObjects } from '../../../packages/tiering/src/seen-objects.ts'
-import { Sweeper } from '../../../packages/tiering/src/sweep.ts'
-import { VerificationPass } from '../../../packages/tiering/src/verification-pass.ts'
+import { SeenObjects } from '../../../packages/backup/src/take/seen-objects.ts'
+import { Sweeper } from '../../../packages/backup/src/collect/sweep.ts'
+import { VerificationPass } from '../../../packages/backup/src/verify/verification-pass.ts'
 import {
   MIB,
   type PlannedLog,

@@ -1,7 +1,8 @@
 /** Consumers of records that are only in the bucket, against a plain download of the same objects. */
 import type { ObjectStore } from '@millrace/base'
 import { openObjectStore } from '@millrace/tiering/node'
-import { Catalog, chooseBackup } from '../../../packages/tiering/src/index.ts'
+import { Catalog } from '../../../packages/tiering/src/index.ts'
+import { chooseBackup } from '../../../packages/backup/src/restore/backup-choice.ts'
 import type { ObjectEntry } from '../../../packages/tiering/src/layout.ts'
 import { Cluster } from '../../rig/cluster.ts'
 import { compiled, jsonOf, usageOf } from '../../rig/system.ts'

@@ -1,10 +1,10 @@
 /** Bugs in the checks of backups, in their verification, and in partial backups. */
 import type { Mutant } from './mutant.ts'
 
-const HEADS = 'packages/broker/src/remote/backup-heads.ts'
-const ROUND = 'packages/broker/src/remote/backup-round.ts'
-const STALE = 'packages/broker/src/remote/stale-partitions.ts'
-const VERIFIER = 'packages/broker/src/remote/backup-verifier.ts'
+const HEADS = 'packages/backup/src/take/backup-heads.ts'
+const ROUND = 'packages/backup/src/take/backup-round.ts'
+const STALE = 'packages/backup/src/core/stale-partitions.ts'
+const VERIFIER = 'packages/backup/src/verify/backup-verifier.ts'
 
 function bug(
   id: string,
@@ -70,7 +70,7 @@ export const backupMutants: readonly Mutant[] = [
     'stale-groups-not-rewound',
     'backup-few-replicas',
     'A stale head does not tell a restore to rewind its groups',
-    'packages/tiering/src/stale-head.ts',
+    'packages/backup/src/take/stale-head.ts',
     ', staleEndOffset: recoveredEndOffset(head) }',
     ' }',
   ),
@@ -94,7 +94,7 @@ export const backupMutants: readonly Mutant[] = [
     'expired-while-verified',
     'backup-verification-resumes',
     'Garbage collection deletes the backup that is being verified',
-    'packages/tiering/src/sweep-plan.ts',
+    'packages/backup/src/core/sweep-plan.ts',
     '!mayBeVerified(name, current)',
     'true',
   ),

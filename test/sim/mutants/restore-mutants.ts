@@ -1,8 +1,8 @@
 /** Bugs of `cluster restore`. The runs of `--restores` find them. */
 import type { Mutant } from './mutant.ts'
 
-const COMMIT = 'packages/broker/src/remote/restore-commit.ts'
-const COPY = 'packages/tiering/src/backup-copy.ts'
+const COMMIT = 'packages/backup/src/restore/restore-commit.ts'
+const COPY = 'packages/backup/src/restore/backup-copy.ts'
 
 export const restoreMutants: readonly Mutant[] = [
   {
@@ -19,12 +19,12 @@ export const restoreMutants: readonly Mutant[] = [
     title: 'A takeover deletes the objects of a source that still runs',
     edits: [
       {
-        file: 'packages/tiering/src/sweep.ts',
+        file: 'packages/backup/src/collect/sweep.ts',
         find: 'if (numbers !== null) sweep.silent.set(sourceId, numbers)',
         replace: 'sweep.silent.set(sourceId, { get: () => Infinity })',
       },
       {
-        file: 'packages/tiering/src/sweep.ts',
+        file: 'packages/backup/src/collect/sweep.ts',
         find: 'limit?.(id) ?? Infinity',
         replace: 'Infinity',
       },

@@ -9,10 +9,10 @@ const FOLLOWER = 'packages/replication/src/roles/follower.ts'
 const LOCAL_RETENTION = 'packages/tiering/src/replica/local-retention.ts'
 const RECOVERY = 'packages/tiering/src/core/recovery-machine.ts'
 const REMOTE_LOG = 'packages/partition/src/remote-log.ts'
-const ROUND = 'packages/broker/src/remote/backup-round.ts'
-const RETENTION = 'packages/tiering/src/backup-retention.ts'
-const SWEEP = 'packages/tiering/src/sweep.ts'
-const SWEEP_PLAN = 'packages/tiering/src/sweep-plan.ts'
+const ROUND = 'packages/backup/src/take/backup-round.ts'
+const RETENTION = 'packages/backup/src/core/backup-retention.ts'
+const SWEEP = 'packages/backup/src/collect/sweep.ts'
+const SWEEP_PLAN = 'packages/backup/src/core/sweep-plan.ts'
 const UPLOADER = 'packages/tiering/src/core/upload-machine.ts'
 
 export const tieringMutants: readonly Mutant[] = [
@@ -314,7 +314,7 @@ export const tieringMutants: readonly Mutant[] = [
         replace: '(await store.folders(topicsPrefix(storeId))).filter(',
       },
       {
-        file: 'packages/tiering/src/sweep-plan.ts',
+        file: 'packages/backup/src/core/sweep-plan.ts',
         find: 'goneTopics.filter((topicId) => !hasTopic(topicId))',
         replace: 'goneTopics',
       },
@@ -451,7 +451,7 @@ export const tieringMutants: readonly Mutant[] = [
     title: "A restored cluster keeps the old cluster's store",
     edits: [
       {
-        file: 'packages/broker/src/remote/restore-commit.ts',
+        file: 'packages/backup/src/restore/restore-commit.ts',
         find: 'const storeId = randomUuid(context.env.entropy)',
         replace: 'const { storeId } = backup.name',
       },
@@ -490,7 +490,7 @@ export const tieringMutants: readonly Mutant[] = [
     title: "Groups' offsets are cut after their topics",
     edits: [
       {
-        file: 'packages/broker/src/remote/backup-cut.ts',
+        file: 'packages/backup/src/take/backup-cut.ts',
         find: 'CutStep.offsets, CutStep.topics, CutStep.schemas,',
         replace: 'CutStep.topics, CutStep.schemas, CutStep.offsets,',
       },

@@ -1,7 +1,8 @@
 /** Bugs of the restore of one topic. The scenarios `topic-restore-*` find them. */
 import type { Mutant } from './mutant.ts'
 
-const RESTORE = 'packages/broker/src/remote/topic-restore'
+const RESTORE = 'packages/backup/src/restore/topic'
+const RULES = 'packages/backup/src/core/restore-rules.ts'
 
 function mutant(
   id: string,
@@ -33,7 +34,7 @@ export const topicRestoreMutants: readonly Mutant[] = [
     'restore-keeps-topic-tag',
     'groups',
     'Restored offsets name the deleted topic, so consumers start at the beginning',
-    `${RESTORE}/restore-rules.ts`,
+    RULES,
     'metadata: retag(one.metadata)',
     'metadata: one.metadata',
   ),
@@ -41,7 +42,7 @@ export const topicRestoreMutants: readonly Mutant[] = [
     'restore-guesses-end',
     'after-restart',
     'A restore takes an unknown end for that of the backup',
-    `${RESTORE}/restore-rules.ts`,
+    RULES,
     'backedUp + UNKNOWN_OFFSETS_SKIPPED',
     'backedUp',
   ),

@@ -1,11 +1,8 @@
 /** One `remote.storage.url`. It checks that every backup that is listed there has all its objects. */
 import { ObjectStoreError } from '@millrace/base'
 import { EventKind, type World } from '@millrace/sim'
-import {
-  type CheckpointName,
-  parseCheckpointKey,
-  readCheckpoint,
-} from '../../../packages/tiering/src/index.ts'
+import { type CheckpointName, parseCheckpointKey } from '../../../packages/tiering/src/index.ts'
+import { readCheckpoint } from '../../../packages/backup/src/store/checkpoint.ts'
 import { BucketReader } from '../tiering/bucket-reader.ts'
 
 export type Violate = (invariant: string, details: string) => void

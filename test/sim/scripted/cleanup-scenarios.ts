@@ -1,6 +1,8 @@
 /** What garbage collection must keep. The checks of `--tiering` judge each deletion. */
 import { assert, type ObjectStore } from '@millrace/base'
-import { parseCheckpointKey, pinBackup, readCheckpoint } from '../../../packages/tiering/src/index.ts'
+import { parseCheckpointKey } from '../../../packages/tiering/src/index.ts'
+import { pinBackup } from '../../../packages/backup/src/store/pins.ts'
+import { readCheckpoint } from '../../../packages/backup/src/store/checkpoint.ts'
 import { BucketReader } from '../tiering/bucket-reader.ts'
 import { CHANGE_MS } from './replicated-topic.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'

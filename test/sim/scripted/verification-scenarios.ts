@@ -1,7 +1,7 @@
 /** The bucket loses objects that backups name, or keeps failing. */
 import { assert } from '@millrace/base'
 import type { RemoteStore } from '@millrace/protocol'
-import { chooseBackup, verifyBackup } from '@millrace/tiering'
+import { chooseBackup, verifyBackup } from '@millrace/backup'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { BucketReader } from '../tiering/bucket-reader.ts'
 import { FAILOVER_MS, LOCAL_MS, SHAPE, TIERED_LATER, Topic } from './bucket-topic.ts'

@@ -6,7 +6,8 @@ import { getOrInsert, ObjectStoreError } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteHead, RemoteStore } from '@millrace/protocol'
 import { type BucketChange, EventKind, type World } from '@millrace/sim'
-import { type CheckpointName, chooseBackup, parseCheckpointKey } from '../../../packages/tiering/src/index.ts'
+import { type CheckpointName, parseCheckpointKey } from '../../../packages/tiering/src/index.ts'
+import { chooseBackup } from '../../../packages/backup/src/restore/backup-choice.ts'
 import { WALL_START_MS } from '../cluster/cluster-target.ts'
 import {
   endsIn,

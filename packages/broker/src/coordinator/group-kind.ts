@@ -10,12 +10,13 @@ import type {
   TransactionMarker,
 } from '@millrace/coordinator'
 import {
-  featureLevel,
-  groupOverrides,
   checkGroupVersion,
   checkShareVersion,
-  shareGroupSettings,
+  featureLevel,
+  groupOverrides,
+  GROUPS_TOPIC,
   type MetadataImage,
+  shareGroupSettings,
 } from '@millrace/metadata'
 import type { Permissions, Requester } from '@millrace/net'
 import {
@@ -30,8 +31,6 @@ import { clientWorkarounds } from '../client-workarounds.ts'
 import { type EndOffsetDependencies, listEndOffsets } from './end-offsets.ts'
 import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
 import type { TransactionalCalls } from './runtime/transactional-calls.ts'
-
-export const GROUPS_TOPIC = '__consumer_offsets'
 
 /** A group's metadata record must fit into one batch. Kafka's 1 MiB is too small for 500 members with 60 topics each. */
 const BATCH_BYTES_MAX = 4 * 1024 * 1024

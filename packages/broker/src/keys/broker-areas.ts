@@ -1,4 +1,5 @@
 /** Combines all groups of broker config keys, and maps their values to the broker's configuration object. */
+import { remoteArea } from '@millrace/backup'
 import { configArea } from '@millrace/base'
 import { groupCoordinatorArea, transactionCoordinatorArea } from '@millrace/coordinator/config'
 import { permissionArea, type ServerLimits, serverLimitsArea } from '@millrace/net'
@@ -8,7 +9,6 @@ import { membershipArea } from './membership-keys.ts'
 import { offsetsTopicArea } from './offsets-topic-keys.ts'
 import { quotaArea } from './quota-keys.ts'
 import { registryArea } from './registry-keys.ts'
-import { remoteArea } from './remote-keys.ts'
 import { requestArea } from './request-keys.ts'
 import { resourceArea } from './resource-keys.ts'
 import { topicCreationArea } from './topic-creation-keys.ts'

@@ -18,7 +18,7 @@ import type { Partition } from '@millrace/partition'
 import { AbandonedCleaningError, cleanSegments, CorruptLogError, runCleaning } from '@millrace/storage'
 import type { CleanableRange, CleaningLimits, CleaningTask, TopicPartition } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
-import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
+import { GROUPS_TOPIC } from '@millrace/metadata'
 import type { CompactionState } from '../handlers/describe-log-dirs.ts'
 import type { DirtyLog } from './shard-control.ts'
 

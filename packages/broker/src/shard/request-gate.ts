@@ -6,10 +6,9 @@
  * Invariant: a connection's Produce requests keep their order, also for partitions that don't move.
  */
 import { getOrInsert, type Uuid } from '@millrace/base'
-import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { GROUPS_TOPIC, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { Connection, RequestContext } from '@millrace/net'
 import { type ApiName, type Handler, type Handlers, mapApisOn, type RequestOf } from '@millrace/protocol'
-import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
 import type { FetchPosition, ReadGate } from '../fetch/fetch-source.ts'
 import { copyByteFields } from '../context/byte-fields.ts'
 import { namesPartition } from '../forwarding/partition-slices.ts'

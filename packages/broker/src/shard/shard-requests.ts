@@ -4,6 +4,7 @@
  * Must not know: how metadata arrives, how logs are opened.
  * Invariant: batches staged from a connection's read are written before that memory is reused.
  */
+import { ShardBackups } from '@millrace/backup/shard'
 import type { Endpoint } from '@millrace/base'
 import { createDispatch, permissionStep, RequestMetrics, Server } from '@millrace/net'
 import type { Dispatch } from '@millrace/net'
@@ -26,7 +27,6 @@ import { appendMarker } from '../handlers/write-txn-markers.ts'
 import { BrokerRequests } from '../context/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
-import { ShardBackups } from '../remote/shard-backups.ts'
 import { ShardShareGroups } from '../share/shard-share-groups.ts'
 import { RequestGate } from './request-gate.ts'
 import type { ShardListenOptions, ShardPorts } from './shard-control.ts'
@@ -72,12 +72,12 @@ export class ShardRequests {
     this.#producerIds = this.#newProducerIds()
     this.coordinators = this.#newCoordinators()
     this.#unsentRecords = this.#newUnsentRecords()
-    this.backups = new ShardBackups(
+    this.backups = new ShardBackups({
       context,
-      storage.bucket,
-      this.brokerRequests,
-      this.coordinators.markerHold,
-    )
+      brokers: this.brokerRequests,
+      markerHold: this.coordinators.markerHold,
+      remoteStorage: storage.bucket,
+    })
     const reads = this.#readDependencies()
     const watches = new PartitionWatches()
     this.#consumerFetches = this.#newConsumerFetches(reads, watches)

@@ -9,7 +9,7 @@ import { BatchValidator, SchemaValidator, StagedWrites, WaitingBytes } from '@mi
 import type { RepairCounts, ReplicaDependencies } from '@millrace/partition'
 import { Journal } from '@millrace/storage'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
-import { ShardRemoteStorage } from '../remote/shard-remote-storage.ts'
+import { ShardRemoteStorage } from './shard-remote-storage.ts'
 import { LogCleaner } from './log-cleaner.ts'
 import { LogOpener } from './log-opener.ts'
 import { PartitionHost } from './partition-host.ts'

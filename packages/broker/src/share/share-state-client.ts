@@ -5,10 +5,9 @@
  * Invariant: every call completes within `TIMEOUT_MS`, and is never retried here.
  */
 import { type LeaderEpoch, type Logger, NO_NODE, type NodeId, type Timers } from '@millrace/base'
-import type { MetadataImage } from '@millrace/metadata'
+import { GROUPS_TOPIC, type MetadataImage } from '@millrace/metadata'
 import type { Deadlines } from '@millrace/partition'
 import { coordinatorPartitionFor, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
 import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { StoredState } from './core/share-partition.ts'
 import type { TopicIdPartition } from './share-calls.ts'

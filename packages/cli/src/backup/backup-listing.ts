@@ -2,7 +2,7 @@
 import { plural } from '@millrace/base'
 import { formatAge } from '@millrace/operations/phrases'
 import type { StalePartition } from '@millrace/protocol'
-import { backupExpiries, type BackupExpiry, listPins, type Pin } from '@millrace/tiering'
+import { backupExpiries, type BackupExpiry, listPins, type Pin } from '@millrace/backup'
 import { formatTimestamp } from '../records/record-format.ts'
 import { formatTable } from '../terminal/table.ts'
 import type { OpenBucket } from './bucket-session.ts'

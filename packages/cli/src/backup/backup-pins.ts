@@ -1,14 +1,17 @@
 /** Adds and removes pins for `backup pin` and `backup unpin`. All functions throw `CliError` or `ObjectStoreError`. */
 import { randomBytes } from 'node:crypto'
-import { plural } from '@millrace/base'
-import { formatAge } from '@millrace/operations/phrases'
 import {
-  type CheckpointName,
+  checkPinLevel,
   findDependentCheckpoints,
   listBackups,
   listCheckpoints,
-} from '@millrace/tiering'
-import { checkPinLevel, listPins, pinBackup, readCheckpoint } from '@millrace/tiering'
+  listPins,
+  pinBackup,
+  readCheckpoint,
+} from '@millrace/backup'
+import { plural } from '@millrace/base'
+import { formatAge } from '@millrace/operations/phrases'
+import type { CheckpointName } from '@millrace/tiering'
 import { withAdmin } from '../connection/client-session.ts'
 import type { ConnectionOptions } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'

@@ -14,9 +14,9 @@ import {
   copyBackup,
   countExpiredOffsets,
   encodeImage,
-  isLostObjectError,
-} from '@millrace/tiering'
+} from '@millrace/backup'
 import { hasErrorCause } from '@millrace/protocol'
+import { isLostObjectError } from '@millrace/tiering'
 import { CliError } from '../program/cli-error.ts'
 import type { Invocation } from '../program/command.ts'
 import { formatTimestamp } from '../records/record-format.ts'

@@ -81,7 +81,7 @@ async function verify(
   backupId: string | null,
   output: Output,
 ): Promise<VerificationResult> {
-  const { chooseBackup, verifyBackup } = await import('@millrace/tiering')
+  const { chooseBackup, verifyBackup } = await import('@millrace/backup')
   const { ProgressReporter } = await import('../backup/progress-reporter.ts')
   const checkpoint = await chooseBackup(store, backupId)
   let totalBytes = 1

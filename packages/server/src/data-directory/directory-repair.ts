@@ -13,6 +13,7 @@ import type { LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid
 import {
   brokerConfigSources,
   type ConfigEntries,
+  GROUPS_TOPIC,
   type MetadataImage,
   type PartitionImage,
   resolveTopicConfig,
@@ -32,7 +33,7 @@ import {
   createDryRunDisk,
 } from '@millrace/storage'
 import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
-import { GROUPS_TOPIC, isReplicaAssigned, readCommits, StoredTransactions } from '@millrace/broker'
+import { isReplicaAssigned, readCommits, StoredTransactions } from '@millrace/broker'
 import type { PartitionAppend, StoredCommits, StrandedProducer } from '@millrace/broker'
 import { type ConfigSources, loadConfig } from '../config/load-config.ts'
 import { asDirectoryError } from '../startup/startup-failure.ts'

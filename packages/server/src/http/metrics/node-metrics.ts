@@ -6,7 +6,8 @@
  */
 import { DurationHistogram, getOrInsert, type Logger, sumField } from '@millrace/base'
 import { openFileCount, openFilesMax } from '@millrace/base/node/platform'
-import { backupStatus, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
+import { backupStatus } from '@millrace/backup'
+import { PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { NodeView } from '../../node/node.ts'
 import { writeRemoteStorageMetrics } from './remote-storage-metrics.ts'
 import { ConsumerLag } from './consumer-lag.ts'

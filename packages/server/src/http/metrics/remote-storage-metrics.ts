@@ -1,5 +1,6 @@
 /** Writes the metrics of uploads and backups. Only a broker with object storage has them. */
-import type { backupStatus, ShardMetrics } from '@millrace/broker'
+import type { backupStatus } from '@millrace/backup'
+import type { ShardMetrics } from '@millrace/broker'
 import { type PrometheusWriter, formatLabels } from './prometheus-writer.ts'
 import { backupMetrics, remoteMetrics } from './metric-table.ts'
 
