@@ -73,7 +73,9 @@ export type { OpenTransaction } from './transaction/transaction-table.ts'
 export type { AbortedTransaction } from './transaction/txn-index.ts'
 export { recoverSegments } from './recovery/recover-segments.job.ts'
 export { isSmallLog } from './recovery/small-log.ts'
-export { recoverLog, type RepairPolicy, type RecoveryReport } from './recovery/recovery.ts'
+export { recoverLog } from './recovery/recovery.ts'
+export type { RepairPolicy } from './recovery/recovery-input.ts'
+export type { RecoveryReport } from './recovery/recovery-report.ts'
 export {
   findTimestampInBatch,
   latestTimestampInBatch,
@@ -91,4 +93,5 @@ export { FlushMonitor, type FlushSample } from './flush/flush-monitor.ts'
 export type { CorruptRange } from './integrity/log-integrity.ts'
 export { LogChangedError, LogScanner } from './integrity/log-scanner.ts'
 export { type CopiedBatches, RangeRepair, type RangeRepairResult } from './integrity/range-repair.ts'
+export { type BatchBoundary, verifyBatches } from './integrity/segment-verifier.ts'
 export { removeIndexes } from './integrity/segment-rewrite.ts'

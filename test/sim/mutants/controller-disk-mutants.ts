@@ -64,7 +64,11 @@ export const controllerDiskMutants: readonly Mutant[] = [
     foundBy: 'scenario scrubbed-metadata',
     title: 'A scrub of the metadata log skips the leader epochs',
     edits: [
-      { file: `${METADATA_LOG}/repair/file-checks.ts`, find: ' || tail.hasWrongEpoch(batch)', replace: '' },
+      {
+        file: `${METADATA_LOG}/repair/file-checks.ts`,
+        find: 'epochAt(tail.history, offset)',
+        replace: 'epochAt([], offset)',
+      },
     ],
   },
   {

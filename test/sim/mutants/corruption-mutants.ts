@@ -43,8 +43,8 @@ export const corruptionMutants: readonly Mutant[] = [
     'every-replica',
     'An acknowledged batch above the recovery point is cut as a torn write',
     {
-      file: 'packages/storage/src/recovery/recovery.ts',
-      find: 'this.#input.repair?.keepsTornTail === true',
+      file: 'packages/storage/src/recovery/survey.ts',
+      find: 'repair?.keepsTornTail === true',
       replace: 'false',
     },
   ),

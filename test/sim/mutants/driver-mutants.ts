@@ -158,7 +158,7 @@ export const driverMutants: readonly Mutant[] = [
     title: 'A tail is kept after a crash whatever its checksum says',
     edits: [
       {
-        file: `${STORAGE}/recovery/recovery.ts`,
+        file: `${STORAGE}/recovery/survey.ts`,
         find: 'cleanShutdown ? Infinity : recoveryPoint - 1',
         replace: 'Infinity',
       },
@@ -205,19 +205,19 @@ export const driverMutants: readonly Mutant[] = [
     edits: [
       { file: `${METADATA_LOG}/log/recovered-log.ts`, find: '  return ends\n', replace: '  return []\n' },
       {
-        file: `${STORAGE}/recovery/recovery.ts`,
-        find: 'return !this.#input.cleanShutdown && offset >= this.#input.recoveryPoint\n',
-        replace: 'return offset >= 0\n',
+        file: `${STORAGE}/recovery/survey.ts`,
+        find: 'return this.#input.cleanShutdown || offset < this.#input.recoveryPoint\n',
+        replace: 'return offset < 0\n',
       },
       {
-        file: `${STORAGE}/recovery/recovery.ts`,
+        file: `${STORAGE}/recovery/survey.ts`,
         find: 'cleanShutdown ? Infinity : recoveryPoint - 1',
         replace: '0',
       },
       {
-        file: `${STORAGE}/recovery/recovery.ts`,
-        find: ' || (foundEnd < recoveryPoint && logStartOffset < recoveryPoint)) {',
-        replace: ') {',
+        file: `${STORAGE}/recovery/survey.ts`,
+        find: 'Math.max(end, logStartOffset) >= recoveryPoint',
+        replace: 'true',
       },
     ],
   },
@@ -241,13 +241,13 @@ export const driverMutants: readonly Mutant[] = [
     title: 'The next process treats the data of a failed sync as durable',
     edits: [
       {
-        file: `${STORAGE}/recovery/recovery.ts`,
-        find: 'rewriteLogDirectory(this.#disk, directory, recoveryPoint)\n    removeSyncFailedMarker(this.#disk, directory)\n    this.#wasInDoubt = true',
+        file: `${STORAGE}/recovery/apply.ts`,
+        find: 'rewriteLogDirectory(this.#disk, directory, recoveryPoint)\n    removeSyncFailedMarker(this.#disk, directory)\n    this.wasInDoubt = true',
         replace: 'removeSyncFailedMarker(this.#disk, directory)',
       },
       {
-        file: `${STORAGE}/recovery/recovery.ts`,
-        find: ' && this.#areEpochsFlushed(logEndOffset)',
+        file: `${STORAGE}/recovery/recovered-epochs.ts`,
+        find: ' && this.hasChecksum && entries.every(isFlushed)',
         replace: '',
       },
     ],

@@ -4,16 +4,16 @@
  *
  * Must not know: how corruption is repaired. A result is invalid if the log was truncated or pruned during the check.
  */
-import type { Disk } from '@millrace/base'
+import { type Disk, type LeaderEpoch, NO_LEADER_EPOCH, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import { checkBatch, RecordBatchView } from '@millrace/record'
-import { readPartitionMetadata, withFile } from '@millrace/storage'
+import { type BatchBoundary, readPartitionMetadata, verifyBatches, withFile } from '@millrace/storage'
 import { epochAt } from '../log/epoch-history.ts'
 import { listSegments, readEpochCheckpoint } from '../log/log-files.ts'
 import type { LogStore } from '../log/log-store.ts'
+import { READ_CHUNK_BYTES } from '../log/metadata-log-reader.ts'
 import type { QuorumStateFile } from '../log/quorum-state-file.ts'
 import { listSnapshots, snapshotFileName } from '../snapshot/snapshot-file.ts'
-import { readSnapshot, readBatchAlignedChunks } from '../snapshot/snapshot-reader.ts'
+import { readSnapshot } from '../snapshot/snapshot-reader.ts'
 
 /**
  * An incremental check. It yields the size of each read, and returns a description of the corruption, or null. It may also report
@@ -70,31 +70,29 @@ function* checkSegments(store: LogStore): FileCheck {
 }
 
 function* checkSegment(
-  { files, tail }: LogStore,
+  { files: { disk }, tail }: LogStore,
   path: string,
-  baseOffset: number,
-  endOffset: number,
+  baseOffset: Offset,
+  endOffset: Offset,
 ): FileCheck {
   if (baseOffset === endOffset) return null
-  let next = baseOffset
-  dropCachedPages(files.disk, path)
-  const file = files.disk.open(path, 'read')
+  dropCachedPages(disk, path)
+  const epochs = {
+    epochAt: (offset: Offset) => (epochAt(tail.history, offset)?.epoch ?? NO_LEADER_EPOCH) as LeaderEpoch,
+  }
+  const file = disk.open(path, 'read')
   try {
-    for (const bytes of readBatchAlignedChunks(files.disk, file, path)) {
-      const batch = new RecordBatchView(bytes)
-      for (let position = 0; position < bytes.length && next < endOffset; position = batch.end) {
-        const error = checkBatch(bytes, position, bytes.length)
-        if (error !== null) return error.message
-        if (batch.at(bytes, position).baseOffset !== next || tail.hasWrongEpoch(batch))
-          return `the batch of offset ${next} has a wrong offset or leader epoch`
-        next = batch.lastOffset + 1
-      }
-      yield bytes.length
-      if (next >= endOffset) return null
+    const source = { disk, file, epochs, baseOffset, end: { position: disk.size(file), offset: endOffset } }
+    for (let from: BatchBoundary = { position: 0, offset: baseOffset }; from.offset < endOffset;) {
+      const { end, problem } = verifyBatches(source, from, { endOffset, maxBytes: READ_CHUNK_BYTES })
+      // The bytes after the last batch don't matter: they are appends since the check began.
+      if (problem !== null && end.offset < endOffset) return problem
+      yield end.position - from.position
+      from = end
     }
-    return `it ends at offset ${next}, not at ${endOffset}`
+    return null
   } finally {
-    files.disk.close(file)
+    disk.close(file)
   }
 }
 

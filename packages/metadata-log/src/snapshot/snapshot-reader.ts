@@ -101,7 +101,7 @@ class SnapshotLoader {
 }
 
 /** Reads the file in chunks that each end on a batch boundary. @throws DamagedSnapshotError, DiskError */
-export function* readBatchAlignedChunks(disk: Disk, file: FileId, path: string): Generator<Buffer> {
+function* readBatchAlignedChunks(disk: Disk, file: FileId, path: string): Generator<Buffer> {
   const fileBytes = disk.size(file)
   for (let position = 0, wanted = READ_BYTES; position < fileBytes;) {
     const buffer = Buffer.alloc(Math.min(wanted, fileBytes - position))

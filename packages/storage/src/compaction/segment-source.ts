@@ -28,8 +28,6 @@ export interface CleaningProgress {
 
 /** The scan pauses each time that it has read this many bytes. */
 const SLICE_BYTES = 256 * 1024
-const PAUSE = 'pause'
-const STOP = 'stop'
 
 /** `visit` must not keep the batch view, and returns true to stop the scan. @throws DiskError, DamagedSourceError */
 export function* scanSegmentBatches(
@@ -43,20 +41,19 @@ export function* scanSegmentBatches(
     for (let from = 0; from < segment.sizeBytes;) {
       let left = SLICE_BYTES
       const scan = { disk, file, pool, from, to: segment.sizeBytes, verifyFrom: 0, windowBytes: SLICE_BYTES }
-      const { end, problem } = scanBatches(scan, (batch) => {
-        if (left <= 0) return PAUSE
+      const { end, problem, stop } = scanBatches(scan, (batch) => {
+        if (left <= 0) return 'pause'
         const { baseOffset, lastOffset } = batch
         // Check the offsets separately, because the checksum does not cover the base offset.
         if (baseOffset < expected || lastOffset >= segment.endOffset)
-          return `offset ${baseOffset} is out of order`
+          return { kind: 'wrong-offset', reason: `offset ${baseOffset} is out of order` }
         expected = lastOffset + 1
         left -= batch.sizeInBytes
-        return visit(batch) === true ? STOP : null
+        return visit(batch) === true ? 'done' : null
       })
-      if (problem !== null && problem !== PAUSE && problem !== STOP)
-        throw new DamagedSourceError(`${problem} at byte ${end} of ${path}`)
+      if (problem !== null) throw new DamagedSourceError(`${problem.reason} at byte ${end} of ${path}`)
       yield { readBytes: end - from }
-      if (problem === STOP) return
+      if (stop === 'done') return
       from = end
     }
   } finally {

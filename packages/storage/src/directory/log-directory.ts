@@ -31,7 +31,8 @@ import {
   readPartitionMetadata,
   writePartitionMetadata,
 } from '../files/partition-metadata.ts'
-import type { RecoveryInput, RecoveryReport } from '../recovery/recovery.ts'
+import type { RecoveryInput } from '../recovery/recovery-input.ts'
+import type { RecoveryReport } from '../recovery/recovery-report.ts'
 import { rewriteDirEntry, restoreOriginalNames } from '../recovery/renewal.ts'
 import { replaceFile } from '../flush/replace-file.ts'
 import { readRedundantFile } from '../files/transfer.ts'

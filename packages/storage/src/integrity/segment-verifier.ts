@@ -12,7 +12,7 @@ import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { catchDiskError } from '../files/disk-step.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { readFully } from '../files/transfer.ts'
-import { checkBatchHeader, scanBatches } from '../segment/batch-scan.ts'
+import { type BatchProblem, checkBatchHeader, scanBatches } from '../segment/batch-scan.ts'
 import type { OffsetIndex } from '../segment/offset-index.ts'
 
 /** Where a batch begins, or where a segment ends. */
@@ -98,7 +98,8 @@ export function verifyBatches(
     return null
   })
   const isShort = scan.end >= end.position && next < end.offset && end.offset < Infinity
-  const problem = scan.problem ?? (isShort ? `offsets ${next} to ${end.offset - 1} are missing` : null)
+  const problem =
+    scan.problem?.reason ?? (isShort ? `offsets ${next} to ${end.offset - 1} are missing` : null)
   return { position: first, end: { position: scan.end, offset: next }, problem }
 }
 
@@ -107,12 +108,15 @@ export function checkOffsetsAndEpoch(
   { epochs, end }: Pick<FileToVerify, 'epochs' | 'end'>,
   { baseOffset, lastOffset, partitionLeaderEpoch }: RecordBatchView,
   expected: Offset,
-): string | null {
-  if (baseOffset !== expected) return `offset ${baseOffset} instead of ${expected}`
-  if (lastOffset >= end.offset) return `offset ${lastOffset} in a segment that ends at ${end.offset}`
+): BatchProblem | null {
+  if (baseOffset !== expected)
+    return { kind: 'wrong-offset', reason: `offset ${baseOffset} instead of ${expected}` }
+  if (lastOffset >= end.offset)
+    return { kind: 'wrong-offset', reason: `offset ${lastOffset} in a segment that ends at ${end.offset}` }
   const epoch = epochs.epochAt(lastOffset)
   if (epoch < 0 || epoch === partitionLeaderEpoch) return null
-  return `leader epoch ${partitionLeaderEpoch} instead of ${epoch} at offset ${baseOffset}`
+  const reason = `leader epoch ${partitionLeaderEpoch} instead of ${epoch} at offset ${baseOffset}`
+  return { kind: 'wrong-epoch', reason }
 }
 
 /**

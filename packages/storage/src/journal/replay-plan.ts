@@ -179,7 +179,7 @@ class SegmentComparer {
   }
 
   /** @returns the position at which the scan ended */
-  #scan(from: number, to: number, verifyFrom: number, visit: BatchVisitor): number {
+  #scan(from: number, to: number, verifyFrom: number, visit: BatchVisitor<string>): number {
     return scanBatches({ disk: this.#disk, file: this.#file, pool: this.#pool, from, to, verifyFrom }, visit)
       .end
   }

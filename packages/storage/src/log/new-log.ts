@@ -2,7 +2,7 @@
 import type { Offset } from '@millrace/base'
 import { NEVER_COMPACTED } from '../compaction/compaction-history.ts'
 import { NO_PRODUCERS } from '../producer/producer-recovery.ts'
-import type { RecoveryReport } from '../recovery/recovery.ts'
+import type { RecoveryReport } from '../recovery/recovery-report.ts'
 
 export const NEW_LOG_RECOVERY: RecoveryReport = {
   segments: [],

@@ -6,7 +6,7 @@
 import { assert, partitionPoint } from '@millrace/base'
 import type { Disk, Offset } from '@millrace/base'
 import { closeOnError } from '../files/disk-step.ts'
-import type { RecoveryReport } from '../recovery/recovery.ts'
+import type { RecoveryReport } from '../recovery/recovery-report.ts'
 import { Segment } from '../segment/segment.ts'
 
 export class SegmentList {

@@ -34,8 +34,6 @@ const DECOMPRESSED_BYTES_MAX = 256 * 2 ** 20
 const POOLED_BYTES_MAX = 2 * 2 ** 20
 
 const WRONG_INDEX = Symbol('wrong index')
-const FOUND = 'found'
-const PAST_END = 'behind the end'
 
 const pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
 
@@ -104,9 +102,9 @@ function maxTimestampFrom(
   let latest = NO_TIMESTAMP
   const { file, writtenBytes } = segment
   const scan = { disk, file, pool, from: start, to: writtenBytes, verifyFrom: Infinity }
-  const { problem } = scanBatches(scan, (batch, position) => {
+  const { problem, stop } = scanBatches(scan, (batch, position) => {
     const { baseOffset, lastOffset, maxTimestamp } = batch
-    if (start > 0 && position === start && baseOffset > offset) return 'passed over'
+    if (start > 0 && position === start && baseOffset > offset) return 'passed-over'
     if (lastOffset < offset || maxTimestamp <= latest) return null
     const { sizeInBytes } = batch
     const timestamp =
@@ -116,7 +114,9 @@ function maxTimestampFrom(
     if (timestamp > latest) latest = timestamp
     return null
   })
-  return problem !== null && start > 0 ? maxTimestampFrom(disk, segment, offset, 0) : latest
+  return (problem !== null || stop !== null) && start > 0
+    ? maxTimestampFrom(disk, segment, offset, 0)
+    : latest
 }
 
 /**
@@ -169,20 +169,20 @@ function scanForTimestamp(
   let found: OffsetAndTimestamp | null = null
   let beforeIsConfirmed = before === null
   const scan = { disk, file: segment.file, pool, from: start, to: segment.writtenBytes, verifyFrom: Infinity }
-  const { problem } = scanBatches(scan, (batch, position) => {
+  const { problem, stop } = scanBatches(scan, (batch, position) => {
     const { baseOffset, lastOffset, maxTimestamp } = batch
-    if (start > 0 && position === start && baseOffset > from) return 'passed over'
+    if (start > 0 && position === start && baseOffset > from) return 'passed-over'
     if (lastOffset === before?.offset) beforeIsConfirmed = maxTimestamp === before.timestamp
-    if (baseOffset >= range.endOffset) return PAST_END
+    if (baseOffset >= range.endOffset) return 'past-end'
     if (maxTimestamp < timestamp || lastOffset < range.logStartOffset) return null
     found = findTimestampInBatch(
       readBatch(disk, segment, { position, sizeInBytes: batch.sizeInBytes }),
       timestamp,
       range,
     )
-    return found === null ? null : FOUND
+    return found === null ? null : 'found'
   })
-  const isHealthy = problem === null || problem === FOUND || problem === PAST_END
+  const isHealthy = problem === null && stop !== 'passed-over'
   return start > 0 && !(isHealthy && beforeIsConfirmed) ? WRONG_INDEX : found
 }
 

@@ -11,7 +11,6 @@ import type { Segment } from '../segment/segment.ts'
 
 /** One call of `confirmsExpiry` reads about this much. */
 const STEP_BYTES = 2 ** 20
-const PAUSED = 'paused'
 
 interface ScanProgress {
   position: number
@@ -44,13 +43,13 @@ export class TimestampVerifier {
     const from = progress.position
     const pool = new BufferPool({ maxPooledBytes: 0 })
     const options = { disk: this.#disk, file: segment.file, pool, from, to, verifyFrom: -Infinity }
-    const { end, problem } = scanBatches(options, (batch, position) => {
+    const { end, problem, stop } = scanBatches(options, (batch, position) => {
       progress.youngestMs = Math.max(progress.youngestMs, batch.maxTimestamp)
-      return position - from >= STEP_BYTES ? PAUSED : null
+      return position - from >= STEP_BYTES ? 'pause' : null
     })
     progress.position = end
-    this.#hasPaused = problem === PAUSED
+    this.#hasPaused = stop === 'pause'
     // A corrupt batch has no reliable time. Its segment stays until it is repaired, or until its file is old enough.
-    return problem === null && progress.youngestMs < oldestMs
+    return problem === null && stop === null && progress.youngestMs < oldestMs
   }
 }

@@ -6,7 +6,7 @@ import type { Offset } from '@millrace/base'
 import { parentDirOf, PARTITION_METADATA } from '../files/file-name.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import { snapshotPath } from '../producer/snapshot-file.ts'
-import type { RecoveryReport } from '../recovery/recovery.ts'
+import type { RecoveryReport } from '../recovery/recovery-report.ts'
 import type { LogOptions } from './log-options.ts'
 import type { SegmentList } from './segment-list.ts'
 

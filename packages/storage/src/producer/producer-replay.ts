@@ -161,8 +161,6 @@ function tryStartFromSnapshot(
   return options.txnIndexes?.tryStartAt(offset, snapshot.txnIndexes) ?? true
 }
 
-const WRONG_INDEX = 'index entry without a batch'
-
 interface SegmentScan {
   readonly scannedBytes: number
   /** The bad batch at which the scan ended. */
@@ -182,8 +180,8 @@ function scanSegment(
   const file = disk.open(path, 'read')
   let nextOffset = baseOffset
   let isConfirmed = entry === null
-  const scanFrom = (from: number): BatchScanResult =>
-    scanBatches(
+  const scanFrom = (from: number): BatchScanResult<'wrong-index'> =>
+    scanBatches<'wrong-index'>(
       {
         disk,
         pool,
@@ -195,10 +193,11 @@ function scanSegment(
       },
       (batch) => {
         isConfirmed ||= batch.lastOffset === entry!.offset
-        if (!isConfirmed) return WRONG_INDEX
+        if (!isConfirmed) return 'wrong-index'
         // If the scan starts at an index entry, the expected offset of its first batch is unknown, so any offset is accepted.
         const isInOrder = batch.baseOffset === nextOffset || (from > 0 && nextOffset === baseOffset)
-        if (verifiesAll && !isInOrder) return `offset ${batch.baseOffset} instead of ${nextOffset}`
+        if (verifiesAll && !isInOrder)
+          return { kind: 'wrong-offset', reason: `offset ${batch.baseOffset} instead of ${nextOffset}` }
         visit(batch)
         nextOffset = (batch.lastOffset + 1) as Offset
         return null
@@ -212,8 +211,9 @@ function scanSegment(
       from = 0
       scan = scanFrom(from)
     }
-    const { end: position, problem: reason } = scan
-    const corruption = reason === null ? null : { path, position, offset: nextOffset, reason }
+    const { end: position, problem } = scan
+    const corruption =
+      problem === null ? null : { path, position, offset: nextOffset, reason: problem.reason }
     return { scannedBytes: sizeBytes - from, corruption }
   } catch (error) {
     if (!verifiesAll) throw error

@@ -121,13 +121,11 @@ function isSwapFileComplete(
     'read',
     (file) =>
       scanBatches({ disk, file, pool, from: 0, to: disk.size(file), verifyFrom: Infinity }, (batch) =>
-        batch.baseOffset >= endOffset ? BATCH_MISSING_FROM_SWAP : null,
+        batch.baseOffset >= endOffset ? 'not-in-copy' : null,
       ),
   )
-  return scan.problem !== BATCH_MISSING_FROM_SWAP
+  return scan.stop === null
 }
-
-const BATCH_MISSING_FROM_SWAP = 'the copy lacks this batch'
 
 interface InterruptedSwap {
   readonly baseOffset: Offset

@@ -4,7 +4,8 @@ import { nodeDisk } from '@millrace/base/node'
 import { parentDirOf } from '../files/file-name.ts'
 import { withSpaceReserve } from '../space/reserved-disk.ts'
 import { recoverLog } from './recovery.ts'
-import type { RecoveryInput, RecoveryReport } from './recovery.ts'
+import type { RecoveryInput } from './recovery-input.ts'
+import type { RecoveryReport } from './recovery-report.ts'
 
 export default function run(input: RecoveryInput): RecoveryReport {
   return recoverLog(withSpaceReserve(nodeDisk(), parentDirOf(input.directory)), input)

@@ -45,7 +45,6 @@ interface FoundBatch extends OffsetPosition {
  * the index gives.
  */
 const WINDOW_BYTES = 16 * 1024
-const STOP = 'stop'
 
 /** @throws DiskError */
 export function readSavedEpochs(log: ClosedLog): SavedEpochs {
@@ -99,7 +98,7 @@ function findBatch(
       const range = { from: start?.position ?? 0, to: disk.size(file), windowBytes: WINDOW_BYTES }
       scanBatches({ disk, pool, file, ...range, verifyFrom: Infinity }, (batch, position) => {
         const isIndexWrong = position === start?.position && batch.lastOffset !== start.offset
-        if (isIndexWrong || batch.baseOffset > offset) return STOP
+        if (isIndexWrong || batch.baseOffset > offset) return 'stop'
         found = { offset: batch.lastOffset, position, epoch: batch.partitionLeaderEpoch }
         return null
       })

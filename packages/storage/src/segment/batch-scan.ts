@@ -15,8 +15,12 @@ const SMALL_BATCH_BYTES = 32 * 1024
 /** A batch whose header declares a larger size is corrupt. */
 const BATCH_BYTES_MAX = 2 ** 30
 
-/** `BatchScanResult.problem` starts with this if the last batch extends beyond the end of the scanned range. */
-export const CUT_OFF_PREFIX = 'cut off'
+export interface BatchProblem {
+  /** `cut-off`: the batch extends beyond the end of the scanned range. `short-read`: the file ends before that range does. */
+  readonly kind: 'cut-off' | 'short-read' | 'bad-header' | 'bad-checksum' | 'wrong-offset' | 'wrong-epoch'
+  /** For messages only. */
+  readonly reason: string
+}
 
 export interface BatchScanOptions {
   readonly disk: Pick<Disk, 'pread'>
@@ -38,47 +42,63 @@ export interface BatchScanOptions {
   readonly stopsBefore?: (header: RecordBatchView, position: number) => boolean
 }
 
-/** Returns why the batch is not acceptable, or null to continue. The view is valid only during the call. */
-export type BatchVisitor = (batch: RecordBatchView, position: number) => string | null
+/**
+ * Returns null to continue, a problem if the batch is not acceptable, or a tag of the caller's to stop before an acceptable
+ * batch. The view is valid only during the call.
+ */
+export type BatchVisitor<Stop extends string> = (
+  batch: RecordBatchView,
+  position: number,
+) => BatchProblem | Stop | null
 
-export interface BatchScanResult {
+export interface BatchScanResult<Stop extends string> {
   /** The file position at which the scan ended. All batches before it were visited and accepted. */
   readonly end: number
-  /** Why the scan ended before `to`. */
-  readonly problem: string | null
+  /** What is wrong with the batch at `end`. */
+  readonly problem: BatchProblem | null
+  /** The tag with which the visitor stopped the scan. */
+  readonly stop: Stop | null
 }
 
-export function scanBatches(options: BatchScanOptions, visit: BatchVisitor): BatchScanResult {
+export function scanBatches<Stop extends string = never>(
+  options: BatchScanOptions,
+  visit: BatchVisitor<Stop>,
+): BatchScanResult<Stop> {
   // Fast path: most partitions of a large cluster are empty, and opening them dominates the start time.
-  if (options.from >= options.to) return { end: options.from, problem: null }
+  if (options.from >= options.to) return { end: options.from, problem: null, stop: null }
   const window = new FileWindow(options)
   const view = new RecordBatchView(window.bytes)
   let position = options.from
   try {
     while (position < options.to) {
       if (!window.ensureLoaded(position, RECORD_BATCH_HEADER_BYTES))
-        return { end: position, problem: `${CUT_OFF_PREFIX} in a header` }
+        return failAt(position, 'cut-off', 'cut off in a header')
       const problem = checkBatchHeader(view.at(window.bytes, position - window.start))
-      if (problem !== null) return { end: position, problem }
+      if (problem !== null) return failAt(position, 'bad-header', problem)
       if (options.stopsBefore?.(view, position) === true) break
       const size = view.sizeInBytes
       if (position + size > options.to)
-        return { end: position, problem: `${CUT_OFF_PREFIX} in a batch of ${size} bytes` }
+        return failAt(position, 'cut-off', `cut off in a batch of ${size} bytes`)
       if (view.lastOffset >= options.verifyFrom || (options.readsControl === true && view.isControl)) {
         if (!window.ensureLoaded(position, size))
-          return { end: position, problem: 'the file ended while it was read' }
+          return failAt(position, 'short-read', 'the file ended while it was read')
         view.at(window.bytes, position - window.start)
         const error = checkBatch(view.bytes, view.position, view.position + size)
-        if (error !== null) return { end: position, problem: error.message }
+        if (error !== null) return failAt(position, 'bad-checksum', error.message)
       }
-      const rejection = visit(view, position)
-      if (rejection !== null) return { end: position, problem: rejection }
+      const outcome = visit(view, position)
+      if (typeof outcome === 'string') return { end: position, problem: null, stop: outcome }
+      if (outcome !== null) return { end: position, problem: outcome, stop: null }
       position += size
     }
-    return { end: position, problem: null }
+    return { end: position, problem: null, stop: null }
   } finally {
     window.release()
   }
+}
+
+function failAt(end: number, kind: BatchProblem['kind'], reason: string): BatchScanResult<never> {
+  return { end, problem: { kind, reason }, stop: null }
 }
 
 export function checkBatchHeader(batch: RecordBatchView): string | null {

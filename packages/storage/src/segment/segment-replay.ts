@@ -7,7 +7,7 @@
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
-import { scanBatches } from './batch-scan.ts'
+import { type BatchProblem, scanBatches } from './batch-scan.ts'
 import type { OffsetPosition } from './offset-index.ts'
 import type { Segment } from './segment.ts'
 import { isTimeIndexWrong } from './time-index-check.ts'
@@ -34,19 +34,16 @@ export interface ReplayOptions {
   readonly fileBytes: number
   /** Called when a scan of the segment starts, and again if it restarts because the indexes are wrong. */
   onStart?(): void
-  onBatch?(batch: RecordBatchView): string | null
+  onBatch?(batch: RecordBatchView): BatchProblem | null
 }
 
 export interface ReplayResult {
   /** Why the batch at `segment.sizeBytes` is invalid; null if the scan reached the end of the file or `stopOffset`. */
-  readonly problem: string | null
+  readonly problem: BatchProblem | null
   readonly scannedBytes: number
   /** The indexes were missing or contradicted the batches, and were rebuilt. */
   readonly indexesRebuilt: boolean
 }
-
-const STOPPED = 'stopped'
-const WRONG_INDEX = 'index entry without a batch'
 
 /** Sets the segment's state and indexes to match the batches in `[0, segment.sizeBytes)`. */
 export function replaySegment(segment: Segment, options: ReplayOptions): ReplayResult {
@@ -107,14 +104,14 @@ function replayFrom(
   const { disk, pool, verifyFrom, fileBytes: to } = options
   const scan = scanBatches({ disk, pool, file: segment.file, from, to, verifyFrom }, (batch) => {
     const { lastOffset } = batch
-    if (isFirst && entry !== null && lastOffset !== entry.offset) return WRONG_INDEX
+    if (isFirst && entry !== null && lastOffset !== entry.offset) return 'wrong-index'
     if (lastOffset === timeEntry?.offset) {
-      if (batch.maxTimestamp !== timeEntry.timestamp) return WRONG_INDEX
+      if (batch.maxTimestamp !== timeEntry.timestamp) return 'wrong-index'
       timeEntryFound = true
     }
-    const problem = checkOffsetOrder(segment, batch, expected, options.gapsAllowed)
-    if (problem !== null) return problem
-    if (lastOffset >= options.stopOffset) return STOPPED
+    const reason = checkOffsetOrder(segment, batch, expected, options.gapsAllowed)
+    if (reason !== null) return { kind: 'wrong-offset', reason }
+    if (lastOffset >= options.stopOffset) return 'stop-offset'
     const rejection = options.onBatch?.(batch) ?? null
     if (rejection !== null) return rejection
     if (isFirst && entry !== null) addIndexedBatch(segment, batch)
@@ -125,11 +122,11 @@ function replayFrom(
   })
   // The batch that the index entry names is not there. The index or the log may be wrong, so the caller rescans from
   // the start.
-  if (scan.problem === WRONG_INDEX || (entry !== null && isFirst && scan.problem !== null)) return null
-  if (scan.problem === null && !timeEntryFound) return null
+  const hasEndedEarly = scan.problem !== null || scan.stop !== null
+  if (scan.stop === 'wrong-index' || (entry !== null && isFirst && hasEndedEarly)) return null
+  if (!hasEndedEarly && !timeEntryFound) return null
   segment.onWritten()
-  const problem = scan.problem === STOPPED ? null : scan.problem
-  return { problem, scannedBytes: scan.end - from, indexesRebuilt: fromBeginning }
+  return { problem: scan.problem, scannedBytes: scan.end - from, indexesRebuilt: fromBeginning }
 }
 
 function resetSummary(segment: Segment, from: number, fromBeginning: boolean, options: ReplayOptions): void {

@@ -19,8 +19,6 @@ interface CheckOptions {
  * `index.interval.bytes`.
  */
 const WINDOW_BYTES = 8192
-const AGREES = 'agrees'
-const DIFFERS = 'differs'
 
 /**
  * Whether the last entry of the segment's time index disagrees with the log. Returns false if a corrupt batch prevents the check,
@@ -35,12 +33,14 @@ export function isTimeIndexWrong(segment: Segment, options: CheckOptions): boole
   if (entry === null && offsetIndex.file.entryCount === 0) return false
   const position = entry === null ? 0 : offsetIndex.lookup(entry.offset)
   const from = position > 0 && position < to ? position : 0
-  const compare = (start: number, verifyFrom: number): BatchScanResult =>
+  const compare = (start: number, verifyFrom: number): BatchScanResult<'agrees' | 'differs'> =>
     scanBatches({ disk, pool, file, from: start, to, verifyFrom, windowBytes: WINDOW_BYTES }, (batch) => {
-      if (entry === null) return batch.maxTimestamp < 0 ? AGREES : DIFFERS
+      if (entry === null) return batch.maxTimestamp < 0 ? 'agrees' : 'differs'
       if (batch.lastOffset < entry.offset) return null
-      return batch.lastOffset === entry.offset && batch.maxTimestamp === entry.timestamp ? AGREES : DIFFERS
+      return batch.lastOffset === entry.offset && batch.maxTimestamp === entry.timestamp
+        ? 'agrees'
+        : 'differs'
     })
-  const { problem, end } = compare(from, Infinity)
-  return problem === null || (problem === DIFFERS && compare(end, 0).problem === DIFFERS)
+  const { problem, stop, end } = compare(from, Infinity)
+  return stop === null ? problem === null : stop === 'differs' && compare(end, 0).stop === 'differs'
 }

@@ -44,5 +44,8 @@ export function truncateSegment(
   })
   if (problem === null) return
   const { logPath, endOffset } = segment
-  logger.error({ file: logPath, endOffset, problem }, 'damage found while truncating: the log ends before it')
+  logger.error(
+    { file: logPath, endOffset, problem: problem.reason },
+    'damage found while truncating: the log ends before it',
+  )
 }

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { writeFile } from '../../src/files/transfer.ts'
-import { recoverLog, reportRecovery } from '../../src/recovery/recovery.ts'
+import { recoverLog } from '../../src/recovery/recovery.ts'
+import { reportRecovery } from '../../src/recovery/recovery-report.ts'
 import { isSmallLog } from '../../src/recovery/small-log.ts'
 import { DIRECTORY, simDisk, TestLogger } from '../rig.ts'
 import { BATCH_BYTES, segment, stored } from './three-segments.ts'
