@@ -1,3 +1,4 @@
+export type { CarriedGroups } from './carried-groups.ts'
 export type { CoordinatorEffect, CoreEffect, EndOffsetsTask } from './effect.ts'
 export { GroupCoordinator } from './group-coordinator.ts'
 export type {
@@ -24,7 +25,7 @@ export type {
   PartitionProducer,
   StrandedProducer,
 } from './transactions/stranded-producers.ts'
-export { TransactionCoordinator } from './transactions/transaction-coordinator.ts'
+export { type CarriedTransactions, TransactionCoordinator } from './transactions/transaction-coordinator.ts'
 export {
   isOpen as isTransactionOpen,
   STATUS_NAMES as TRANSACTION_STATUS_NAMES,

@@ -6,6 +6,7 @@
  */
 import { getOrInsert } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
+import type { CarriedLiveGroups } from './carried-groups.ts'
 import { Connections, type ConnectedMember, type Session } from './connections.ts'
 import { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
@@ -138,18 +139,32 @@ export class LiveGroups {
     return group?.members.size === 0 ? undefined : group
   }
 
-  /** Whether a member has no connection, as after a load, or has yet to do its part in a rebalance. */
-  get isAwaitingMember(): boolean {
-    const isAbsent = ({ connectionIds }: Session): boolean => connectionIds.length === 0
-    for (const { members, state } of this.#classicGroups.values()) {
-      // Until the rebalance ends, the log still lists the members that were removed, and a load would bring them back.
-      if (state === 'PreparingRebalance' || state === 'CompletingRebalance') return true
-      for (const member of members.values()) if (isAbsent(member)) return true
+  /** Call this only while no JoinGroup or SyncGroup is parked, because requests can't move. */
+  carry(): CarriedLiveGroups {
+    const heartbeatGroups = [...this.#consumerGroups.values(), ...this.#shareGroups.values()]
+    return {
+      classicGroups: [...this.#classicGroups.values()].map((group) => Object.assign({}, group)),
+      heartbeatGroups: new Map(heartbeatGroups.map((group) => [group.groupId, group.carry()])),
+      deadlines: this.deadlines.carry(),
+      idle: this.idle.carry(),
     }
-    for (const { members } of [...this.#consumerGroups.values(), ...this.#shareGroups.values()])
-      for (const member of members.values())
-        if (isAbsent(member) || member.awaitedSinceMonoMs !== null) return true
-    return false
+  }
+
+  /**
+   * Call this once the consumer-protocol groups and share groups are loaded. Classic groups must not be loaded: during a
+   * rebalance, the log still has the members and the generation from before it.
+   */
+  resume(carried: CarriedLiveGroups, nowMonoMs: number): void {
+    for (const { members, staticMembers: _, pendingMembers, ...fields } of carried.classicGroups) {
+      const group = this.getOrCreateClassic(fields.groupId)
+      for (const member of members.values()) this.addMember(group, member)
+      for (const pending of pendingMembers.values()) this.addPendingMember(group, pending, nowMonoMs)
+      Object.assign(group, fields)
+    }
+    for (const [groupId, sessions] of carried.heartbeatGroups)
+      (this.#consumerGroups.get(groupId) ?? this.#shareGroups.get(groupId))?.resume(sessions)
+    for (const [groupId, atMonoMs] of carried.deadlines) this.deadlines.add(groupId, atMonoMs)
+    this.idle.resume(carried.idle)
   }
 
   // Groups of the consumer protocol

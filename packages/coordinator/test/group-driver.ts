@@ -15,6 +15,7 @@ import {
   type RequestInputOf,
   type ResponseOf,
 } from '@millrace/protocol'
+import type { CarriedGroups } from '../src/carried-groups.ts'
 import { groupCoordinatorArea, type GroupCoordinatorConfig } from '../src/coordinator-config.ts'
 import type { EndOffsetsTask } from '../src/effect.ts'
 import type { CoordinatorEvent, LoadedMarker, LoadedRecord } from '../src/event.ts'
@@ -160,7 +161,7 @@ export class GroupDriver {
     this.load()
   }
 
-  #newCore(shardFill?: () => number): GroupCoordinator {
+  #newCore(shardFill?: () => number, carried?: CarriedGroups): GroupCoordinator {
     const cluster = {
       consumerGroupsRefusal: () => null,
       groupConfig: () => ({}),
@@ -171,7 +172,7 @@ export class GroupDriver {
         type === 'share' ? this.restoredShareOffsets : [],
     }
     this.tasks = []
-    return new GroupCoordinator({ config: this.config, topics: this.topics, shardFill, cluster })
+    return new GroupCoordinator({ config: this.config, topics: this.topics, shardFill, cluster, carried })
   }
 
   get now() {
@@ -375,6 +376,17 @@ export class GroupDriver {
       meanwhile()
     }
     this.step({ kind: 'loaded', records: [], isLast: true, isRestored: this.isRestored })
+  }
+
+  /** The partition moves to another shard, which only happens while no request is pending. @returns whether it has moved */
+  move(): boolean {
+    if (this.#sent.size > 0 || this.hasAskedForReload) return false
+    const carried = structuredClone(this.core.carry()!)
+    this.step({ kind: 'resign' })
+    this.core = this.#newCore(undefined, carried)
+    this.timerAtMonoMs = null
+    this.load([...this.log])
+    return true
   }
 
   /** Another leader takes over. @param records what compaction left of the log */

@@ -110,6 +110,7 @@ export interface Connection {
   onBusy: ((busyMs: number) => void) | null
   /** A muted connection is not read, and does not count as idle (KIP-219). Its responses are still sent. */
   setMuted(isMuted: boolean): void
+  /** If the connection is gone already, the callback runs soon after this call. */
   whenClosed(callback: () => void): void
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
   close(reason: string): void

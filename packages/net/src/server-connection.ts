@@ -90,7 +90,8 @@ export class ServerConnection implements SaslPeer, ConnEvents {
   #isAdmitted = false
   /** The time at which the last handler returned. Set only with metrics. */
   #lastHandledAtMs = 0
-  readonly #closeCallbacks: (() => void)[] = []
+  /** Null once the connection is gone. */
+  #closeCallbacks: (() => void)[] | null = []
 
   constructor(id: number, conn: Conn, admission: Admission, host: ConnectionHost<ServerConnection>) {
     const { authenticated } = admission
@@ -173,7 +174,8 @@ export class ServerConnection implements SaslPeer, ConnEvents {
   }
 
   whenClosed(callback: () => void): void {
-    this.#closeCallbacks.push(callback)
+    if (this.#closeCallbacks === null) void Promise.resolve().then(callback)
+    else this.#closeCallbacks.push(callback)
   }
 
   close(reason: string): void {
@@ -260,7 +262,8 @@ export class ServerConnection implements SaslPeer, ConnEvents {
       else runCallbacks(exchange.takeWriteCallbacks())
     }
     this.#output.drop()
-    for (const callback of this.#closeCallbacks) callback()
+    for (const callback of this.#closeCallbacks ?? []) callback()
+    this.#closeCallbacks = null
     this.#host.onConnectionClosed(this)
   }
 

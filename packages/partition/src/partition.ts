@@ -28,6 +28,7 @@ import { TopicTraffic } from './topic-traffic.ts'
 import { AcknowledgedEnd } from './acknowledged-end.ts'
 import type { Append } from './append.ts'
 import { isSchemaError, rejectInvalidBatch } from './batch-rejection.ts'
+import type { CarriedPartition } from './carried-partition.ts'
 import { EarlyAppends } from './early-appends.ts'
 import type { BatchValidator } from './batch-validator.ts'
 import { RemoteLog, type RemoteLogDependencies } from './remote-log.ts'
@@ -184,9 +185,27 @@ export class Partition implements ReplicaEvents {
     this.#observers.push(observer)
   }
 
-  /** Starts the replica as leader or follower, as the metadata says. */
-  start(): void {
-    this.replica.start()
+  /** Starts the replica as leader or follower, as the metadata says. @param carried from the shard that had the partition */
+  start(carried?: CarriedPartition): void {
+    if (carried === undefined) return this.replica.start()
+    this.log.memory.resume(carried.log)
+    this.#grace.resume(carried.grace)
+    this.#acknowledged.onAcknowledged(carried.acknowledgedEndOffset)
+    this.#uncommittedBytes.resume(carried.uncommittedWrites)
+    this.#fetchNotifier.resume(carried.notifier)
+    this.replica.start(carried.replica)
+  }
+
+  /** Call this just before `close`, while `moveReadiness` is `ready`. */
+  carry(): CarriedPartition {
+    return {
+      log: this.log.memory.carry(),
+      replica: this.replica.carry(),
+      grace: this.#grace.carry(),
+      acknowledgedEndOffset: this.#acknowledged.endOffset,
+      uncommittedWrites: this.#uncommittedBytes.carry(),
+      notifier: this.#fetchNotifier.carry(),
+    }
   }
 
   /** The partition's state in the metadata. */
@@ -241,9 +260,7 @@ export class Partition implements ReplicaEvents {
     const isDamaged = log.failure !== null || log.corruption !== null || log.integrity.ranges.length > 0
     const isRewritten =
       this.repair.isInProgress || log.compaction.isRunning || remote?.recovery.isFilling === true
-    // After a rejection, only this partition knows that a producer's sequence gap is not the producer's fault.
-    if (isDamaged || isRewritten || remote?.mayHaveLastCopy === true || this.#grace.hasRejectedRecently)
-      return 'blocked'
+    if (isDamaged || isRewritten || remote?.mayHaveLastCopy === true) return 'blocked'
     const queues = [this.#staged, this.#validationQueue, this.#verificationQueue, this.#earlyAppends]
     return queues.some((queue) => queue?.isEmpty === false) ? 'busy' : this.replica.moveReadiness
   }

@@ -34,6 +34,17 @@ interface RejectedBatch {
   readonly refusedAtMs: number
 }
 
+/** The rejections of a partition that moves to another shard. */
+export interface CarriedRejections {
+  readonly rejected: readonly (readonly [key: string, RejectedBatch])[]
+  readonly overflowAtMs: number
+}
+
+interface NamedPartition {
+  readonly topic: string
+  readonly index: number
+}
+
 /**
  * Limits the tracked rejections. When the map is full, further producers keep retrying until there is room. Evicting recent
  * entries instead could lose every entry before its retry arrives, so that no producer would succeed.
@@ -54,7 +65,7 @@ export class ResumedProducers {
    * The last time that a rejected batch could not be recorded because `#rejected` was full. For a while afterwards, any batch
    * must be treated as a possible successor of that rejected batch.
    */
-  #overflowAtMs: number | null = null
+  #overflowAtMs = -Infinity
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -103,8 +114,20 @@ export class ResumedProducers {
     }
   }
 
-  #isWithinLast(spanMs: number, atMs: number | null): boolean {
-    return atMs !== null && this.#clock.monoMs() - atMs < spanMs
+  release({ topic, index }: NamedPartition): CarriedRejections {
+    const suffix = ` ${index} ${topic}`
+    const rejected = [...this.#rejected].filter(([key]) => key.endsWith(suffix))
+    for (const [key] of rejected) this.#rejected.delete(key)
+    return { rejected, overflowAtMs: this.#overflowAtMs }
+  }
+
+  adopt(_partition: NamedPartition, { rejected, overflowAtMs }: CarriedRejections): void {
+    for (const [key, batch] of rejected) this.#recordRejection(key, batch)
+    this.#overflowAtMs = Math.max(this.#overflowAtMs, overflowAtMs)
+  }
+
+  #isWithinLast(spanMs: number, atMs: number): boolean {
+    return atMs > -Infinity && this.#clock.monoMs() - atMs < spanMs
   }
 
   #findRejection(key: () => string, producerEpoch: ProducerEpoch): RejectedBatch | undefined {
@@ -118,7 +141,7 @@ export class ResumedProducers {
     if (rejected.size >= REJECTIONS_MAX) {
       const [oldestKey, oldest] = rejected.entries().next().value!
       if (batch.refusedAtMs - oldest.refusedAtMs < EVICTABLE_AFTER_MS) {
-        this.#overflowAtMs = batch.refusedAtMs
+        this.#overflowAtMs = this.#clock.monoMs()
         return
       }
       rejected.delete(oldestKey)

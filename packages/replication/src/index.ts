@@ -1,5 +1,6 @@
 export type { FetchReply, DeclineReason, ReplicaRole, ReplicationEffect } from './effect.ts'
 export type { ReplicationEvent } from './event.ts'
+export type { CarriedLeadership } from './follower-progress.ts'
 export type * from './message.ts'
 export { isKnownToMatchLeader, mayHaveDiverged } from './log-match.ts'
 export { type FollowerDescription, type MoveReadiness, PartitionReplica } from './partition-replica.ts'

@@ -10,6 +10,7 @@ import { assert, NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type { DeclineReason, ReplicaRole, ReplicationEffect } from './effect.ts'
 import type { ReplicationEvent } from './event.ts'
+import type { CarriedLeadership } from './follower-progress.ts'
 import type { AckError, AppendRejection, EpochEnd, EpochStart, FetchError, FollowerFetch } from './message.ts'
 import { LeaderRecoveryState } from './partition-state.ts'
 import type { PartitionState } from './partition-state.ts'
@@ -143,6 +144,14 @@ export class PartitionReplica {
     return this.#replica.log.isTruncating || this.#leader?.hasWaits === true ? 'busy' : 'ready'
   }
 
+  /** What the next core needs in its first `metadata` event; null unless this replica leads. */
+  carry(): CarriedLeadership | null {
+    const leader = this.#leader
+    if (leader === null || leader.startOffset === null) return null
+    const followers = new Map(leader.followers.map((follower) => [follower.id, follower.carry()]))
+    return { leaderEpoch: leader.leaderEpoch, startOffset: leader.startOffset, followers }
+  }
+
   get logStartOffset(): Offset {
     return this.#replica.log.logStartOffset
   }
@@ -244,7 +253,8 @@ export class PartitionReplica {
     switch (event.kind) {
       case 'metadata':
         if (event.config !== undefined) this.#replica.config = event.config
-        return this.#onMetadata(event.partition)
+        this.#onMetadata(event.partition)
+        return event.carried ? this.#leader?.resume(event.carried) : undefined
       case 'config':
         this.#replica.config = event.config
         return this.#role?.onConfig()

@@ -43,6 +43,7 @@ export {
 export { replayJournalInto } from './journal/journal-replay.ts'
 export { LeftoverJournals } from './journal/leftover-journals.ts'
 export { Log } from './log/log.ts'
+export type { CarriedLog } from './log/log-memory.ts'
 export { isIdentityWritten, type MetaProperties, readMetaProperties } from './directory/meta-properties.ts'
 export { DamagedFileError } from './files/damaged-file.ts'
 export { CLEAN_SHUTDOWN_FILE } from './directory/clean-shutdown-marker.ts'

@@ -106,12 +106,12 @@ export const shardMutants: readonly Mutant[] = [
     id: 'move-restarts-timeouts',
     trap: 0,
     foundBy: 'scenario consumer-group-moving-coordinator',
-    title: 'A group coordinator moves while it waits for a member',
+    title: "A moved group coordinator starts its members' timeouts again",
     edits: [
       {
         file: 'packages/broker/src/coordinator/group-kind.ts',
-        find: 'live?.isAwaitingMember === true',
-        replace: 'false',
+        find: 'shardFill, cluster, carried',
+        replace: 'shardFill, cluster',
       },
     ],
   },

@@ -2,6 +2,7 @@
 import type { Entropy } from '@millrace/base'
 import { toCoordinatorError, GroupCoordinator, groupErrorResponse } from '@millrace/coordinator'
 import type {
+  CarriedGroups,
   EndOffsetsListed,
   EndOffsetsTask,
   IncomingGroupRequest,
@@ -56,6 +57,7 @@ export interface GroupCoordinatorTypes {
   readonly view: Pick<GroupCoordinator, 'groups' | 'live'>
   readonly task: EndOffsetsTask
   readonly outcome: EndOffsetsListed
+  readonly carried: CarriedGroups
 }
 
 interface GroupDependencies extends EndOffsetDependencies {
@@ -125,7 +127,8 @@ export function createGroupKind(
       },
       verify,
     },
-    newCore: (topics) => new GroupCoordinator({ config: groups.coordinator, topics, shardFill, cluster }),
+    newCore: (topics, carried) =>
+      new GroupCoordinator({ config: groups.coordinator, topics, shardFill, cluster, carried }),
     createCall: (request, { requester, connection }, connectionId) => ({
       request,
       requester: {
@@ -143,7 +146,6 @@ export function createGroupKind(
     }),
     completeCall: (call) => withTopicAccess(call, permissions),
     proofFor: (api) => (api === 'Heartbeat' || setsHeartbeatInterval(api) ? 'min-isr' : 'followers'),
-    isAwaitingTimeout: ({ live }) => live?.isAwaitingMember === true,
     errorResponse: groupErrorResponse,
     mapCommitError: toCoordinatorError,
     runTask: ({ groupId, partitions }, owner) => {

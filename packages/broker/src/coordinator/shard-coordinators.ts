@@ -11,6 +11,7 @@ import type { Connection, Permissions } from '@millrace/net'
 import type { Deadlines, MoveReadiness, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import { markersInFlightMax, type StateBytes } from '../heap-shares.ts'
+import type { MoveGate } from '../context/move-gate.ts'
 import type { ProducerBudget } from '../context/producer-budget.ts'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import type { ProducerIds } from '../transactions/producer-ids.ts'
@@ -24,7 +25,7 @@ import { evictIdleIds } from './idle-ids.ts'
 import type { CoordinatorKind, CoordinatorTypes } from './runtime/coordinator-kind.ts'
 import type { CoordinatorPeers, ForwardedCoordinatorCall } from './runtime/coordinator-router.ts'
 import { CoordinatorRouter, awaitResponse } from './runtime/coordinator-router.ts'
-import { CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
+import { type CarriedCoordinator, CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
 import { CoordinatorTopic, type CoordinatorTopicDependencies } from './runtime/coordinator-topic.ts'
 import { StateBudget } from './state-budget.ts'
 import { createTransactionKind, type TxnCoordinatorTypes } from './transaction-kind.ts'
@@ -35,6 +36,7 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   readonly config: ShardConfig
   readonly cluster: Pick<ClusterView, 'image' | 'mayHaveNewLeader'>
   readonly topics: TopicTable
+  readonly gate: MoveGate
   readonly permissions: Permissions
   readonly deadlines: Deadlines
   readonly pool: BufferPool
@@ -201,8 +203,12 @@ export class ShardCoordinators {
     return sendsMarkers && coordinator.moveReadiness === 'ready' ? 'busy' : coordinator.moveReadiness
   }
 
-  onReleased(partition: Partition): void {
-    for (const runtime of this.#runtimes.values()) runtime.onPartitionReleased(partition)
+  release(partition: Partition): CarriedCoordinator | null {
+    return this.#runtimes.get(partition.topic)?.release(partition) ?? null
+  }
+
+  adopt(partition: Partition, carried: CarriedCoordinator | null): void {
+    if (carried !== null) this.#runtimes.get(partition.topic)!.adopt(partition, carried)
   }
 
   onTopicsChanged(): void {
@@ -235,7 +241,7 @@ export class ShardCoordinators {
   }
 
   #registerKind<T extends CoordinatorTypes>(kind: CoordinatorKind<T>): CoordinatorRouter<T> {
-    const { env, cluster, topics, deadlines, pool, controller, peers } = this.#options
+    const { env, cluster, topics, deadlines, pool, controller, peers, gate } = this.#options
     const { clock, log: logger } = env
     const dependencies = {
       clock,
@@ -252,6 +258,7 @@ export class ShardCoordinators {
       runtime,
       topic: new CoordinatorTopic(kind.topic, { controller, logger, image: () => cluster.image }),
       topics,
+      gate,
       peers,
       connectionId: (connection) => this.#registerConnection(connection),
     })
@@ -259,14 +266,16 @@ export class ShardCoordinators {
 
   /** Watches for the connection to close, and returns an id for it that is unique across the broker's shards. */
   #registerConnection(connection: Connection): number {
-    const { topics, peers } = this.#options
+    const { topics, peers, gate } = this.#options
     const connectionId = connection.id * this.#shardCount + topics.ownShard
     if (this.#watchedConnections.has(connection)) return connectionId
     this.#watchedConnections.add(connection)
-    connection.whenClosed(() => {
+    const report = (): void => {
       this.onConnectionClosed(connectionId)
       peers().connectionClosed(connectionId)
-    })
+    }
+    // A coordinator that is between two shards would miss the report, and the connection's held requests must come first.
+    connection.whenClosed(() => gate.afterMove(report))
     return connectionId
   }
 }

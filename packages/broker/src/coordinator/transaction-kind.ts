@@ -1,6 +1,7 @@
 /** The `CoordinatorKind` for transactions: `__transaction_state`, its records, and the tasks of its core. */
 import { toCoordinatorError, TransactionCoordinator, transactionErrorResponse } from '@millrace/coordinator'
 import type {
+  CarriedTransactions,
   IncomingTxnRequest,
   TransactionOutcome,
   TransactionResponse,
@@ -27,6 +28,7 @@ export interface TxnCoordinatorTypes {
   readonly view: Pick<TransactionCoordinator, 'transactions' | 'idleIds'>
   readonly task: TransactionTask
   readonly outcome: TransactionOutcome
+  readonly carried: CarriedTransactions
 }
 
 export interface TransactionKindDependencies {
@@ -52,8 +54,14 @@ export function createTransactionKind(
       describe: ({ transactionalId }) => ({ transactionalId: transactionalId.slice(0, 200) }),
     },
     commitTimeoutMs: COMMIT_TIMEOUT_MS,
-    newCore: (topics) =>
-      new TransactionCoordinator({ config: transactions.coordinator, topics, internalTopics, shardFill }),
+    newCore: (topics, carried) =>
+      new TransactionCoordinator({
+        config: transactions.coordinator,
+        topics,
+        internalTopics,
+        shardFill,
+        carried,
+      }),
     createCall: (request, _context, connectionId) => ({
       request,
       requester: { connectionId },

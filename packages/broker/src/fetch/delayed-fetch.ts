@@ -11,19 +11,13 @@ import type { Permissions, RequestContext } from '@millrace/net'
 import type { Deadline, Deadlines } from '@millrace/partition'
 import { ErrorCode, topicAction } from '@millrace/protocol'
 import type { MemoryWait } from '../unsent-records.ts'
+import type { MoveGate } from '../context/move-gate.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { failedRead, partitionError } from './failed-read.ts'
 import { fullResponses, incrementalResponses, recordReport } from './fetch-session.ts'
 import type { CachedPartition, FetchSession } from './fetch-session.ts'
-import type {
-  FetchRequest,
-  FetchResponse,
-  FetchSlice,
-  FetchSource,
-  ReadGate,
-  SliceRead,
-} from './fetch-source.ts'
+import type { FetchRequest, FetchResponse, FetchSlice, FetchSource, SliceRead } from './fetch-source.ts'
 import type { PartitionWatches } from './partition-watches.ts'
 import { FINAL_EPOCH, type SessionUse } from './session-cache.ts'
 
@@ -32,7 +26,7 @@ export interface DelayedFetchDependencies {
   readonly cluster: Pick<ClusterView, 'mayBeFenced' | 'shardPort'>
   readonly permissions: Pick<Permissions, 'authorizerFor' | 'hasAuthorizer'>
   readonly watches: PartitionWatches
-  readonly gate?: Pick<ReadGate, 'tryHoldRead'>
+  readonly gate?: Pick<MoveGate, 'tryHoldRead'>
   readonly timers: Timers
   readonly deadlines: Deadlines
   /** @returns undefined while that shard is down */

@@ -85,13 +85,3 @@ export interface FetchSource {
 }
 
 export const NO_RECORDS: Buffer = Buffer.alloc(0)
-
-/** Holds reads of partitions that are moving between shards. */
-export interface ReadGate {
-  readonly isHolding: boolean
-  /** @returns true if one of the partitions is moving. `read` then runs when the move has ended. */
-  tryHoldRead(
-    positions: Iterable<Pick<FetchPosition, 'topic' | 'topicId' | 'partition'>>,
-    read: () => void,
-  ): boolean
-}

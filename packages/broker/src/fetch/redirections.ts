@@ -4,7 +4,7 @@
  * meanwhile, or had nothing to read, and are redirected again. A consumer that has not advanced although there are records
  * probably can't reach the follower, so the leader serves it for a while. Redirecting it every time would starve it.
  */
-import type { Clock, Offset } from '@millrace/base'
+import type { Clock, Offset, Uuid } from '@millrace/base'
 
 /** A client may repeat a fetch before it acts on a redirect. So a fetch within this time is simply redirected again. */
 const REPEAT_GRACE_MS = 1000
@@ -33,6 +33,14 @@ interface Redirection {
   serveEndMs: number | null
 }
 
+/** By key. */
+export type CarriedRedirections = ReadonlyMap<string, Redirection>
+
+interface RedirectingPartition {
+  readonly topicId: Uuid
+  readonly index: number
+}
+
 export class Redirections {
   readonly #clock: Pick<Clock, 'monoMs'>
   /** When `#newer` is full, it replaces `#older`, whose entries are all dropped. */
@@ -43,7 +51,7 @@ export class Redirections {
     this.#clock = clock
   }
 
-  /** @param key identifies a connection and a partition */
+  /** @param key identifies a connection and a partition; it ends with a space, the topic id, a space and the index */
   decide(key: string, { fetchOffset, hasRecords }: ConsumerPosition): RedirectDecision {
     const nowMs = this.#clock.monoMs()
     const last = this.#newer.get(key) ?? this.#older.get(key)
@@ -55,12 +63,33 @@ export class Redirections {
       last.serveEndMs = nowMs + (last.hasAdvanced ? SERVE_BRIEFLY_MS : SERVE_MS)
       return 'start-serving'
     }
+    const hasAdvanced = last?.serveEndMs === null && (last.hasAdvanced || !isAtSameOffset)
+    this.#remember(key, { fetchOffset, hasAdvanced, firstMs: nowMs, lastMs: nowMs, serveEndMs: null })
+    return 'redirect'
+  }
+
+  release({ topicId, index }: RedirectingPartition): CarriedRedirections {
+    const suffix = ` ${topicId} ${index}`
+    const carried = new Map<string, Redirection>()
+    for (const entries of [this.#older, this.#newer]) {
+      for (const [key, redirection] of entries) {
+        if (!key.endsWith(suffix)) continue
+        carried.set(key, redirection)
+        entries.delete(key)
+      }
+    }
+    return carried
+  }
+
+  adopt(_partition: RedirectingPartition, carried: CarriedRedirections): void {
+    for (const [key, redirection] of carried) this.#remember(key, redirection)
+  }
+
+  #remember(key: string, redirection: Redirection): void {
     if (this.#newer.size >= ENTRIES_MAX / 2 && !this.#newer.has(key)) {
       this.#older = this.#newer
       this.#newer = new Map()
     }
-    const hasAdvanced = last?.serveEndMs === null && (last.hasAdvanced || !isAtSameOffset)
-    this.#newer.set(key, { fetchOffset, hasAdvanced, firstMs: nowMs, lastMs: nowMs, serveEndMs: null })
-    return 'redirect'
+    this.#newer.set(key, redirection)
   }
 }

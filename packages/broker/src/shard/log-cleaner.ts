@@ -20,7 +20,12 @@ import type { CleanableRange, CleaningLimits, CleaningTask, TopicPartition } fro
 import type { ShardConfig } from '../config.ts'
 import { GROUPS_TOPIC } from '@millrace/metadata'
 import type { CompactionState } from '../handlers/describe-log-dirs.ts'
-import type { DirtyLog } from './shard-control.ts'
+
+/** A log that is due for compaction. */
+export interface DirtyLog extends TopicPartition {
+  /** The fraction of the log that was written since the last compaction. */
+  readonly dirtyRatio: number
+}
 
 export interface LogCleanerOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'disk' | 'jobs' | 'entropy' | 'log'>
@@ -49,6 +54,14 @@ interface ReplicationState {
   readonly highWatermark: Offset
   /** All replicas have the records below this offset. */
   readonly replicatedEndOffset: Offset
+}
+
+/** What the cleaner knows of a partition that moves to another shard. */
+export interface CarriedCleaning {
+  /** Null if the ISR has changed since the last check. */
+  readonly replication: (Omit<ReplicationState, 'isr'> & { readonly partitionEpoch: number }) | null
+  /** The error is only its message. */
+  readonly failure: Omit<CompactionFailure, 'repairs'> | null
 }
 
 /**
@@ -93,6 +106,26 @@ export class LogCleaner {
         dirtiest = { topic, partition: index, dirtyRatio }
     }
     return dirtiest
+  }
+
+  release(partition: Partition): CarriedCleaning {
+    const { isr, partitionEpoch } = partition.image
+    const state = this.#replicationStates.get(partition)
+    const failure = this.#failures.get(partition)
+    return {
+      replication: state?.isr === isr ? { ...state, partitionEpoch } : null,
+      failure:
+        failure?.repairs === partition.repair.repairs
+          ? { ...failure, error: messageOf(failure.error) }
+          : null,
+    }
+  }
+
+  adopt(partition: Partition, { replication, failure }: CarriedCleaning): void {
+    const { isr, partitionEpoch } = partition.image
+    if (replication?.partitionEpoch === partitionEpoch)
+      this.#replicationStates.set(partition, { ...replication, isr })
+    if (failure !== null) this.#failures.set(partition, { ...failure, repairs: partition.repair.repairs })
   }
 
   /** @returns null if the partition's topic is not compacted */

@@ -1,17 +1,20 @@
 /**
- * A shard's part in moving its partitions to another shard: which can leave, and when. `supervisor/partition-mover.ts` lists
- * the steps.
+ * A shard's part in moving its partitions to another shard: which can leave, when, and with what state.
+ * `supervisor/partition-mover.ts` lists the steps.
  *
  * Invariant: a partition leaves only if nothing is lost with its memory: no pending request, and no knowledge that it must not lead.
  */
 import { type MoveReadiness, Partition } from '@millrace/partition'
 import { pause } from '@millrace/tiering'
 import type { ShardContext } from '../context/shard-context.ts'
+import type { CarriedState, OwnedState, StateOwner } from './carried-state.ts'
 import type { ReleasedPartition } from './shard-control.ts'
 import type { PartitionId } from '../context/shard-start.ts'
 import type { ShardReplication } from './shard-replication.ts'
 import type { ShardRequests } from './shard-requests.ts'
 import type { ShardStorage } from './shard-storage.ts'
+
+type OwnerName = keyof OwnedState
 
 const SETTLE_POLL_MS = 2
 
@@ -20,6 +23,7 @@ export class PartitionHandover {
   readonly #storage: ShardStorage
   readonly #requests: ShardRequests
   readonly #replication: ShardReplication
+  readonly #owners: { readonly [Name in OwnerName]: StateOwner<OwnedState[Name]> }
 
   constructor(
     context: ShardContext,
@@ -31,6 +35,14 @@ export class PartitionHandover {
     this.#storage = storage
     this.#requests = requests
     this.#replication = replication
+    this.#owners = {
+      coordinator: requests.coordinators,
+      sharePartitions: requests.shareGroups.partitions,
+      rejections: requests.resumedProducers,
+      redirections: requests.redirections,
+      redirectTargets: replication.stickyConsumers,
+      cleaning: storage.cleaner,
+    }
   }
 
   async prepare(ids: readonly PartitionId[]): Promise<PartitionId[]> {
@@ -50,21 +62,42 @@ export class PartitionHandover {
 
   async release(ids: readonly PartitionId[], target: number): Promise<ReleasedPartition[]> {
     const partitions = this.#find(ids, 'ready')
-    const shared = partitions.map((partition) => this.#requests.shareGroups.partitions.release(partition))
-    const released = this.#storage.host.release(partitions, target)
-    for (const partition of partitions) this.#requests.coordinators.onReleased(partition)
-    return (await released).map((point) => {
+    const carried = partitions.map((partition) => this.#carry(partition))
+    const released = await this.#storage.host.release(partitions, target)
+    return released.map((point) => {
       const at = partitions.findIndex(
         ({ topicId, index }) => topicId === point.topicId && index === point.partition,
       )
-      return { ...point, sharePartitions: shared[at]! }
+      return { ...point, carried: carried[at]! }
     })
   }
 
   async adopt(released: readonly ReleasedPartition[]): Promise<void> {
-    await this.#storage.host.adopt(released)
-    for (const point of released)
-      this.#requests.shareGroups.partitions.adopt(point, point.sharePartitions ?? [])
+    const { config, topics } = this.#context
+    const { coordinators, shareGroups, peers } = this.#requests
+    const adoptions = released.map(({ carried, ...point }) =>
+      this.#storage.host.adopt(point, (partition) => this.#start(partition, carried)),
+    )
+    await Promise.all(adoptions)
+    // A shard that has died during the move has taken its connections with it, and no owner was there to hear of it.
+    for (let shard = 0; shard < config.shards; shard++) {
+      if (shard === topics.ownShard || peers.shards().includes(shard)) continue
+      coordinators.onShardLost(shard)
+      shareGroups.partitions.onShardLost(shard)
+    }
+  }
+
+  #carry(partition: Partition): CarriedState {
+    const owned = Object.entries(this.#owners).map(([name, owner]) => [name, owner.release(partition)])
+    return { partition: partition.carry(), owned: Object.fromEntries(owned) as OwnedState }
+  }
+
+  #start(partition: Partition, carried: CarriedState | undefined): void {
+    if (carried === undefined) return partition.start()
+    const adopt = <Name extends OwnerName>(name: Name): void =>
+      this.#owners[name].adopt(partition, carried.owned[name])
+    for (const name of Object.keys(this.#owners)) adopt(name as OwnerName)
+    partition.start(carried.partition)
   }
 
   #find(ids: readonly PartitionId[], readiness: MoveReadiness): Partition[] {
@@ -80,12 +113,8 @@ export class PartitionHandover {
   }
 
   #readinessOf(partition: Partition): MoveReadiness {
-    const { coordinators, shareGroups } = this.#requests
-    const all = [
-      partition.moveReadiness,
-      coordinators.moveReadiness(partition),
-      shareGroups.partitions.moveReadiness(partition),
-    ]
+    const parts = [this.#requests.gate, ...Object.values(this.#owners)]
+    const all = [partition.moveReadiness, ...parts.map((part) => part.moveReadiness?.(partition))]
     if (all.includes('blocked')) return 'blocked'
     return all.includes('busy') ? 'busy' : 'ready'
   }

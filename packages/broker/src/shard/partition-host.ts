@@ -161,17 +161,14 @@ export class PartitionHost {
     return (await Promise.all(released)).filter((point) => point !== undefined)
   }
 
-  /** Opens the partitions that another shard has released. */
-  async adopt(released: readonly ReleasedPartition[]): Promise<void> {
-    const openings = released.map((point) => {
-      const { topicId, topic, partition: index } = point
-      const image = this.#image.topics.byId(topicId)!.partitions[index]!
-      this.#recordPlacements([{ topicId, partition: index, shard: this.#topics.ownShard }])
-      this.#options.logs.onAdopted(point)
-      const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true }
-      return this.#openStored(this.#topics.byId(topicId)!, index, opening)
-    })
-    await Promise.all(openings)
+  /** Opens a partition that another shard has released. @param start replaces `Partition.start`, unless the opening is delayed */
+  adopt(point: ReleasedPartition, start: (partition: Partition) => void): Promise<void> {
+    const { topicId, topic, partition: index } = point
+    const image = this.#image.topics.byId(topicId)!.partitions[index]!
+    this.#recordPlacements([{ topicId, partition: index, shard: this.#topics.ownShard }])
+    this.#options.logs.onAdopted(point)
+    const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true, start }
+    return this.#openStored(this.#topics.byId(topicId)!, index, opening)
   }
 
   /** Routes requests to the shards that partitions have moved to. */
@@ -289,7 +286,7 @@ export class PartitionHost {
     entry: TopicEntry,
     index: number,
     log: Log,
-    { image, settings, resumesEpochs }: PartitionOpenOptions,
+    { image, settings, resumesEpochs, start = (partition) => partition.start() }: PartitionOpenOptions,
   ): Partition {
     const { dependencies, logs } = this.#options
     const checkpoint = logs.checkpointOf(identityOf(entry, index))
@@ -300,7 +297,7 @@ export class PartitionHost {
     this.#options.onOpened(partition)
     // Fill the slot first: the effects of `start` may look the partition up.
     entry.slots[index] = partition
-    partition.start()
+    start(partition)
     return partition
   }
 
@@ -533,6 +530,7 @@ interface PartitionOpenOptions {
   readonly image: PartitionImage
   readonly settings: TopicSettings
   readonly resumesEpochs: boolean
+  readonly start?: (partition: Partition) => void
 }
 
 interface ReopenAttempt

@@ -15,21 +15,17 @@ import type {
 } from '../context/registry-calls.ts'
 import type { PartitionId, RecoveryCheckpoint, ShardPlacement, ShardUpdate } from '../context/shard-start.ts'
 import type { LeaderLoss, PartitionCheckpoint } from '../context/supervisor-calls.ts'
-import type { MovedSharePartition } from '../share/core/share-partition.ts'
 import type { AnnouncedPorts, BrokerSessionState, ClusterView } from '../view/cluster-view.ts'
+import type { CarriedState } from './carried-state.ts'
+import type { DirtyLog } from './log-cleaner.ts'
 import type { ShardMetrics } from './shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from './storage-report.ts'
 import type { WaitingCalls, WaitingCallsQuery } from './waiting-calls.ts'
 
 /** A partition whose log no shard has open, so that any shard can open it. */
 export interface ReleasedPartition extends RecoveryCheckpoint, PartitionId {
-  readonly sharePartitions?: readonly MovedSharePartition[]
-}
-
-/** A log that is due for compaction. */
-export interface DirtyLog extends TopicPartition {
-  /** The fraction of the log that was written since the last compaction. */
-  readonly dirtyRatio: number
+  /** Absent if the partition's shard has died. */
+  readonly carried?: CarriedState
 }
 
 export interface ShardListenOptions {

@@ -9,6 +9,7 @@ import type { Endpoint } from '@millrace/base'
 import { createDispatch, permissionStep, RequestMetrics, Server } from '@millrace/net'
 import type { Dispatch } from '@millrace/net'
 import { SaslAuthenticator } from '@millrace/login'
+import { ResumedProducers } from '@millrace/partition'
 import type { ListenerConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
@@ -45,6 +46,8 @@ export class ShardRequests {
   readonly shareGroups: ShardShareGroups
   readonly peers: ShardPeers
   readonly gate: RequestGate
+  readonly resumedProducers: ResumedProducers
+  readonly redirections: Redirections
   readonly brokerRequests: BrokerRequests
   readonly backups: ShardBackups
   readonly requestMetrics: RequestMetrics | null
@@ -65,6 +68,8 @@ export class ShardRequests {
     this.#storage = storage
     this.#replicaServing = replicaServing
     this.gate = new RequestGate(topics)
+    this.resumedProducers = new ResumedProducers(env.clock)
+    this.redirections = new Redirections(env.clock)
     this.requestMetrics = config.measuresRequests === true ? new RequestMetrics() : null
     this.clientQuotas = this.#newClientQuotas()
     this.brokerRequests = this.#newBrokerRequests(() => handlers)
@@ -82,7 +87,7 @@ export class ShardRequests {
     const watches = new PartitionWatches()
     this.#consumerFetches = this.#newConsumerFetches(reads, watches)
     this.shareGroups = this.#newShareGroups()
-    const local = this.#localHandlers()
+    const local = this.gate.trackWaits(this.#localHandlers())
     this.peers = new ShardPeers({
       timers: env.timers,
       handlers: local,
@@ -189,7 +194,8 @@ export class ShardRequests {
       pool,
       cluster,
       unsentRecords: this.#unsentRecords,
-      redirections: new Redirections(env.clock),
+      redirections: this.redirections,
+      gate: this.gate,
       isDraining: () => this.#context.isDraining,
     }
   }
@@ -228,7 +234,7 @@ export class ShardRequests {
     const controller = this.#newControllerChannel()
     return localHandlers({
       env,
-      clock: env.clock,
+      resumedProducers: this.resumedProducers,
       topics,
       pool,
       config,
@@ -319,6 +325,7 @@ export class ShardRequests {
       permissions,
       deadlines,
       pool,
+      gate: this.gate,
       controller: this.#newControllerChannel(),
       producerIds: this.#producerIds,
       sendMarkers: (broker, request, timeoutMs) =>

@@ -13,6 +13,7 @@ import type { TopicPartition } from '@millrace/storage'
 import type { ClusterTime } from '../clock/time-estimate.ts'
 import { transactionMetrics } from './transaction-metrics.ts'
 import type { Port } from '../thread/port.ts'
+import type { DirtyLog } from './log-cleaner.ts'
 import { LogReporter } from './log-reporter.ts'
 import { EventLoopMonitor } from './event-loop-monitor.ts'
 import { PartitionHandover } from './partition-handover.ts'
@@ -20,7 +21,6 @@ import { measureLoad } from './shard-load.ts'
 import { RetentionPass } from './retention-pass.ts'
 import { buildCommitTable, buildPartitionTable, type ShardMetrics } from './shard-metrics.ts'
 import type {
-  DirtyLog,
   HealthReport,
   HealthVerdict,
   ReleasedPartition,

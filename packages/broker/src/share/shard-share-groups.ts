@@ -11,7 +11,7 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { copyByteFields } from '../context/byte-fields.ts'
 import { SliceContext } from '../context/slice-context.ts'
 import { shareBytesMax } from '../heap-shares.ts'
-import type { ReadGate } from '../fetch/fetch-source.ts'
+import type { MoveGate } from '../context/move-gate.ts'
 import type { ShardContext } from '../context/shard-context.ts'
 import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
@@ -29,7 +29,7 @@ import { ShareSessions } from './share-sessions.ts'
 import { ShareStateClient } from './share-state-client.ts'
 
 export interface ShardShareGroupsOptions {
-  readonly gate: ReadGate
+  readonly gate: MoveGate
   readonly brokers: BrokerRequests
   readonly unsentRecords: UnsentRecords
   /** Resolves when this shard has received all that the other shard has sent so far. */

@@ -53,6 +53,15 @@ export interface FetchBudget {
   atLeastOneBatch: boolean
 }
 
+/** What a share-partition takes along to another shard. Its waiting sessions are woken, and then queue there. */
+export interface CarriedSharePartition {
+  readonly groupId: string
+  readonly leaderEpoch: LeaderEpoch
+  readonly snapshot: SharePartitionSnapshot | null
+  readonly sessions: readonly Omit<SessionIdentity, 'groupId'>[]
+  readonly deletedOffset: Offset | null
+}
+
 interface Member extends Omit<SessionIdentity, 'groupId'> {
   readonly ticket: DeliveryTicket
   /** True from a wake-up until the session acquires or passes. */
@@ -90,16 +99,18 @@ export class SharePartitionDriver {
     groupId: string,
     partition: Partition,
     dependencies: DriverDependencies,
-    snapshot?: SharePartitionSnapshot,
+    carried?: CarriedSharePartition,
   ) {
     const leaderEpoch: LeaderEpoch = partition.image.leaderEpoch
     this.groupId = groupId
     this.partition = partition
     this.key = { topicId: partition.topicId, partition: partition.index, leaderEpoch }
     this.#dependencies = dependencies
-    this.#core = new SharePartition(leaderEpoch, snapshot)
+    this.#core = new SharePartition(leaderEpoch, carried?.snapshot)
     this.#reader = new ShareReader(partition, dependencies.pool, dependencies.batches)
     dependencies.memory.add('sharePartitions', 1, groupId)
+    for (const session of carried?.sessions ?? []) this.#join(session)
+    this.#deletedOffset = carried?.deletedOffset ?? null
     this.#scheduleStep()
   }
 
@@ -224,8 +235,19 @@ export class SharePartitionDriver {
     for (const member of this.#members.values()) if (member.shard === shard) this.leave(member, true)
   }
 
-  toSnapshot(): SharePartitionSnapshot | null {
-    return this.#core.toSnapshot()
+  /** Call this only while `isStored`. */
+  carry(): CarriedSharePartition {
+    return {
+      groupId: this.groupId,
+      leaderEpoch: this.key.leaderEpoch,
+      snapshot: this.#core.toSnapshot(),
+      sessions: [...this.#members.values()].map(({ sessionId, memberId, shard }) => ({
+        sessionId,
+        memberId,
+        shard,
+      })),
+      deletedOffset: this.#deletedOffset,
+    }
   }
 
   /** Fails the waiting acknowledgements, and wakes all waiting sessions, which then look the partition up again. */
@@ -245,7 +267,7 @@ export class SharePartitionDriver {
     for (const member of [...this.#blocked, ...this.#queue]) this.#wake(member)
   }
 
-  #join({ sessionId, memberId, shard }: SessionIdentity): Member {
+  #join({ sessionId, memberId, shard }: Omit<SessionIdentity, 'groupId'>): Member {
     const member = { sessionId, memberId, shard, ticket: this.#core.newTicket(), isWoken: false }
     this.#members.set(sessionId, member)
     this.#dependencies.memory.add('members', 1)

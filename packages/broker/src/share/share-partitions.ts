@@ -11,12 +11,16 @@ import { ErrorCode } from '@millrace/protocol'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { leaderPartitionOrError, type TopicTable } from '../view/topic-table.ts'
 import type { ShareError } from './core/acknowledgements.ts'
-import { type MovedSharePartition, NOT_LEADER, type SharePartitionSnapshot } from './core/share-partition.ts'
+import { NOT_LEADER } from './core/share-partition.ts'
 import { partitionKey, shareError } from './share-calls.ts'
 import type { AcknowledgeCall, AcquireCall, AcquireResult } from './share-calls.ts'
 import type { SessionIdentity, SessionPartitions, ShareOwner, TopicIdPartition } from './share-calls.ts'
 import { NO_MEMORY_MESSAGE } from './share-memory.ts'
-import { type DriverDependencies, SharePartitionDriver } from './share-partition-driver.ts'
+import {
+  type CarriedSharePartition,
+  type DriverDependencies,
+  SharePartitionDriver,
+} from './share-partition-driver.ts'
 
 export interface SharePartitionsOptions extends Omit<DriverDependencies, 'isCurrent' | 'onClosed'> {
   readonly topics: TopicTable
@@ -110,19 +114,18 @@ export class SharePartitions implements ShareOwner {
   }
 
   /** Closes the share-partitions of a partition that moves to another shard. */
-  release(partition: Partition): MovedSharePartition[] {
-    return this.#driversOf(partition).flatMap((driver) => {
-      const snapshot = this.#isCurrent(driver) ? driver.toSnapshot() : null
+  release(partition: Partition): CarriedSharePartition[] {
+    return this.#driversOf(partition).map((driver) => {
+      const carried = driver.carry()
       driver.close()
-      return snapshot === null ? [] : [{ ...snapshot, groupId: driver.groupId }]
+      return carried
     })
   }
 
-  /** Call this after the partition was opened, and before any new metadata is applied. */
-  adopt({ topicId, partition }: TopicIdPartition, moved: readonly MovedSharePartition[]): void {
-    const slot = this.#options.topics.byId(topicId)?.slots[partition]
-    if (slot instanceof Partition)
-      for (const snapshot of moved) this.#create(snapshot.groupId, slot, snapshot)
+  adopt(partition: Partition, all: readonly CarriedSharePartition[]): void {
+    for (const carried of all)
+      if (carried.leaderEpoch === partition.image.leaderEpoch)
+        this.#create(carried.groupId, partition, carried)
   }
 
   close(): void {
@@ -149,9 +152,9 @@ export class SharePartitions implements ShareOwner {
     return typeof led === 'number' ? shareError(led) : led
   }
 
-  #create(groupId: string, partition: Partition, snapshot?: SharePartitionSnapshot): SharePartitionDriver {
+  #create(groupId: string, partition: Partition, carried?: CarriedSharePartition): SharePartitionDriver {
     this.find(groupId, { topicId: partition.topicId, partition: partition.index })?.close()
-    const driver = new SharePartitionDriver(groupId, partition, this.#driverDependencies, snapshot)
+    const driver = new SharePartitionDriver(groupId, partition, this.#driverDependencies, carried)
     getOrInsert(this.#drivers, partitionKey(driver.key), () => new Map()).set(groupId, driver)
     return driver
   }

@@ -3,13 +3,13 @@
  *
  * Invariant: a session's calls for one partition arrive in the order in which they were made.
  */
-import type { ReadGate } from '../fetch/fetch-source.ts'
+import type { MoveGate } from '../context/move-gate.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import type { ShareOwner, TopicIdPartition } from './share-calls.ts'
 
 export interface ShareRouterOptions {
   readonly topics: TopicTable
-  readonly gate: ReadGate
+  readonly gate: MoveGate
   /** @returns undefined while that shard is down */
   ownerOn(shard: number): ShareOwner | undefined
 }

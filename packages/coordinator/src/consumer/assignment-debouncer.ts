@@ -11,10 +11,26 @@ const PAUSE_MS_MIN = 200
 /** A steady stream of joins postpones an assignment for this long at most. */
 const PAUSE_MS_MAX = 5000
 
+export interface DebounceTimes {
+  readonly pauseMs: number
+  readonly computedAtMonoMs: number
+  readonly nextMonoMs: number
+}
+
 export class AssignmentDebouncer {
   #pauseMs = 0
   #computedAtMonoMs = -Infinity
   #nextMonoMs = -Infinity
+
+  carry(): DebounceTimes {
+    return { pauseMs: this.#pauseMs, computedAtMonoMs: this.#computedAtMonoMs, nextMonoMs: this.#nextMonoMs }
+  }
+
+  resume({ pauseMs, computedAtMonoMs, nextMonoMs }: DebounceTimes): void {
+    this.#pauseMs = pauseMs
+    this.#computedAtMonoMs = computedAtMonoMs
+    this.#nextMonoMs = nextMonoMs
+  }
 
   isDue(nowMonoMs: number): boolean {
     return nowMonoMs >= this.#nextMonoMs

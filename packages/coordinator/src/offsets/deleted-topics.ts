@@ -10,7 +10,7 @@ import { Tombstones } from './tombstones.ts'
 const DELETION_INTERVAL_MS = 10
 
 /** A deleted topic with more offsets than one write can delete. */
-interface UnfinishedDeletion {
+export interface UnfinishedDeletion {
   readonly topic: string
   readonly topicId: Uuid
   readonly atWallMs: number
@@ -29,6 +29,15 @@ export class DeletedTopics {
 
   constructor(store: GroupStore) {
     this.#store = store
+  }
+
+  carry(): readonly UnfinishedDeletion[] {
+    return this.#unfinished
+  }
+
+  resume(unfinished: readonly UnfinishedDeletion[], nowMonoMs: number): void {
+    this.#unfinished = [...unfinished]
+    if (unfinished.length > 0) this.nextMonoMs = nowMonoMs
   }
 
   onTopicsChanged(before: TopicsView, now: TopicsView, turn: CoordinatorStep): void {

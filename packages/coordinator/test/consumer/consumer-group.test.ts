@@ -29,17 +29,15 @@ function changeTopics(driver, topics) {
 }
 
 describe('a handover', () => {
-  it('awaits a member until it has let go, and each member again after a failover', () => {
-    const { driver, a, b } = handover()
-    expect(driver.core.live!.isAwaitingMember).toBe(true)
-    settle(a, b)
-    expect(driver.core.live!.isAwaitingMember).toBe(false)
-    driver.failOver()
-    for (const member of [a, b]) {
-      expect(driver.core.live!.isAwaitingMember).toBe(true)
-      member.beat()
-    }
-    expect(driver.core.live!.isAwaitingMember).toBe(false)
+  it('times out as if the partition had not moved between shards', () => {
+    const { driver } = handover()
+    const memberIds = () => [...driver.core.store.get('g')!.consumer!.members.keys()]
+    driver.advance(19_999)
+    expect(driver.move()).toBe(true)
+    driver.advance(0)
+    expect(memberIds()).toEqual(['a', 'b'])
+    driver.advance(1)
+    expect(memberIds()).toEqual(['b'])
   })
 
   it('repeats a lost assignment once on a new connection, even for a heartbeat without fields', () => {

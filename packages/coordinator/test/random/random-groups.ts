@@ -14,6 +14,7 @@ import { RandomShareGroup } from './random-share-group.ts'
 import { requireAtLeast, requireSame } from './require-same.ts'
 import { CALM, type Moods, RandomClient, REBALANCE_MS, SESSION_MS } from './random-client.ts'
 
+const TICKS_PER_MOVE = 97
 const TICK_MS = 100
 const TICKS = 4000
 const GROUPS = ['a', 'b', 'c']
@@ -81,6 +82,7 @@ export class RandomGroups {
     if (this.#rng.below(3) > 0) this.#commitLog()
     if (this.#driver.hasAskedForReload) this.#failOver()
     this.#ledger.settle()
+    if (this.#ticks % TICKS_PER_MOVE === 0) this.#driver.move()
   }
 
   #commitLog(): void {

@@ -62,23 +62,24 @@ test('assignments follow subscriptions and topics, each time in a new epoch', ()
   expect(a).toMatchObject({ memberEpoch: 4, partitions: [] })
 })
 
-test('a failover changes no epoch or assignment, and blocks a move until the members are back', () => {
+test('a failover changes no epoch or assignment', () => {
   const driver = new GroupDriver()
   const workers = ['a', 'b', 'c', 'd', 'e'].map((memberId) => joined(driver, memberId))
   for (const worker of workers) worker.heartbeat()
   const { length } = driver.log
   driver.failOver()
-  expect(driver.core.live!.isAwaitingMember).toBe(true)
   for (const worker of workers) expect(worker.heartbeat().errorCode).toBe(ErrorCode.NONE)
   expect(driver.log).toHaveLength(length)
-  expect(driver.core.live!.isAwaitingMember).toBe(false)
 })
 
 test('a member is removed soon after its connection has closed, or else at the end of its session', () => {
   const driver = new GroupDriver()
   joined(driver)
-  driver.close(joined(driver, 'b').connectionId)
+  const { connectionId } = joined(driver, 'b')
+  expect(driver.move()).toBe(true)
+  driver.close(connectionId)
   driver.advance(5000)
+  driver.move()
   expect(memberIds(driver)).toEqual(['a'])
   driver.advance(39_999)
   expect(memberIds(driver)).toEqual(['a'])

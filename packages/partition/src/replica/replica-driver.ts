@@ -32,7 +32,7 @@ import type { TopicTraffic } from '../topic-traffic.ts'
 import { LogTruncations } from './log-truncations.ts'
 import { hasPeers, summarizeLog } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
-import type { ReplicaDriverOptions, ReplicaImage } from './replica-driver-options.ts'
+import type { CarriedReplica, ReplicaDriverOptions, ReplicaImage } from './replica-driver-options.ts'
 import { describeDeclineReason } from './replica-error.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
 import type {
@@ -87,7 +87,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   #hasRequestedFlush = false
   /** A log start offset that is not on disk yet. It is kept here so that it survives when the core is replaced. */
   #unflushedStartOffset: Offset | null = null
-  #lastConsumerFetchMs: number | null = null
+  #lastConsumerFetchMs = -Infinity
   readonly #waitingFetches = new WaitingFetches()
 
   constructor(options: ReplicaDriverOptions) {
@@ -110,12 +110,17 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   /** Becomes leader or follower, as the metadata says. */
-  start(): void {
+  start(carried?: CarriedReplica): void {
+    this.#lastConsumerFetchMs = carried?.lastConsumerFetchMs ?? this.#lastConsumerFetchMs
     if (this.#recovery?.maybeStart() === true) return this.#step({ kind: 'stop' })
     this.#resumesEpochs = true
     // `reopen` creates a new state machine, which doesn't know that the log has already failed.
     if (this.log.failure !== null) this.onLogFailed()
-    this.#step({ kind: 'metadata', partition: this.#image })
+    this.#step({ kind: 'metadata', partition: this.#image, carried: carried?.leadership })
+  }
+
+  carry(): CarriedReplica {
+    return { leadership: this.#core.carry(), lastConsumerFetchMs: this.#lastConsumerFetchMs }
   }
 
   get role(): ReplicaRole {
@@ -213,10 +218,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   get hasReaders(): boolean {
-    return (
-      this.#lastConsumerFetchMs !== null &&
-      this.#dependencies.clock.monoMs() - this.#lastConsumerFetchMs < READER_TIMEOUT_MS
-    )
+    const lastMs = this.#lastConsumerFetchMs
+    return lastMs > -Infinity && this.#dependencies.clock.monoMs() - lastMs < READER_TIMEOUT_MS
   }
 
   /** A consumer fetches from this follower. */

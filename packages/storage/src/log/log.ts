@@ -27,6 +27,7 @@ import { closeLogFiles } from './log-close.ts'
 import type { LogConfig } from './log-config.ts'
 import { type LogOptions, recoveryInputOf } from './log-options.ts'
 import { LogIntegrity } from '../integrity/log-integrity.ts'
+import { LogMemory } from './log-memory.ts'
 import { FileRangeReader } from './file-range-reader.ts'
 import { type LogRead, LogReader, type ReadOptions, type ReadRange } from './log-reader.ts'
 import { verifyOrWriteTopicId } from '../files/partition-metadata.ts'
@@ -59,6 +60,7 @@ export class Log {
   /** Serves zero-copy reads as file ranges, for `sendfile`. */
   readonly ranges: FileRangeReader
   readonly integrity: LogIntegrity
+  readonly memory: LogMemory
   readonly #appender: LogAppender
   readonly #dropped: DroppedSegments
   readonly #producers: LogProducers
@@ -139,6 +141,7 @@ export class Log {
       isAbandoned: () => this.#isAbandoned,
     })
     this.#compaction = compaction
+    this.memory = new LogMemory(parts, compaction)
     this.#start = new LogStart({ ...parts, compaction }, recovery.logStartOffset)
     this.ranges = new FileRangeReader(parts, this.#start, () => this.#readableEnd())
     this.#truncation = new LogTruncation({

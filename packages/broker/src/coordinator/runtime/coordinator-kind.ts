@@ -27,6 +27,8 @@ export interface CoordinatorTypes {
   /** The tasks passed to `runTask`, and the events that report their completion. `never` if the kind has no tasks. */
   readonly task: CoreTask
   readonly outcome: { readonly kind: string }
+  /** The timers and the state that the log doesn't have. It must be cloneable, because it moves with the partition. */
+  readonly carried: object
 }
 
 export type EventOf<T extends CoordinatorTypes> = CoreEvent<T['call'], T['record']> | T['outcome']
@@ -37,6 +39,8 @@ export type Core<T extends CoordinatorTypes> = T['view'] & {
   readonly bytes: number
   /** The part of `bytes` that can be evicted. */
   readonly idleBytes?: number
+  /** Null until the log is loaded. */
+  carry(): T['carried'] | null
   step(now: ClockReading, event: EventOf<T>): readonly EffectOf<T>[]
 }
 
@@ -49,7 +53,7 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   readonly commitTimeoutMs: number
   /** Set if producers can write to this coordinator's topic in a transaction, as with transactional offset commits. */
   readonly transactions?: TransactionalCalls<T['call']>
-  newCore(topics: TopicsView): Core<T>
+  newCore(topics: TopicsView, carried?: T['carried']): Core<T>
   /** Combines a request with information about its sender. Runs on the shard that has the client's connection. */
   createCall(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']
   /**
@@ -59,8 +63,6 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   completeCall?(call: T['call']): T['call']
   /** How the coordinator must confirm its leadership to serve this API while it has no lease. Default: `followers`. */
   proofFor?(api: T['call']['request']['api']): LeadershipProof
-  /** Whether the coordinator waits for a timeout that would start again if another shard loaded it. Default: false. */
-  isAwaitingTimeout?(view: T['view']): boolean
   /** The response to a request that failed as a whole. */
   errorResponse(request: T['call']['request'], errorCode: ErrorCode): T['response']
   /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */

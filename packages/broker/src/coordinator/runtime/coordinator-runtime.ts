@@ -7,7 +7,12 @@ import { getOrInsert } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
 import type { DeferredResponse } from '@millrace/protocol'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
-import { notCoordinatorResponse, PartitionCoordinator } from './partition-coordinator.ts'
+import { type CarriedCore, notCoordinatorResponse, PartitionCoordinator } from './partition-coordinator.ts'
+
+export interface CarriedCoordinator<T extends CoordinatorTypes = CoordinatorTypes> extends CarriedCore<T> {
+  /** The open connections that have sent requests to the coordinator. */
+  readonly connectionIds: readonly number[]
+}
 
 export class CoordinatorRuntime<T extends CoordinatorTypes> {
   readonly kind: CoordinatorKind<T>
@@ -29,9 +34,20 @@ export class CoordinatorRuntime<T extends CoordinatorTypes> {
     partition.addObserver(coordinator)
   }
 
-  /** Forgets the coordinator of a closed partition that has moved to another shard. */
-  onPartitionReleased(partition: Partition): void {
-    if (partition.topic === this.kind.topic.name) this.#byPartition.delete(partition.index)
+  /** Forgets the coordinator of a partition that is about to close, and move to another shard. */
+  release({ index }: Partition): CarriedCoordinator<T> | null {
+    const coordinator = this.#byPartition.get(index)!
+    this.#byPartition.delete(index)
+    const connectionIds: number[] = []
+    for (const [id, used] of this.#byConnection) if (used.delete(coordinator)) connectionIds.push(id)
+    const carried = coordinator.carry()
+    return carried && { ...carried, connectionIds }
+  }
+
+  adopt({ index }: Partition, { connectionIds, ...carried }: CarriedCoordinator<T>): void {
+    const coordinator = this.#byPartition.get(index)!
+    for (const id of connectionIds) getOrInsert(this.#byConnection, id, () => new Set()).add(coordinator)
+    coordinator.resume(carried)
   }
 
   coordinatorOf({ index }: Partition): PartitionCoordinator<T> | undefined {

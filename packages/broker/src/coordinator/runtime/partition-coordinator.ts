@@ -4,14 +4,16 @@
  *
  * Owns: one core per leader epoch, and the pending requests. Must not know: the kind of coordinator, routes, connections.
  * Invariants: the core gets one event at a time. A response leaves once its records are committed, or else with an error.
- * Each request is answered exactly once, also when the leadership ends.
+ * Each request is answered exactly once, also when the leadership ends. After a move between shards, the core gets no event
+ * until it has loaded the log again, so that clients don't notice the load.
  */
-import { expiryMs, AssertionError, LogLimiter, type Offset } from '@millrace/base'
+import { expiryMs, AssertionError, LogLimiter, type LeaderEpoch, type Offset } from '@millrace/base'
 import { RESTORE_EPOCHS_SKIPPED } from '@millrace/metadata'
 import { epochAt } from '@millrace/tiering'
 import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
 import type { CommitWaiter, Deadline, MoveReadiness, Partition, PartitionObserver } from '@millrace/partition'
 import { EncodeError, ErrorCode, DeferredResponse } from '@millrace/protocol'
+import { copyByteFields } from '../../context/byte-fields.ts'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
 import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
 import { CoordinatorLoad } from './coordinator-load.ts'
@@ -25,6 +27,12 @@ interface WaitingRequest<T extends CoordinatorTypes> {
   readonly sinceMonoMs: number
 }
 
+/** What a coordinator takes along to another shard. */
+export interface CarriedCore<T extends CoordinatorTypes> {
+  readonly leaderEpoch: LeaderEpoch
+  readonly state: T['carried']
+}
+
 type AppendEffect<T extends CoordinatorTypes> = Extract<
   CoreEffect<T['response'], T['record']>,
   { readonly kind: 'append' }
@@ -34,6 +42,8 @@ type AppendEffect<T extends CoordinatorTypes> = Extract<
 const RELOAD_PAUSE_MS = 10_000
 /** Delay before the coordinator is reloaded after its state machine has thrown. */
 const RECOVERY_PAUSE_MS = 100
+/** After a move, requests wait this long for the load. That is less than clients' default timeouts. */
+const RESUME_TIMEOUT_MS = 20_000
 const WARNING_INTERVAL_MS = 60_000
 /** A request that has waited this long, such as a JoinGroup, is not expected to end soon. */
 const LONG_WAIT_MS = 200
@@ -48,6 +58,10 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #load: CoordinatorLoad<T['record']> | null = null
   /** The requests that wait for the end of the load; null once the log is loaded. */
   #deferredRequestIds: number[] | null = null
+  /** Kept from a move until the replica leads. */
+  #carried: CarriedCore<T> | null = null
+  /** What has happened since a move, in order; null unless the log is being loaded after one. */
+  #sinceMove: (() => void)[] | null = null
   #loadedEndOffset = 0
   /** Counts tasks recovered from the log that have not started yet. An earlier leader may have partly completed them. */
   #unstartedRecoveredTasks = 0
@@ -78,8 +92,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   get moveReadiness(): MoveReadiness {
-    // Otherwise frequent moves would keep a dead member in its group forever.
-    if (this.#core !== null && this.#kind.isAwaitingTimeout?.(this.#core) === true) return 'blocked'
+    if (this.#sinceMove !== null) return 'busy'
     const [oldest] = this.#waiting.values()
     if (oldest === undefined) return 'ready'
     return this.#dependencies.clock.monoMs() - oldest.sinceMonoMs < LONG_WAIT_MS ? 'busy' : 'blocked'
@@ -102,9 +115,22 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     return this.#core
   }
 
+  /** Call this only while `moveReadiness` is `ready`. @returns null if nothing is loaded */
+  carry(): CarriedCore<T> | null {
+    const state = this.#core?.carry() ?? null
+    return state && { leaderEpoch: this.#partition.leaderEpoch, state }
+  }
+
+  /** Call this before the partition starts. */
+  resume(carried: CarriedCore<T>): void {
+    this.#carried = carried
+  }
+
   onLeadershipGained(): void {
+    const carried = this.#carried
+    this.#carried = null
     this.#isLeader = true
-    this.#startLoad()
+    this.#startLoad(carried?.leaderEpoch === this.#partition.leaderEpoch ? carried.state : undefined)
   }
 
   onLeadershipLost(): void {
@@ -117,7 +143,21 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     if (this.#core === null) return notCoordinatorResponse(this.#kind, call.request)
     const answer = new DeferredResponse<T['response']>()
     const requestId = this.#nextRequestId++
-    this.#waiting.set(requestId, { call, answer, sinceMonoMs: this.#dependencies.clock.monoMs() })
+    // A call's bytes may be views of a network frame, which is reused after this turn.
+    const owned = this.#sinceMove === null ? call : copyByteFields(call)
+    this.#waiting.set(requestId, { call: owned, answer, sinceMonoMs: this.#dependencies.clock.monoMs() })
+    this.#whenResumed(() => this.#admit(requestId))
+    return answer
+  }
+
+  #whenResumed(handle: () => void): void {
+    if (this.#sinceMove === null) handle()
+    else this.#sinceMove.push(handle)
+  }
+
+  #admit(requestId: number): void {
+    const call = this.#waiting.get(requestId)?.call
+    if (call === undefined) return
     const { transactions } = this.#kind
     if (transactions === undefined) this.#dispatch(requestId)
     else if (this.#deferredRequestIds === null) {
@@ -126,7 +166,6 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
       )
     } else if (transactions.isMarker(call)) this.#deferredRequestIds.push(requestId)
     else this.#dispatch(requestId)
-    return answer
   }
 
   /** Gives a request to the core, or rejects it. Does nothing if the request was rejected while it waited. */
@@ -148,7 +187,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
       unansweredMs = Math.max(unansweredMs, this.#dependencies.clock.monoMs() - sinceMonoMs)
       this.#reject(requestId, ErrorCode.NOT_COORDINATOR)
     }
-    this.#step({ kind: 'connection-closed', connectionId, unansweredMs })
+    this.#whenResumed(() => this.#step({ kind: 'connection-closed', connectionId, unansweredMs }))
   }
 
   /** Passes a kind-specific event to the core. Never call it while a core is handling an event. */
@@ -157,7 +196,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   onTopicsChanged(): void {
-    this.#step({ kind: 'metadata', topics: this.#dependencies.topics() })
+    this.#whenResumed(() => this.#step({ kind: 'metadata', topics: this.#dependencies.topics() }))
   }
 
   /** Rejects all pending requests. */
@@ -165,11 +204,15 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#resign()
   }
 
-  #startLoad(): void {
+  #startLoad(carried?: T['carried']): void {
     const { topics, deadlines, clock, pool, logger } = this.#dependencies
     const partition = this.#partition
-    const core = this.#kind.newCore(topics())
+    const core = this.#kind.newCore(topics(), carried)
     this.#core = core
+    if (carried !== undefined) {
+      this.#sinceMove = []
+      this.#setTimer(clock.monoMs() + RESUME_TIMEOUT_MS, () => this.#reload())
+    }
     this.#deferredRequestIds = []
     this.#loadedEndOffset = partition.log.logEndOffset
     this.#unstartedRecoveredTasks = 0
@@ -191,10 +234,16 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
 
   #onLoaded(slice: LoadedSlice<T['record']>, isLast: boolean): void {
     const deferred = this.#deferredRequestIds ?? []
-    if (isLast) this.#deferredRequestIds = null
+    const sinceMove = this.#sinceMove
+    if (isLast) {
+      this.#deferredRequestIds = null
+      this.#sinceMove = null
+      this.#setTimer(null)
+    }
     this.#step({ kind: 'loaded', ...slice, isLast, isRestored: isLast && isFreshlyRestored(this.#partition) })
     if (!isLast) return
     for (const requestId of deferred) this.#dispatch(requestId)
+    for (const handle of sinceMove ?? []) handle()
     this.#dependencies.onLoaded?.()
   }
 
@@ -214,6 +263,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#load?.stop()
     this.#load = null
     this.#core = null
+    this.#sinceMove = null
     this.#setTimer(null)
     for (const requestId of this.#waiting.keys()) this.#reject(requestId, ErrorCode.NOT_COORDINATOR)
   }

@@ -48,10 +48,7 @@ export interface SharePartitionSnapshot {
   readonly stateEpoch: number
   readonly sequence: number
   readonly records: RecordsSnapshot
-}
-
-export interface MovedSharePartition extends SharePartitionSnapshot {
-  readonly groupId: string
+  readonly predecessorLeaseEndMs: number
 }
 
 interface CommitWait<Waiter> {
@@ -107,12 +104,13 @@ export class SharePartition<Waiter> {
   #retryAtMs = -Infinity
   #predecessorLeaseEndMs = -Infinity
 
-  constructor(leaderEpoch: number, snapshot?: SharePartitionSnapshot) {
+  constructor(leaderEpoch: number, snapshot: SharePartitionSnapshot | null = null) {
     this.#mayHavePredecessor = leaderEpoch > 0
-    if (snapshot === undefined) return
+    if (snapshot === null) return
     this.records = new InFlightRecords(snapshot.records)
     this.#stateEpoch = snapshot.stateEpoch
     this.#sequence = snapshot.sequence
+    this.#predecessorLeaseEndMs = snapshot.predecessorLeaseEndMs
   }
 
   /** Whether the coordinator has everything that is stored of this state. */
@@ -241,11 +239,16 @@ export class SharePartition<Waiter> {
     this.#endWaits(() => true, error)
   }
 
-  /** Call this only while `isStored`. @returns null if a reload would give the same state */
+  /** Call this only while `isStored`. @returns null if the state is not loaded */
   toSnapshot(): SharePartitionSnapshot | null {
     assert(this.isStored, 'a share-partition moves only when it is stored')
-    if (this.records === null || this.records.acquiredCount === 0) return null
-    return { stateEpoch: this.#stateEpoch, sequence: this.#sequence, records: this.records.toSnapshot() }
+    if (this.records === null) return null
+    return {
+      stateEpoch: this.#stateEpoch,
+      sequence: this.#sequence,
+      records: this.records.toSnapshot(),
+      predecessorLeaseEndMs: this.#predecessorLeaseEndMs,
+    }
   }
 
   /** @returns the number of the next request */
