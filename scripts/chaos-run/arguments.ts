@@ -43,6 +43,17 @@ export interface TrialArguments {
   readonly kinds: readonly string[]
 }
 
+/** What a soak can be made to find: four leaks, and a lost record. */
+const PLANTS = ['memory', 'descriptors', 'files', 'series', 'loss'] as const
+export type Plant = (typeof PLANTS)[number]
+
+export interface SoakArguments {
+  readonly minutes: number
+  readonly plants: readonly Plant[]
+  /** Whether a soak that passes keeps its samples and logs, too. */
+  readonly keeps: boolean
+}
+
 /** Faults that need no privileges, and lose nothing if records have several replicas. */
 const DEFAULT_FAULTS = 'kill,stop,pause,partition,oneway,slow,restart-all,rolling'
 const ALL_FAULTS = Object.keys(FAULTS).join(',')
@@ -106,6 +117,16 @@ export function trialArguments(args: readonly string[]): TrialArguments {
   return { seed: seedOf(values.seed), oneNode, allReplicas, kinds: (values.kinds ?? '').split(',') }
 }
 
+export function soakArguments(args: readonly string[]): SoakArguments {
+  const values = parse(args, {
+    minutes: { type: 'string', default: '60' },
+    plant: { type: 'string' },
+    keep: { type: 'boolean', default: false },
+  })
+  const plants = (values.plant?.split(',') ?? []).map((name) => oneOf('--plant', name, PLANTS))
+  return { minutes: positive('--minutes', values.minutes), plants, keeps: values.keep }
+}
+
 function clusterOf({
   target,
   shards,
@@ -116,7 +137,7 @@ function clusterOf({
   if (target === 'kubernetes' && shards !== undefined)
     throw new UsageError('--shards: the target kubernetes has the shards of the chart')
   return {
-    target: targetNamed(target),
+    target: oneOf('--target', target, TARGETS),
     shards: shards === undefined ? null : integer('--shards', shards, 0, SHARDS_MAX),
   }
 }
@@ -134,9 +155,9 @@ function parse<T extends ParseArgsOptionsConfig>(args: readonly string[], option
   }
 }
 
-function targetNamed(name: string): TargetName {
-  const found = TARGETS.find((target) => target === name)
-  if (found === undefined) throw new UsageError(`--target: there is no '${name}', only ${TARGETS.join(', ')}`)
+function oneOf<T extends string>(name: string, text: string, choices: readonly T[]): T {
+  const found = choices.find((choice) => choice === text)
+  if (found === undefined) throw new UsageError(`${name}: there is no '${text}', only ${choices.join(', ')}`)
   return found
 }
 

@@ -2,13 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder, RecordValue } from '@millrace/checker'
 import { MillraceError } from '@millrace/client'
-import { Consumer } from '@millrace/consumer-client'
+import { Consumer, type ConsumerOptions } from '@millrace/consumer-client'
 import type { Place } from './place.ts'
 
 export interface FollowingReaderOptions {
   readonly bootstrap: string
   readonly places: readonly Place[]
-  readonly recorder: HistoryRecorder
+  readonly recorder: Pick<HistoryRecorder, 'record'>
+  readonly consumer?: Partial<ConsumerOptions>
 }
 
 const RETRY_MS = 100
@@ -27,7 +28,7 @@ export class FollowingReader {
   /** Resolves when it was stopped. */
   async run(): Promise<void> {
     const { bootstrap, recorder } = this.#options
-    await using consumer = new Consumer({ bootstrap })
+    await using consumer = new Consumer({ bootstrap, ...this.#options.consumer })
     while (!this.#abort.signal.aborted) {
       try {
         await this.#follow(consumer)

@@ -7,6 +7,8 @@
  *                     [--transactions] transactional clients write, too
  *   scripts/chaos trials [--one-node 200] [--all-replicas 20] [--seed N] [--kinds .txnindex,quorum-state,…]
  *                                     damages every kind of file of three local nodes, and waits for each repair
+ *   scripts/chaos soak [--minutes 60] [--keep] [--plant memory,descriptors,files,series,loss]
+ *                                     churns clients, groups and topics on three local nodes, with peaks that add shards
  *   scripts/chaos check FILE          judges a history again
  *   scripts/chaos faults              lists the faults
  *   scripts/chaos up [--target …] [--shards N]
@@ -20,7 +22,7 @@
  * both roles, always in the cluster of scripts/kubernetes.
  *
  * Exit code: 0 nothing is wrong; 1 an acknowledged record was lost, duplicated or reordered, a transaction was torn or did
- * not end, a node exited by itself, or a trial failed; 2 undecided, or invalid arguments;
+ * not end, a node exited by itself, a trial failed, or a resource kept growing in a soak; 2 undecided, or invalid arguments;
  * 3 this machine can't run the chosen target.
  */
 import { createWriteStream, existsSync, mkdtempSync } from 'node:fs'
@@ -34,6 +36,8 @@ import {
   type ClusterArguments,
   runArguments,
   type RunArguments,
+  soakArguments,
+  type SoakArguments,
   trialArguments,
   type TrialArguments,
   upArguments,
@@ -72,6 +76,7 @@ async function main([name, ...args]: string[]): Promise<number> {
     if (name === 'help' || asksForHelp([name, ...args])) return list([[usage()]])
     if (name === 'run') return await run(runArguments(args))
     if (name === 'trials') return await trials(trialArguments(args))
+    if (name === 'soak') return await soak(soakArguments(args))
     if (name === 'check') return await check(args)
     if (name === 'up') return await up(args)
     if (isHandCommand(name) || name === 'down') return await byHand(name, args)
@@ -122,6 +127,15 @@ async function trials(options: TrialArguments): Promise<number> {
   const signal = interruption()
   const { runTrials } = await import('./trials/trials.ts')
   return await runTrials({ ...options, seed, view, signal })
+}
+
+async function soak(options: SoakArguments): Promise<never> {
+  if (process.platform !== 'linux') throw new TargetMissing('soak: it needs Linux')
+  const signal = interruption()
+  const { runSoak } = await import('./soak/soak.ts')
+  const code = await runSoak({ ...options, view, signal })
+  // After a failure, clients still wait for the cluster. On Linux, no output is pending: pipes are written synchronously.
+  return process.exit(code)
 }
 
 async function up(args: readonly string[]): Promise<number> {

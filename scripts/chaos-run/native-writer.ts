@@ -10,13 +10,15 @@ import type { Writer } from './writer.ts'
 export interface WriterOptions {
   readonly bootstrap: string
   readonly place: Place
-  readonly recorder: HistoryRecorder
+  readonly recorder: Pick<HistoryRecorder, 'record'>
   readonly progress: Progress
   readonly idempotent: boolean
-  /** These win over the writer's own options. */
+  /** These win over the writer's own options. A `clientId` is also its name in the history. */
   readonly producer?: Partial<ProducerOptions>
   /** The pause between two bursts. */
   readonly pauseMs?: number
+  /** Writers that share a partition need different values. Default 0. */
+  readonly firstValue?: number
 }
 
 const BURST = 5
@@ -48,7 +50,7 @@ export class NativeWriter implements Writer {
       lingerMs: 0,
       ...this.#options.producer,
     })
-    let next = 0
+    let next = this.#options.firstValue ?? 0
     while (this.#isRunning) {
       const values = Array.from({ length: BURST }, (_, index) => next + index)
       next += BURST
@@ -64,7 +66,7 @@ export class NativeWriter implements Writer {
   async #send(producer: Producer, value: number): Promise<void> {
     const { recorder, progress, place } = this.#options
     const { topic, partition, key } = place
-    const proc = `writer-${key}`
+    const proc = this.#options.producer?.clientId ?? `writer-${key}`
     recorder.record({ proc, f: 'send', type: 'invoke', mops: [['s', key, null, value]] })
     try {
       const { offset } = await producer.send(topic, { partition, value: String(value) })

@@ -11,6 +11,7 @@ import type { FaultKind, PlannedFault } from './fault.ts'
 import { Hand } from './hand.ts'
 import { answerByHand } from './hand-answer.ts'
 import { Nemesis, type NemesisEvents } from './nemesis.ts'
+import { rest } from './rest.ts'
 import { schedule } from './schedule.ts'
 import type { View } from './view.ts'
 import { Workload } from './workload.ts'
@@ -209,16 +210,6 @@ class Run {
 }
 
 const MARKS = { running: '●', paused: '◌', down: '✗' } as const
-
-async function rest(ms: number, signal: AbortSignal): Promise<void> {
-  if (ms <= 0 || signal.aborted) return
-  try {
-    await delay(ms, undefined, { signal })
-  } catch (error) {
-    // the run was cut short: judge the history so far
-    if (!signal.aborted) throw error
-  }
-}
 
 function nameOf({ kind }: PlannedFault, node: string | null): string {
   return node === null ? kind : `${kind} ${node}`

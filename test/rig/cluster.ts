@@ -44,6 +44,8 @@ export interface ClusterOptions {
   readonly delayableSyncs?: boolean
   /** Whether Ctrl-C reaches only the program that started them. */
   readonly ownProcessGroups?: boolean
+  /** Gives the modules that every thread of a node imports first. */
+  readonly preloads?: (id: number) => readonly string[]
   /** Gives a node's `--listen`, from its address. A broker needs a listener without security there. Default: that address */
   readonly listeners?: (role: Role, address: string) => Promise<string>
   /** For every node: key and value. */
@@ -70,6 +72,7 @@ interface NodeParts {
   /** Says how long its syncs are delayed; null if they can't be. */
   readonly syncDelayFile: string | null
   readonly ownProcessGroups: boolean
+  readonly preloads?: readonly string[]
 }
 
 export class ClusterNode {
@@ -90,6 +93,7 @@ export class ClusterNode {
   readonly #skewFile: string | null
   readonly #syncDelayFile: string | null
   readonly #hasOwnGroup: boolean
+  readonly #preloads: readonly string[]
   #child: ChildProcess | null = null
   #isPaused = false
   #output = ''
@@ -111,6 +115,7 @@ export class ClusterNode {
     this.#skewFile = skewFile
     this.#syncDelayFile = parts.syncDelayFile
     this.#hasOwnGroup = ownProcessGroups
+    this.#preloads = parts.preloads ?? []
   }
 
   get alive(): boolean {
@@ -135,6 +140,14 @@ export class ClusterNode {
     return this.#output
   }
 
+  /** Removes the complete lines from `output`, so that a long run does not collect them. Call it after `ready`. */
+  takeOutput(): string {
+    const lines = this.#output.slice(0, this.#output.lastIndexOf('\n') + 1)
+    this.#output = this.#output.slice(lines.length)
+    this.#outputStart = 0
+    return lines
+  }
+
   /** Spawns the process; it listens a little later. */
   async spawn(): Promise<void> {
     await this.proxy?.accept()
@@ -142,7 +155,7 @@ export class ClusterNode {
     const child = spawn(process.execPath, [this.main, ...args, ...this.moreArgs], {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
-      env: { ...process.env, ...this.#preloads() },
+      env: { ...process.env, ...this.#environment() },
     })
     this.#child = child
     this.proxy?.followShards(child.pid!)
@@ -241,16 +254,19 @@ export class ClusterNode {
     return this.#disk
   }
 
-  #preloads(): NodeJS.ProcessEnv {
+  #environment(): NodeJS.ProcessEnv {
     const env: NodeJS.ProcessEnv = {}
+    const scripts = [...this.#preloads]
     for (const [variable, file, script] of [
       ['CLOCK_SKEW_FILE', this.#skewFile, SKEWED_CLOCK],
       ['SYNC_DELAY_FILE', this.#syncDelayFile, DELAYED_SYNCS],
     ] as const) {
       if (file === null) continue
       env[variable] = file
-      env['NODE_OPTIONS'] = `${env['NODE_OPTIONS'] ?? process.env['NODE_OPTIONS'] ?? ''} --import=${script}`
+      scripts.push(script)
     }
+    for (const script of scripts)
+      env['NODE_OPTIONS'] = `${env['NODE_OPTIONS'] ?? process.env['NODE_OPTIONS'] ?? ''} --import=${script}`
     return env
   }
 
@@ -315,7 +331,8 @@ export class Cluster implements AsyncDisposable {
       const args = nodeArguments(role, { id, listen, data, voters, combined, settings: own, advertised })
       const skewFile = settableClocks ? join(folder, `clock-skew-${id}`) : null
       const syncDelayFile = options.delayableSyncs === true ? join(folder, `sync-delay-${id}`) : null
-      const started = { main, args, proxy, disk, skewFile, syncDelayFile, ownProcessGroups }
+      const preloads = options.preloads?.(id) ?? []
+      const started = { main, args, proxy, disk, skewFile, syncDelayFile, ownProcessGroups, preloads }
       const node = new ClusterNode({ id, role, data, port, ...started })
       if (settableClocks) node.setClock(0)
       return node

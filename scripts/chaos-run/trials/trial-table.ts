@@ -1,4 +1,5 @@
 /** The results of the trials, by kind of file. */
+import { textTable } from '../text-table.ts'
 import type { PlannedDamage } from './damage-plan.ts'
 
 type DamageKind = PlannedDamage['damage']['kind']
@@ -28,15 +29,7 @@ export function trialTable(trials: readonly Trial[], seenKinds: ReadonlySet<stri
     ...kinds.map((kind) => rowOf(kind, byKind.get(kind) ?? [])),
     rowOf('total', trials),
   ]
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
-  return rows
-    .map((row) =>
-      row
-        .map((cell, at) => (at === 0 ? cell.padEnd(widths[at]!) : cell.padStart(widths[at]!)))
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n')
+  return textTable(rows)
 }
 
 function rowOf(name: string, trials: readonly Trial[]): string[] {
