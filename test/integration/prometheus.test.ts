@@ -131,6 +131,9 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
     ['SlowDisk'],
   ],
   ['a disk hangs', { millrace_flush_stall_seconds: '0+60x40' }, ['FlushStuck']],
+  ['a disk is full', { millrace_disk_full: '1+0x40' }, ['DiskFull']],
+  ['it fills up again and again', { millrace_disk_full: '1 0 0 '.repeat(14).trim() }, ['DiskFull']],
+  ['it was full a while ago', { millrace_disk_full: '1+0x5 0+0x35' }, []],
   ['a broker is demoted', { millrace_broker_demoted: '2+0x40' }, ['BrokerDemoted']],
   [
     'backups are made in time',

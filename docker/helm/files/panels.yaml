@@ -71,6 +71,15 @@ graphs:
   - title: Stored bytes
     unit: bytes
     query: sum by (pod) (kafka_log_log_size)
+  - title: Free disk space
+    unit: bytes
+    query: min by (pod) (millrace_disk_free_bytes)
+  - title: Full disks
+    unit: short
+    query: max by (pod) (millrace_disk_full)
+  - title: Stray directories
+    unit: bytes
+    query: sum by (pod) (millrace_stray_bytes)
   - title: Leaders
     unit: short
     query: sum by (pod) (kafka_server_replicamanager_leadercount)

@@ -7,6 +7,7 @@ import type { BrokerDependencies } from './connections.ts'
 import { PooledJobs } from './node/pooled-jobs.ts'
 import type { ShardMetrics } from './shard/shard-metrics.ts'
 import type { BrokerHealth } from './supervisor/health-monitor.ts'
+import type { StrayUsage } from './supervisor/stray-directories.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from './shard/storage-report.ts'
 import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
@@ -19,6 +20,8 @@ export interface Broker {
   readonly obstacle: string | null
   /** Null before the broker has begun to start. */
   readonly health: BrokerHealth | null
+  /** The stray directories, as of the last retention check. */
+  readonly strayUsage: StrayUsage
   /** Metrics by shard number; empty while no shard is serving. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>>
   /** How far each node's clock is ahead of the cluster's time. */
@@ -64,6 +67,9 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     },
     get health() {
       return supervisor?.healthMonitor.health ?? null
+    },
+    get strayUsage() {
+      return supervisor?.strayUsage ?? { count: 0, bytes: 0 }
     },
     async metrics() {
       return supervisor === null ? new Map<number, ShardMetrics>() : await supervisor.metrics()

@@ -46,6 +46,7 @@ export {
   ConfigHistoryType,
   ConfigResourceType,
 } from './image/configs-image.ts'
+export { isTopicDeleted } from './image/deleted-topics.ts'
 export { imageDifferenceRecords } from './image/image-difference.ts'
 export { imageRecords } from './image/image-records.ts'
 export { type ImagePosition, MetadataImage } from './image/metadata-image.ts'

@@ -5,8 +5,10 @@ export {
   parseSegmentFileName,
   segmentFileName,
   parsePartitionDirName,
+  parseStrayTopicId,
   retiredDirectoryPath,
 } from './files/file-name.ts'
+export { directoryBytes } from './space/directory-bytes.ts'
 export { partitionName, type TopicPartition } from '@millrace/base'
 export { IDENTITY_FILES } from './directory/meta-properties.ts'
 export { findPartitionDirectory, makePartitionDirectory } from './directory/partition-directory.ts'

@@ -97,6 +97,45 @@ export const topicMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'deletion-forgotten-by-snapshot',
+    trap: 0,
+    foundBy: 'scenario deleted-while-down-snapshot',
+    title: 'A broker that catches up from a snapshot keeps the records of a deleted topic',
+    edits: [
+      {
+        file: 'packages/metadata/src/image/image-records.ts',
+        find: '  for (const topicId of image.deletedTopicIds) yield deletedTopicRecord(topicId)\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'stray-outlives-its-topic',
+    trap: 0,
+    foundBy: 'scenario moved-while-down',
+    title: 'A stray directory stays after its topic is deleted',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/stray-directories.ts',
+        find: 'topicId === null || this.#maybeDelete(path, topicId, image)',
+        replace: 'topicId === null',
+      },
+    ],
+  },
+  {
+    id: 'absence-taken-for-deletion',
+    trap: 0,
+    foundBy: 'scenario directory-of-unknown-topic',
+    title: 'A broker deletes a directory only because the metadata lacks its topic',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/stray-directories.ts',
+        find: '!isTopicDeleted(image, topicId)',
+        replace: 'image.topics.byId(topicId) !== undefined',
+      },
+    ],
+  },
+  {
     id: 'lost-topic-id-forgets-records',
     trap: 32,
     foundBy: 'scenario file-empty',

@@ -43,6 +43,7 @@ import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 import { shardScenarios } from './shard-scenarios.ts'
 import { snapshotScenarios } from './snapshot-scenarios.ts'
+import { strayScenarios } from './stray-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { tieringScenarios } from './tiering-scenarios.ts'
 import { topicRestoreScenarios } from './topic-restore-scenarios.ts'
@@ -58,6 +59,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...controllerDiskScenarios,
   ...diskScenarios,
   ...fullDiskScenarios,
+  ...strayScenarios,
   ...demotionScenarios,
   ...restScenarios,
   ...journalScenarios,

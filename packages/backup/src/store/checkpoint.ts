@@ -55,7 +55,7 @@ export async function readCheckpoint(store: ObjectStore, name: CheckpointName): 
 }
 
 export function encodeImage(image: MetadataImage): Buffer {
-  return encodeMetadataRecords(imageRecords(image.with({ brokers: new Map() })))
+  return encodeMetadataRecords(imageRecords(image.with({ brokers: new Map(), deletedTopicIds: new Set() })))
 }
 
 export function decodeImage(key: string, bytes: Buffer): MetadataImage {

@@ -3,8 +3,6 @@
  *
  * Owns: what was written last, so that an idle broker writes nothing. Must not know: shards.
  */
-import { DiskError } from '@millrace/base'
-import type { Logger } from '@millrace/base'
 import { type LogDirectory, partitionName, type TopicPartition } from '@millrace/storage'
 import type { ReleasedPartition } from '../shard/shard-control.ts'
 import type {
@@ -30,16 +28,14 @@ export class CheckpointWriter implements Omit<
   | 'leaderLost'
 > {
   readonly #directory: LogDirectory
-  readonly #logger: Logger
   readonly #written = new Map<string, PartitionCheckpoint>()
   /** Partitions saved or removed since the shards were polled. The offsets that the poll returns for them may be stale. */
   readonly #changedSincePoll = new Set<string>()
   /** The latest checkpoint write. It includes all offsets that were staged before it began. */
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(directory: LogDirectory, logger: Logger) {
+  constructor(directory: LogDirectory) {
     this.#directory = directory
-    this.#logger = logger
   }
 
   /** Stores offsets in memory for the next checkpoint write. @returns whether any of them changed */
@@ -123,16 +119,6 @@ export class CheckpointWriter implements Omit<
 
   async directoryRemoved({ path, delayMs }: RemovedDirectory): Promise<void> {
     this.#directory.scheduleDirDeletion(path, delayMs)
-  }
-
-  /** Empties the directories of deleted partitions. With `due`, only those that have waited out their deletion delay. */
-  purgeDeletedDirs(which: 'due' | 'all' = 'due'): void {
-    try {
-      this.#directory.purge(which)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.#logger.warn({ error }, 'a deleted directory could not be emptied; it will be tried again')
-    }
   }
 }
 

@@ -6,6 +6,7 @@ import type { Env, TimerId } from '@millrace/base'
 import { DiskError } from '@millrace/base'
 import type { BrokerConfig } from '../config.ts'
 import type { CheckpointWriter } from './checkpoint-writer.ts'
+import type { PartitionDirectories } from './partition-directories.ts'
 import type { ShardSlot } from './shard-slot.ts'
 
 type HousekeepingConfig = Pick<BrokerConfig, 'checkpointIntervalMs' | 'retentionCheckIntervalMs' | 'cleaner'>
@@ -17,6 +18,7 @@ export class Housekeeping {
   readonly #config: HousekeepingConfig
   readonly #slots: readonly ShardSlot[]
   readonly #checkpoints: CheckpointWriter
+  readonly #directories: Pick<PartitionDirectories, 'purge'>
   readonly #timers = new Map<() => Promise<void>, TimerId>()
   #isDiskFull = false
 
@@ -25,11 +27,13 @@ export class Housekeeping {
     config: HousekeepingConfig,
     slots: readonly ShardSlot[],
     checkpoints: CheckpointWriter,
+    directories: Pick<PartitionDirectories, 'purge'>,
   ) {
     this.#env = env
     this.#config = config
     this.#slots = slots
     this.#checkpoints = checkpoints
+    this.#directories = directories
   }
 
   start(): void {
@@ -82,12 +86,12 @@ export class Housekeeping {
 
   readonly #applyRetention = async (): Promise<void> => {
     await Promise.all(this.#slots.map((slot) => slot.callQueued((shard) => shard.applyRetention())))
-    this.#checkpoints.purgeDeletedDirs()
+    this.#directories.purge()
   }
 
   readonly #freeDiskSpace = async (): Promise<void> => {
     if (!this.#isDiskFull) return void this.#timers.delete(this.#freeDiskSpace)
-    this.#checkpoints.purgeDeletedDirs('all')
+    this.#directories.purge('all')
     await this.#applyRetention()
   }
 

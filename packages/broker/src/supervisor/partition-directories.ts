@@ -1,16 +1,16 @@
-/** Prepares partition directories before a shard starts: renames stray directories, and reads each log's checkpoint. */
+/** Prepares partition directories before a shard starts: sets stray directories aside, and reads each log's checkpoint. */
 import { DiskError } from '@millrace/base'
 import type { Env } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import { DEFAULT_LOG_CONFIG, partitionName } from '@millrace/storage'
-import type { LeftoverJournals, LogDirectory, TopicPartition } from '@millrace/storage'
+import { catchDiskError, DEFAULT_LOG_CONFIG, partitionName } from '@millrace/storage'
+import type { LeftoverJournals, LogDirectory } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
 import type { ReleasedPartition } from '../shard/shard-control.ts'
 import type { PartitionId } from '../context/shard-start.ts'
 import type { CheckpointWriter } from './checkpoint-writer.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { ShardSlot } from './shard-slot.ts'
-import { renameStrayDirectories } from './stray-directories.ts'
+import { StrayDirectories, type StrayUsage } from './stray-directories.ts'
 
 interface PartitionDirectoriesOptions {
   readonly env: Env
@@ -24,9 +24,33 @@ interface PartitionDirectoriesOptions {
 
 export class PartitionDirectories {
   readonly #options: PartitionDirectoriesOptions
+  readonly #strays: StrayDirectories
 
   constructor(options: PartitionDirectoriesOptions) {
     this.#options = options
+    this.#strays = new StrayDirectories({
+      env: options.env,
+      directory: options.directory,
+      nodeId: options.config.nodeId,
+      forgetPartition: (partition) => options.checkpoints.forgetPartition(partition),
+    })
+  }
+
+  get strayUsage(): StrayUsage {
+    return this.#strays.usage
+  }
+
+  /** Empties the directories of deleted partitions, stray ones included. `all` ignores their deletion delay. */
+  purge(which: 'due' | 'all' = 'due'): void {
+    const { env, directory, image } = this.#options
+    for (const step of [() => this.#strays.sweep(image()), () => directory.purge(which)]) {
+      const error = catchDiskError(step)
+      if (error !== null)
+        env.log.warn(
+          { error },
+          'a deleted or stray directory could not be read or emptied; it will be tried again',
+        )
+    }
   }
 
   /** Renames the directories of partitions deleted while the shard was down, so that new topics can reuse their names. */
@@ -51,18 +75,14 @@ export class PartitionDirectories {
    * @param unused returns a filter that accepts a directory's name if no shard has that directory open
    */
   async setStraysAside(unused: () => (dirName: string) => boolean): Promise<ReadonlySet<string>> {
-    const { env, directory, config } = this.#options
-    const { path } = directory
-    const { nodeId } = config
-    const forgetPartition = (partition: TopicPartition): Promise<void> =>
-      this.#options.checkpoints.forgetPartition(partition)
     for (;;) {
       const image = this.#options.image()
-      const partitions = directory.listPartitions(unused())
-      const claimed = await renameStrayDirectories(env, { nodeId, path, partitions, forgetPartition }, image)
+      const claimed = await this.#strays.setAside(this.#options.directory.listPartitions(unused()), image)
       // Repeat if the image changed meanwhile. More partitions may have been deleted, and nothing else would remove
       // their directories.
-      if (image === this.#options.image()) return claimed
+      if (image !== this.#options.image()) continue
+      this.purge()
+      return claimed
     }
   }
 

@@ -44,7 +44,7 @@ import { ShardCountFile } from './shard-count-file.ts'
 import { ShardPool } from './shard-pool.ts'
 import { ShardScaler } from './shard-scaler.ts'
 import type { ShardSlot } from './shard-slot.ts'
-import { isReplicaAssigned } from './stray-directories.ts'
+import { isReplicaAssigned, type StrayUsage } from './stray-directories.ts'
 import { BrokerPorts } from './broker-ports.ts'
 import { PartitionDirectories } from './partition-directories.ts'
 import { LazyRegistry } from './lazy-registry.ts'
@@ -122,9 +122,8 @@ export class Supervisor {
     this.#shardMap = new ShardMap(config.nodeId, count, replicasMax(config.shardHeapBytes ?? Infinity))
     this.#image = metadata.current().image
     this.#ports = new BrokerPorts(env.net, config, this.#slots)
-    const checkpoints = new CheckpointWriter(directory, env.log)
+    const checkpoints = new CheckpointWriter(directory)
     this.#checkpoints = checkpoints
-    this.#housekeeping = new Housekeeping(env, config, this.#slots, checkpoints)
     this.#journals = new LeftoverJournals(env, directory, (log) =>
       isReplicaAssigned(this.#image, config.nodeId, log),
     )
@@ -137,6 +136,7 @@ export class Supervisor {
       journals: this.#journals,
       image: () => this.#image,
     })
+    this.#housekeeping = new Housekeeping(env, config, this.#slots, checkpoints, this.#directories)
     this.registry = new LazyRegistry(
       {
         env: { ...env, jobs: options.schemaJobs ?? env.jobs },
@@ -213,6 +213,10 @@ export class Supervisor {
       .filter(({ isServing, deathsInARow }) => !isServing && deathsInARow > 0)
       .map(({ index }) => index)
     return downShards.length === 0 ? null : `shard ${downShards.join(', ')} died and is being started again`
+  }
+
+  get strayUsage(): StrayUsage {
+    return this.#directories.strayUsage
   }
 
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {

@@ -43,7 +43,7 @@ describe('a log of this broker', () => {
     for (let steps = 0, isDone = false; !isDone; steps++) {
       const disk = new SimDisk({ rng: seededRng(steps) })
       const directory = await directoryOn(disk)
-      const checkpoints = new CheckpointWriter(directory, silentLog)
+      const checkpoints = new CheckpointWriter(directory)
       const saveCheckpoint = (checkpoint: PartitionCheckpoint) => checkpoints.saveCheckpoint(checkpoint)
       const log = openerOn(disk, saveCheckpoint).create(IDENTITY, DEFAULT_LOG_CONFIG)
       log.append(batchOf(['a']), 0 as LeaderEpoch)

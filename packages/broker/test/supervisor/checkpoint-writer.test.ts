@@ -26,7 +26,7 @@ async function opened() {
   )
   await settled(disk)
   const directory = await opening.promise
-  return { disk, time, directory, writer: new CheckpointWriter(directory, silentLog) }
+  return { disk, time, directory, writer: new CheckpointWriter(directory) }
 }
 
 async function settled(disk: SimDisk): Promise<void> {
@@ -59,7 +59,7 @@ describe('what a shard reported while another was still asked', () => {
     ] as unknown as ShardSlot[]
     const cleaner = { isEnabled: true, intervalMs: 300_000, keyMapBytesMax: 0, bytesPerSecondMax: 1 }
     const config = { checkpointIntervalMs: 5000, retentionCheckIntervalMs: 300_000, cleaner }
-    new Housekeeping({ timers: time, log: silentLog }, config, slots, writer).start()
+    new Housekeeping({ timers: time, log: silentLog }, config, slots, writer, { purge: () => {} }).start()
     time.advance(5000)
     const done = meanwhile(writer)
     await settled(disk)

@@ -372,8 +372,7 @@ describe('a start', () => {
     await starting
     const names = readdirSync(path)
     expect(names).toContain('kept-0')
-    expect(names).not.toContain('deleted-0')
-    expect(names.filter((name) => name.startsWith('deleted-0.') && name.endsWith('-stray'))).toHaveLength(1)
+    expect(names.filter((name) => name.startsWith('deleted-0'))).toEqual([])
     await broker.stop()
     rmSync(path, { recursive: true })
   })

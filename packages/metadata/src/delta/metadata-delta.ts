@@ -6,11 +6,13 @@
  * Invariant: the base image stays as it is. A record that contradicts the base fails an assertion: the log or our own
  * code is broken, and going on would let nodes drift apart.
  */
-import { assert } from '@millrace/base'
+import { assert, type Uuid } from '@millrace/base'
 import type { MetadataRecord, RemoteStore } from '@millrace/protocol'
+import { DELETED_TOPICS_RESOURCE } from '../image/deleted-topics.ts'
 import type { ImagePosition, MetadataImage } from '../image/metadata-image.ts'
 import { BrokersDelta } from './brokers-delta.ts'
 import { ConfigsDelta } from './configs-delta.ts'
+import { DeletedTopicsDelta } from './deleted-topics-delta.ts'
 import { SecurityDelta } from './security-delta.ts'
 import { TopicsDelta } from './topics-delta.ts'
 
@@ -20,6 +22,7 @@ export class MetadataDelta {
   readonly configs: ConfigsDelta
   readonly brokers: BrokersDelta
   readonly security: SecurityDelta
+  readonly #deletedTopics: DeletedTopicsDelta
   readonly #features = new Map<string, number>()
   #nextProducerId: number
   #remoteStore: RemoteStore | null
@@ -30,6 +33,7 @@ export class MetadataDelta {
     this.configs = new ConfigsDelta(base.configs)
     this.brokers = new BrokersDelta(base.brokers)
     this.security = new SecurityDelta(base.security)
+    this.#deletedTopics = new DeletedTopicsDelta(base.deletedTopicIds)
     this.#nextProducerId = base.nextProducerId
     this.#remoteStore = base.remoteStore
   }
@@ -54,15 +58,19 @@ export class MetadataDelta {
   replay(record: MetadataRecord): void {
     switch (record.type) {
       case 'TopicRecord':
+        this.#deletedTopics.replayCreated(record.topicId)
         return this.topics.replayTopic(record)
       case 'PartitionRecord':
         return this.topics.replayPartition(record)
       case 'PartitionChangeRecord':
         return this.topics.replayPartitionChange(record)
       case 'RemoveTopicRecord':
+        this.#deletedTopics.replayDeleted(record.topicId)
         return this.configs.replayTopicRemoved(this.topics.replayRemove(record))
       case 'ConfigRecord':
-        return this.configs.replayConfig(record)
+        return record.resourceType === DELETED_TOPICS_RESOURCE
+          ? this.#deletedTopics.replayDeleted(record.name as Uuid)
+          : this.configs.replayConfig(record)
       case 'RegisterBrokerRecord':
         return this.brokers.replayRegister(record)
       case 'UnregisterBrokerRecord':
@@ -103,6 +111,7 @@ export class MetadataDelta {
       security: this.security.apply(),
       nextProducerId: this.#nextProducerId,
       remoteStore: this.#remoteStore,
+      deletedTopicIds: this.#deletedTopics.apply(),
     })
   }
 

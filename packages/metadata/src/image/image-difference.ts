@@ -6,6 +6,7 @@ import { assert, isSameList } from '@millrace/base'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import type { BrokerEndpoint, BrokerFeature, BrokerImage } from './brokers-image.ts'
 import { type ConfigEntries, ConfigHistoryType, ConfigResourceType } from './configs-image.ts'
+import { deletedTopicRecord } from './deleted-topics.ts'
 import {
   toRegisterBrokerRecord,
   toRemoteLogRecord,
@@ -26,6 +27,7 @@ export function imageDifferenceRecords(from: MetadataImage, to: MetadataImage): 
     // Removals come first, because a new topic may reuse a removed topic's name.
     ...diffRemovedTopics(from, to),
     ...diffTopics(from, to),
+    ...diffDeletedTopicIds(from, to),
     ...diffConfigs(from, to),
     ...diffSecurity(from.security, to.security),
     ...(from.nextProducerId === to.nextProducerId ? [] : [producerIdsRecord(to.nextProducerId)]),
@@ -68,6 +70,14 @@ function* diffRemovedTopics(from: MetadataImage, to: MetadataImage): IterableIte
   if (from.topics === to.topics) return
   for (const { id: topicId } of from.topics.values()) {
     if (to.topics.byId(topicId) === undefined) yield metadataRecord('RemoveTopicRecord', { topicId })
+  }
+}
+
+/** Covers the topics that were both created and deleted between the images. */
+function* diffDeletedTopicIds(from: MetadataImage, to: MetadataImage): IterableIterator<MetadataRecord> {
+  for (const topicId of to.deletedTopicIds) {
+    const isKnown = from.deletedTopicIds.has(topicId) || from.topics.byId(topicId) !== undefined
+    if (!isKnown) yield deletedTopicRecord(topicId)
   }
 }
 

@@ -2,6 +2,7 @@
 import { NO_NODE } from '@millrace/base'
 import { metadataRecord, type MetadataRecord, type RemoteHead } from '@millrace/protocol'
 import type { BrokerImage } from './brokers-image.ts'
+import { deletedTopicRecord } from './deleted-topics.ts'
 import type { MetadataImage } from './metadata-image.ts'
 import { NO_SECURITY, diffSecurity } from './security-image.ts'
 import type { PartitionImage, TopicImage } from './topic-image.ts'
@@ -18,6 +19,7 @@ export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRe
       yield metadataRecord('ConfigRecord', { resourceType: type, resourceName: name, name: key, value })
     }
   }
+  for (const topicId of image.deletedTopicIds) yield deletedTopicRecord(topicId)
   yield* diffSecurity(NO_SECURITY, image.security)
   if (image.nextProducerId > 0) yield producerIdsRecord(image.nextProducerId)
   if (image.remoteStore !== null) yield metadataRecord('RemoteStoreRecord', { store: image.remoteStore })

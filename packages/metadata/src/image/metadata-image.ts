@@ -1,5 +1,6 @@
 /** The cluster's metadata at one offset of the metadata log. Immutable, so it stays valid as newer images are built. */
 import { NO_NODE, NO_OFFSET, NO_TIMESTAMP, type NodeId, type Offset, type TimestampMs } from '@millrace/base'
+import type { Uuid } from '@millrace/base'
 import type { RemoteStore } from '@millrace/protocol'
 import type { BrokersImage } from './brokers-image.ts'
 import { ConfigsImage } from './configs-image.ts'
@@ -27,6 +28,7 @@ export interface MetadataImageParts {
   readonly security: SecurityImage
   readonly nextProducerId: number
   readonly remoteStore?: RemoteStore | null
+  readonly deletedTopicIds?: ReadonlySet<Uuid>
 }
 
 export class MetadataImage implements MetadataImageParts {
@@ -44,6 +46,8 @@ export class MetadataImage implements MetadataImageParts {
   readonly nextProducerId: number
   /** Null if the cluster has never used remote storage. */
   readonly remoteStore: RemoteStore | null
+  /** The ids of the latest deleted topics, oldest first. */
+  readonly deletedTopicIds: ReadonlySet<Uuid>
 
   constructor(parts: MetadataImageParts) {
     this.clusterId = parts.clusterId
@@ -56,6 +60,7 @@ export class MetadataImage implements MetadataImageParts {
     this.security = parts.security
     this.nextProducerId = parts.nextProducerId
     this.remoteStore = parts.remoteStore ?? null
+    this.deletedTopicIds = parts.deletedTopicIds ?? new Set()
   }
 
   static empty(clusterId: string): MetadataImage {
@@ -89,6 +94,7 @@ export class MetadataImage implements MetadataImageParts {
       security: this.security,
       nextProducerId,
       remoteStore: this.remoteStore,
+      deletedTopicIds: this.deletedTopicIds,
       ...changed,
     })
   }

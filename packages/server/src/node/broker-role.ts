@@ -71,6 +71,10 @@ export class BrokerRole {
     return this.#broker.health
   }
 
+  get strayUsage(): Broker['strayUsage'] {
+    return this.#broker.strayUsage
+  }
+
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
     return this.#broker.listOffsets(request)
   }

@@ -38,6 +38,7 @@ export const REPAIR_MARKER = 'unfinished-repair'
 
 const SEGMENT_FILE = /^(\d{20})(\.[a-z]+)((?:\.[a-z]+)*)$/
 const DELETED_DIR = /\.[0-9a-f]{32}(-\d+)?-delete$/
+const STRAY_DIR = /\.([0-9a-f]{32})(?:-\d+)?-stray$/
 export const NAME_BYTES_MAX = 255
 
 /** `00000000000000000042.log` */
@@ -124,6 +125,12 @@ export function parentDirOf(path: string): string {
   // Handle Windows paths with backslashes. Keep the trailing backslash, because `C:` alone is not the drive's root.
   if (split < 0) return /^.*\\(?=.)/.exec(path)?.[0] ?? '.'
   return split > 0 ? path.slice(0, split) : '/'
+}
+
+/** The topic id in a stray directory's name, which is `ZERO_UUID` if the id was unknown. Null for any other name. */
+export function parseStrayTopicId(name: string): Uuid | null {
+  const hex = STRAY_DIR.exec(name)?.[1]
+  return hex === undefined ? null : (Buffer.from(hex, 'hex').toString('base64url') as Uuid)
 }
 
 export function isDeletedDirName(name: string): boolean {

@@ -27,6 +27,7 @@ export class SpaceWatch {
   /** The largest write that was rejected since the disk last had room; null if none was rejected. */
   #rejectedBytes: number | null = null
   #isFull = false
+  #freeBytes: number | null = null
   #timer: TimerId | null = null
 
   /** @param env its `disk` must not be wrapped by `withSpaceReserve` */
@@ -38,6 +39,11 @@ export class SpaceWatch {
 
   get isFull(): boolean {
     return this.#isFull
+  }
+
+  /** As of the last check, without the reserve; null before the first. */
+  get freeBytes(): number | null {
+    return this.#freeBytes
   }
 
   /** A one-line message that says why the node rejects new records; null while the disk has room. */
@@ -85,6 +91,7 @@ export class SpaceWatch {
     const { disk } = this.#env
     const dir = this.#dir
     const freeBytes = disk.freeBytes(dir)
+    this.#freeBytes = freeBytes
     const size = reserveSize(disk, dir)
     const share = Math.floor((freeBytes + size) * RESERVE_SHARE_MAX)
     const wanted = Math.max(this.#reserveBytes, size, share, MARGIN_BYTES_MIN)

@@ -186,6 +186,16 @@ export const logMetrics = {
     'kafka_log_logflushstats_logflushrateandtimems',
     'Milliseconds that flushes to the disk take. With the policy `commit`, producers with acks=all wait for them.',
   ),
+  diskFull: gauge(
+    'millrace_disk_full',
+    '1 while the disk of the data directory is full, so that this node takes no records.',
+  ),
+  freeBytes: gauge('millrace_disk_free_bytes', 'Free space on the disk of the data directory.'),
+  strays: gauge(
+    'millrace_stray_directories',
+    'Directories that this broker keeps although it has no such replica, because the metadata log shows no deletion of their topic. Updated at each retention check.',
+  ),
+  strayBytes: gauge('millrace_stray_bytes', 'Size of the stray directories.'),
 } as const
 
 export const scrubMetrics = {

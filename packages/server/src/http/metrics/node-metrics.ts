@@ -111,6 +111,7 @@ export class NodeMetrics {
     const { stalledMs, demotedFor } = this.#node.health()
     out.writeSingle(processMetrics.flushStall, stalledMs / 1000)
     if (isBroker) out.writeSingle(replicationMetrics.demoted, demotedFor)
+    this.#writeDiskMetrics(out)
     const rejections = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
     out.writeSingle(requestMetrics.refusals, rejections + this.#node.controllerRefusals())
     writeScrubMetrics(out, await this.#node.scrubStatus())
@@ -207,6 +208,15 @@ export class NodeMetrics {
     out.writeSingle(replicationMetrics.isrShrinks, this.#events.isrShrinks)
     out.writeSingle(replicationMetrics.isrExpands, this.#events.isrExpands)
     out.writeSingle(replicationMetrics.elections, this.#events.ownElections)
+  }
+
+  #writeDiskMetrics(out: PrometheusWriter): void {
+    const { isFull, freeBytes, strays } = this.#node.diskUsage()
+    out.writeSingle(logMetrics.diskFull, isFull ? 1 : 0)
+    if (freeBytes !== null) out.writeSingle(logMetrics.freeBytes, freeBytes)
+    if (strays === null) return
+    out.writeSingle(logMetrics.strays, strays.count)
+    out.writeSingle(logMetrics.strayBytes, strays.bytes)
   }
 
   async #writeLogMetrics(out: PrometheusWriter, shards: MetricsByShard): Promise<void> {

@@ -168,6 +168,13 @@ export const alerts: readonly Alert[] = [
     text: 'The disk of a node hangs. Partitions without another in-sync replica take no writes. Repair or replace the disk.',
   },
   {
+    name: 'DiskFull',
+    // The range covers a disk that fills up again whenever retention has freed a little.
+    expression: 'max_over_time(millrace_disk_full[5m]) > 0',
+    lasts: '1m',
+    text: 'The disk of a node is full. Partitions without another in-sync replica take no writes. Enlarge the disk, or delete topics or records.',
+  },
+  {
     name: 'BrokerDemoted',
     expression: 'max_over_time(millrace_broker_demoted[15m]) > 0',
     lasts: '1m',
