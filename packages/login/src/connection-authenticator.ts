@@ -185,7 +185,8 @@ export class ConnectionAuthenticator implements Authenticator, CheckOwner {
 
   #expireSession(): HandlerResponse {
     this.#listenerContext.counts.expiredSessions += 1
-    this.#revokeSession('the session has expired, and the client did not renew it')
+    this.#state = 'ended'
+    this.#peer.close('the session has expired, and the client did not renew it', 'session-expired')
     return NO_RESPONSE
   }
 

@@ -136,6 +136,7 @@ describe.each(WIRES)('a login on the %s wire', (wire) => {
     const askedAtMs = rig.world.clock.monoMs()
     expect([await served, client.isClosed]).toEqual([false, true])
     expect(rig.world.clock.monoMs() - askedAtMs).toBeLessThan(1000)
+    expect(rig.world.lines.filter(({ level }) => level === 'warn')).toEqual([])
   })
 
   it('keeps its user and its mechanism at a renewal, and serves nothing in the middle of one', async () => {

@@ -1,7 +1,13 @@
 /** Tracks a connection's timeouts: for its first request, for the rest of a frame, and for being idle. */
+import type { CloseCause } from './close-cause.ts'
 import { FRAME_BYTES_PER_MS_MIN, type ServerLimits } from './server-limits.ts'
 
 type Limits = Pick<ServerLimits, 'handshakeTimeoutMs' | 'frameTimeoutMs' | 'idleTimeoutMs'>
+
+interface ExpiredTimeout {
+  readonly cause: CloseCause
+  readonly reason: string
+}
 
 export class ConnectionTimeouts {
   requestSeen = false
@@ -40,15 +46,21 @@ export class ConnectionTimeouts {
   }
 
   /** @param pendingBytes responses that the peer has not read. @returns which deadline has passed, or null */
-  findExpiredTimeout(nowMs: number, pendingBytes: number, isIdle: boolean): string | null {
+  findExpiredTimeout(nowMs: number, pendingBytes: number, isIdle: boolean): ExpiredTimeout | null {
     const { handshakeTimeoutMs, frameTimeoutMs, idleTimeoutMs } = this.#limits
     if (!this.requestSeen && this.#firstByteAtMs !== null && nowMs - this.#firstByteAtMs > handshakeTimeoutMs)
-      return `no whole request within ${handshakeTimeoutMs} ms`
+      return { cause: 'fault', reason: `no whole request within ${handshakeTimeoutMs} ms` }
     if (this.#frameStartedAtMs !== null && nowMs > this.#frameDueMs)
-      return `a request did not arrive whole within ${frameTimeoutMs} ms, and too slowly to get more time`
+      return {
+        cause: 'fault',
+        reason: `a request did not arrive whole within ${frameTimeoutMs} ms, and too slowly to get more time`,
+      }
     if (pendingBytes !== this.#lastPendingBytes) this.lastActivityMs = nowMs
     this.#lastPendingBytes = pendingBytes
-    return isIdle && nowMs - this.lastActivityMs > idleTimeoutMs ? `idle for ${idleTimeoutMs} ms` : null
+    if (!isIdle || nowMs - this.lastActivityMs <= idleTimeoutMs) return null
+    return pendingBytes === 0
+      ? { cause: 'idle', reason: `idle for ${idleTimeoutMs} ms` }
+      : { cause: 'fault', reason: `the peer read no response for ${idleTimeoutMs} ms` }
   }
 
   stalledMs(nowMs: number, pendingBytes: number): number {

@@ -9,6 +9,7 @@ import type {
 } from '@millrace/protocol'
 import type { ListenerSecurity } from './listener-security.ts'
 import type { WireName } from './wire.ts'
+import type { CloseCause } from './close-cause.ts'
 
 /**
  * Handles a request; returning a promise or a `DeferredResponse` defers the response. The request's bytes are views of receive
@@ -112,6 +113,6 @@ export interface Connection {
   setMuted(isMuted: boolean): void
   /** If the connection is gone already, the callback runs soon after this call. */
   whenClosed(callback: () => void): void
-  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
-  close(reason: string): void
+  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). Default cause: `fault`. */
+  close(reason: string, cause?: CloseCause): void
 }

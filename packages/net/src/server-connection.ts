@@ -25,6 +25,7 @@ import {
   type RequestOf,
 } from '@millrace/protocol'
 import { describeBadLength } from './bad-length.ts'
+import { CLOSE_LOG_LEVELS, type CloseCause } from './close-cause.ts'
 import type { ConnectionHost } from './connection-host.ts'
 import { isOwnClient } from './connection-quota.ts'
 import { ConnectionTimeouts } from './connection-timeouts.ts'
@@ -178,11 +179,12 @@ export class ServerConnection implements SaslPeer, ConnEvents {
     else this.#closeCallbacks.push(callback)
   }
 
-  close(reason: string): void {
+  close(reason: string, cause: CloseCause = 'fault'): void {
     if (this.#closing) return
     if (this.#authenticator !== null && !this.#authenticated) return this.#authenticator.abort(reason)
     this.#closing = true
-    this.#host.logger.warn({ connection: this.id, remote: this.remote, reason }, 'closing a connection')
+    const { id: connection, remote } = this
+    this.#host.logger[CLOSE_LOG_LEVELS[cause]]({ connection, remote, cause, reason }, 'closing a connection')
     this.#conn.destroy()
   }
 
@@ -205,14 +207,14 @@ export class ServerConnection implements SaslPeer, ConnEvents {
     this.#conn.destroy()
   }
 
-  /** @returns which deadline has passed, or null */
-  findExpiredTimeout(nowMs: number): string | null {
+  closeIfTimedOut(nowMs: number): void {
     this.#authenticator?.onTick(nowMs)
     const { pendingBytes } = this.#output
     // A connection with a request in flight is not idle, as that request has its own deadline. The exception is a peer that has
     // stopped reading its responses.
     const isIdle = !this.#isMuted && (this.#inFlight.size === 0 || pendingBytes > 0)
-    return this.#timeouts.findExpiredTimeout(nowMs, pendingBytes, isIdle)
+    const expired = this.#timeouts.findExpiredTimeout(nowMs, pendingBytes, isIdle)
+    if (expired !== null) this.close(expired.reason, expired.cause)
   }
 
   /** How long the peer has read none of its pending responses; 0 if none are pending. */

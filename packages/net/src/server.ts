@@ -254,10 +254,7 @@ export class Server {
 
   #sweepConnections(): void {
     const nowMs = this.#env.clock.monoMs()
-    for (const connection of this.#connections.keys()) {
-      const reason = connection.findExpiredTimeout(nowMs)
-      if (reason !== null) connection.close(reason)
-    }
+    for (const connection of this.#connections.keys()) connection.closeIfTimedOut(nowMs)
     if (this.#rejectedCount > 0) {
       this.#env.log.warn(
         { refused: this.#rejectedCount, connections: this.#connections.size, reason: this.#rejectionReason },

@@ -48,6 +48,14 @@ it('a peer whose request has arrived is idle only from its last byte on', () => 
   timeouts.onProcessed(100, false, true)
   expect([timeouts.findExpiredTimeout(400, 0, true), timeouts.findExpiredTimeout(401, 0, true)]).toEqual([
     null,
-    'idle for 300 ms',
+    { cause: 'idle', reason: 'idle for 300 ms' },
+  ])
+})
+
+it('a peer that does not read its responses is at fault, not idle', () => {
+  const timeouts = new ConnectionTimeouts(LIMITS, 0)
+  expect([100, 401].map((ms) => timeouts.findExpiredTimeout(ms, 9, true)?.cause)).toEqual([
+    undefined,
+    'fault',
   ])
 })

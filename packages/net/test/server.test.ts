@@ -750,14 +750,17 @@ describe('deadlines', () => {
     expect(warnings()).toEqual([expect.stringContaining('10000 ms')])
   })
 
-  it('lets a peer connect long before its first request, as long as any idle connection may last', async () => {
-    const { world, peer } = await rig(answerAll)
+  it('lets a peer connect long before its first request, as long as any idle connection may last, and closes it without a warning', async () => {
+    const { world, peer, warnings } = await rig(answerAll)
     const [early, silent] = [await peer(), await peer()]
     await world.advance(599_000)
     early.ping(1)
     await world.advance(3_000)
     expect(early.answers).toEqual([1])
     expect(silent.closed).not.toBeNull()
+    await world.advance(600_000)
+    expect(early.closed).not.toBeNull()
+    expect(warnings()).toEqual([])
   })
 
   it('closes a connection whose request trickles in', async () => {

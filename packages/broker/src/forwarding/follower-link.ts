@@ -68,7 +68,7 @@ export class FollowerLink {
     }
     const response = await called.catch(nullIfPortClosed)
     if (response === null) {
-      connection.close(SHARD_ENDED)
+      connection.close(SHARD_ENDED, 'rerouted')
       return NO_RESPONSE
     }
     const bytes = recordBytesOf(response)
@@ -80,7 +80,7 @@ export class FollowerLink {
   close(): void {
     for (const served of this.#served.values()) served.onClosed()
     this.#served.clear()
-    for (const connection of this.#forwarded.values()) connection.close(SHARD_ENDED)
+    for (const connection of this.#forwarded.values()) connection.close(SHARD_ENDED, 'rerouted')
   }
 }
 

@@ -147,7 +147,7 @@ export class ShardPeers implements CoordinatorPeers {
   ): Promise<ResponseInputOf<'Fetch'> | NoResponse> | NoResponse {
     const link = this.#followerLinks.get(shard)
     if (link !== undefined) return link.forward(request, context)
-    context.connection.close('a follower has asked for a shard that does not run')
+    context.connection.close('a follower has asked for a shard that does not run', 'rerouted')
     return NO_RESPONSE
   }
 

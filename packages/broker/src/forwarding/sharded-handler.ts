@@ -4,7 +4,7 @@
  * A slice for a dead shard gets NOT_LEADER_OR_FOLLOWER, which makes clients refresh their metadata and retry.
  */
 import { ZERO_UUID } from '@millrace/base'
-import type { RequestContext } from '@millrace/net'
+import { produceCloseCause, type RequestContext } from '@millrace/net'
 import {
   ErrorCode,
   errorCodesIn,
@@ -79,12 +79,9 @@ function shardedProduce(
           )
         : answer
     return answer.then((response) => {
-      if (
-        response !== NO_RESPONSE &&
-        errorCodesIn('Produce', response).some((code) => code !== ErrorCode.NONE)
-      ) {
-        context.connection?.close('a produce request with acks=0 failed')
-      }
+      const codes = response === NO_RESPONSE ? [] : errorCodesIn('Produce', response)
+      if (codes.some((code) => code !== ErrorCode.NONE))
+        context.connection?.close('a produce request with acks=0 failed', produceCloseCause(codes))
       return NO_RESPONSE
     })
   }

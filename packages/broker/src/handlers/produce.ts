@@ -12,7 +12,7 @@
 import { NO_OFFSET } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import { validateTopicName, isInternalTopic } from '@millrace/metadata'
-import type { RequestContext, Requester } from '@millrace/net'
+import { produceCloseCause, type RequestContext, type Requester } from '@millrace/net'
 import { ErrorCode, DeferredResponse, NO_RESPONSE } from '@millrace/protocol'
 import type { Handler, NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { batchSizeAt, CompressionType, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
@@ -121,7 +121,10 @@ function produceResponse(
     produce.whenSettled(() => {
       if (produce.failed) {
         produce.recordFailureMetrics()
-        context.connection?.close('a produce request with acks=0 failed')
+        context.connection?.close(
+          'a produce request with acks=0 failed',
+          produceCloseCause(produce.errorCodes),
+        )
       }
       deferred.complete(NO_RESPONSE)
     })
@@ -162,6 +165,10 @@ class ProduceProgress {
 
   get settled(): boolean {
     return this.#unsettled === 0
+  }
+
+  get errorCodes(): number[] {
+    return this.#topics.flatMap(({ partitions }) => partitions.map(({ append }) => append.errorCode))
   }
 
   beginTopic(name: string, topicId: Uuid): void {

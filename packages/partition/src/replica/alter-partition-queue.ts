@@ -142,7 +142,8 @@ export class AlterPartitionQueue implements PartitionProposals {
     }).then(
       (response) => this.#onResponse(proposals, response),
       (error: unknown) => {
-        this.#options.logger.warn({ error, partitions: proposals.length }, 'AlterPartition got no response')
+        // Every change of the active controller can cause this. The broker's lifecycle warns if none responds for long.
+        this.#options.logger.info({ error, partitions: proposals.length }, 'AlterPartition got no response')
         this.#onResponse(proposals, null)
       },
     )
