@@ -93,6 +93,10 @@ function faultyLeader(
       cluster.world.runUntil(() => followed.length >= 5, 3000, 'the consumer at the new leader')
       load.requireStable()
       assert(shape?.isCombined === true || faulty.view!.health().demotedFor > 0, 'the demotion ended early')
+      if (shape?.isCombined !== true) {
+        const listed = load.client.demotedBrokers().join()
+        assert(listed === String(faulty.id), `clients see [${listed}] as demoted`)
+      }
       heal()
       load.requireReturnOf(faulty)
     },

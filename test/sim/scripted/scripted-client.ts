@@ -132,6 +132,12 @@ export class ScriptedClient {
     return this.#begin(({ admin }) => admin.deleteRecords([{ topic, partition: 0, before }]))
   }
 
+  /** @returns the ids of the brokers that `listBrokers` shows as demoted */
+  demotedBrokers(): number[] {
+    const brokers = this.#perform(({ admin }) => admin.listBrokers())
+    return brokers.filter(({ demotion }) => demotion !== undefined).map(({ nodeId }) => nodeId)
+  }
+
   beginning(topic: string): number {
     return this.#perform(async ({ admin }) => {
       const [found] = await admin.listOffsets([{ topic, partition: 0, at: 'beginning' }])

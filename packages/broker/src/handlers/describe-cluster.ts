@@ -4,7 +4,7 @@
  * node's security report.
  */
 import type { Permissions, RequestContext } from '@millrace/net'
-import { EndpointType, ErrorCode } from '@millrace/protocol'
+import { describeBrokerFault, EndpointType, ErrorCode } from '@millrace/protocol'
 import type { Handler, NodeSecurityReport } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
@@ -45,7 +45,9 @@ export function describeClusterHandler({
       brokers: listed.map(({ nodeId: brokerId, host, port, rack }) => {
         const isFenced = !cluster.isAlive(brokerId)
         const isDiskFull = !isFenced && cluster.image.brokers.get(brokerId)!.isDiskFull
-        return { brokerId, host, port, rack, isFenced, isDiskFull }
+        const fault = cluster.demoted.get(brokerId)
+        const demotion = fault === undefined ? '' : describeBrokerFault(fault)
+        return { brokerId, host, port, rack, isFenced, isDiskFull, demotion }
       }),
       ...(request.includeClusterAuthorizedOperations && {
         clusterAuthorizedOperations: clusterOperations(permissions.authorizerFor(context.requester)),

@@ -1,7 +1,7 @@
 import { formatEndpoint } from '@millrace/client'
 import { describeAllTopics, countPartitions } from '@millrace/operations'
 import { fetchCordonStates } from '@millrace/operations/reassignment'
-import { stateWithCordon } from '../cluster/broker-state.ts'
+import { formatBrokerTable, stateWithCordon } from '../cluster/broker-state.ts'
 import { defineCommand } from '../program/command.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 
@@ -24,12 +24,12 @@ export default defineCommand<ConnectionOptions>({
     const { byBroker } = countPartitions(topics)
     const brokers = listed.map((broker) => ({
       ...broker,
+      demotion: broker.demotion ?? null,
       leads: byBroker.get(broker.nodeId)?.leads ?? 0,
       replicas: byBroker.get(broker.nodeId)?.replicas ?? 0,
     }))
-    const { formatTable } = await import('../terminal/table.ts')
     output.printResult({ brokers }, () =>
-      formatTable(
+      formatBrokerTable(
         [
           { title: 'BROKER', align: 'right' },
           { title: 'STATE' },
@@ -38,14 +38,15 @@ export default defineCommand<ConnectionOptions>({
           { title: 'LEADS', align: 'right' },
           { title: 'REPLICAS', align: 'right' },
         ],
-        brokers.map((broker) => [
+        listed,
+        (broker) => [
           broker.nodeId,
           stateWithCordon(broker),
           formatEndpoint(broker),
           broker.rack ?? '',
-          broker.leads,
-          broker.replicas,
-        ]),
+          byBroker.get(broker.nodeId)?.leads ?? 0,
+          byBroker.get(broker.nodeId)?.replicas ?? 0,
+        ],
       ),
     )
   },

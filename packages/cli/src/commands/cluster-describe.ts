@@ -3,12 +3,11 @@ import { formatEndpoint, MillraceError } from '@millrace/client'
 import type { Admin, FeatureDescription, QuorumDescription } from '@millrace/client'
 import { describeAllTopics, countPartitions, type PartitionCounts } from '@millrace/operations'
 import { type BrokerWithCordon, fetchCordonStates } from '@millrace/operations/reassignment'
-import { stateWithCordon } from '../cluster/broker-state.ts'
+import { formatBrokerTable, stateWithCordon } from '../cluster/broker-state.ts'
 import { defineCommand } from '../program/command.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { colorize } from '../terminal/output.ts'
 import { quorumSummary } from '../cluster/quorum-text.ts'
-import { formatTable } from '../terminal/table.ts'
 
 /** How long to wait for the quorum leader. After that, the command reports "no leader" instead of failing. */
 const QUORUM_TIMEOUT_MS = 3000
@@ -33,6 +32,7 @@ export default defineCommand<ConnectionOptions>({
     const { byBroker, ...counts } = found.counts
     const brokers = found.brokers.map((broker) => ({
       ...broker,
+      demotion: broker.demotion ?? null,
       leads: byBroker.get(broker.nodeId)?.leads ?? 0,
       replicas: byBroker.get(broker.nodeId)?.replicas ?? 0,
     }))
@@ -73,7 +73,7 @@ async function tryDescribeQuorum(admin: Admin, timeoutMs: number): Promise<Clust
 function formatOverview({ clusterId, brokers, quorum, features, counts }: ClusterOverview): string {
   const countInState = (state: string): number =>
     brokers.filter((broker) => stateWithCordon(broker) === state).length
-  const states = ['up', 'cordoned', 'full', 'fenced'].filter(
+  const states = ['up', 'cordoned', 'demoted', 'full', 'fenced'].filter(
     (state) => state === 'up' || countInState(state) > 0,
   )
   const leaderless = counts.leaderless === 0 ? '' : `, ${counts.leaderless} without a leader`
@@ -84,7 +84,7 @@ function formatOverview({ clusterId, brokers, quorum, features, counts }: Cluste
     `topics   ${plural(counts.topics, 'topic')}, ${plural(counts.partitions, 'partition')}${leaderless}`,
     `level    ${features.map(formatFeature).join(', ') || 'none'}`,
   ].join('\n')
-  const body = formatTable(
+  const body = formatBrokerTable(
     [
       { title: 'BROKER', align: 'right' },
       { title: 'STATE' },
@@ -92,13 +92,14 @@ function formatOverview({ clusterId, brokers, quorum, features, counts }: Cluste
       { title: 'LEADS', align: 'right' },
       { title: 'REPLICAS', align: 'right' },
     ],
-    brokers.map((broker) => [
+    brokers,
+    (broker) => [
       broker.nodeId,
       stateWithCordon(broker),
       formatEndpoint(broker),
       counts.byBroker.get(broker.nodeId)?.leads ?? 0,
       counts.byBroker.get(broker.nodeId)?.replicas ?? 0,
-    ]),
+    ],
   )
   return `${head}\n\n${body}`
 }

@@ -25,6 +25,7 @@ export type NodeState =
   | 'starting'
   | 'fenced'
   | 'full'
+  | 'demoted'
   | 'up'
   | 'leader'
   | 'voter'
@@ -77,7 +78,7 @@ export function formatClusterSummary(nodes: readonly RunningNode[], report: Clus
   const up = brokers.filter(({ state }) => state === 'up').length
   const { quorum } = report
   const led = quorum === null ? 'no leader' : `leader ${quorum.leaderId}, epoch ${quorum.leaderEpoch}`
-  const troubled = states.filter(({ state }) => state === 'down' || state === 'fenced' || state === 'full')
+  const troubled = states.filter(({ state }) => ['down', 'fenced', 'full', 'demoted'].includes(state))
   const troubles = troubled.map(({ role, id, state }) => `, ${role} ${id} ${state}`).join('')
   return `quorum: ${led}; brokers: ${up} of ${brokers.length} up${troubles}`
 }

@@ -8,6 +8,7 @@ const STYLES = {
   down: 'red',
   full: 'red',
   fenced: 'yellow',
+  demoted: 'yellow',
   unknown: 'yellow',
   starting: 'yellow',
   observer: 'yellow',

@@ -20,6 +20,11 @@ export interface BrokerDescription extends BrokerMetadata {
   readonly isFenced: boolean
   /** The broker is running, but its disk is full. Always false with Apache Kafka, which does not report it. */
   readonly isDiskFull: boolean
+  /**
+   * Why the broker had to step down as leader, such as "its flushes hang". Absent unless it is demoted, and always with Apache
+   * Kafka and brokers before 0.6.0.
+   */
+  readonly demotion?: string
 }
 
 /** The result of `describeCluster`. */
@@ -41,13 +46,14 @@ export async function describeCluster(
     const response = await fetchClusterInfo(cluster, includeFenced, signal)
     requireSuccess(response, what)
     const brokers = response.brokers
-      .map(({ brokerId, host, port, rack, isFenced, isDiskFull }) => ({
+      .map(({ brokerId, host, port, rack, isFenced, isDiskFull, demotion }) => ({
         nodeId: brokerId,
         host,
         port,
         rack,
         isFenced,
         isDiskFull,
+        ...(Boolean(demotion) && { demotion }),
       }))
       .toSorted((left, right) => left.nodeId - right.nodeId)
     return { clusterId: response.clusterId, controllerId: response.controllerId, brokers }
@@ -90,6 +96,7 @@ async function describeViaMetadata(cluster: Cluster, signal: AbortSignal): Promi
       rack,
       isFenced: false,
       isDiskFull: false,
+      demotion: '',
     })),
   }
 }

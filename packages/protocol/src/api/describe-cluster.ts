@@ -35,6 +35,8 @@ export const describeCluster = defineApi({
         isFenced: bool({ versions: '2+', default: false, ignorable: true }),
         /** The broker is running, but its disk is full. Not part of Kafka's schema. */
         isDiskFull: bool({ tag: 10_000, default: false, ignorable: true }),
+        /** Why the controller has demoted the broker, as a clause; empty if it has not. Not part of Kafka's schema. */
+        demotion: string({ tag: 10_001, default: '', ignorable: true }),
       }),
     ),
     /** A bit field of the authorized operations; −2³¹ if not requested. */
