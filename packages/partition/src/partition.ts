@@ -398,6 +398,7 @@ export class Partition implements ReplicaEvents {
     const { logStartOffset } = this.log
     const rule = this.remote?.isTiered === true ? this.#settings.localRetention : undefined
     try {
+      this.log.releaseDeletedRecords(this.#dependencies.replicas.isDiskFull?.() === true)
       this.log.applyRetention(nowWallMs, endOffset, rule)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error

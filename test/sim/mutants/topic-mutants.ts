@@ -136,6 +136,32 @@ export const topicMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'deleted-active-segment-stays',
+    trap: 34,
+    foundBy: 'scenario runbook-beside-controller',
+    title: 'An active segment whose records are all deleted keeps its space',
+    edits: [
+      {
+        file: 'packages/storage/src/log/log-start.ts',
+        find: 'segments.active.endOffset <= this.#offset',
+        replace: 'segments.active.endOffset < this.#offset',
+      },
+    ],
+  },
+  {
+    id: 'full-follower-waits-for-retention',
+    trap: 34,
+    foundBy: 'scenario runbook-follower',
+    title: 'A full follower frees nothing until the next retention check of its leader',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/housekeeping.ts',
+        find: ' || this.#fullBrokers.length > 0',
+        replace: '',
+      },
+    ],
+  },
+  {
     id: 'lost-topic-id-forgets-records',
     trap: 32,
     foundBy: 'scenario file-empty',

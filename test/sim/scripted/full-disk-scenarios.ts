@@ -1,6 +1,7 @@
 /** One node's disk is full: the others go on without it, and it comes back by itself (`docs/internals/traps.md`, 34). */
 import { assert, nodeId } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
+import type { ClusterShape } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
@@ -151,10 +152,73 @@ const fullController: ScriptedScenario = {
   },
 }
 
+/** The steps of "When a disk is full" in `docs/operate/operations.md`. */
+const REMEDIES: Readonly<Record<string, (client: ScriptedClient) => void>> = {
+  'retention.ms': (client) => setConfig(client, 'retention.ms', '1000'),
+  'retention.bytes': (client) => setConfig(client, 'retention.bytes', '0'),
+  DeleteRecords: (client) => client.deleteBefore('data', client.end('data')),
+  DeleteTopics: (client) => client.deleteTopic('data'),
+}
+
+function setConfig(client: ScriptedClient, key: string, value: string): void {
+  client.alterConfigs([{ type: 'topic', name: 'data', set: { [key]: value } }])
+}
+
+const isFull = ({ view }: ClusterNode): boolean => view!.diskUsage().isFull
+
+/** @param countFull how many of the brokers have a full disk */
+function runbook(id: string, shape: Partial<ClusterShape>, countFull: number): ScriptedScenario {
+  return {
+    id: `runbook-${id}`,
+    title: `each step of the runbook frees a full disk within 10 s, if a partition has only its active segment (${id})`,
+    shape: { controllers: 1, reserveBytes: RESERVE_BYTES, ...shape },
+    script(cluster) {
+      const { world, brokers } = cluster
+      const client = new ScriptedClient(cluster)
+      const full = brokers.slice(0, countFull)
+      client.createTopic('data', 1, brokers.length, { 'min.insync.replicas': '1' })
+      for (const [name, remedy] of Object.entries(REMEDIES)) {
+        for (let i = 0; i < 8; i += 1) client.produce('data', [LARGE])
+        for (const node of full) fill(node)
+        world.runFor(HANDOVER_MS)
+        assert(full.every(isFull), `no disk is full before ${name}`)
+        remedy(client)
+        world.runUntil(() => !full.some(isFull), 10_000, `space after ${name}`)
+        for (const node of full) free(node)
+        if (name === 'DeleteTopics') break
+        client.alterConfigs([{ type: 'topic', name: 'data', remove: ['retention.ms', 'retention.bytes'] }])
+        requireAllInSync(cluster)
+      }
+    },
+  }
+}
+
+const filledByOnePartition: ScriptedScenario = {
+  id: 'filled-by-one-partition',
+  title: 'retention.bytes frees a disk that is smaller than a segment, and keeps the newest records',
+  shape: { controllers: 1, isCombined: true, reserveBytes: RESERVE_BYTES },
+  script(cluster) {
+    const client = new ScriptedClient(cluster)
+    const node = cluster.brokers[0]!
+    client.createTopic('data')
+    node.machine.disk.setCapacity(node.machine.disk.usedBytes() + 40.5 * LARGE.length)
+    for (let i = 0; i < 40; i += 1) client.produce('data', [LARGE])
+    fill(node)
+    cluster.world.runUntil(() => isFull(node), HANDOVER_MS, 'a full disk')
+    setConfig(client, 'retention.bytes', String(5 * LARGE.length))
+    cluster.world.runUntil(() => !isFull(node), 10_000, 'space')
+    assert(client.read('data').size >= 5, 'retention has deleted too much')
+  },
+}
+
 export const fullDiskScenarios: readonly ScriptedScenario[] = [
   fullBroker,
   fullPlacement,
   fullIdleLeader,
   fullStart,
   fullController,
+  runbook('beside-controller', { isCombined: true }, 1),
+  runbook('follower', { brokers: 2, shards: [2] }, 1),
+  runbook('all-replicas', { brokers: 2, shards: [7] }, 2),
+  filledByOnePartition,
 ]

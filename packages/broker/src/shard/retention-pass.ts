@@ -1,4 +1,5 @@
 /** Applies retention to a shard's partitions in time slices, so that deleting many files does not stall requests. */
+import type { NodeId } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
 import type { ShardContext } from '../context/shard-context.ts'
 
@@ -15,9 +16,12 @@ export class RetentionPass {
     this.#context = context
   }
 
-  /** Does nothing if the previous pass is still running. */
-  begin(partitions: Iterator<Partition>): void {
-    if (!this.#isPaused) this.#runTimeSlice(partitions)
+  /**
+   * Does nothing if the previous pass is still running.
+   * @param onlyReplicasOn limits the pass to the partitions that have a replica on one of these brokers
+   */
+  begin(partitions: Iterable<Partition>, onlyReplicasOn?: readonly NodeId[]): void {
+    if (!this.#isPaused) this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn))
   }
 
   #runTimeSlice(partitions: Iterator<Partition, unknown>): void {
@@ -37,4 +41,9 @@ export class RetentionPass {
       if (!this.#context.isDraining) this.#runTimeSlice(partitions)
     })
   }
+}
+
+function* withReplicaOn(partitions: Iterable<Partition>, brokers?: readonly NodeId[]): Generator<Partition> {
+  for (const partition of partitions)
+    if (brokers?.some((id) => partition.image.replicas.includes(id)) ?? true) yield partition
 }

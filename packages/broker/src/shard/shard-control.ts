@@ -117,8 +117,8 @@ export interface ShardControl {
   readSchemas(position: SchemasPosition): Promise<SchemasReadResult>
   /** Appends records to `_schemas`. Returns null if this shard does not lead that partition. */
   appendSchemas(append: SchemasAppendRequest): Promise<AppendOutcome | null>
-  /** Deletes expired segments, and rolls old ones. A long pass continues after the call returns. */
-  applyRetention(): Promise<void>
+  /** Deletes expired segments, of all partitions or of those with a replica on these brokers. A long pass continues after the call returns. */
+  applyRetention(onlyReplicasOn?: readonly NodeId[]): Promise<void>
   /** The log that has most to gain from compaction; null if none is due. */
   dirtiestLog(): Promise<DirtyLog | null>
   /** Resolves when the compaction is done, which may take minutes. */

@@ -5,7 +5,7 @@
  * Must not know: whether it runs on the supervisor's thread or on its own.
  * Invariant: metadata is applied in commit order.
  */
-import type { Env } from '@millrace/base'
+import type { Env, NodeId } from '@millrace/base'
 import type { Dispatch, TransitionClient } from '@millrace/net'
 import { MetadataDelta } from '@millrace/metadata'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -248,8 +248,8 @@ export class Shard implements ShardControl {
     )
   }
 
-  async applyRetention(): Promise<void> {
-    this.#retention.begin(this.#storage.host.partitions())
+  async applyRetention(onlyReplicasOn?: readonly NodeId[]): Promise<void> {
+    this.#retention.begin(this.#storage.host.partitions(), onlyReplicasOn)
     // Check the producer budget periodically, because a shard with only followers never checks it on a produce request.
     this.#storage.producerBudget.warnIfFull()
     this.#requests.coordinators.makeRoomSoon()

@@ -2,8 +2,9 @@
  * A broker's periodic work: saving recovery points and log start offsets, applying retention, and compacting logs one at a
  * time. The timers are coarse, and an idle broker writes nothing.
  */
-import type { Env, TimerId } from '@millrace/base'
+import type { Env, NodeId, TimerId } from '@millrace/base'
 import { DiskError } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
 import type { BrokerConfig } from '../config.ts'
 import type { CheckpointWriter } from './checkpoint-writer.ts'
 import type { PartitionDirectories } from './partition-directories.ts'
@@ -21,6 +22,7 @@ export class Housekeeping {
   readonly #directories: Pick<PartitionDirectories, 'purge'>
   readonly #timers = new Map<() => Promise<void>, TimerId>()
   #isDiskFull = false
+  #fullBrokers: readonly NodeId[] = []
 
   constructor(
     env: Pick<Env, 'timers' | 'log'>,
@@ -46,13 +48,33 @@ export class Housekeeping {
   /** While the disk is full, retention and directory deletion run every second. */
   setDiskFull(isFull: boolean): void {
     this.#isDiskFull = isFull
-    if (isFull && !this.#timers.has(this.#freeDiskSpace))
-      this.#runPeriodically(FREE_SPACE_INTERVAL_MS, this.#freeDiskSpace)
+    this.#maybeStartFreeing()
+  }
+
+  /**
+   * A full broker hands its leaderships over, and then deletes only what its leaders have deleted. So retention also runs every
+   * second for the partitions that have a replica on such a broker.
+   */
+  onImage({ brokers }: MetadataImage): void {
+    this.#fullBrokers = [...brokers.values()].flatMap(({ id, isDiskFull, fenced }) =>
+      isDiskFull && !fenced ? [id] : [],
+    )
+    this.#maybeStartFreeing()
   }
 
   stop(): void {
     for (const timer of this.#timers.values()) this.#env.timers.cancel(timer)
     this.#timers.clear()
+  }
+
+  get #needsSpace(): boolean {
+    return this.#isDiskFull || this.#fullBrokers.length > 0
+  }
+
+  #maybeStartFreeing(): void {
+    const isRunning = this.#timers.has(this.#applyRetention)
+    if (isRunning && this.#needsSpace && !this.#timers.has(this.#freeDiskSpace))
+      this.#runPeriodically(FREE_SPACE_INTERVAL_MS, this.#freeDiskSpace)
   }
 
   /** Runs `work` repeatedly, with a pause of `intervalMs` before each run, until `stop`. */
@@ -90,9 +112,10 @@ export class Housekeeping {
   }
 
   readonly #freeDiskSpace = async (): Promise<void> => {
-    if (!this.#isDiskFull) return void this.#timers.delete(this.#freeDiskSpace)
-    this.#directories.purge('all')
-    await this.#applyRetention()
+    if (!this.#needsSpace) return void this.#timers.delete(this.#freeDiskSpace)
+    if (this.#isDiskFull) this.#directories.purge('all')
+    const brokers = this.#isDiskFull ? undefined : this.#fullBrokers
+    await Promise.all(this.#slots.map((slot) => slot.callQueued((shard) => shard.applyRetention(brokers))))
   }
 
   /** Compacts the dirtiest log of all shards, then the next, until none is due. */

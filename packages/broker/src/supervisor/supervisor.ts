@@ -454,6 +454,7 @@ export class Supervisor {
       return this.#mayLag(slot) ? Promise.resolve() : applied
     })
     this.#lifecycle.onImage(image)
+    this.#housekeeping.onImage(image)
     await Promise.all(published)
     this.#lifecycle.onApplied(position.lastOffset)
   }

@@ -45,6 +45,9 @@ export interface LogAppenderOptions {
 
 /** Indexes store positions, and offsets relative to the segment's base, as int32. */
 const INT32_MAX = 0x7fffffff
+/** A segment rolls at this share of the disk's free space, but not below `SPACE_CHECK_BYTES_MIN`. */
+const FREE_SPACE_SHARE_MAX = 1 / 4
+const SPACE_CHECK_BYTES_MIN = 2 ** 20
 const NO_BYTES = Buffer.alloc(0)
 
 export class LogAppender {
@@ -59,6 +62,8 @@ export class LogAppender {
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
   /** When the active segment was started. `segment.ms` counts from this time if the first batch has no timestamp. */
   activeSinceMs: number
+  /** The size of the active segment at which it is next compared with the free space. */
+  #spaceCheckBytes = SPACE_CHECK_BYTES_MIN
 
   constructor(options: LogAppenderOptions) {
     this.#options = options
@@ -165,6 +170,7 @@ export class LogAppender {
     flusher.markSegmentDirty(next)
     flusher.markDirectoryDirty(directory)
     this.activeSinceMs = clock.monoMs()
+    this.#spaceCheckBytes = SPACE_CHECK_BYTES_MIN
   }
 
   /**
@@ -177,6 +183,17 @@ export class LogAppender {
     const error = catchDiskError(() => this.roll())
     if (error !== null && !isCausedByFullDisk(error)) throw error
     return error === null
+  }
+
+  /**
+   * Like `rollUnlessDiskFull`, for an active segment that is about to be deleted. If there is no room, its indexes are emptied,
+   * which only slows searches.
+   */
+  rollToDelete(): boolean {
+    if (this.rollUnlessDiskFull()) return true
+    const { offsetIndex, timeIndex } = this.#segments.active
+    for (const { file } of [offsetIndex, timeIndex]) file.truncate(0)
+    return this.rollUnlessDiskFull()
   }
 
   /** Writes the old segment's indexes first, because recovery trusts the indexes of a closed segment. */
@@ -247,7 +264,21 @@ export class LogAppender {
       this.#options.producers.transactions.aborted.activeIndexBytes(active.baseOffset) >
         settings.segmentIndexBytes ||
       this.#segmentAgeMs(active) > settings.segmentMs
-    if (isFull) this.roll()
+    if (isFull || this.#outgrowsFreeSpace(active)) this.roll()
+  }
+
+  /**
+   * Retention deletes only whole segments. So segments get smaller as the disk fills up, and a full disk can be freed without
+   * deleting the newest records. The disk is asked each time that the segment has grown by an eighth.
+   */
+  #outgrowsFreeSpace({ sizeBytes }: Segment): boolean {
+    if (sizeBytes < this.#spaceCheckBytes) return false
+    this.#spaceCheckBytes = sizeBytes + sizeBytes / 8
+    const { disk, directory } = this.#options
+    // Some file systems can't tell their free space, and fail or report none. If the disk is faulty or full, the write shows that.
+    let freeBytes = 0
+    catchDiskError(() => (freeBytes = disk.freeBytes(directory)))
+    return freeBytes > 0 && sizeBytes > freeBytes * FREE_SPACE_SHARE_MAX
   }
 
   #segmentAgeMs(active: Segment): number {

@@ -62,6 +62,14 @@ export class LogStart {
     this.#dropOldestSegments(compaction.isSwapping ? 0 : kept, done)
   }
 
+  /** See `Log.releaseDeletedRecords`. */
+  releaseDeletedRecords(isUrgent: boolean): void {
+    const { segments, appender, dropped, flusher, isHealthy } = this.#components
+    if (!isHealthy()) return
+    if (isUrgent) dropped.purge(Infinity)
+    if (!flusher.isPaused && segments.active.endOffset <= this.#offset) appender.rollToDelete()
+  }
+
   /** See `Log.applyRetention`. */
   applyRetention(nowWallMs: number, highWatermark: Offset, rule?: RetentionConfig): number {
     const { options, segments, appender, dropped, flusher, producers, compaction } = this.#components
@@ -74,8 +82,7 @@ export class LogStart {
     // Skip retention until the log start offset is checkpointed. On a slow disk, more deletions could delay that for ever.
     if (!this.canCheckpoint) return 0
     const deletionReasons = this.#findDeletableSegments(nowWallMs, highWatermark, rule)
-    if (deletionReasons.length === segments.all.length && !appender.rollUnlessDiskFull())
-      deletionReasons.pop()
+    if (deletionReasons.length === segments.all.length && !appender.rollToDelete()) deletionReasons.pop()
     const count = deletionReasons.length
     if (count === 0 && dropped.pendingRename.length === 0) return 0
     const start = segments.all[count]!.baseOffset

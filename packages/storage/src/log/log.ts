@@ -449,6 +449,14 @@ export class Log {
   }
 
   /**
+   * Rolls an active segment that lies wholly below the log start offset, so that `applyRetention` can drop it.
+   * @param isUrgent also unlinks dropped segments without waiting for `file.delete.delay.ms`. @throws DiskError
+   */
+  releaseDeletedRecords(isUrgent: boolean): void {
+    this.#start.releaseDeletedRecords(isUrgent)
+  }
+
+  /**
    * Whether `applyRetention` stopped partway through a long scan and should be called again. Returns true only
    * once for each such stop.
    */

@@ -182,6 +182,39 @@ describe('a log', () => {
     expect([log.logStartOffset, log.failure]).toEqual([30, null])
   })
 
+  test('drops an active segment below the start, even if its indexes do not fit on the disk', () => {
+    const disk = simDisk()
+    const log = openLog(disk, { config: { segmentBytes: 2 ** 20, indexIntervalBytes: 1 } })
+    for (let index = 0; index < 100; index++) write(log, batch({ valueBytes: 200 }))
+    flush(log, disk)
+    log.advanceLogStart(offset(99))
+    log.releaseDeletedRecords(true)
+    expect(log.segmentCount).toBe(1)
+
+    log.advanceLogStart(offset(100))
+    disk.setCapacity(disk.usedBytes() + 200)
+    log.releaseDeletedRecords(true)
+    expect(log.applyRetention(NOW, offset(100))).toBe(1)
+    flush(log, disk)
+    log.releaseDeletedRecords(false)
+    expect(disk.freeBytes('/')).toBeLessThan(1000)
+    log.releaseDeletedRecords(true)
+    expect(disk.freeBytes('/')).toBeGreaterThan(20_000)
+    expect([log.logStartOffset, log.logEndOffset, log.failure]).toEqual([100, 100, null])
+  })
+
+  test.for([
+    [Infinity, 1],
+    [20_000_000, 1],
+    [4_000_000, 3],
+  ] as const)('of 3 MB on a disk of %d bytes has %d segments', ([capacity, count]) => {
+    const disk = simDisk()
+    disk.setCapacity(capacity)
+    const log = openLog(disk, { config: { segmentBytes: 2 ** 30 } })
+    for (let index = 0; index < 30; index++) write(log, batch({ valueBytes: 100_000 }))
+    expect(log.segmentCount).toBe(count)
+  })
+
   test('renames dropped segments at once and unlinks them after file.delete.delay.ms', () => {
     const disk = simDisk()
     const clock = new TestClock()
