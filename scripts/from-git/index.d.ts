@@ -3104,8 +3104,10 @@ declare const apis: {
       rack: string | null;
       isFenced: boolean;
       isDiskFull: boolean;
+      demotion: string;
     }[], readonly {
       readonly brokerId: NodeId;
+      readonly demotion?: string | undefined;
       readonly host: string;
       readonly isDiskFull?: boolean | undefined;
       readonly isFenced?: boolean | undefined;
@@ -6414,6 +6416,11 @@ interface BrokerDescription extends BrokerMetadata {
   readonly isFenced: boolean;
   /** The broker is running, but its disk is full. Always false with Apache Kafka, which does not report it. */
   readonly isDiskFull: boolean;
+  /**
+   * Why the broker had to step down as leader, such as "its flushes hang". Absent unless it is demoted, and always with Apache
+   * Kafka and brokers before 0.6.0.
+   */
+  readonly demotion?: string;
 }
 /** The result of `describeCluster`. */
 interface ClusterDescription {
@@ -10378,6 +10385,17 @@ interface ListenerSecurity {
   /** `security.transition` is set: the listener also accepts connections without TLS and without SASL. */
   readonly isInTransition?: boolean | undefined;
 }
+declare const CLOSE_LOG_LEVELS: {
+  /** The peer has sent nothing for `connections.max.idle.ms`, and has read all its responses. */
+  readonly idle: 'debug';
+  /** The peer's SASL session has ended. A client that can't reauthenticate (KIP-368) reconnects instead. */
+  readonly 'session-expired': 'debug';
+  /** The peer must look its partitions up again, because their leader or shard has changed. */
+  readonly rerouted: 'info';
+  /** The peer or this node misbehaves, or a limit was reached. */
+  readonly fault: 'warn';
+};
+type CloseCause = keyof typeof CLOSE_LOG_LEVELS;
 /** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
 interface Requester {
   /** From the request header; null if it has none. */
@@ -10442,9 +10460,10 @@ interface Connection {
   onBusy: ((busyMs: number) => void) | null;
   /** A muted connection is not read, and does not count as idle (KIP-219). Its responses are still sent. */
   setMuted(isMuted: boolean): void;
+  /** If the connection is gone already, the callback runs soon after this call. */
   whenClosed(callback: () => void): void;
-  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
-  close(reason: string): void;
+  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). Default cause: `fault`. */
+  close(reason: string, cause?: CloseCause): void;
 }
 type Bucket<V> = ReadonlyMap<string, V>;
 declare class PersistentMap<V> {
@@ -10632,6 +10651,7 @@ interface MetadataImageParts {
   readonly security: SecurityImage;
   readonly nextProducerId: number;
   readonly remoteStore?: RemoteStore | null;
+  readonly deletedTopicIds?: ReadonlySet<Uuid>;
 }
 declare class MetadataImage implements MetadataImageParts {
   readonly clusterId: string;
@@ -10648,6 +10668,8 @@ declare class MetadataImage implements MetadataImageParts {
   readonly nextProducerId: number;
   /** Null if the cluster has never used remote storage. */
   readonly remoteStore: RemoteStore | null;
+  /** The ids of the latest deleted topics, oldest first. */
+  readonly deletedTopicIds: ReadonlySet<Uuid>;
   constructor(parts: MetadataImageParts);
   static empty(clusterId: string): MetadataImage;
   partition(topicName: string, index: number): PartitionImage | undefined;
