@@ -116,6 +116,110 @@ export const shardMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'move-restarts-id-expiry',
+    trap: 0,
+    foundBy: 'scenario timers-moves',
+    title: 'A moved transaction coordinator starts its check interval again',
+    edits: [
+      {
+        file: 'packages/broker/src/coordinator/transaction-kind.ts',
+        find: 'shardFill, carried',
+        replace: 'shardFill',
+      },
+    ],
+  },
+  {
+    id: 'move-restarts-idle-groups',
+    trap: 0,
+    foundBy: 'scenario timers-moves',
+    title: 'A moved group coordinator takes every empty group for active',
+    edits: [
+      {
+        file: 'packages/coordinator/src/live-groups.ts',
+        find: 'this.idle.resume(carried.idle)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'move-forgets-connections',
+    trap: 0,
+    foundBy: 'scenario timers-moves',
+    title: "A moved group coordinator does not hear that a member's connection has closed",
+    edits: [
+      {
+        file: 'packages/broker/src/coordinator/runtime/coordinator-runtime.ts',
+        find: 'const id of connectionIds',
+        replace: 'const id of []',
+      },
+    ],
+  },
+  {
+    id: 'move-forgets-share-sessions',
+    trap: 0,
+    foundBy: 'scenario timers-moves',
+    title: 'A moved share-partition without locks is dropped, although sessions use it',
+    edits: [
+      {
+        file: 'packages/broker/src/share/share-partition-driver.ts',
+        find: 'carried?.sessions ?? []',
+        replace: '[]',
+      },
+    ],
+  },
+  {
+    id: 'move-forgets-rejections',
+    trap: 0,
+    foundBy: 'scenario timers-moves',
+    title: 'A moved partition does not know which batch it has rejected',
+    edits: [
+      {
+        file: 'packages/partition/src/resumed-producers.ts',
+        find: 'of rejected) this.#recordRejection(key, batch)',
+        replace: 'of []) this.#recordRejection(key, batch)',
+      },
+    ],
+  },
+  {
+    id: 'move-restarts-stable-isr',
+    trap: 0,
+    foundBy: 'scenario timers-moves',
+    title: 'After each move, the cleaner waits again for the ISR to be stable',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/log-cleaner.ts',
+        find: 'replication?.partitionEpoch === partitionEpoch',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    id: 'move-restarts-replica-lag',
+    trap: 0,
+    foundBy: 'scenario timers-replica-lag-moves',
+    title: 'A moved leader takes its followers for caught up',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/leader.ts',
+        find: 'follower.resume(followers.get(follower.id))',
+        replace: 'follower.resume(undefined)',
+      },
+    ],
+  },
+  {
+    id: 'move-hides-end-offset',
+    trap: 0,
+    foundBy: 'scenario timers-replica-lag-moves',
+    title: 'A moved leader reports no end offset until its whole log is committed',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/leader.ts',
+        find: 'this.#startOffset = startOffset',
+        replace: '',
+      },
+    ],
+  },
+  {
     id: 'move-ends-epoch',
     trap: 0,
     foundBy: 'scenario shards-move-under-writes',

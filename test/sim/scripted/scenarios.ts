@@ -46,6 +46,7 @@ import { snapshotScenarios } from './snapshot-scenarios.ts'
 import { strayScenarios } from './stray-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { tieringScenarios } from './tiering-scenarios.ts'
+import { timerScenarios } from './timer-scenarios.ts'
 import { topicRestoreScenarios } from './topic-restore-scenarios.ts'
 import { transactionScenarios } from './transaction-scenarios.ts'
 import { verificationScenarios } from './verification-scenarios.ts'
@@ -75,6 +76,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...fileScenarios,
   ...sendfileScenarios,
   ...shardScenarios,
+  ...timerScenarios,
   ...securityScenarios,
   ...snapshotScenarios,
   ...throttleScenarios,

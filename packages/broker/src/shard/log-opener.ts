@@ -28,6 +28,7 @@ import type {
   Journal,
   LogCheckpoints,
   LogConfig,
+  LogOptions,
   PartitionOffsets,
   RecoveryReport,
   RepairPolicy,
@@ -80,13 +81,21 @@ export class LogOpener {
     this.#recoveryCheckpoints = new Map(options.startingPoints.map((point) => [partitionName(point), point]))
   }
 
-  /** Opens a log that was there when the shard started. @throws DiskError, TopicIdMismatchError, DamagedFileError */
-  async recover(identity: LogIdentity, config: LogConfig, repair?: RepairPolicy): Promise<Log> {
+  /**
+   * Opens a log that was there when the shard started, or that another shard has released.
+   * @throws DiskError, TopicIdMismatchError, DamagedFileError
+   */
+  async recover(
+    identity: LogIdentity,
+    config: LogConfig,
+    repair?: RepairPolicy,
+    keepsDeletedFiles = false,
+  ): Promise<Log> {
     const { env } = this.#options
     const recoverInPool = this.#options.config.jobThreads.maintenance > 0
     const saved = this.#recoveryCheckpoints.get(partitionName(identity))
     if (saved === undefined) return this.#open(identity, config, NEW_LOG_CHECKPOINT)
-    const point = { ...saved, repair }
+    const point = { ...saved, repair, keepsDeletedFiles }
     const { dataDirectory } = this.#options.config
     const name = findPartitionDirectory(env.disk, dataDirectory, identity)
     for (const journal of point.journals ?? [])
@@ -167,7 +176,7 @@ export class LogOpener {
   #open(
     identity: LogIdentity,
     config: LogConfig,
-    point: Omit<RecoveryCheckpoint, keyof TopicPartition> & { readonly repair?: RepairPolicy | undefined },
+    point: Omit<RecoveryCheckpoint, keyof TopicPartition> & Pick<LogOptions, 'repair' | 'keepsDeletedFiles'>,
     recovery?: RecoveryReport,
   ): Log {
     const { recoveryPoint, logStartOffset, cleanShutdown, isClaimed, cleanedEndOffset } = point
@@ -189,6 +198,7 @@ export class LogOpener {
       ...(logStartOffset !== null && { logStartOffset }),
       ...(recovery !== undefined && { recovery }),
       repair: point.repair,
+      keepsDeletedFiles: point.keepsDeletedFiles,
       checkpoints: this.#createCheckpointWriter(identity, directory),
       journal: this.#options.journal,
       followerPages: this.#followerPages,

@@ -76,7 +76,7 @@ export class PartitionHandover {
     const { config, topics } = this.#context
     const { coordinators, shareGroups, peers } = this.#requests
     const adoptions = released.map(({ carried, ...point }) =>
-      this.#storage.host.adopt(point, (partition) => this.#start(partition, carried)),
+      this.#storage.host.adopt(point, carried && ((partition) => this.#resume(partition, carried))),
     )
     await Promise.all(adoptions)
     // A shard that has died during the move has taken its connections with it, and no owner was there to hear of it.
@@ -92,8 +92,7 @@ export class PartitionHandover {
     return { partition: partition.carry(), owned: Object.fromEntries(owned) as OwnedState }
   }
 
-  #start(partition: Partition, carried: CarriedState | undefined): void {
-    if (carried === undefined) return partition.start()
+  #resume(partition: Partition, carried: CarriedState): void {
     const adopt = <Name extends OwnerName>(name: Name): void =>
       this.#owners[name].adopt(partition, carried.owned[name])
     for (const name of Object.keys(this.#owners)) adopt(name as OwnerName)

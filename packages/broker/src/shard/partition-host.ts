@@ -161,13 +161,16 @@ export class PartitionHost {
     return (await Promise.all(released)).filter((point) => point !== undefined)
   }
 
-  /** Opens a partition that another shard has released. @param start replaces `Partition.start`, unless the opening is delayed */
-  adopt(point: ReleasedPartition, start: (partition: Partition) => void): Promise<void> {
+  /**
+   * Opens a partition that another shard has released.
+   * @param resume starts it with the state that it has carried, unless the opening fails or is delayed
+   */
+  adopt(point: ReleasedPartition, resume?: (partition: Partition) => void): Promise<void> {
     const { topicId, topic, partition: index } = point
     const image = this.#image.topics.byId(topicId)!.partitions[index]!
     this.#recordPlacements([{ topicId, partition: index, shard: this.#topics.ownShard }])
     this.#options.logs.onAdopted(point)
-    const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true, start }
+    const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true, resume }
     return this.#openStored(this.#topics.byId(topicId)!, index, opening)
   }
 
@@ -258,6 +261,7 @@ export class PartitionHost {
         identityOf(entry, index),
         opening.settings.logConfig,
         this.#repairPolicy(entry, index),
+        opening.resume !== undefined,
       )
       entry.slots[index] = this.#startPartition(entry, index, log, opening)
     } catch (error) {
@@ -286,7 +290,7 @@ export class PartitionHost {
     entry: TopicEntry,
     index: number,
     log: Log,
-    { image, settings, resumesEpochs, start = (partition) => partition.start() }: PartitionOpenOptions,
+    { image, settings, resumesEpochs, resume }: PartitionOpenOptions,
   ): Partition {
     const { dependencies, logs } = this.#options
     const checkpoint = logs.checkpointOf(identityOf(entry, index))
@@ -297,7 +301,8 @@ export class PartitionHost {
     this.#options.onOpened(partition)
     // Fill the slot first: the effects of `start` may look the partition up.
     entry.slots[index] = partition
-    start(partition)
+    if (resume === undefined) partition.start()
+    else resume(partition)
     return partition
   }
 
@@ -530,7 +535,7 @@ interface PartitionOpenOptions {
   readonly image: PartitionImage
   readonly settings: TopicSettings
   readonly resumesEpochs: boolean
-  readonly start?: (partition: Partition) => void
+  readonly resume?: ((partition: Partition) => void) | undefined
 }
 
 interface ReopenAttempt

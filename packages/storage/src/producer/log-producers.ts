@@ -15,6 +15,7 @@ import { LogTransactions } from '../transaction/log-transactions.ts'
 import { NO_TRANSACTIONS } from '../transaction/transaction-table.ts'
 import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
 import type { AbortedTransaction } from '../transaction/txn-index.ts'
+import { fromStoredTime, toStoredTime } from './last-seen.ts'
 import type { RecoveredProducers } from './producer-recovery.ts'
 import { replayProducers } from './producer-replay.ts'
 import type { ProducerReplayOptions, ReplayedProducers, ReplayedSegment } from './producer-replay.ts'
@@ -69,15 +70,10 @@ export class LogProducers {
 
   constructor(options: LogProducersOptions, recovered: RecoveredProducers) {
     this.#options = options
-    const nowMs = options.clock.monoMs()
-    const entries = recovered.entries.map((entry) =>
-      entry.lastSeenMs < 0 ? { ...entry, lastSeenMs: nowMs } : entry,
-    )
-    this.table = new ProducerTable(entries, {
-      expirationMs: options.expirationMs ?? PRODUCER_ID_EXPIRATION_MS,
-      ended: options.endedProducers,
-    })
-    this.table.expire(nowMs)
+    const expirationMs = options.expirationMs ?? PRODUCER_ID_EXPIRATION_MS
+    const lastSeenOf = fromStoredTime(options.clock, expirationMs)
+    const entries = recovered.entries.map((entry) => ({ ...entry, lastSeenMs: lastSeenOf(entry.lastSeenMs) }))
+    this.table = new ProducerTable(entries, { expirationMs, ended: options.endedProducers })
     this.transactions = new LogTransactions(
       { ...options, replayAborted: (baseOffset) => this.#rebuildAbortedTxns(baseOffset) },
       recovered.transactions,
@@ -152,7 +148,13 @@ export class LogProducers {
     // If none of the truncated batches had a producer id, no replay is needed.
     if (this.#endOffset <= endOffset) return
     const replayed = this.#replay({ segments })
-    this.table.replaceAll(replayed.entries)
+    const { clock, expirationMs = PRODUCER_ID_EXPIRATION_MS } = this.#options
+    const lastSeenOf = fromStoredTime(clock, expirationMs)
+    const entries = replayed.entries.map((entry) => {
+      const lastSeenMs = this.table.get(entry.producerId)?.lastSeenMs ?? lastSeenOf(entry.lastSeenMs)
+      return { ...entry, lastSeenMs }
+    })
+    this.table.replaceAll(entries)
     this.#endOffset = replayed.endOffset
     this.removeExpired()
     this.transactions.onTruncated(endOffset, replayed.transactions)
@@ -199,14 +201,13 @@ export class LogProducers {
   }
 
   #replay(how: Pick<ProducerReplayOptions, 'segments' | 'txnIndexes' | 'verifiesAll'>): ReplayedProducers {
-    const { disk, directory, clock, droppedTombstonesEnd, endedProducers } = this.#options
+    const { disk, directory, droppedTombstonesEnd, endedProducers } = this.#options
     return replayProducers({
       ...how,
       disk,
       directory,
       pool: new BufferPool({ maxPooledBytes: SCAN_POOL_BYTES }),
       snapshots: this.#snapshots.filter((offset) => offset <= how.segments.at(-1)!.endOffset),
-      nowMs: clock.monoMs(),
       droppedTombstonesEnd: droppedTombstonesEnd(),
       endedProducersMax: endedProducers?.replayMax,
     })
@@ -242,10 +243,11 @@ export class LogProducers {
   }
 
   #writeSnapshot(offset: Offset): void {
-    const { disk, directory, flusher } = this.#options
+    const { disk, directory, flusher, clock } = this.#options
     const { table, aborted } = this.transactions
+    const storedOf = toStoredTime(clock)
     const snapshot = {
-      entries: this.table.entries,
+      entries: this.table.entries.map((entry) => ({ ...entry, lastSeenMs: storedOf(entry.lastSeenMs) })),
       transactions: table.state,
       txnIndexes: aborted.prepareSnapshot(),
     }

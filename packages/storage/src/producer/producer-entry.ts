@@ -28,10 +28,7 @@ export interface ProducerEntry {
   readonly coordinatorEpoch: number
   /** Offset at which the open transaction began; −1 if none is open. */
   readonly currentTxnFirstOffset: Offset
-  /**
-   * Time of the last append on this process's monotonic clock. −1 if the append happened before this process started;
-   * expiry then counts from when the log is opened.
-   */
+  /** Time of the last append, on the monotonic clock. In a snapshot or a replay, it has the form of `last-seen.ts`. */
   readonly lastSeenMs: number
 }
 

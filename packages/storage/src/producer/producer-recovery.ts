@@ -83,7 +83,6 @@ export function recoverProducers(input: ProducerRecoveryInput): RecoveredProduce
     ...input,
     segments,
     snapshots: usable.filter((offset) => offset <= intactEnd),
-    nowMs: -1,
     txnIndexes,
     onSegment: (offset, snapshot) => {
       if (snapshot.entries.length > 0 || snapshot.txnIndexes.length > 0) missing.push({ offset, snapshot })

@@ -18,6 +18,7 @@ import {
   TransactionTable,
 } from '../transaction/transaction-table.ts'
 import type { TxnIndexRecovery } from '../transaction/txn-index-recovery.ts'
+import { UNKNOWN_LAST_SEEN } from './last-seen.ts'
 import { nextProducerEntry } from './producer-entry.ts'
 import type { ProducerEntry } from './producer-entry.ts'
 import { EndedProducers, type ProducerOwner } from '../transaction/ended-producers.ts'
@@ -33,11 +34,6 @@ export interface ProducerReplayOptions {
   readonly segments: readonly ReplayedSegment[]
   /** Offsets of the snapshots that match this log. Those below its first segment are ignored. */
   readonly snapshots: readonly Offset[]
-  /**
-   * The current monotonic time; −1 if unknown. It becomes the last-seen time of producers that have no usable one.
-   * These are producers known only from batches, or from a snapshot that an earlier process wrote with another clock.
-   */
-  readonly nowMs: number
   /** Compaction may have removed transaction markers below this offset. */
   readonly droppedTombstonesEnd: Offset
   /** The most producers with a completed transaction to keep, which bounds the replay's memory. Default: no limit. */
@@ -75,14 +71,9 @@ export interface ReplayedProducers {
 
 /** @throws DiskError */
 export function replayProducers(options: ProducerReplayOptions): ReplayedProducers {
-  const { segments, nowMs, txnIndexes, onSegment, endedProducersMax = Infinity } = options
+  const { segments, txnIndexes, onSegment, endedProducersMax = Infinity } = options
   const { start, loaded, damagedSnapshots } = loadSnapshot(options)
-  const entries = new Map(
-    loaded.entries.map((entry) => [
-      entry.producerId,
-      { ...entry, lastSeenMs: resolveLastSeenMs(entry, nowMs) },
-    ]),
-  )
+  const entries = new Map(loaded.entries.map((entry) => [entry.producerId, entry]))
   const ended = new EndedProducers({ countMax: () => endedProducersMax, onDropped: () => {} })
   const owner: ProducerOwner = { drop: (producerId) => void entries.delete(producerId) }
   const transactions = new TransactionTable(loaded.transactions)
@@ -99,7 +90,7 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
       const { baseOffset, producerId } = batch
       if (producerId < 0 || baseOffset < start) return
       const entry = entries.get(producerId)
-      const next = nextProducerEntry(entry, batch, nowMs)
+      const next = nextProducerEntry(entry, batch, UNKNOWN_LAST_SEEN)
       entries.set(producerId, next)
       for (const gone of entry === undefined ? evictExcessProducers(entries) : [entry]) ended.remove(gone)
       if (batch.isControl && entries.has(producerId)) ended.add(next, owner)
@@ -121,11 +112,6 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
     damagedSnapshots,
     scannedBytes,
   }
-}
-
-/** Falls back to `nowMs`, because a snapshot written during recovery has no last-seen times. */
-function resolveLastSeenMs({ lastSeenMs }: ProducerEntry, nowMs: number): number {
-  return lastSeenMs < 0 ? nowMs : Math.min(lastSeenMs, nowMs)
 }
 
 interface LoadedSnapshot {

@@ -25,6 +25,8 @@ export interface RecoveryInput {
   /** Whether offsets may be missing between batches, as they are in compacted topics. */
   readonly gapsAllowed: boolean
   readonly repair?: RepairPolicy | undefined
+  /** See `LogOptions`. */
+  readonly keepsDeletedFiles?: boolean | undefined
   /** False for a log that no producer appends to. Default true. */
   readonly tracksProducers?: boolean
   /** Limits how many producers whose transaction has completed are recovered. The newest are kept. Default: no limit. */

@@ -10,6 +10,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { runs } from '../../../../test/rig/volume.ts'
 import { forSeeds } from '../../../base/test/for-seeds.ts'
 import { type Log, LogDirectory, type ProducerEntry } from '../../src/index.ts'
+import { fromStoredTime, UNKNOWN_LAST_SEEN } from '../../src/producer/last-seen.ts'
 import { nextProducerEntry } from '../../src/producer/producer-entry.ts'
 import { replayProducers } from '../../src/producer/producer-replay.ts'
 import {
@@ -414,6 +415,58 @@ describe('an idle producer', () => {
     again.applyRetention(0, offset(0))
     expect(again.producers).toEqual([])
   })
+
+  const HOUR_MS = 3_600_000
+
+  /** Closes the log, and opens it in a process whose wall clock is `wallJumpMs` later. */
+  function restarted(disk: SimDisk, log: Log, clock: TestClock, wallJumpMs = 0): Log {
+    close(log, disk)
+    clock.monoNow = 0
+    clock.wallNow += wallJumpMs
+    return openLog(disk, { clock, recoveryPoint: log.recoveryPoint, cleanShutdown: true })
+  }
+
+  /** @returns how many producers the log remembers afterwards */
+  function pass(log: Log, clock: TestClock, durationMs: number): number {
+    clock.monoNow += durationMs
+    clock.wallNow += durationMs
+    log.applyRetention(0, offset(0))
+    return log.producers.length
+  }
+
+  test.each([true, false])(
+    'is forgotten in time although restarts come sooner; other writes: %s',
+    (writes) => {
+      const [disk, clock] = [simDisk(), new TestClock()]
+      let log = openLog(disk, { clock })
+      write(log, sent(0, 2, 60))
+      for (let restarts = 0; restarts < 3; restarts++) {
+        pass(log, clock, 6 * HOUR_MS)
+        if (writes) write(log, batch())
+        log = restarted(disk, log, clock)
+      }
+      expect([pass(log, clock, 6 * HOUR_MS - 1), pass(log, clock, 1)]).toEqual([1, 0])
+    },
+  )
+
+  test.each([
+    { jumpMs: 1000 * HOUR_MS, keptMs: HOUR_MS },
+    { jumpMs: -1000 * HOUR_MS, keptMs: 24 * HOUR_MS },
+  ])(
+    'stays for $keptMs ms after a restart at which the wall clock jumps by $jumpMs ms',
+    ({ jumpMs, keptMs }) => {
+      const [disk, clock] = [simDisk(), new TestClock()]
+      const former = openLog(disk, { clock })
+      write(former, sent(0, 2, 60))
+      const log = restarted(disk, former, clock, jumpMs)
+      expect([pass(log, clock, keptMs - 1), pass(log, clock, 2)]).toEqual([1, 0])
+    },
+  )
+
+  test("stays for its whole expiration if a snapshot has an earlier release's monotonic time", () => {
+    const clock = new TestClock()
+    expect(fromStoredTime(clock, 24 * HOUR_MS)(5)).toBe(clock.monoNow)
+  })
 })
 
 describe('a damaged log', () => {
@@ -534,7 +587,8 @@ test('an index that lies does not lose a producer', () => {
     const segments = [{ baseOffset: offset(0), endOffset, sizeBytes, offsetIndex }]
     return replayProducers({ disk, directory: DIRECTORY, pool, segments, snapshots: [], nowMs: 1000 }).entries
   })
-  expect(replayed).toEqual([log.producers, log.producers])
+  const expected = log.producers.map((entry) => ({ ...entry, lastSeenMs: UNKNOWN_LAST_SEEN }))
+  expect(replayed).toEqual([expected, expected])
 })
 
 describe('a truncation at or above the end', () => {
