@@ -48,6 +48,11 @@ export const corruptionMutants: readonly Mutant[] = [
       replace: 'false',
     },
   ),
+  mutant('new-start-unsaved', 'new-log', "A new log's start offset is saved only by the next checkpoint", {
+    file: 'packages/storage/src/log/log.ts',
+    find: 'maybeSaveLogStart(disk, input, recovery)',
+    replace: '',
+  }),
   mutant(
     'splice-revives-key',
     'deleted-key',

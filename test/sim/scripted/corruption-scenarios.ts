@@ -1,5 +1,6 @@
 /** Corrupt batches in partitions, met by each kind of reader. The scrubber is off unless a scenario needs it. */
 import { assert } from '@millrace/base'
+import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import {
   COMPACTED,
@@ -50,6 +51,28 @@ const everyReplica: ScriptedScenario = {
       node.kill()
       flip(node, 3 + 5 * at, 'records')
     }
+    for (const node of cluster.brokers) node.start()
+    topic.requireRepaired()
+  },
+}
+
+const newLog: ScriptedScenario = {
+  id: 'corrupt-new-log',
+  title: 'a leader gets its first segment back, although it crashed before any checkpoint had the partition',
+  shape: { ...THREE, journalBytes: 0 },
+  script(cluster) {
+    const topic = new CorruptedTopic(cluster, { 'segment.ms': '1' })
+    for (let i = 0; i < 3; i++) {
+      topic.write()
+      cluster.world.runFor(10)
+    }
+    const { disk } = leaderOf(cluster)!.machine
+    for (const node of cluster.brokers) node.kill()
+    const [first, second] = segmentsOf(disk)
+    const starts = `${DATA_FOLDER}/log-start-offset-checkpoint`
+    assert(second !== undefined, 'the log has not rolled')
+    assert(!disk.exists(starts) || !disk.contentOf(starts).includes('data 0'), 'the start is checkpointed')
+    for (const path of disk.files()) if (path.startsWith(first!.slice(0, -3))) disk.deleteAtRest(path)
     for (const node of cluster.brokers) node.start()
     topic.requireRepaired()
   },
@@ -208,6 +231,7 @@ const noCopy: ScriptedScenario = {
 export const corruptionScenarios: readonly ScriptedScenario[] = [
   everyField,
   everyReplica,
+  newLog,
   lastCopy,
   forFollower,
   forCoordinator,

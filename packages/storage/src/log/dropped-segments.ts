@@ -8,6 +8,7 @@
 import type { Disk, Offset } from '@millrace/base'
 import { DelayedRemovals } from '../files/delayed-removals.ts'
 import { FileSuffix, INDEX_SUFFIXES } from '../files/file-name.ts'
+import { removeStartMarker } from '../files/start-marker.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import { closeSegments, type Segment } from '../segment/segment.ts'
 
@@ -55,6 +56,7 @@ export class DroppedSegments {
   renameToDeleted(segments: readonly Segment[], unlinkAtMs: number): void {
     for (const segment of segments) {
       if (!this.#pendingRename.includes(segment)) continue
+      if (segment.baseOffset === 0) removeStartMarker(this.#disk, this.#options.directory)
       for (const suffix of SUFFIXES) {
         const path = segment.path + suffix
         if (!this.#disk.exists(path)) continue
@@ -76,6 +78,7 @@ export class DroppedSegments {
     for (const segment of segments.toReversed()) {
       flusher.forgetSegment(segment)
       if (segment.baseOffset === keptBase) continue
+      if (segment.baseOffset === 0) removeStartMarker(this.#disk, directory)
       const paths = SUFFIXES.map((suffix) => segment.path + suffix).filter((path) => this.#disk.exists(path))
       flusher.markRemoved(paths)
       for (const path of paths) this.#disk.unlink(path)

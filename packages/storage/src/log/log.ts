@@ -38,7 +38,7 @@ import type { ProducerEntry } from '../producer/producer-entry.ts'
 import type { FirstSequencePolicy, SequenceCheckResult } from '../producer/producer-table.ts'
 import type { OpenTransaction } from '../transaction/transaction-table.ts'
 import type { AbortedTransaction } from '../transaction/txn-index.ts'
-import { LogStart } from './log-start.ts'
+import { LogStart, maybeSaveLogStart } from './log-start.ts'
 import { LogTruncation } from './log-truncation.ts'
 import type { LogComponents } from './log-components.ts'
 import { SegmentList } from './segment-list.ts'
@@ -167,6 +167,7 @@ export class Log {
     if (!disk.exists(directory)) disk.mkdir(directory)
     const input = recoveryInputOf(options)
     const recovery = options.recovery ?? recoverLog(disk, input)
+    maybeSaveLogStart(disk, input, recovery)
     const log = new Log(options, recovery)
     reportRecovery(options.logger, input, recovery)
     if (log.#isHealthy) log.#flusher.runOrFailLog(() => log.#producers.transactions.aborted.write())

@@ -1,7 +1,7 @@
 /**
  * A log's segments by ascending base offset. The last one is active.
  *
- * Invariants: the list is never empty. Adjacent segments are contiguous, unless compaction left gaps.
+ * Invariants: the list is never empty. Adjacent segments are contiguous, unless the log is corrupt.
  */
 import { assert, partitionPoint } from '@millrace/base'
 import type { Disk, Offset } from '@millrace/base'

@@ -22,7 +22,7 @@ export interface RecoveryInput {
   /** The checkpointed log start offset. If null, the log starts with its first segment. */
   readonly logStartOffset: Offset | null
   readonly indexIntervalBytes: number
-  /** Whether offsets may be missing between batches, as they are in compacted topics. */
+  /** Whether offsets may be missing between the batches of a segment, as in a topic that Kafka has compacted. */
   readonly gapsAllowed: boolean
   readonly repair?: RepairPolicy | undefined
   /** See `LogOptions`. */

@@ -12,6 +12,7 @@ import type { Disk, Offset } from '@millrace/base'
 import { COMPACTION_FILES, NEVER_COMPACTED, readCompactionState } from '../compaction/compaction-history.ts'
 import type { Corruption } from '../files/corruption.ts'
 import { LEADER_EPOCH_CHECKPOINT } from '../files/file-name.ts'
+import { START_MARKER } from '../files/start-marker.ts'
 import { NO_PRODUCERS, type RecoveredProducers, recoverProducers } from '../producer/producer-recovery.ts'
 import { Segment, type SegmentState } from '../segment/segment.ts'
 import { LogChanges } from './apply.ts'
@@ -42,7 +43,7 @@ class LogRecovery {
   constructor(disk: Disk, input: RecoveryInput) {
     this.#disk = disk
     this.#input = input
-    // Keep segment 0's indexes until the log start offset is checkpointed. They are the evidence that the log began at 0.
+    // Keep segment 0's indexes until the log start offset is checkpointed. In a log without a marker, they show that it began at 0.
     const kept = input.repair !== undefined && input.logStartOffset === null ? SEGMENT_ZERO_INDEXES : []
     this.#files = cleanUpLeftoverFiles(disk, input.directory, this.#pool, kept, input.keepsDeletedFiles)
     this.#survey = new LogSurvey(disk, input, this.#pool, this.#files)
@@ -51,6 +52,8 @@ class LogRecovery {
 
   run(): RecoveryReport {
     if (this.#files.isInDoubt) this.#changes.rewriteAfterFailedSync()
+    const hasOutdatedMarker = (this.#input.logStartOffset ?? 0) > 0 && this.#files.names.has(START_MARKER)
+    if (hasOutdatedMarker) this.#changes.removeIfPresent(START_MARKER)
     this.#changes.removeExpired(this.#survey.expiredBases)
     this.#recoverSegments()
     const logStartOffset = this.#survey.logStartOffset ?? this.#segments[0]?.baseOffset ?? (0 as Offset)

@@ -9,6 +9,7 @@
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { asCorruption, type Corruption } from '../files/corruption.ts'
 import { FileSuffix, LEADER_EPOCH_CHECKPOINT, REPAIR_MARKER, segmentFileName } from '../files/file-name.ts'
+import { START_MARKER } from '../files/start-marker.ts'
 import type { BatchProblem } from '../segment/batch-scan.ts'
 import { replaySegment } from '../segment/segment-replay.ts'
 import type { Segment, SegmentState } from '../segment/segment.ts'
@@ -48,9 +49,9 @@ export class LogSurvey {
     this.#pool = pool
     this.#names = names
     this.epochs = new RecoveredEpochs(readSavedEpochs({ ...input, names, segments, disk, pool }), input)
-    // The start is always checkpointed before a segment is deleted. So if there is no checkpoint but an index of segment 0
-    // exists, the log starts at 0, even if that segment is lost.
-    const startsAtZero = SEGMENT_ZERO_INDEXES.some((name) => names.has(name))
+    // The start is always checkpointed before a segment is deleted. So if there is no checkpoint, the marker shows that the
+    // log starts at 0, even if that segment is lost. For a log of 0.5.0 or earlier, only an index of segment 0 can show that.
+    const startsAtZero = [START_MARKER, ...SEGMENT_ZERO_INDEXES].some((name) => names.has(name))
     const start = input.logStartOffset ?? (startsAtZero ? (0 as Offset) : null)
     const first = Math.max(
       0,
@@ -158,14 +159,15 @@ export class LogSurvey {
   }
 
   #factsOf(kind: DamageKind, offset: Offset): DamageFacts {
-    const { repair, gapsAllowed } = this.#input
+    const { repair, logStartOffset } = this.#input
+    // A log without a checkpointed start has never dropped segment 0, so its first flush has made that file's name durable.
+    const hadDurableStart = kind === 'missing-start' && logStartOffset === null && !this.#wasNeverFlushed
     return {
       kind,
-      wasFlushed: this.#wasFlushed(offset),
+      wasFlushed: this.#wasFlushed(offset) || hadDurableStart,
       hasPeers: repair !== undefined,
       keepsTornTail: repair?.keepsTornTail === true,
       hasEpochChecksum: this.epochs.hasChecksum,
-      gapsAllowed,
       isInRepair: this.#names.has(REPAIR_MARKER),
     }
   }

@@ -23,6 +23,7 @@ import {
   time,
   write,
 } from '../rig.ts'
+import * as three from './three-segments.ts'
 
 const FIRST_SEGMENT = `${DIRECTORY}/00000000000000000000.log`
 const BATCHES = 8
@@ -316,4 +317,14 @@ test('a start that fails half way by a disk error changes nothing that the next 
     }
     expect(readAll(openLog(disk))).toEqual(batches)
   }
+})
+
+test('a compacted log that lacks a flushed segment is corrupt, even without other replicas', () => {
+  const disk = three.stored()
+  disk.deleteAtRest(three.segment(3))
+  const log = openLog(disk, {
+    config: { ...three.CONFIG, cleanupPolicy: ['compact'] },
+    recoveryPoint: offset(9),
+  })
+  expect(log.corruption?.offset).toBe(3)
 })

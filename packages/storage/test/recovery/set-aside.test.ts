@@ -102,6 +102,7 @@ describe("a compaction's copy", () => {
   test('is set aside if its segment is missing', () => {
     const disk = stored()
     disk.rename(segment(0), `${segment(0)}.cleaned`)
-    expect(recover(disk, 9).aside).toEqual([0, 1, 2])
+    const { corruption } = openLog(disk, { config: CONFIG, recoveryPoint: offset(9) })
+    expect([corruption?.offset, asideOffsets(disk)]).toEqual([0, [0, 1, 2]])
   })
 })

@@ -1,19 +1,24 @@
 /** Where a log begins if no checkpoint has its start. */
 import { DiskError } from '@millrace/base'
+import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test, vi } from 'vitest'
+import type { Log } from '../../src/index.ts'
 import {
   baseOffsets,
+  close,
   DIRECTORY,
   flush,
   offset,
   openLog,
   readAll,
+  segmentFiles,
   simDisk,
   TestLogger,
   write,
 } from '../rig.ts'
 import { CONFIG, segment, stored } from './three-segments.ts'
 
+const MARKER = `${DIRECTORY}/log-starts-at-0`
 const EPOCHS = `${DIRECTORY}/leader-epoch-checkpoint`
 
 function written(batches: number, seed = 1) {
@@ -78,10 +83,56 @@ describe('the first flush', () => {
   })
 })
 
-describe('a flushed log without its first segment', () => {
+function removeFirstSegment(disk: SimDisk): void {
+  for (const path of disk.files()) if (path.startsWith(segment(0).slice(0, -3))) disk.deleteAtRest(path)
+}
+
+describe('a new log', () => {
+  test.each([undefined, { keepsTornTail: false }, { keepsTornTail: true }])(
+    'is corrupt if its first segment and indexes are lost after its first flush, with the repair policy %o',
+    (repair) => {
+      const disk = stored()
+      disk.crash({ mode: 'none' })
+      removeFirstSegment(disk)
+      const { logStartOffset, corruption } = openLog(disk, { config: CONFIG, repair })
+      expect([logStartOffset, corruption?.offset, corruption?.mayBeTorn]).toEqual([0, 0, undefined])
+      expect(segmentFiles(disk)).toHaveLength(2)
+    },
+  )
+
+  test('saves its start again if a power cut came before its first flush', () => {
+    const { disk } = written(1)
+    disk.deleteAtRest(MARKER)
+    disk.crash({ mode: 'all' })
+    flush(openLog(disk, { config: CONFIG }), disk)
+    disk.crash({ mode: 'none' })
+    expect(disk.exists(MARKER)).toBe(true)
+  })
+
+  test.each([
+    ['deleted records', (log: Log) => log.advanceLogStart(offset(3))],
+    ['a full truncation', (log: Log) => log.truncateFullyAndStartAt(offset(3))],
+  ])('no longer claims to start at 0 after %s, even if the checkpoint is lost', (_, moveStart) => {
+    const { disk, log } = written(7)
+    flush(log, disk)
+    moveStart(log)
+    close(log, disk)
+    const { logStartOffset, corruption } = openLog(disk, { config: CONFIG })
+    expect([logStartOffset, corruption]).toEqual([3, null])
+  })
+
+  test('follows the checkpoint if an older release has deleted its first segment', () => {
+    const disk = stored()
+    removeFirstSegment(disk)
+    const { corruption } = openLog(disk, { config: CONFIG, logStartOffset: offset(3) })
+    expect([corruption, disk.exists(MARKER)]).toEqual([null, false])
+  })
+})
+
+describe('a flushed log of 0.5.0 without its first segment', () => {
   test('awaits its repair if it has other replicas, which would otherwise follow its later start', () => {
     const disk = stored()
-    disk.deleteAtRest(segment(0))
+    for (const path of [MARKER, segment(0)]) disk.deleteAtRest(path)
     openLog(disk, { config: CONFIG, repair: { keepsTornTail: true } })
     disk.crash({ mode: 'all' })
     const log = openLog(disk, { config: CONFIG, repair: { keepsTornTail: true } })
@@ -93,7 +144,7 @@ describe('a flushed log without its first segment', () => {
     ['without a warning if its start is saved', { logStartOffset: offset(3) }, []],
   ])('keeps its records, %s', (_, start, lines) => {
     const disk = stored()
-    disk.deleteAtRest(segment(0))
+    for (const path of [MARKER, segment(0)]) disk.deleteAtRest(path)
     const logger = new TestLogger()
     const log = openLog(disk, { config: CONFIG, logger, ...start })
     expect(baseOffsets(readAll(log))).toEqual([3, 4, 5, 6, 7, 8])

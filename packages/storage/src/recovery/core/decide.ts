@@ -8,7 +8,7 @@ import { assert } from '@millrace/base'
 export type DamageKind =
   /** The first segment begins after the log start offset. */
   | 'missing-start'
-  /** A segment begins after the end of the previous one. */
+  /** A segment begins after the end of the previous one. Compaction leaves no gaps. */
   | 'gap'
   /** A segment begins before the end of the previous one. */
   | 'overlap'
@@ -31,32 +31,26 @@ export interface DamageFacts {
   readonly keepsTornTail: boolean
   /** The leader epoch checkpoint can be trusted, so it can validate the batches that other replicas send. */
   readonly hasEpochChecksum: boolean
-  /** See `RecoveryInput.gapsAllowed`. */
-  readonly gapsAllowed: boolean
   /** `millrace log repair` has begun to rewrite the log, and only that command may finish. */
   readonly isInRepair: boolean
 }
 
 /**
- * - `keep`: nothing is wrong.
  * - `truncate`: the log ends before the damage. Intact batches after it are set aside.
  * - `wait-for-peers`: like `corrupt`, but the log is truncated later if no other replica has the records.
  * - `corrupt`: no file changes, and the log takes no appends until it is repaired.
  */
-export type Verdict = 'keep' | 'truncate' | 'wait-for-peers' | 'corrupt'
+export type Verdict = 'truncate' | 'wait-for-peers' | 'corrupt'
 
 /** The first row that matches the facts decides. If none does, the verdict is `wait-for-peers`. */
 const ROWS: readonly (readonly [Partial<DamageFacts>, Verdict | 'impossible'])[] = [
   [{ hasPeers: false, keepsTornTail: true }, 'impossible'],
-  [{ hasPeers: true, gapsAllowed: true }, 'impossible'],
   // Without peers, a read error fails the recovery, because nothing could repair the log.
   [{ kind: 'read-error', hasPeers: false }, 'impossible'],
   [{ kind: 'partial-write', wasFlushed: true }, 'impossible'],
   [{ kind: 'missing-end', wasFlushed: false }, 'impossible'],
   [{ kind: 'interrupted-repair', isInRepair: false }, 'impossible'],
 
-  // Only flushed records are compacted. Any other gap is a loss, which may include transaction markers.
-  [{ kind: 'gap', wasFlushed: true, gapsAllowed: true }, 'keep'],
   [{ wasFlushed: true }, 'corrupt'],
   [{ kind: 'read-error' }, 'corrupt'],
   [{ kind: 'interrupted-repair' }, 'corrupt'],

@@ -19,7 +19,6 @@ const TORN: DamageFacts = {
   hasPeers: true,
   keepsTornTail: true,
   hasEpochChecksum: true,
-  gapsAllowed: false,
   isInRepair: false,
 }
 const ALONE = { hasPeers: false, keepsTornTail: false }
@@ -41,7 +40,7 @@ function possibleRows(): [DamageFacts, Verdict][] {
 }
 
 test('flushed data is never truncated, neither at once nor after waiting', () => {
-  const flushed = possibleRows().filter(([facts]) => facts.wasFlushed && !facts.gapsAllowed)
+  const flushed = possibleRows().filter(([facts]) => facts.wasFlushed)
   expect(new Set(flushed.map(([, verdict]) => verdict))).toEqual(new Set(['corrupt']))
 })
 
@@ -56,7 +55,7 @@ test.each<[Partial<DamageFacts>, Verdict]>([
   [{ kind: 'partial-write' }, 'truncate'],
   [{ keepsTornTail: false }, 'truncate'],
   [{ hasEpochChecksum: false }, 'truncate'],
-  [{ ...ALONE, kind: 'gap', gapsAllowed: true }, 'truncate'],
+  [{ ...ALONE, kind: 'gap' }, 'truncate'],
   [{ isInRepair: true }, 'corrupt'],
   [{ kind: 'read-error', keepsTornTail: false }, 'corrupt'],
   [{ ...ALONE, kind: 'interrupted-repair', isInRepair: true }, 'corrupt'],
