@@ -87,7 +87,7 @@ export class Cluster {
     }
     const span = { startOffset: before.endOffset, endOffset: before.endOffset + 1, bytes: 1 }
     let { pages, objects } = (appends && this.#objects.get(before.manifestKey)) || { pages: [], objects: [] }
-    objects = [...objects, { ...span, key: await put('data', {}) }]
+    objects = [...objects, { ...span, key: await put('data', {}), indexBytes: 0, producersBytes: 0 }]
     if (isPaged) {
       pages = [...pages, { ...span, startOffset: objects[0].startOffset, key: await put('page', objects) }]
       objects = []

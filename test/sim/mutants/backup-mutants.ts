@@ -1,6 +1,7 @@
 /** Bugs in the checks of backups, in their verification, and in partial backups. */
 import type { Mutant } from './mutant.ts'
 
+const DELETION = 'packages/backup/src/collect/backup-deletion.ts'
 const HEADS = 'packages/backup/src/take/backup-heads.ts'
 const ROUND = 'packages/backup/src/take/backup-round.ts'
 const STALE = 'packages/backup/src/core/stale-partitions.ts'
@@ -18,6 +19,22 @@ function bug(
 }
 
 export const backupMutants: readonly Mutant[] = [
+  bug(
+    'deletion-ignores-heads',
+    'bucket-full',
+    'A deletion of backups also deletes the tiered records of live partitions',
+    DELETION,
+    'await this.#mark([base.image, image], kept, pins, listing)',
+    'await this.#marks.update(storeId, [], [])',
+  ),
+  bug(
+    'deletion-without-fence',
+    'bucket-deletion-overtakes-backup',
+    'A backup is recorded although a deletion has removed its objects',
+    ROUND,
+    'present.deletionNumber > number &&',
+    'false &&',
+  ),
   bug(
     'hollow-backup',
     'backup-requested-lacks-data',

@@ -12,6 +12,7 @@ const REMOTE_LOG = 'packages/partition/src/remote-log.ts'
 const ROUND = 'packages/backup/src/take/backup-round.ts'
 const RETENTION = 'packages/backup/src/core/backup-retention.ts'
 const SWEEP = 'packages/backup/src/collect/sweep.ts'
+const SWEEP_STEPS = 'packages/backup/src/collect/sweep-steps.ts'
 const SWEEP_PLAN = 'packages/backup/src/core/sweep-plan.ts'
 const UPLOADER = 'packages/tiering/src/core/upload-machine.ts'
 
@@ -246,7 +247,9 @@ export const tieringMutants: readonly Mutant[] = [
     trap: 0,
     foundBy: 'scenario bucket-hourly-backup',
     title: "Objects are deleted whose number is above that of the checkpoint's head",
-    edits: [{ file: SWEEP, find: 'parseLogKey(key)!.number <= numberMax(partitionId)', replace: 'true' }],
+    edits: [
+      { file: SWEEP_STEPS, find: 'parseLogKey(key)!.number <= numberMax(partitionId)', replace: 'true' },
+    ],
   },
   {
     id: 'sweep-lists-pins-at-once',

@@ -1,6 +1,7 @@
 /** All scenarios that are written by hand. */
 import { backupScenarios } from './backup-scenarios.ts'
 import { cleanupScenarios } from './cleanup-scenarios.ts'
+import { fullBucketScenarios } from './full-bucket-scenarios.ts'
 import { bucketDamageScenarios } from './bucket-damage-scenarios.ts'
 import { bucketEpochScenarios } from './bucket-epoch-scenarios.ts'
 import { bucketLossScenarios } from './bucket-loss-scenarios.ts'
@@ -93,6 +94,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...tieringScenarios,
   ...backupScenarios,
   ...cleanupScenarios,
+  ...fullBucketScenarios,
   ...partialBackupScenarios,
   ...verificationScenarios,
   ...topicRestoreScenarios,

@@ -1,6 +1,6 @@
 /** A scripted cluster with a bucket, under the checks of `--tiering`. */
 import { assert, type Env, type Offset, type Uuid } from '@millrace/base'
-import type { RemoteHead, ResponseOf } from '@millrace/protocol'
+import { BackupAction, type RemoteHead, type ResponseOf } from '@millrace/protocol'
 import type { World } from '@millrace/sim'
 import { setTrueTime } from '../cluster/cluster-target.ts'
 import { PORTS } from '../cluster/node-plan.ts'
@@ -90,6 +90,17 @@ export class WatchedBucket implements Disposable {
       const problem = wait(CHANGE_MS)
       assert(problem === null, `the backup failed: ${problem}`)
     }
+  }
+
+  /** Asks for the deletion of the backups up to this number. @returns a function that waits for the response */
+  deleteBackupsSoon(upToNumber: number): () => ResponseOf<'Backup'> {
+    const { storeId } = this.ledger.image!.remoteStore!
+    const endpoint = { host: this.ledger.cluster.brokers[0]!.plan.name, port: PORTS.broker }
+    const request = { action: BackupAction.delete, backupId: `${storeId}/${upToNumber}` }
+    this.#operatorOptions.bucket.giveUp(storeId, upToNumber)
+    return this.raw.begin(({ cluster }) =>
+      cluster.request(endpoint, 'Backup', request, { timeoutMs: CHANGE_MS }),
+    )
   }
 
   /** Sends one request to the first topic's leader. */

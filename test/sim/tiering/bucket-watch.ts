@@ -56,6 +56,8 @@ export class BucketWatch {
   readonly #heads = new Map<CommittedLog, { readonly head: RemoteHead; keys: ReadonlySet<string> }>()
   /** The key of the first backup that each store's cluster has acknowledged. */
   readonly #firstKeys = new Map<string, string>()
+  /** For each store, the highest number of the backups that an operator has given up. */
+  readonly #givenUp = new Map<string, number>()
   #sweptMs = -Infinity
 
   constructor(world: World, { deleteDelayMs, hourlyBackups = 0 }: BucketConfig) {
@@ -85,8 +87,14 @@ export class BucketWatch {
       .toSorted((a, b) => a.number - b.number)
   }
 
+  /** Call it before a request that deletes the backups up to this number. */
+  giveUp(storeId: string, number: number): void {
+    this.#givenUp.set(storeId, number)
+  }
+
   /** A backup must stay until a newer checkpoint is old enough, or another cluster takes its store over. An hourly one stays. */
   isKept({ key, storeId, number }: Pick<StoredBackup, 'key' | 'storeId' | 'number'>): boolean {
+    if (number <= (this.#givenUp.get(storeId) ?? 0)) return false
     if (this.#keepsHourly && this.#firstKeys.get(storeId) === key) {
       const next = this.backupsOf(this.#owners.get(storeId)!).find((one) => one.number > number)
       // A backup that was made at the same time may take its place.

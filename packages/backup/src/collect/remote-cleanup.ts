@@ -20,6 +20,11 @@ const RETRY_MS = 10_000
 /** While a problem lasts, sweeps are repeated this often, so that the status clears soon after a repair. */
 const RECHECK_MS = 300_000
 
+/** Waits until listings show everything that was written before the call. */
+export function awaitListings(context: BackupDependencies['context']): Promise<void> {
+  return pause(context, Math.min(LISTING_LAG_MS_MAX, cleanupIntervalMs(context.config.remote)))
+}
+
 export async function runCleanupLoop(dependencies: CleanupDependencies): Promise<void> {
   const { context, state, isResponsible, remote } = dependencies
   const { env, config, cluster } = context
@@ -28,7 +33,7 @@ export async function runCleanupLoop(dependencies: CleanupDependencies): Promise
     catalog: remote.catalog,
     env,
     latestImage: () => state.awaitLatestImage(),
-    awaitListings: () => pause(context, Math.min(LISTING_LAG_MS_MAX, intervalMs)),
+    awaitListings: () => awaitListings(context),
   })
   let failures = 0
   let pauseMs = FIRST_SWEEP_MS

@@ -30,7 +30,7 @@ interface UnreadableRoot {
 
 export class Marks {
   /** The first root with a manifest or a page that could not be read since the last `update`. */
-  unreadable: UnreadableRoot | null = null
+  #unreadable: UnreadableRoot | null = null
   readonly #catalog: Catalog
   readonly #summaries = new Map<string, PartitionSummary>()
   #roots: readonly Root[] = []
@@ -44,13 +44,21 @@ export class Marks {
 
   /** Whether this cluster's roots may need an object in the store of another cluster. */
   get needsOtherStore(): boolean {
-    return this.unreadable !== null || [...this.#summaries.values()].some((one) => one.needsOtherStore)
+    return this.#unreadable !== null || [...this.#summaries.values()].some((one) => one.needsOtherStore)
+  }
+
+  /** Why some unused objects can't be found, in words for an operator; null if all can. */
+  get problem(): string | null {
+    if (this.#unreadable === null) return null
+    const { root, error } = this.#unreadable
+    const remedy = root.key === null ? '' : `. Put it back, or delete ${root.key}, which needs it`
+    return `some old records stay in the bucket, because ${error.message}${remedy}`
   }
 
   /** Sets the roots. @param own the roots of the cluster with the store `storeId`. @throws ObjectStoreError */
   async update(storeId: string, own: readonly Root[], others: readonly Root[]): Promise<void> {
     this.#roots = [...own, ...others]
-    this.unreadable = null
+    this.#unreadable = null
     this.#blockedIndexes = new Set()
     const partitions = groupHeads(own, others)
     for (const [partitionId, summary] of this.#summaries)
@@ -96,7 +104,7 @@ export class Marks {
         if (!isLostObjectError(error)) throw error
         // A summary may hold an equal head of an earlier sweep.
         const hasHead = (root: Root): boolean => root.heads.some(({ id }) => id === head.id)
-        this.unreadable ??= { root: this.#roots.find(hasHead)!, error }
+        this.#unreadable ??= { root: this.#roots.find(hasHead)!, error }
         this.#blockedIndexes.add(indexOf(head.partitionId))
         return null
       }
@@ -126,7 +134,7 @@ export function partitionIdOf(key: string): string | null {
   return parsed && `${parsed.topicId}/${parsed.partition}`
 }
 
-function indexOf(partitionId: string): string {
+export function indexOf(partitionId: string): string {
   return partitionId.split('/')[1]!
 }
 

@@ -12,15 +12,9 @@
 import { type Clock, type Entropy, expiryMs, ObjectStoreError, type Uuid } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteStore } from '@millrace/protocol'
-import {
-  type Catalog,
-  type CheckpointName,
-  isLostObjectError,
-  parseLogKey,
-  topicsPrefix,
-} from '@millrace/tiering'
+import { type Catalog, type CheckpointName, isLostObjectError } from '@millrace/tiering'
 import type { RetentionPolicy } from '../core/backup-retention.ts'
-import type { Pin, Root } from '../core/roots.ts'
+import type { Pin } from '../core/roots.ts'
 import {
   type BucketListing,
   deletableNumbers,
@@ -32,13 +26,12 @@ import {
   selectRoots,
   type SweepPlan,
 } from '../core/sweep-plan.ts'
-import { listAllKeys, listCheckpoints, writeCheckpoint } from '../store/checkpoint.ts'
-import { listPins, listStoreIds, readPinnedBackup } from '../store/pins.ts'
 import { checkpointIntervalsMs } from './source-activity.ts'
 import { SourceWatch } from './source-watch.ts'
 import { Deletions } from './sweep-deletions.ts'
-import { Marks, partitionIdOf } from './sweep-marks.ts'
+import { Marks } from './sweep-marks.ts'
 import { RootCache } from './sweep-roots.ts'
+import { findReaders, listBucket, putBackPinned, readRoots, sweepStore } from './sweep-steps.ts'
 
 export interface SweeperOptions {
   readonly catalog: Catalog
@@ -80,7 +73,7 @@ export class Sweeper {
   /** @throws ObjectStoreError, or what `latestImage` throws */
   async sweep(policy: RetentionPolicy): Promise<SweepResult> {
     const { catalog, env } = this.#options
-    const listing = await this.#list()
+    const listing = await listBucket(catalog.store)
     // Read the metadata after the listing. Otherwise a checkpoint that this cluster wrote meanwhile would seem to be another's.
     const image = await this.#options.latestImage()
     const current = image.remoteStore!
@@ -110,16 +103,6 @@ export class Sweeper {
     this.#roots.evictUnused(this.#roots.current(image))
     if (deletions.refusal !== null) sweep.problems.push(deletions.refusal.message)
     return { deletedCount: deletions.count, problems: sweep.problems }
-  }
-
-  async #list(): Promise<BucketListing> {
-    const { store } = this.#options.catalog
-    const storeIds = await listStoreIds(store)
-    // Pins come first, because a cluster releases a pin only after it has written the checkpoint that replaces it.
-    const pins = await listPins(store, storeIds)
-    const checkpoints = new Map<string, CheckpointName[]>()
-    for (const storeId of storeIds) checkpoints.set(storeId, await listCheckpoints(store, storeId))
-    return { checkpoints, pins }
   }
 
   /** Reads what the plan peeks at. An unreadable checkpoint is reported later, unless it has expired by then. */
@@ -171,7 +154,9 @@ export class Sweeper {
     deleted: ReadonlySet<string>,
   ): Promise<void> {
     const { current, policy, nowMs, deletions } = sweep
-    const listing = await this.#list()
+    const { store } = this.#options.catalog
+    const target = { store, marks: this.#marks, deletions }
+    const listing = await listBucket(store)
     const image = await this.#options.latestImage()
     if (image.remoteStore!.storeId !== current.storeId) return
     // Use the first listing for these stores. A checkpoint that has vanished since then may have a pin that is not visible yet.
@@ -183,105 +168,33 @@ export class Sweeper {
     const endedIds = sources.filter((id) => hasEnded(keptIn(id), listing.pins))
     const abandoned = listing.pins.filter((pin) => isPinAbandoned(pin, image, endedIds, plan.base, policy))
     const pins = listing.pins.filter((pin) => !abandoned.includes(pin) && keepsBackup(pin, before))
-    await this.#putBackPinned(pins, plan, deleted, current.storeId)
+    await putBackPinned(store, pins, plan.expired, deleted, current.storeId)
     const isOwn = ({ backupId }: Pin): boolean => backupId.startsWith(current.storeId)
     const ownNames = selectRoots(keptIn(current.storeId), policy.deleteDelayMs, nowMs)
-    const own = await this.#readRoots(ownNames, pins.filter(isOwn))
-    const readers = await this.#findReaders(listing, [current.storeId, ...sources], nowMs)
+    const own = await readRoots(this.#roots, ownNames, pins.filter(isOwn))
+    const readers = await findReaders(this.#roots, listing, [current.storeId, ...sources], nowMs)
     const otherNames = [...sources.flatMap(keptIn), ...readers]
-    const others = await this.#readRoots(
+    const others = await readRoots(
+      this.#roots,
       otherNames,
       pins.filter((pin) => !isOwn(pin)),
     )
     await this.#marks.update(current.storeId, [...own, this.#roots.current(image)], others)
     const hasTopic = (topicId: string): boolean => image.topics.byId(topicId as Uuid) !== undefined
     const base = await this.#roots.checkpoint(plan.base)
-    await this.#sweepStore(sweep, current.storeId, deletableNumbers(base, hasTopic))
+    await sweepStore(target, current.storeId, deletableNumbers(base, hasTopic))
     for (const sourceId of sources) {
       // While the source's last checkpoint stays, so do its later uploads. The source would need both if it returned.
       const last = before.checkpoints.get(sourceId)?.at(-1)
       const isKept = last !== undefined && !deleted.has(last.key)
       const limit = isKept ? deletableNumbers(await this.#roots.checkpoint(last), () => false) : null
       const numbers = sweep.silent.get(sourceId)!
-      await this.#sweepStore(sweep, sourceId, (id) =>
-        Math.min(numbers.get(id) ?? -1, limit?.(id) ?? Infinity),
-      )
+      await sweepStore(target, sourceId, (id) => Math.min(numbers.get(id) ?? -1, limit?.(id) ?? Infinity))
     }
-    const { needsOtherStore, unreadable } = this.#marks
+    const { needsOtherStore, problem } = this.#marks
     const input = { ...before, current, policy }
     const replaced = listing.pins.filter((pin) => isPinReplaced(pin, input, plan.base, needsOtherStore))
     await deletions.delete([...abandoned, ...replaced].map(({ key }) => key))
-    if (unreadable === null) return
-    const { root, error } = unreadable
-    const remedy = root.key === null ? '' : `. Put it back, or delete ${root.key}, which needs it`
-    sweep.problems.push(`some old records stay in the bucket, because ${error.message}${remedy}`)
-  }
-
-  /** Lists the checkpoints of the other clusters that may need objects in the swept stores. */
-  async #findReaders(
-    { checkpoints, pins }: BucketListing,
-    swept: readonly string[],
-    nowMs: number,
-  ): Promise<CheckpointName[]> {
-    const readers: CheckpointName[] = []
-    for (const [storeId, names] of checkpoints) {
-      if (swept.includes(storeId) || names.length === 0) continue
-      const hasPin = pins.some(({ ownerId, reason }) => ownerId === storeId && reason !== 'user')
-      // A cluster that was restored before feature level 4 has no pin.
-      const { remoteStore, retention } = await this.#roots.checkpoint(names.at(-1)!)
-      // That cluster chooses its base by its own clock, which may be ahead.
-      const itsNowMs = Math.max(nowMs, names.at(-1)!.writtenAtMs)
-      if (hasPin || remoteStore.ancestors.some((id) => swept.includes(id)))
-        readers.push(...selectRoots(names, retention?.deleteDelayMs ?? 0, itsNowMs))
-    }
-    return readers
-  }
-
-  async #readRoots(names: readonly CheckpointName[], pins: readonly Pin[]): Promise<Root[]> {
-    const roots: Root[] = []
-    for (const name of names) roots.push(await this.#roots.checkpoint(name))
-    for (const pin of pins) roots.push(await this.#roots.pin(pin))
-    return roots
-  }
-
-  /** Writes the checkpoints again that were pinned while this sweep deleted them, so that they are listed and can be restored. */
-  async #putBackPinned(
-    pins: readonly Pin[],
-    { expired }: SweepPlan,
-    deleted: ReadonlySet<string>,
-    ownId: string,
-  ): Promise<void> {
-    const { store } = this.#options.catalog
-    for (const { id, key, storeId } of expired) {
-      const pin = pins.find(({ backupId }) => backupId === id)
-      if (pin !== undefined && storeId === ownId && deleted.has(key))
-        await writeCheckpoint(store, await readPinnedBackup(store, pin))
-    }
-  }
-
-  /** @param numberMax returns the highest number of the objects that may be deleted in a partition's directory */
-  async #sweepStore(
-    { deletions }: Sweep,
-    storeId: string,
-    numberMax: (partitionId: string) => number,
-  ): Promise<void> {
-    let directory = { partitionId: '', keys: [] as string[] }
-    const sweepDirectory = async (): Promise<void> => {
-      if (directory.keys.length === 0) return
-      await deletions.enqueue(await this.#marks.findUnused(storeId, directory.partitionId, directory.keys))
-    }
-    for await (const keys of listAllKeys(this.#options.catalog.store, topicsPrefix(storeId as Uuid))) {
-      for (const key of keys) {
-        const partitionId = partitionIdOf(key)
-        if (partitionId === null) continue
-        if (partitionId !== directory.partitionId) {
-          await sweepDirectory()
-          directory = { partitionId, keys: [] }
-        }
-        if (parseLogKey(key)!.number <= numberMax(partitionId)) directory.keys.push(key)
-      }
-    }
-    await sweepDirectory()
-    await deletions.flush()
+    if (problem !== null) sweep.problems.push(problem)
   }
 }

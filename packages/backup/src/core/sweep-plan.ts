@@ -135,7 +135,11 @@ export function hasEnded(kept: readonly CheckpointName[], pins: readonly Pin[]):
 }
 
 /** Whether the restore that made the pin had committed or failed when the base was begun. */
-function isSettled({ atMs }: Pin, base: CheckpointName, { deleteDelayMs }: RetentionPolicy): boolean {
+export function isSettled(
+  { atMs }: Pin,
+  base: Pick<CheckpointName, 'atMs'>,
+  { deleteDelayMs }: RetentionPolicy,
+): boolean {
   return base.atMs > atMs + Math.max(COMMIT_MS_MIN, deleteDelayMs)
 }
 
@@ -163,7 +167,10 @@ function mayBeVerified({ storeId, key, isBackup }: CheckpointName, current: Remo
 }
 
 /** Detects a cluster that runs on a copy of our disks. It has the same store id, and may need objects that we would delete. */
-function rejectForeignCheckpoints(names: readonly CheckpointName[], { checkpointNumber }: RemoteStore): void {
+export function rejectForeignCheckpoints(
+  names: readonly CheckpointName[],
+  { checkpointNumber }: RemoteStore,
+): void {
   const foreign = names.find(
     ({ number }, at) => number > checkpointNumber || number === names[at - 1]?.number,
   )

@@ -97,6 +97,7 @@ function restoredStore(store: RemoteStore, nowWallMs: number): RemoteStore {
     ...store,
     backedUpSinceMs: store.backedUpSinceMs < 0 ? -1 : Math.floor(nowWallMs),
     checkpointNumber: 0,
+    deletionNumber: 0,
     backupKey: '',
     problem: null,
     taskProblems: [],

@@ -1,17 +1,20 @@
 /**
- * Backup v0: describes the backups, makes one, or restores one. A failure that needs an operator is INVALID_REQUEST, or
+ * Backup v0: describes the backups, makes one, restores one, or deletes some. A failure that needs an operator is INVALID_REQUEST, or
  * KAFKA_STORAGE_ERROR if it comes from object storage. REQUEST_TIMED_OUT may be retried.
  */
 import { backoffMs, ObjectStoreError, sumField, usesPathStyle } from '@millrace/base'
 import { type MetadataImage, targetReplicationFactor, type TopicImage } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
 import { BackupAction, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { recoveredEndOffset } from '@millrace/tiering'
+import { type Catalog, isLostObjectError, recoveredEndOffset } from '@millrace/tiering'
+import { BackupDeletion } from '../collect/backup-deletion.ts'
+import { awaitListings } from '../collect/remote-cleanup.ts'
 import { BackupError, isPermanentError } from '../core/backup-error.ts'
 import { BackupAttempts, describePartialBackup } from '../core/stale-partitions.ts'
 import { AmbiguousBackupError } from '../restore/backup-choice.ts'
 import { restoreCluster } from '../restore/restore-cluster.ts'
 import type { BackupDependencies } from '../store/backup-dependencies.ts'
+import { requireClusterBackups } from '../store/bucket-checks.ts'
 import { backupStatus, type Checkpoint } from '../store/checkpoint.ts'
 import { checkPinLevel } from '../store/pins.ts'
 import { retentionPolicy } from '../store/retention-policy.ts'
@@ -30,9 +33,11 @@ const HURRY = { share: 0.7, afterMsMin: 10_000 }
 export class BackupHandler {
   readonly #dependencies: BackupDependencies
   readonly #maintenance: RemoteStoreMaintenance
+  readonly #catalog: Catalog
   readonly #abortCallbacks = new Set<(why: string) => void>()
 
-  constructor(dependencies: BackupDependencies, maintenance: RemoteStoreMaintenance) {
+  constructor(dependencies: BackupDependencies, maintenance: RemoteStoreMaintenance, catalog: Catalog) {
+    this.#catalog = catalog
     this.#dependencies = dependencies
     this.#maintenance = maintenance
   }
@@ -46,6 +51,7 @@ export class BackupHandler {
         throw new BackupError('The cluster has no bucket. Set remote.storage.url on all brokers.', true)
       if (action === BackupAction.restore) return await this.#restore(request)
       if (action === BackupAction.create) return await this.#backUpWithTimeout(request)
+      if (action === BackupAction.delete) return await this.#delete(request)
       throw new BackupError(`The action ${action} is unknown.`, true)
     } catch (error) {
       if (!(error instanceof BackupError || error instanceof ObjectStoreError)) throw error
@@ -141,6 +147,39 @@ export class BackupHandler {
     const { backup, retentions, expired, warnings = [] } = await restoreCluster(this.#dependencies, request)
     const sourceIgnoresPins = checkPinLevel(backup.image.features) !== null
     return { ...this.#statusWithContents(backup, retentions, expired), sourceIgnoresPins, warnings }
+  }
+
+  async #delete({ backupId, validateOnly }: Request): Promise<Response> {
+    const { context, state, store } = this.#dependencies
+    const { remoteStore } = await state.awaitLatestImage()
+    if (remoteStore === null) throw new BackupError('The cluster has not used its bucket yet.', true)
+    await requireClusterBackups(store, remoteStore, context.config.nodeId)
+    const deletion = new BackupDeletion({
+      catalog: this.#catalog,
+      env: context.env,
+      state,
+      cluster: context.cluster,
+      policy: retentionPolicy(context),
+      awaitListings: () => awaitListings(context),
+    })
+    const { promise: aborted, reject } = Promise.withResolvers<never>()
+    const abort = (why: string): void => reject(new BackupError(`The deletion is not finished: ${why}`))
+    this.#abortCallbacks.add(abort)
+    try {
+      const result = await Promise.race([
+        validateOnly ? deletion.describe(backupId) : deletion.run(backupId),
+        aborted,
+      ])
+      if ('deleted' in result) context.env.log.info({ ...result.deleted }, 'backups were deleted on request')
+      return { ...this.#statusResponse(), ...result }
+    } catch (error) {
+      // Garbage collection may have deleted an expired checkpoint since it was listed, so another attempt is worthwhile.
+      throw isLostObjectError(error)
+        ? new BackupError(`The deletion is not finished: ${error.message}`)
+        : error
+    } finally {
+      this.#abortCallbacks.delete(abort)
+    }
   }
 
   #statusWithContents(

@@ -215,6 +215,7 @@ const NEW_STORE: Omit<RemoteStore, 'storeId'> = {
   takenOver: [],
   pendingStoreIds: [],
   checkpointNumber: 0,
+  deletionNumber: 0,
   backupKey: '',
   problem: null,
   taskProblems: [],

@@ -29,7 +29,7 @@ export class ShardBackups {
     const dependencies = { context, state: new RemoteState(context), store: remote.catalog.store, brokers }
     this.#cuts = new ShardCuts(context, remoteStorage, markerHold)
     this.#maintenance = new RemoteStoreMaintenance(dependencies, remoteStorage)
-    this.#backups = new BackupHandler(dependencies, this.#maintenance)
+    this.#backups = new BackupHandler(dependencies, this.#maintenance, remote.catalog)
     const backUp = (): Promise<string> => this.#backUp(context)
     this.restoreJobs = new PartitionJobs(context, remote)
     this.#unfinishedRestores = new UnfinishedRestores(dependencies)

@@ -98,10 +98,17 @@ export class BackupRound {
       ...(isPartial && { stale }),
     }
     await writeCheckpoint(store, checkpoint)
-    await state.changeStore((present) =>
-      present?.storeId === storeId ? withCheckpoint(present, checkpoint) : null,
-    )
-    return checkpoint
+    let isOvertaken = false
+    await state.changeStore((present) => {
+      if (present?.storeId !== storeId) return null
+      const isRecorded = name.key === present.backupKey || name.key === present.partial?.key
+      isOvertaken = present.deletionNumber > number && !isRecorded
+      return isOvertaken ? null : withCheckpoint(present, checkpoint)
+    })
+    if (!isOvertaken) return checkpoint
+    // The deletion may not have seen this checkpoint, and may delete its objects.
+    await store.delete([name.key])
+    throw new BackupError('a deletion of backups came first')
   }
 
   /**

@@ -83,7 +83,13 @@ export function formatBackupListing({ backups, objectPins }: BackupListing, nowM
   return lines.length === 0 ? table : `${table}\n\n${lines.join('\n')}`
 }
 
-export function formatPin({ reason, ownerId }: Pick<Pin, 'reason'> & { readonly ownerId: string }): string {
+export function formatPin({
+  reason,
+  ownerId,
+}: {
+  readonly reason: string
+  readonly ownerId: string
+}): string {
   if (reason === 'user') return 'pinned by a user'
   return `pinned by ${reason === 'cluster' ? 'the restored cluster' : 'a restored topic of the cluster'} ${ownerId}`
 }

@@ -33,6 +33,10 @@ export const CLI_ERROR_CODES = {
     'A broker that should hold replicas is not up.',
     'Start it, or leave it out of `--brokers`.',
   ],
+  BACKUP_NOT_DELETED: [
+    '`backup delete` has left a backup, or objects that no backup needs, in the bucket.',
+    'Fix the cause that the message names, and repeat the command.',
+  ],
   BACKUP_IN_USE: [
     'A restored cluster or topic has pinned the backup.',
     'Wait until it releases the pin. For a discarded cluster, run `millrace backup unpin ID --cluster CLUSTER`.',

@@ -130,6 +130,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         load: () => import('../commands/backup-list.ts'),
       },
       {
+        name: 'delete',
+        summary: 'delete the oldest backups or all of them, to free a full bucket',
+        load: () => import('../commands/backup-delete.ts'),
+      },
+      {
         name: 'pin',
         summary: 'keep a backup beyond its expiry',
         load: () => import('../commands/backup-pin.ts'),

@@ -146,3 +146,33 @@ test('the status reports what stops the cleanup, until it is repaired', async ()
   rmSync(damaged)
   await expect.poll(status).toBe('')
 })
+
+test('backup delete shows what is lost, deletes only with --yes, and backups resume', async () => {
+  const { settings, holds } = newBucket({
+    'remote.storage.delete.delay.ms': 300,
+    'remote.backup.retention.daily': 7,
+  })
+  await using server = await startEmbeddedServer({ settings })
+  const { cli, list, backUp, write } = commandsOf(server)
+  await write('orders', 'needed')
+  await write('debug', 'junk')
+  const id = await backUp()
+  await cli('topic delete debug')
+  expect((await cli('backup delete')).code).toBe(2)
+  expect((await cli(`backup delete --up-to=${id} --dry-run`)).stdout).toMatch(
+    /debug .* records of this deleted topic[^]*NO complete backup remains/,
+  )
+  expect(await cli('backup delete --all')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--yes'),
+  })
+  expect(holds('junk')).toBe(true)
+  const { stdout } = await cli('backup delete --all --yes --output json')
+  expect(jsonLines(stdout)[0]).toMatchObject({
+    topics: [{ name: 'debug', isDeleted: true }],
+    remainingId: null,
+  })
+  expect([holds('junk'), holds('needed')]).toEqual([false, true])
+  await expect.poll(async () => (await list()).length).toBeGreaterThan(0)
+  expect((await cli('backup verify')).code).toBe(0)
+})

@@ -7,6 +7,12 @@ export type BackupResponse = ResponseOf<'Backup'>
 export type Bucket = NonNullable<BackupResponse['bucket']>
 export type BackupDescription = BackupResponse & { readonly bucket: Bucket }
 
+const ACTION_NAMES: ReadonlyMap<number, string> = new Map([
+  [BackupAction.create, 'back up'],
+  [BackupAction.restore, 'restore'],
+  [BackupAction.delete, 'delete backups'],
+])
+
 /** @throws OperationError NO_BUCKET, or UNSUPPORTED_VERSION */
 export async function describeBackups(cluster: Cluster, signal?: AbortSignal): Promise<BackupDescription> {
   const request = { action: BackupAction.describe }
@@ -54,12 +60,7 @@ async function checkResponse(
   // The caller of a restore chooses among the candidates.
   if (errorCode === ErrorCode.NONE || response.candidates.length > 0)
     return { ...response, topics: response.topics.toSorted((a, b) => (a.name < b.name ? -1 : 1)) }
-  const what =
-    action === BackupAction.restore
-      ? 'restore'
-      : action === BackupAction.create
-        ? 'back up'
-        : 'describe backups'
+  const what = ACTION_NAMES.get(action) ?? 'describe backups'
   const needs = cluster.needs(action === BackupAction.describe ? 'describe' : 'alter')
   const error = new BrokerError(errorCode, what, errorMessage, needs)
   // Only a timeout is worth a retry. The other errors get no hint, because the broker's message names the remedy.

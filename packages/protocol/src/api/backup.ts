@@ -1,10 +1,10 @@
-/** Backup: describes the cluster's backups, makes one, or restores one. Kafka has no such API. */
+/** Backup: describes the cluster's backups, makes one, restores one, or deletes some. Kafka has no such API. */
 import { stalePartitionFields } from '../metadata-record/remote-store-record.ts'
 import { defineApi } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, int8, string, struct, type ValueOf } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
 
-export const BackupAction = { describe: 0, create: 1, restore: 2 } as const
+export const BackupAction = { describe: 0, create: 1, restore: 2, delete: 3 } as const
 
 const candidateFields = {
   backupId: string(),
@@ -35,11 +35,14 @@ export const backup = defineApi({
      * disks still hold a complete copy.
      */
     isFull: bool({ default: false }),
-    /** The backup to restore: a remote store's id, or a backup id of the form `STORE/NUMBER`. Null for the newest backup. */
+    /**
+     * The backup to restore: a remote store's id, or a backup id of the form `STORE/NUMBER`. Null for the newest backup.
+     * With `delete`: the last backup to delete; null for all.
+     */
     backupId: string({ nullable: '0+', default: null }),
     /** With `restore`: the cluster may delete objects in the old cluster's store. */
     takesOver: bool({ default: false }),
-    /** Makes `restore` a dry run that changes nothing. */
+    /** Makes `restore` or `delete` a dry run that changes nothing. */
     validateOnly: bool({ default: false }),
     /** With `restore`: the topics get `retention.ms=-1`. */
     isRetentionOff: bool({ default: false }),
@@ -144,8 +147,38 @@ export const backup = defineApi({
     taskProblems: array(struct({ task: string(), message: string() }), { tag: 5, default: [] }),
     /** With `restore`: the backup's cluster was at a feature level whose brokers ignore pins. */
     sourceIgnoresPins: bool({ tag: 24, default: false }),
-    /** With `restore`: the protections that the cluster lacks, because the bucket has rejected their writes. */
+    /**
+     * With `restore`: the protections that the cluster lacks, because the bucket has rejected their writes.
+     * With `delete`: why something was not deleted.
+     */
     warnings: array(string(), { tag: 25, default: [] }),
+    /** With `delete` and `validateOnly`: what would be deleted. */
+    deletionPlan: struct(
+      {
+        /** The `backupId` of a request that deletes these backups, and none that is made meanwhile. */
+        upToId: string(),
+        /** Oldest first. A backup with `pins` stays. `freedBytes` is a lower bound for this backup and all earlier ones. */
+        backups: array(
+          struct({
+            backupId: string(),
+            atMs: int64(),
+            isPartial: bool(),
+            freedBytes: int64(),
+            pins: array(struct({ reason: string(), ownerId: string() })),
+          }),
+        ),
+        /** The topics with objects that only these backups need. */
+        topics: array(struct({ name: string(), isDeleted: bool(), bytes: int64() })),
+        /** The newest complete backup that stays; null if none does. */
+        remainingId: string({ nullable: '0+' }),
+      },
+      { tag: 26, nullable: '0+', default: null },
+    ),
+    /** With `delete`: what was deleted. */
+    deleted: struct(
+      { backupIds: array(string()), objects: int64() },
+      { tag: 27, nullable: '0+', default: null },
+    ),
   },
   resources: ({ action }) => clusterActions(action === BackupAction.describe ? 'Describe' : 'Alter'),
   refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),

@@ -86,6 +86,8 @@ export const remoteStoreFields = {
     }),
     { tag: 30, default: [] },
   ),
+  /** The checkpoint number that the last `backup delete` has reserved. No backup with a lower number is recorded after that. */
+  deletionNumber: int32({ tag: 31, default: 0 }),
 }
 
 export type RemoteStore = Readonly<ValueOf<typeof remoteStoreFields>>

@@ -36,6 +36,8 @@ export class ProcessStore implements ObjectStore {
     // The chunks are copied only when the request arrives, to expose a caller that reuses its buffers too early.
     return this.#simulateRequest('put', [key], (faults) => {
       const content = Buffer.concat(chunks)
+      if (bucket.capacityBytes < Infinity && bucket.sizeBytes + content.length > bucket.capacityBytes)
+        throw new ObjectStoreError('refused', 'the bucket is full')
       this.#applyWithFaults(faults, () => bucket.store(key, content, owner.node))
     })
   }

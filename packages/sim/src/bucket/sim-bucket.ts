@@ -29,6 +29,8 @@ export class SimBucket {
   readonly listeners: ((change: BucketChange) => void)[] = []
   /** Called when a process reads an object. */
   readonly readListeners: ((key: string, position: number, node: string) => void)[] = []
+  /** The bucket rejects a process's write that would take it beyond this size. */
+  capacityBytes = Infinity
   readonly #scheduler: Scheduler
   readonly #objects = new Map<string, { readonly content: Buffer; readonly lifetime: ObjectLifetime }>()
   readonly #lifetimes: ObjectLifetime[] = []
@@ -36,6 +38,10 @@ export class SimBucket {
 
   constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler
+  }
+
+  get sizeBytes(): number {
+    return [...this.#objects.values()].reduce((sum, { content }) => sum + content.length, 0)
   }
 
   /** Returns the object's bytes without copying them; undefined if there is no such object. */

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { type ByteRange, isDesktopFile, type ObjectStore, ObjectStoreError } from '@millrace/base'
 import { directorySyncFlags, isDirSyncUnsupported, retryWhileBusyAsync } from '@millrace/base/node'
 import { FileOperationQueue } from './file-operation-queue.ts'
-import { PAGE_KEYS, validateKey } from './object-key.ts'
+import { FULL_BUCKET_ADVICE, PAGE_KEYS, validateKey } from './object-key.ts'
 
 /** The position of a paged listing. Without it, each page would read and sort the same large directory again. */
 interface ListingCursor {
@@ -29,16 +29,8 @@ const CURSOR_TTL_MS = 10_000
 const FLUSHED_DIRS_MAX = 10_000
 const RENAME_TRIES = 8
 const NOT_FOUND_CODES = ['ENOENT', 'ENOTDIR']
-const NON_RETRIABLE_CODES = new Set([
-  'EACCES',
-  'EPERM',
-  'EROFS',
-  'ENOSPC',
-  'EDQUOT',
-  'ENOTDIR',
-  'EISDIR',
-  'EXDEV',
-])
+const FULL_CODES = ['ENOSPC', 'EDQUOT']
+const NON_RETRIABLE_CODES = new Set(['EACCES', 'EPERM', 'EROFS', ...FULL_CODES, 'ENOTDIR', 'EISDIR', 'EXDEV'])
 
 export class DirectoryStore implements ObjectStore {
   readonly #url: string
@@ -167,9 +159,12 @@ export class DirectoryStore implements ObjectStore {
         const { code } = error as NodeJS.ErrnoException
         if (code === undefined) throw error
         if (NOT_FOUND_CODES.includes(code)) await this.#requireRoot()
+        const advice = FULL_CODES.includes(code)
+          ? FULL_BUCKET_ADVICE
+          : 'Check the directory of remote.storage.url'
         throw new ObjectStoreError(
           NON_RETRIABLE_CODES.has(code) ? 'refused' : 'unavailable',
-          `can't ${action} ${this.#url}${key} (${code}). Check the directory of remote.storage.url`,
+          `can't ${action} ${this.#url}${key} (${code}). ${advice}`,
         )
       }
     })

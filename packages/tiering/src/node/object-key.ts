@@ -1,4 +1,4 @@
-/** The rules for object keys, which both stores share. */
+/** The rules for object keys and the errors that both stores share. */
 import { ObjectStoreError } from '@millrace/base'
 
 /** The maximum number of keys in one page of a listing or in one delete request. */
@@ -12,6 +12,10 @@ export function validateKey(key: string): void {
   if (key.split('/').some((part) => part === '' || part.startsWith('.') || /[\\\p{Cc}]/u.test(part)))
     throw new ObjectStoreError('damaged', `${JSON.stringify(key)} is not the key of an object`)
 }
+
+export const FULL_BUCKET_ADVICE =
+  'Make room in the bucket of remote.storage.url, or raise its quota or cap. `millrace backup delete --all` shows what deleting ' +
+  'backups would free, and asks before it does so'
 
 export function createClosedError(): ObjectStoreError {
   return new ObjectStoreError('unavailable', 'the bucket was closed')

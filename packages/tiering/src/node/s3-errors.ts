@@ -5,6 +5,7 @@
  * because servers use one code, `AccessDenied`, for many causes.
  */
 import { type ObjectStoreConfig, ObjectStoreError, type ObjectStoreFailure } from '@millrace/base'
+import { FULL_BUCKET_ADVICE } from './object-key.ts'
 import { readElementText } from './s3-xml.ts'
 
 export interface S3Rejection {
@@ -238,7 +239,7 @@ function explainCause({ config, action }: S3RequestContext, { cause, status }: S
       return `Check that ${key} exists in the bucket's region, is enabled, and allows kms:GenerateDataKey and kms:Decrypt`
     }
     case 'quota':
-      return 'Make room in the bucket of remote.storage.url, or raise its quota or cap'
+      return FULL_BUCKET_ADVICE
     case 'account':
       return 'The provider has disabled the account or the bucket. Check its status and its billing'
     case 'policy':

@@ -47,7 +47,7 @@ export async function handleRestoreTopic(
     const undoBackupId = undo?.name.id ?? null
     if (request.step === RestoreTopicStep.prepare) return { undoBackupId }
     const response = await ('heads' in plan
-      ? createTopic(dependencies, plan, undo)
+      ? createTopic(dependencies, plan, undo, safeguards.warnings.length === 0)
       : changeTopic(dependencies, plan, undo))
     const { name: topic, method, backup } = plan
     dependencies.context.env.log.info(
@@ -86,9 +86,12 @@ async function createTopic(
   dependencies: RestoreDependencies,
   plan: NewTopicPlan,
   undo: Checkpoint | null,
+  isPinned: boolean,
 ): Promise<Response> {
   const { groups } = await readGroups(dependencies, plan, { withLive: undo, isDryRun: false })
   await requireObjects(dependencies, plan)
+  // A full bucket takes no pin. Objects are deleted only a while after their backup, so look for it just before the commit.
+  if (!isPinned) await readBackup(dependencies, plan.backup.name.id)
   await restoreNewTopic(dependencies, plan, groups, () => pinSources(dependencies, plan))
   const created = dependencies.context.cluster.image.topics.byName(plan.name)
   if (created !== undefined) await storeRestoredOffsets(dependencies, created.id)
