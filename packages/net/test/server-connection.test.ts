@@ -107,7 +107,9 @@ it('every callback of a request and of its connection runs, in order', async () 
   connection.whenClosed(() => calls.push('closed'))
   connection.destroy()
   await world.settle()
-  expect(calls).toEqual([1, 2, 3, 'closed'])
+  connection.whenClosed(() => calls.push('late'))
+  await world.settle()
+  expect(calls).toEqual([1, 2, 3, 'closed', 'late'])
 })
 
 it.each([

@@ -76,7 +76,7 @@ export class ShardReplication {
     this.serving = this.#newReplicaServing()
     cluster.isFollowing = (id, partition) => this.serving.isFollowing(id, partition)
     cluster.takesReaders = (id) => this.serving.takesReaders(id)
-    cluster.isConnectedTo = (id) => this.#fetcher.isConnected(id)
+    cluster.isConnectedTo = (id) => this.#fetcher.isConnected(id) || this.#fetcher.isConnecting(id)
   }
 
   onImage(image: MetadataImage): void {

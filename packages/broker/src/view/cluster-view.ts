@@ -78,7 +78,7 @@ export class ClusterView {
   takesReaders: (id: NodeId) => boolean = () => false
   /** Reports a redirected consumer that would stay with `follower` even if it died: see `StickyConsumers`. */
   onStickyRedirect: (partition: Partition, follower: NodeId) => void = () => {}
-  /** Whether this shard's replica fetcher is connected to broker `id`. */
+  /** Whether this shard's replica fetcher is connected to broker `id`, or is making its first attempt. */
   isConnectedTo: (id: NodeId) => boolean = () => false
 
   constructor(config: ViewConfig) {

@@ -106,6 +106,12 @@ export class LeaderLink {
     return this.#connection !== null
   }
 
+  /** Whether the link has fetches to send, and its first attempt to connect has not ended yet. */
+  get isOpening(): boolean {
+    const hasFailed = this.#failures > 0 || this.#failedAtMs > -Infinity
+    return this.#connection === null && !hasFailed && !this.#fetches.isEmpty
+  }
+
   /**
    * The time at which the leader closed the connection, if every attempt to reconnect has been refused since; otherwise null. If
    * set, the leader's process is most likely dead, and the metadata will soon say so.

@@ -100,6 +100,12 @@ export class ReplicaFetcher implements ReplicaFetchSender {
     return false
   }
 
+  /** Whether this shard is opening its first connection to the leader, as it does when a follower has moved here. */
+  isConnecting(leaderId: NodeId): boolean {
+    for (const link of this.#links.values()) if (link.leaderId === leaderId && link.isOpening) return true
+    return false
+  }
+
   /**
    * The ids of the leader brokers from which this shard's fetches keep failing. A broker is listed if the link to any one of its
    * shards is failing.
