@@ -46,19 +46,28 @@ export interface QuotaSlot {
   readonly onEvicted: () => void
 }
 
+/** Counts the clients of several servers, such as the shards of a broker, against limits that they share. */
+export interface ClientCounter {
+  /** @returns false if a limit is reached */
+  tryAdd(ip: string): boolean
+  remove(ip: string): void
+}
+
 export class ConnectionQuota {
+  readonly #shared: ClientCounter | undefined
   readonly #limits: Pick<ServerLimits, 'connectionsMax' | 'connectionsPerIpMax'>
   readonly #clientsByIp = new Map<string, number>()
   readonly #provisional = new Set<QuotaSlot>()
   #clients = 0
   #nodes = 0
 
-  constructor(limits: Pick<ServerLimits, 'connectionsMax' | 'connectionsPerIpMax'>) {
+  constructor(limits: Pick<ServerLimits, 'connectionsMax' | 'connectionsPerIpMax'>, shared?: ClientCounter) {
+    this.#shared = shared
     this.#limits = limits
   }
 
   acquire(ip: string, onEvicted: () => void): QuotaSlot {
-    const slot: QuotaSlot = { ip, kind: this.#hasClientCapacity(ip) ? 'client' : 'provisional', onEvicted }
+    const slot: QuotaSlot = { ip, kind: this.#tryAdmitClient(ip) ? 'client' : 'provisional', onEvicted }
     if (slot.kind === 'provisional' && this.#provisional.size >= PROVISIONAL_MAX) {
       const oldest = this.#provisional.values().next().value!
       // Remove the evicted slot now. Its connection closes later, so it could otherwise be evicted again in this turn.
@@ -71,20 +80,24 @@ export class ConnectionQuota {
 
   /** Classifies the connection as a node or a client on its first request. @returns false if it exceeds the quota */
   confirmSlot(slot: QuotaSlot, isNode: boolean): boolean {
+    const wasClient = slot.kind === 'client'
     this.#adjustCounts(slot, -1)
     if (isNode && this.#nodes < NODES_MAX) slot.kind = 'node'
-    else if (this.#hasClientCapacity(slot.ip)) slot.kind = 'client'
+    else if (!wasClient && this.#tryAdmitClient(slot.ip)) slot.kind = 'client'
+    if (wasClient && slot.kind === 'node') this.#shared?.remove(slot.ip)
     this.#adjustCounts(slot, 1)
     return slot.kind !== 'provisional'
   }
 
   release(slot: QuotaSlot): void {
     this.#adjustCounts(slot, -1)
+    if (slot.kind === 'client') this.#shared?.remove(slot.ip)
   }
 
-  #hasClientCapacity(ip: string): boolean {
+  #tryAdmitClient(ip: string): boolean {
     const { connectionsMax, connectionsPerIpMax } = this.#limits
-    return this.#clients < connectionsMax && (this.#clientsByIp.get(ip) ?? 0) < connectionsPerIpMax
+    const hasRoom = this.#clients < connectionsMax && (this.#clientsByIp.get(ip) ?? 0) < connectionsPerIpMax
+    return hasRoom && this.#shared?.tryAdd(ip) !== false
   }
 
   #adjustCounts(slot: QuotaSlot, change: 1 | -1): void {

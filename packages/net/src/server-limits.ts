@@ -7,13 +7,13 @@ export const serverLimitsArea = configArea(
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections per shard. A connection beyond the limit is closed at its first request. Other brokers are not counted.',
+      text: 'The maximum number of client connections of a broker. A connection beyond the limit is closed at its first request. Other brokers are not counted. If the key is not set, the default applies to each shard.',
     }),
     'max.connections.per.ip': intKey({
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections from one address, per shard.',
+      text: 'The maximum number of client connections that a broker accepts from one address. If the key is not set, the default applies to each shard.',
     }),
     'connections.max.idle.ms': longKey({
       default: 600_000,

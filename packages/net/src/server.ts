@@ -18,7 +18,7 @@ import {
 } from '@millrace/base'
 import { admitConnection } from './admission.ts'
 import type { ConnectionHost } from './connection-host.ts'
-import { claimsToBeNode, ConnectionQuota, type QuotaSlot } from './connection-quota.ts'
+import { claimsToBeNode, type ClientCounter, ConnectionQuota, type QuotaSlot } from './connection-quota.ts'
 import { type ListenerSecurity, NO_SECURITY } from './listener-security.ts'
 import type { AuthenticatorFactory } from './authenticator.ts'
 import { RequestMemory } from './memory-budget.ts'
@@ -42,6 +42,8 @@ export interface ServerOptions {
    */
   readonly beforeReuse?: () => void
   readonly limits?: Partial<ServerLimits>
+  /** Limits the clients of this and other servers together. Default: only `limits` apply. */
+  readonly clientCounter?: ClientCounter
   /** Memory for frames that span reads. Default: a pool of the server's own. */
   readonly pool?: BufferPool
   /** Counts requests and measures their phases. Default: no metrics. */
@@ -84,7 +86,7 @@ export class Server {
     const allLimits = { ...serverLimitsArea.defaults, ...limits }
     this.#env = env
     this.#authenticated = options.authentication !== 'required'
-    this.#quota = new ConnectionQuota(allLimits)
+    this.#quota = new ConnectionQuota(allLimits, options.clientCounter)
     const memory = new RequestMemory(allLimits.requestMemoryBytesMax, () =>
       env.timers.endOfTurn(() => memory.resumeWaiting()),
     )

@@ -25,6 +25,26 @@ export const shardMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'fetch-limit-for-each-shard',
+    trap: 0,
+    foundBy: 'scenario shards-fetch-limit-seven',
+    title: 'A fetch keeps what each shard has read, although the shards together have exceeded its limit',
+    edits: [
+      {
+        file: 'packages/broker/src/fetch/response-plan.ts',
+        find: "if (extent.bytes > limitBytes) return limitBytes === 0 && !mayExceed ? 'drop' : 'read'",
+        replace: "if (extent.bytes > limitBytes) return 'keep'",
+      },
+    ],
+  },
+  {
+    id: 'served-partition-stays-first',
+    trap: 0,
+    foundBy: 'scenario shards-fetch-limit-seven',
+    title: "A session's first partition keeps its turn, and starves the others",
+    edits: [{ file: DELAYED_FETCH, find: 'this.#session.moveToEnd(partition)', replace: '' }],
+  },
+  {
     id: 'dead-shard-still-watched',
     trap: 0,
     foundBy: 'scenario shards-die-under-fetches',

@@ -424,6 +424,11 @@ export const tieringMutants: readonly Mutant[] = [
     title: 'A fetch that has local records waits for its remote partition',
     edits: [
       { file: FETCH, find: "case 'pending':", replace: "case 'pending':\n        this.bytes = -(2 ** 20)" },
+      {
+        file: 'packages/broker/src/fetch/delayed-fetch.ts',
+        find: 'const { bytes } = plan',
+        replace: 'const bytes = this.#reads.reduce((sum, { read }) => sum + read.bytes, 0)',
+      },
     ],
   },
   {

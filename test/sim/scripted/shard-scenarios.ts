@@ -1,5 +1,6 @@
 /** Brokers with seven shards, whose clients mostly connect to another shard than their partition's. */
 import { assert } from '@millrace/base'
+import { probeFetchLimits } from '../invariant/fetch-limit-probe.ts'
 import { probeFetches } from '../invariant/fetch-probe.ts'
 import { probeMoves } from '../invariant/move-probe.ts'
 import { requireServing, type ScriptedScenario } from './scripted-cluster.ts'
@@ -115,6 +116,18 @@ const deathsBehindFirewall: ScriptedScenario = {
   script: (cluster) => deaths.script(cluster),
 }
 
+const fetchLimits = [
+  { id: 'one', shards: 1, sendfileBytes: 20_000 },
+  { id: 'seven', shards: 7, sendfileBytes: 20_000 },
+  { id: 'moving', shards: -7, sendfileBytes: 2 ** 30 },
+].map(({ id, shards, sendfileBytes }): ScriptedScenario => ({
+  id: `shards-fetch-limit-${id}`,
+  title: `a fetch gets the batches that fit its limits, in the order of its partitions (${id})`,
+  shape: { controllers: 1, shards: [shards], sendfileBytes },
+  script: (cluster) =>
+    probeFetchLimits(cluster, (sessions) => sessions >= 25 && (shards > 0 || cluster.moves >= 6)),
+}))
+
 export const shardScenarios: readonly ScriptedScenario[] = [
   movesUnderFetches,
   wakeUps,
@@ -124,6 +137,7 @@ export const shardScenarios: readonly ScriptedScenario[] = [
   movesWithSlowFollower,
   firewall,
   deathsBehindFirewall,
+  ...fetchLimits,
   ...sendfileScenarios.map((scenario) => ({
     ...scenario,
     id: `shards-${scenario.id}`,

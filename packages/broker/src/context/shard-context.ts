@@ -10,6 +10,8 @@ import { Deadlines } from '@millrace/partition'
 import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
 import { MetadataWaits } from '../view/metadata-waits.ts'
+import { type LimitMemory, newLimitMemory } from './limit-memory.ts'
+import { SharedCounts } from './shared-counts.ts'
 import { withBatchedEndOfTurn } from './turn-end.ts'
 import type { SupervisorCalls } from './supervisor-calls.ts'
 import type { ShardStartOptions } from './shard-start.ts'
@@ -27,6 +29,8 @@ export class ShardContext {
   readonly deadlines: Deadlines
   readonly metadataWaits: MetadataWaits
   readonly dialNode: DialNode
+  readonly limitMemory: LimitMemory
+  readonly counts: SharedCounts
   /** Whether the shard is stopping. Requests must then complete immediately instead of waiting. */
   isDraining = false
   /** The cluster's time, from which `env.clock` derives its wall time. */
@@ -54,6 +58,8 @@ export class ShardContext {
     this.deadlines = new Deadlines(env.clock, env.timers)
     this.metadataWaits = new MetadataWaits(this.deadlines)
     this.dialNode = routeDialler(env, config.security?.brokers)
+    this.limitMemory = start.limitMemory ?? newLimitMemory(start.shard + 1)
+    this.counts = new SharedCounts(this.limitMemory.counts, start.shard)
   }
 
   /** This broker's epoch in the metadata that this shard has applied. */

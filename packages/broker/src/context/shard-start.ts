@@ -4,6 +4,7 @@ import type { ImagePosition, MetadataRecord } from '@millrace/metadata'
 import type { JournalFile, TopicPartition } from '@millrace/storage'
 import type { ClusterTime } from '../clock/time-estimate.ts'
 import type { ShardConfig } from '../config.ts'
+import type { LimitMemory } from './limit-memory.ts'
 
 export interface PartitionId {
   readonly topicId: Uuid
@@ -57,4 +58,6 @@ export interface ShardStartOptions {
   readonly budgetMemory: SharedArrayBuffer
   /** The count behind `replica.page.cache.bytes`, shared by all shards of the broker. */
   readonly evictorMemory: SharedArrayBuffer
+  /** Default: the shard shares these limits with no other. */
+  readonly limitMemory?: LimitMemory
 }

@@ -6,10 +6,12 @@
 import type { Clock } from '@millrace/base'
 import { type DispatchStep, mapResponse, type Permissions, type RequestContext } from '@millrace/net'
 import { DeferredResponse, ErrorCode, isFromReplica, NO_RESPONSE, type NoResponse } from '@millrace/protocol'
+import type { SharedCounts } from '../context/shared-counts.ts'
 import { READ_COMMITTED } from './fetch-source.ts'
 import { fetchPartitionsMax } from '../heap-shares.ts'
 import { DelayedFetch, type DelayedFetchDependencies } from './delayed-fetch.ts'
 import type { FetchRequest, FetchResponse } from './fetch-source.ts'
+import { spreadEvenly } from './request-rotations.ts'
 import { FINAL_EPOCH, NO_SESSION, SessionCache, type SessionUse } from './session-cache.ts'
 
 export interface ConsumerFetchesOptions extends DelayedFetchDependencies {
@@ -17,6 +19,7 @@ export interface ConsumerFetchesOptions extends DelayedFetchDependencies {
   readonly permissions: DelayedFetchDependencies['permissions'] & Pick<Permissions, 'cacheKey'>
   readonly heapBytes: number
   readonly sessionsMax: number
+  readonly counts: SharedCounts
   /** Writes the batches of the Produce requests that arrived in the same socket read, so that the fetch sees them. */
   writeStaged(): void
 }
@@ -28,12 +31,6 @@ interface AcquiredSession {
   isHandled: boolean
 }
 
-/**
- * Each fetch starts reading at a different partition, so that a busy one can't starve the others. This is how far that start
- * moves between requests, as a fraction of the partition list. The golden ratio spreads the starts evenly, so each partition soon
- * comes first again, whatever the numbers of clients and partitions.
- */
-const ROTATION_STEP = (Math.sqrt(5) - 1) / 2
 /** All partitions of a session are read this often, because a tiered log's start offset can move without a reported change. */
 const READ_ALL_INTERVAL_MS = 30_000
 
@@ -45,16 +42,13 @@ export class ConsumerFetches {
   readonly #waitingPartitionsMax: number
   #waitingPartitions = 0
   #acquired: AcquiredSession | null = null
-  #rotation = 0
+  #fetchCount = 0
   #isDraining = false
 
   constructor(options: ConsumerFetchesOptions) {
     const { waiting, cached } = fetchPartitionsMax(options.heapBytes)
     this.#options = options
-    this.#sessions = new SessionCache(options.clock, options.watches, {
-      sessionsMax: options.sessionsMax,
-      partitionsMax: cached,
-    })
+    this.#sessions = new SessionCache({ ...options, partitionsMax: cached })
     this.#waitingPartitionsMax = waiting
   }
 
@@ -117,12 +111,11 @@ export class ConsumerFetches {
     let immediate: FetchResponse | null = null
     this.#options.writeStaged()
     this.#checkConditions(request, context, use)
-    this.#rotation = (this.#rotation + ROTATION_STEP) % 1
     const fetch: DelayedFetch = new DelayedFetch(this.#options, {
       request,
       context,
       use,
-      rotation: this.#rotation,
+      chance: spreadEvenly(++this.#fetchCount),
       mayWait: !this.#isDraining && this.#waitingPartitions + size <= this.#waitingPartitionsMax,
       onDone: (response) => {
         this.#sessions.release(use)

@@ -17,8 +17,17 @@ import type { TopicTable } from '../view/topic-table.ts'
 import { failedRead, partitionError } from './failed-read.ts'
 import { fullResponses, incrementalResponses, recordReport } from './fetch-session.ts'
 import type { CachedPartition, FetchSession } from './fetch-session.ts'
-import type { FetchRequest, FetchResponse, FetchSlice, FetchSource, SliceRead } from './fetch-source.ts'
+import type {
+  FetchRequest,
+  FetchResponse,
+  FetchSlice,
+  FetchSource,
+  PartitionResponse,
+  SliceRead,
+} from './fetch-source.ts'
 import type { PartitionWatches } from './partition-watches.ts'
+import { type RequestRotations, rotationKey } from './request-rotations.ts'
+import { type PlannedSlice, ResponsePlan } from './response-plan.ts'
 import { FINAL_EPOCH, type SessionUse } from './session-cache.ts'
 
 export interface DelayedFetchDependencies {
@@ -29,6 +38,9 @@ export interface DelayedFetchDependencies {
   readonly gate?: Pick<MoveGate, 'tryHoldRead'>
   readonly timers: Timers
   readonly deadlines: Deadlines
+  readonly rotations: RequestRotations
+  /** `fetch.max.bytes` */
+  readonly responseBytesMax: number
   /** @returns undefined while that shard is down */
   sourceOf(shard: number): FetchSource | undefined
 }
@@ -37,7 +49,8 @@ export interface DelayedFetchOptions {
   readonly request: FetchRequest
   readonly context: RequestContext
   readonly use: SessionUse
-  readonly rotation: number
+  /** See `FetchSlice`. */
+  readonly chance: number
   readonly mayWait: boolean
   /** @param response null if the client is gone */
   onDone(response: FetchResponse | null): void
@@ -45,9 +58,10 @@ export interface DelayedFetchOptions {
 
 interface CompletedRead {
   readonly shard: number
-  readonly partitions: readonly CachedPartition[]
   readonly read: SliceRead
 }
+
+type Plan = ResponsePlan<CachedPartition, SliceRead>
 
 /**
  * Cap on `minBytes`. A fetch has to read the records to find out whether there are enough, and a delayed fetch later
@@ -65,7 +79,12 @@ export class DelayedFetch {
   readonly #minBytes: number
   /** The partitions that this fetch has read. The client already knows the responses of all others. */
   readonly #readPartitions = new Set<CachedPartition>()
-  #reads: CompletedRead[] = []
+  /** Null unless the fetch reads, or holds the records of a read. */
+  #plan: Plan | null = null
+  /** The reads of all rounds of the plan. */
+  readonly #reads: CompletedRead[] = []
+  /** Null unless the order of a full request matters. */
+  #rotationKey: number | null = null
   #pendingReads = 0
   #state: 'reading' | 'waiting' | 'woken' | 'done' = 'reading'
   #isFirstRead = true
@@ -146,77 +165,101 @@ export class DelayedFetch {
     // A leader that may have been replaced must not report end offsets. No partition reports that, because it depends on time.
     if (this.#dependencies.cluster.mayBeFenced) this.#session.invalidateAll()
     if (this.#dependencies.gate?.tryHoldRead(this.#session.stale, this.#readAgain) === true) return
-    const byShard = this.#groupByShard(this.#session.takeStale())
-    const total = [...byShard.values()].reduce((sum, { length }) => sum + length, 0)
-    this.#pendingReads = byShard.size + 1
-    for (const [shard, partitions] of byShard) {
-      const slice = this.#sliceOf(partitions, partitions.length / total)
+    const { responseBytesMax } = this.#dependencies
+    const partitions = this.#rotate(this.#authorize(this.#session.takeStale()))
+    this.#plan = new ResponsePlan(partitions, Math.min(this.#options.request.maxBytes, responseBytesMax))
+    this.#readRound(this.#plan)
+  }
+
+  /** @returns the partitions that the client may read */
+  #authorize(stale: CachedPartition[]): CachedPartition[] {
+    const { permissions } = this.#dependencies
+    const { request, context } = this.#options
+    for (const cached of stale) this.#readPartitions.add(cached)
+    // The permission step has checked a request without a session. It can't check partitions that a request doesn't list.
+    if (!permissions.hasAuthorizer || request.sessionEpoch === FINAL_EPOCH) return stale
+    const permit = permissions.authorizerFor(context.requester)
+    return stale.filter((cached) => {
+      const denial = permit.errorFor(topicAction('Read', cached))
+      if (denial === ErrorCode.NONE) return true
+      this.#isDenied = true
+      this.#session.onRead(cached, partitionError(cached.partition, denial), false)
+      return false
+    })
+  }
+
+  #rotate(partitions: CachedPartition[]): CachedPartition[] {
+    const { request, context, use } = this.#options
+    if (use.listed === null || partitions.length < 2) return partitions
+    this.#rotationKey ??= rotationKey(request, context.requester.clientId)
+    return this.#dependencies.rotations.rotate(this.#rotationKey, partitions)
+  }
+
+  #readRound(plan: Plan): void {
+    const slices = plan.planRound((cached) => this.#watchOnShard(cached))
+    this.#pendingReads = slices.length + 1
+    for (const planned of slices) {
+      const slice = this.#sliceOf(planned)
       const onRead = (read: SliceRead): void => {
-        this.#reads.push({ shard, partitions, read })
-        this.#onReadCompleted()
+        this.#reads.push({ shard: planned.shard, read })
+        plan.onRead(planned, read)
+        this.#onReadCompleted(plan)
       }
-      const source = this.#dependencies.sourceOf(shard)
+      const source = this.#dependencies.sourceOf(planned.shard)
       if (source === undefined) onRead(failedRead(slice, ErrorCode.NOT_LEADER_OR_FOLLOWER))
       else source.read(slice, onRead)
     }
-    this.#onReadCompleted()
+    this.#onReadCompleted(plan)
   }
 
-  /** An unknown partition stays on this shard, because any shard can report that it is unknown. */
-  #groupByShard(stale: ReadonlySet<CachedPartition>): Map<number, CachedPartition[]> {
-    const { topics, watches, permissions } = this.#dependencies
-    const { request, context } = this.#options
-    // The permission step has checked a request without a session. It can't check partitions that a request doesn't list.
-    const needsCheck = permissions.hasAuthorizer && request.sessionEpoch !== FINAL_EPOCH
-    const permit = needsCheck ? permissions.authorizerFor(context.requester) : null
-    const byShard = new Map<number, CachedPartition[]>()
-    for (const cached of stale) {
-      this.#readPartitions.add(cached)
-      const denial = permit?.errorFor(topicAction('Read', cached)) ?? ErrorCode.NONE
-      if (denial !== ErrorCode.NONE) {
-        this.#isDenied = true
-        this.#session.onRead(cached, partitionError(cached.partition, denial), false)
-        continue
-      }
-      const topic = topics.find(cached.topic, cached.topicId)
-      const shard = topics.shardOf(topic, cached.partition)
-      if (shard >= 0) watches.add(cached, topic!.name)
-      getOrInsert(byShard, shard < 0 ? topics.ownShard : shard, () => []).push(cached)
-    }
-    for (const shard of byShard.keys()) this.#session.shards.add(shard)
-    return byShard
+  /** @returns the partition's shard. An unknown partition stays on this shard, because any shard can report that it is unknown. */
+  #watchOnShard(cached: CachedPartition): number {
+    const { topics, watches } = this.#dependencies
+    const topic = topics.find(cached.topic, cached.topicId)
+    const owner = topics.shardOf(topic, cached.partition)
+    if (owner >= 0) watches.add(cached, topic!.name)
+    const shard = owner < 0 ? topics.ownShard : owner
+    this.#session.shards.add(shard)
+    return shard
   }
 
-  /** @param share the slice's fraction of the response's byte limit */
-  #sliceOf(positions: readonly CachedPartition[], share: number): FetchSlice {
-    const { request, context, rotation } = this.#options
+  #sliceOf(planned: PlannedSlice<CachedPartition>): FetchSlice {
+    const { request, context, chance } = this.#options
     const { replicaId, replicaState } = request
+    const { positions, maxBytes, reservedBytes, shareBytes, mayExceed } = planned
     return {
       requester: context.requester,
       positions,
-      maxBytes: Math.ceil(request.maxBytes * share),
+      maxBytes,
+      reservedBytes,
+      shareBytes,
+      mayExceed,
       minBytes: request.minBytes === 0 ? 0 : Math.max(1, this.#minBytes),
       isCommittedOnly: this.#session.isCommittedOnly,
       rackId: request.rackId,
       replicaId: replicaId === NO_NODE ? replicaState.replicaId : replicaId,
-      rotation,
+      chance,
       sendsFiles: context.connection?.sendsFiles === true,
       isFirstRead: this.#isFirstRead,
     }
   }
 
-  #onReadCompleted(): void {
+  #onReadCompleted(plan: Plan): void {
     if (--this.#pendingReads > 0) return
-    let bytes = 0
-    let mustAnswer = this.#isDenied
-    for (const { partitions, read } of this.#reads) {
-      bytes += read.bytes
-      mustAnswer ||= read.mustAnswer
-      for (const [at, cached] of partitions.entries())
-        this.#session.onRead(cached, read.responses[at]!, read.isCacheable[at]!)
+    if (plan.settle()) return this.#onPlanSettled(plan)
+    const readOn = (): void => {
+      if (this.#dependencies.gate?.tryHoldRead(plan.unsettled, readOn) !== true) this.#readRound(plan)
     }
-    this.#addShardPorts()
+    readOn()
+  }
+
+  #onPlanSettled(plan: Plan): void {
+    const { bytes } = plan
+    for (const { partition, shard, read, at, response } of plan.settled)
+      this.#session.onRead(partition, this.#withShardPort(response, shard), read.isCacheable[at]!)
     if (this.#isAbandoned) return this.#finish(null)
+    const mustAnswer =
+      this.#isDenied || (plan.hasMoreRecords && bytes > 0) || this.#reads.some(({ read }) => read.mustAnswer)
     const isEnough = mustAnswer || bytes >= this.#minBytes || (bytes > 0 && !this.#isFirstRead)
     const blocked =
       bytes > 0 || mustAnswer ? undefined : this.#reads.find(({ read }) => read.isBlockedOnMemory)
@@ -224,7 +267,7 @@ export class DelayedFetch {
     this.#isFirstRead = false
     if (blockedSource !== undefined && this.#mayWaitForMemory) this.#waitForMemory(blockedSource)
     else if (!isEnough && this.#mayWaitForRecords) this.#waitForRecords(bytes)
-    else this.#finish(this.#buildResponse())
+    else this.#finish(this.#buildResponse(plan))
   }
 
   #waitForRecords(availableBytes: number): void {
@@ -244,16 +287,19 @@ export class DelayedFetch {
     this.#memoryWait = source.whenMemoryAvailable(() => this.#stopWaiting())
   }
 
-  #buildResponse(): FetchResponse {
+  #buildResponse(plan: Plan): FetchResponse {
     const { request, context, use } = this.#options
     const changed = request.sessionEpoch === FINAL_EPOCH ? [] : [...this.#readPartitions].filter(recordReport)
     const responses =
       use.listed === null ? incrementalResponses(changed) : fullResponses(request.topics, use.listed)
+    const sent = this.#onResponse(plan)
     const reads = this.#takeReads()
     for (const read of reads) {
-      if (read.bytes === 0) continue
-      read.onSent()
-      context.afterWritten(() => read.release())
+      const indexes = sent.get(read)
+      if (indexes !== undefined) {
+        read.onSent(indexes)
+        context.afterWritten(() => read.release())
+      } else if (read.bytes > 0) read.release()
     }
     const leaders = reads.flatMap(({ nodeEndpoints }) => nodeEndpoints)
     const nodeEndpoints = leaders.filter(
@@ -262,27 +308,36 @@ export class DelayedFetch {
     return { responses, nodeEndpoints }
   }
 
+  /** Gives the next turn to the partitions that got no records. @returns for each read, the indexes of its responses with records */
+  #onResponse({ settled, hasMoreRecords }: Plan): Map<SliceRead, number[]> {
+    if (hasMoreRecords && this.#rotationKey !== null)
+      this.#dependencies.rotations.onRecordsLeftOut(this.#rotationKey)
+    const sent = new Map<SliceRead, number[]>()
+    for (const { partition, read, at, response } of settled) {
+      if (response.records!.length === 0) continue
+      getOrInsert(sent, read, () => []).push(at)
+      this.#session.moveToEnd(partition)
+      // A consumer that has caught up will probably find as much again.
+      partition.expectedBytes = read.extents[at]!.unreadBytes || partition.expectedBytes
+    }
+    return sent
+  }
+
   /** Tells our own clients which partitions they could read without a forward between shards. */
-  #addShardPorts(): void {
+  #withShardPort(response: PartitionResponse, shard: number): PartitionResponse {
     const { topics, cluster } = this.#dependencies
     const { requester } = this.#options.context
-    if (requester.wire !== 'native' || requester.apiVersion < SHARD_PORT_MIN_VERSION) return
-    for (const { shard, partitions } of this.#reads) {
-      const shardPort = shard === topics.ownShard ? 0 : cluster.shardPort(shard, requester)
-      if (shardPort !== 0)
-        for (const cached of partitions) cached.response = { ...cached.response!, shardPort }
-    }
+    if (requester.wire !== 'native' || requester.apiVersion < SHARD_PORT_MIN_VERSION) return response
+    const shardPort = shard === topics.ownShard ? 0 : cluster.shardPort(shard, requester)
+    return shardPort === 0 ? response : { ...response, shardPort }
   }
 
   /** Removes the records from the session, which may outlive them. Their partitions are stale anyway. */
   #takeReads(): SliceRead[] {
-    const completed = this.#reads
-    this.#reads = []
-    for (const { partitions, read } of completed) {
-      if (read.bytes === 0) continue
-      for (const [at, cached] of partitions.entries()) if (!read.isCacheable[at]!) cached.response = null
-    }
-    return completed.map(({ read }) => read)
+    for (const { partition, response } of this.#plan?.settled ?? [])
+      if (response.records!.length > 0) partition.response = null
+    this.#plan = null
+    return this.#reads.splice(0).map(({ read }) => read)
   }
 
   #discardReads(): void {

@@ -11,6 +11,7 @@ export function failedRead({ positions }: Pick<FetchSlice, 'positions'>, errorCo
   return {
     responses: positions.map(({ partition }) => partitionError(partition, errorCode)),
     isCacheable: positions.map(() => false),
+    extents: positions.map(() => null),
     bytes: 0,
     mustAnswer: true,
     isBlockedOnMemory: false,

@@ -22,8 +22,8 @@ import { LeaderHints } from './leader-hints.ts'
 import { ReplicaSelector, type ReplicaSelectorDependencies } from './replica-selector.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 import { partitionError } from './failed-read.ts'
-import { NO_RECORDS } from './fetch-source.ts'
-import type { FetchPosition, FetchSlice, PartitionResponse, SliceRead } from './fetch-source.ts'
+import { chargedBytes, NO_RECORDS } from './fetch-source.ts'
+import type { FetchPosition, FetchSlice, PartitionResponse, ReadExtent, SliceRead } from './fetch-source.ts'
 
 type AbortedTransaction = Pick<IndexedAbort, 'producerId' | 'firstOffset'>
 
@@ -61,13 +61,17 @@ const LEADER_HINT_MIN_VERSION = 16
 export class FetchRead implements SliceRead {
   readonly responses: PartitionResponse[]
   readonly isCacheable: boolean[]
+  readonly extents: (ReadExtent | null)[]
   /** The partitions read so far. A repeated partition is read only once. */
   readonly partitions = new Set<Partition>()
   /** The reads that were left out, because their bytes are not in the page cache. */
   readonly cold = new Map<Partition, RangeReadOptions>()
   bytes = 0
   mustAnswer = false
+  /** A limit or the end of a segment stopped a read before the partition's end. */
+  hasMoreRecords = false
 
+  readonly #slice: FetchSlice
   readonly #isCommittedOnly: boolean
   readonly #dependencies: FetchReadDependencies
   readonly #requester: Requester
@@ -81,14 +85,16 @@ export class FetchRead implements SliceRead {
   readonly #wantsEndOffset: boolean
   readonly #sendsLeaderHints: boolean
   readonly #replicaSelector: ReplicaSelector | null
-  readonly #rotation: number
-  readonly #reads: SuccessfulRead[] = []
+  /** By the index of the position. */
+  readonly #reads = new Map<number, SuccessfulRead>()
   #hints: LeaderHints | null = null
-  #bytesLeft: number
+  /** The index of the position that is being read. */
+  #at = 0
+  /** The part of the response's limit that the positions before it have used up. */
+  #chargedBytes = 0
+  #memoryBytesLeft: number
   /** A partition's first batch does not fit into the memory that is free now. */
   #lacksMemory = false
-  /** A limit or the end of a segment stopped a read before the partition's end. */
-  #hasMoreRecords = false
   /** The last response that `#endOfLogResponse` found to be cacheable. */
   #cacheable: PartitionResponse | null = null
 
@@ -113,12 +119,12 @@ export class FetchRead implements SliceRead {
     this.#replicaSelector = isConsumer
       ? ReplicaSelector.forConsumer(slice.rackId, requester, dependencies)
       : null
-    this.#rotation = slice.rotation
-    this.#bytesLeft = Math.min(slice.maxBytes, dependencies.unsentRecords.responseBytesMax)
+    this.#slice = slice
+    this.#memoryBytesLeft = dependencies.unsentRecords.responseBytesMax
+    this.extents = positions.map(() => null)
     this.responses = positions.map(() => NOT_READ)
     this.isCacheable = positions.map(() => false)
     this.#readPositions(slice, watcher)
-    if (this.#hasMoreRecords && this.bytes > 0) this.mustAnswer = true
     dependencies.unsentRecords.add(this.bytes)
   }
 
@@ -130,28 +136,26 @@ export class FetchRead implements SliceRead {
     return this.#hints?.endpoints ?? []
   }
 
-  onSent(): void {
-    for (const { partition, bytes } of this.#reads) {
+  onSent(indexes: readonly number[]): void {
+    for (const at of indexes) {
+      const { partition, bytes } = this.#reads.get(at)!
       partition.traffic.bytesOut += bytes
-      if (bytes > 0) partition.countWork(bytes)
+      partition.countWork(bytes)
       if (this.#isFollowerRead(partition)) partition.traffic.followerBytesOut += bytes
     }
   }
 
   release(isMemoryTransferred = false): void {
-    if (this.#reads.length === 0) return
-    for (const { read } of this.#reads)
+    if (this.#reads.size === 0) return
+    for (const { read } of this.#reads.values())
       if (!isMemoryTransferred || read.records instanceof FileRange) read.release()
-    this.#reads.length = 0
+    this.#reads.clear()
     this.#dependencies.unsentRecords.remove(this.bytes)
   }
 
-  /** Reads in rotated order, but responds in the order of the slice. */
-  #readPositions({ positions, rotation, minBytes }: FetchSlice, watcher: FetchWatcher): void {
-    const first = Math.floor(rotation * positions.length)
-    for (let step = 0; step < positions.length; step++) {
-      const at = (first + step) % positions.length
-      const request = positions[at]!
+  #readPositions({ positions, minBytes }: FetchSlice, watcher: FetchWatcher): void {
+    for (const [at, request] of positions.entries()) {
+      this.#at = at
       const topic = this.#dependencies.topics.find(request.topic, request.topicId)
       if (topic === undefined) {
         const isNamed = request.topicId === ZERO_UUID
@@ -178,7 +182,7 @@ export class FetchRead implements SliceRead {
         topic,
         request.partition,
         request.currentLeaderEpoch,
-        this.#rotation,
+        this.#slice.chance,
       )
       if (leader !== NO_NODE) return { ...response, errorCode: ErrorCode.NONE, preferredReadReplica: leader }
     }
@@ -286,15 +290,18 @@ export class FetchRead implements SliceRead {
 
   #readLog(partition: Partition, request: FetchPosition): PartitionResponse {
     const endOffset = this.#readableEndOffset(partition)
-    const atLeastOneBatch = this.bytes === 0
-    const maxBytes = Math.max(0, Math.min(this.#bytesLeft, request.partitionMaxBytes))
     if (this.partitions.has(partition)) return this.#successResponse(partition, request, NO_RECORDS)
     this.partitions.add(partition)
     if (request.fetchOffset >= endOffset) return this.#endOfLogResponse(partition, request)
-    if (maxBytes === 0 && !atLeastOneBatch) {
-      this.#hasMoreRecords = true
+    const limitBytes = this.#limitBytes(request)
+    const maxBytes = Math.min(limitBytes, this.#memoryBytesLeft)
+    if (maxBytes === 0 && !this.#mayExceed) {
+      this.#onRead(partition, request, 0, request.fetchOffset)
       return this.#successResponse(partition, request, NO_RECORDS)
     }
+    const spareBytes = this.#slice.shareBytes - this.#chargedBytes
+    if (limitBytes > spareBytes && estimateBytes(partition, request.fetchOffset, endOffset) > spareBytes)
+      return this.#postpone(partition, request)
     if (request.fetchOffset < partition.log.logStartOffset)
       return this.#readRemote(partition, request, maxBytes, endOffset)
     const minBytes = this.#rangeBytesMin
@@ -310,6 +317,36 @@ export class FetchRead implements SliceRead {
     return inFile ?? this.#readIntoMemory(partition, request, maxBytes, endOffset)
   }
 
+  #limitBytes({ partitionMaxBytes }: FetchPosition): number {
+    const { maxBytes, reservedBytes } = this.#slice
+    return Math.max(0, Math.min(partitionMaxBytes, maxBytes - reservedBytes[this.#at]! - this.#chargedBytes))
+  }
+
+  /** Whether the next batch is probably the response's first, which may exceed the limits. */
+  get #mayExceed(): boolean {
+    return this.#slice.mayExceed && this.bytes === 0 && this.#slice.reservedBytes[this.#at] === 0
+  }
+
+  /** Leaves the partition's records to a later read, and keeps room for them. */
+  #postpone(partition: Partition, request: FetchPosition): PartitionResponse {
+    const unreadBytes = estimateBytes(partition, request.fetchOffset, this.#readableEndOffset(partition))
+    this.#chargedBytes += Math.min(this.#limitBytes(request), unreadBytes)
+    this.hasMoreRecords = true
+    this.extents[this.#at] = { limitBytes: 0, mayExceed: false, bytes: 0, unreadBytes }
+    return this.#successResponse(partition, request, NO_RECORDS)
+  }
+
+  /** Counts a read against the limits. Call it before its records are added to `bytes`. */
+  #onRead(partition: Partition, request: FetchPosition, bytes: number, nextOffset: Offset): void {
+    const unreadOffset = bytes === 0 ? request.fetchOffset : nextOffset
+    const unreadBytes = estimateBytes(partition, unreadOffset, this.#readableEndOffset(partition))
+    const extent = { limitBytes: this.#limitBytes(request), mayExceed: this.#mayExceed, bytes, unreadBytes }
+    this.extents[this.#at] = extent
+    this.hasMoreRecords ||= unreadBytes > 0
+    this.#chargedBytes += chargedBytes(extent, extent.limitBytes)
+    this.#memoryBytesLeft = Math.max(0, this.#memoryBytesLeft - bytes)
+  }
+
   /** While remote records are being downloaded, the partition's response is empty and has no error. */
   #readRemote(
     partition: Partition,
@@ -319,7 +356,7 @@ export class FetchRead implements SliceRead {
   ): PartitionResponse {
     const { pool, unsentRecords } = this.#dependencies
     const offset = request.fetchOffset
-    const firstBatchBytesMax = this.bytes === 0 ? unsentRecords.firstBatchBytesMax : 0
+    const firstBatchBytesMax = this.#mayExceed ? unsentRecords.firstBatchBytesMax : 0
     if (partition.remote === null || !partition.isLed)
       return this.#errorResponse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     const read = partition.remote.read({ offset, endOffset, maxBytes, firstBatchBytesMax, pool })
@@ -337,7 +374,7 @@ export class FetchRead implements SliceRead {
           partition,
           request,
           { read, records: read.records, aborted },
-          read.nextOffset < endOffset,
+          read.nextOffset,
         )
       }
     }
@@ -352,11 +389,9 @@ export class FetchRead implements SliceRead {
     const { ranges } = partition.log
     if (!this.#mayBlock.has(partition) && ranges.needsPrefetch(options)) {
       this.cold.set(partition, options)
-      this.#bytesLeft -= options.maxBytes
-      this.mustAnswer = true
-      return this.#successResponse(partition, request, NO_RECORDS)
+      return this.#postpone(partition, request)
     }
-    const mayExceed = this.bytes === 0 && this.#dependencies.unsentRecords.firstBatchBytesMax === Infinity
+    const mayExceed = this.#mayExceed && this.#dependencies.unsentRecords.firstBatchBytesMax === Infinity
     const read = ranges.read(options, mayExceed, this.#dependencies.config.verifiesRanges)
     if (read === null) return null
     const { records, nextOffset } = read
@@ -370,9 +405,8 @@ export class FetchRead implements SliceRead {
       read.release()
       return aborted === null ? this.#errorResponse(request, ErrorCode.KAFKA_STORAGE_ERROR) : null
     }
-    this.#bytesLeft -= records.length
-    if (nextOffset < options.endOffset) this.#hasMoreRecords = true
-    this.#reads.push({ read, partition, bytes: records.length })
+    this.#onRead(partition, request, records.length, nextOffset)
+    this.#reads.set(this.#at, { read, partition, bytes: records.length })
     this.bytes += records.length
     return this.#successResponse(partition, request, records, aborted)
   }
@@ -383,7 +417,6 @@ export class FetchRead implements SliceRead {
     maxBytes: number,
     endOffset: Offset,
   ): PartitionResponse {
-    const atLeastOneBatch = this.bytes === 0
     const stored = this.#readBatches(partition, request.fetchOffset, maxBytes, endOffset)
     if (stored.kind === 'failed')
       return {
@@ -407,8 +440,7 @@ export class FetchRead implements SliceRead {
         read.release()
         return this.#endOfLogResponse(partition, request, fetchOffset)
       }
-      const fits = atLeastOneBatch || extended.length <= maxBytes
-      if (!fits) this.#hasMoreRecords = true
+      const fits = this.#mayExceed || extended.length <= maxBytes
       if (fits) read = this.#replaceRecords(read, [extended])
       records = fits ? read.records : NO_RECORDS
     }
@@ -418,26 +450,24 @@ export class FetchRead implements SliceRead {
       read.release()
       return this.#errorResponse(request, ErrorCode.KAFKA_STORAGE_ERROR)
     }
-    return this.#buildRecordsResponse(partition, request, { read, records, aborted }, nextOffset < endOffset)
+    return this.#buildRecordsResponse(partition, request, { read, records, aborted }, nextOffset)
   }
 
   #buildRecordsResponse(
     partition: Partition,
     request: FetchPosition,
     { read, records, aborted }: ReadRecords,
-    hasMore: boolean,
+    nextOffset: Offset,
   ): PartitionResponse {
-    // Aborted batches count against the byte limit even if removed below, because the limit also bounds a request's work.
-    this.#bytesLeft -= records.length
+    this.#onRead(partition, request, records.length, nextOffset)
     if (aborted.length > 0 && clientWorkarounds.removeAbortedBatches.appliesTo(this.#requester)) {
       const kept = withoutAbortedBatches(records, aborted)
       if (kept !== null) read = this.#replaceRecords(read, kept)
       records = read.records
       aborted = NONE_ABORTED
     }
-    if (this.bytes === 0 && records.length === 0) this.#lacksMemory = true
-    if (hasMore) this.#hasMoreRecords = true
-    if (records.length > 0) this.#reads.push({ read, partition, bytes: records.length })
+    if (this.#mayExceed && records.length === 0) this.#lacksMemory = true
+    if (records.length > 0) this.#reads.set(this.#at, { read, partition, bytes: records.length })
     else read.release()
     this.bytes += records.length
     return this.#successResponse(partition, request, records, aborted)
@@ -456,7 +486,7 @@ export class FetchRead implements SliceRead {
   /** The first batch of the response may exceed `maxBytes`, if memory allows. */
   #readBatches(partition: Partition, offset: Offset, maxBytes: number, endOffset: Offset): PartitionRead {
     const { pool, unsentRecords } = this.#dependencies
-    const isFirst = this.bytes === 0
+    const isFirst = this.#mayExceed
     const { firstBatchBytesMax } = unsentRecords
     if (isFirst && firstBatchBytesMax < Infinity) {
       const bytesMax = Math.max(maxBytes, firstBatchBytesMax)
@@ -522,6 +552,13 @@ export class FetchRead implements SliceRead {
     this.mustAnswer = true
     return partitionError(request.partition, errorCode)
   }
+}
+
+/** Estimates the size of these offsets from the log's average, without a read. @returns 0 only if there are none */
+function estimateBytes({ log }: Partition, offset: Offset, endOffset: Offset): number {
+  if (offset >= endOffset) return 0
+  if (offset < log.logStartOffset) return Infinity
+  return Math.ceil(((endOffset - offset) * log.sizeBytes) / (log.logEndOffset - log.logStartOffset)) || 1
 }
 
 interface PooledRecords {

@@ -36,6 +36,10 @@ export class CachedPartition implements FetchPosition {
   watch: WatchSet | null = null
   /** The number of the last full request that listed this partition. */
   listedIn = 0
+  /** Partitions are read in the order of their turns. */
+  turn = 0
+  /** See `PlannedPartition`. */
+  expectedBytes = 0
 
   constructor(session: FetchSession, { topic, topicId }: FetchedTopic, request: PartitionRequest) {
     this.session = session
@@ -86,6 +90,7 @@ export class FetchSession {
   #stale = new Set<CachedPartition>()
   #size = 0
   #fullRequests = 0
+  #turns = 0
 
   constructor(watches: PartitionWatches) {
     this.#watches = watches
@@ -106,6 +111,7 @@ export class FetchSession {
         if (known?.listedIn === number) return this.#addRepeated(topic, request)
         const cached = this.#put(topic, request, known)
         cached.listedIn = number
+        this.moveToEnd(cached)
         distinct++
         return cached
       }),
@@ -146,10 +152,15 @@ export class FetchSession {
     return this.#stale
   }
 
-  /** Returns the partitions to read. A change from now on makes them stale again, even if it overtakes their result. */
-  takeStale(): ReadonlySet<CachedPartition> {
-    if (this.#stale.size === 0) return NONE_STALE
-    const stale = this.#stale
+  /** Lets all other partitions be read before this one. As in Kafka, that happens when it has returned records (KIP-227). */
+  moveToEnd(cached: CachedPartition): void {
+    cached.turn = this.#turns++
+  }
+
+  /** Returns the partitions to read, in their order. A change from now on makes them stale again, even if it overtakes their result. */
+  takeStale(): CachedPartition[] {
+    if (this.#stale.size === 0) return []
+    const stale = [...this.#stale].sort((a, b) => a.turn - b.turn)
     this.#stale = new Set()
     return stale
   }
@@ -177,6 +188,7 @@ export class FetchSession {
     const cached = new CachedPartition(this, topic, request)
     getOrInsert(this.#topics, keyOf(topic), () => new Map()).set(request.partition, cached)
     this.#stale.add(cached)
+    this.moveToEnd(cached)
     this.#size++
     return cached
   }
@@ -192,6 +204,7 @@ export class FetchSession {
   #addRepeated(topic: FetchedTopic, request: PartitionRequest): CachedPartition {
     const cached = new CachedPartition(this, topic, request)
     this.#repeated.push(cached)
+    this.moveToEnd(cached)
     this.#stale.add(cached)
     return cached
   }
@@ -207,8 +220,6 @@ export class FetchSession {
     this.#watches.remove(cached)
   }
 }
-
-const NONE_STALE: ReadonlySet<CachedPartition> = new Set()
 
 function keyOf({ topic, topicId }: FetchedTopic): string {
   return topicId === ZERO_UUID ? topic : topicId

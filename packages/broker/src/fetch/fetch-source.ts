@@ -28,19 +28,54 @@ export interface FetchPosition
       'partition' | 'currentLeaderEpoch' | 'fetchOffset' | 'lastFetchedEpoch' | 'partitionMaxBytes'
     > {}
 
-/** The part of a fetch that one shard reads. It is cloneable. */
-export interface FetchSlice {
+/** What a slice may take of a response that it shares with other shards: see `response-plan.ts`. */
+export interface SliceLimits {
+  /** The bytes that are left of the response's limit. */
+  readonly maxBytes: number
+  /** For each position, the part of `maxBytes` that earlier partitions outside this slice will probably take. */
+  readonly reservedBytes: readonly number[]
+  /** A partition that would probably bring the slice beyond this size is not read, because its records might not be needed. */
+  readonly shareBytes: number
+  /** Whether the slice's first batch may exceed the limits (KIP-74). */
+  readonly mayExceed: boolean
+}
+
+/** How far a limit let a partition be read. */
+export interface ReadExtent {
+  readonly limitBytes: number
+  readonly mayExceed: boolean
+  /** They include aborted batches that were then removed, because the limit also bounds a request's work. */
+  readonly bytes: number
+  /** An estimate of the readable bytes after these. It is 0 only if there are none. */
+  readonly unreadBytes: number
+}
+
+/** Up to this size, a read that finds its first batch too large costs little. */
+const SMALL_READ_BYTES = 64 * 1024
+
+/**
+ * The part of a response's limit that a read uses up. As in Kafka, which would send the beginning of the next batch, a read that
+ * its limit has stopped takes the whole limit. Such a read is mostly full, unlike most that stop at the end of a segment or remote
+ * block. A large read in which no batch fits takes half, so that a request makes few such reads.
+ */
+export function chargedBytes({ bytes, unreadBytes }: ReadExtent, limitBytes: number): number {
+  if (unreadBytes === 0) return bytes
+  if (bytes > 0) return bytes > limitBytes / 2 ? Math.max(bytes, limitBytes) : bytes
+  return limitBytes > SMALL_READ_BYTES ? Math.floor(limitBytes / 2) : 0
+}
+
+/** The part of a fetch that one shard reads, in the order of `positions`. It is cloneable. */
+export interface FetchSlice extends SliceLimits {
   readonly requester: Requester
   readonly positions: readonly FetchPosition[]
-  readonly maxBytes: number
   /** The partitions are watched until this many bytes have become readable. */
   readonly minBytes: number
   readonly isCommittedOnly: boolean
   readonly rackId: string
   /** −1 for a consumer. */
   readonly replicaId: number
-  /** The position in `positions` at which reading starts, as a fraction of the list's length: 0 ≤ `rotation` < 1. */
-  readonly rotation: number
+  /** A number in [0, 1) that differs between requests. */
+  readonly chance: number
   /** Whether the connection can send a `FileRange`. */
   readonly sendsFiles: boolean
   /** False if the fetch has waited. The records that it waited for were just written, so they are in the page cache. */
@@ -53,9 +88,11 @@ export interface SliceResult {
   readonly responses: readonly PartitionResponse[]
   /** For each position, whether its response stays correct until the partition reports a change. It has no records then. */
   readonly isCacheable: readonly boolean[]
+  /** For each position; null if no limit could change its response. */
+  readonly extents: readonly (ReadExtent | null)[]
   /** Bytes of records read. */
   readonly bytes: number
-  /** A partition has an error, a diverging epoch, a preferred replica, cold records, or more records than fit. */
+  /** A partition has an error, a diverging epoch or a preferred replica. */
   readonly mustAnswer: boolean
   /** Records are available, but there is no memory for them until other responses have been sent. */
   readonly isBlockedOnMemory: boolean
@@ -64,8 +101,8 @@ export interface SliceResult {
 }
 
 export interface SliceRead extends SliceResult {
-  /** Reports that the records go to the client. */
-  onSent(): void
+  /** Reports that the records of the responses with these indexes go to the client. */
+  onSent(indexes: readonly number[]): void
   /**
    * Frees the records. If there are any, call it exactly once, after they were written or discarded.
    * @param isMemoryTransferred their pooled memory has moved to another thread

@@ -48,8 +48,8 @@ export class LocalSource implements FetchSource {
     const { isDraining } = this.#dependencies
     const read = this.#readNow(slice, slice.isFirstRead ? NO_PARTITION : EVERY_PARTITION)
     if (!slice.isFirstRead || !(read instanceof FetchRead)) return onRead(read)
-    const mayWait = !read.mustAnswer && !read.isBlockedOnMemory && !isDraining()
-    const readable = mayWait ? highWatermarkWaits(read) : []
+    const mayWait = !read.mustAnswer && !read.hasMoreRecords && !read.isBlockedOnMemory && !isDraining()
+    const readable = mayWait ? highWatermarkWaits(read, slice) : []
     const { cold } = read
     if (readable.length === 0 && cold.size === 0) return onRead(read)
     read.release()
@@ -105,10 +105,14 @@ class SourceWatcher implements FetchWatcher {
   }
 }
 
-function highWatermarkWaits({ partitions, bytes }: FetchRead): Promise<void>[] {
+function highWatermarkWaits(
+  { partitions, bytes }: FetchRead,
+  { reservedBytes }: FetchSlice,
+): Promise<void>[] {
+  const isEmpty = bytes === 0 && reservedBytes.at(-1) === 0
   const waits: Promise<void>[] = []
   for (const partition of partitions) {
-    const wait = bytes === 0 || partition.isOnlyReplica ? partition.whenReadable() : null
+    const wait = isEmpty || partition.isOnlyReplica ? partition.whenReadable() : null
     if (wait !== null) waits.push(wait)
   }
   return waits

@@ -7,7 +7,9 @@
  */
 import type { Clock } from '@millrace/base'
 import type { Connection } from '@millrace/net'
+import type { Deadlines } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
+import type { SharedCounts } from '../context/shared-counts.ts'
 import { FetchSession, type ListedPartitions } from './fetch-session.ts'
 import type { FetchRequest } from './fetch-source.ts'
 import type { PartitionWatches } from './partition-watches.ts'
@@ -26,6 +28,7 @@ const SESSION_PARTITIONS = 4
 const NAME_LENGTH_MAX = 255
 /** A session that was unused for this long may be evicted for another one, as in Kafka. */
 const EVICTABLE_AFTER_MS = 120_000
+const COUNT_NAME = 'fetch sessions'
 
 /** One request's use of a session. */
 export interface SessionUse {
@@ -36,9 +39,14 @@ export interface SessionUse {
   readonly listed: ListedPartitions | null
 }
 
-export interface SessionLimits {
+export interface SessionCacheOptions {
+  readonly clock: Pick<Clock, 'monoMs'>
+  readonly deadlines: Deadlines
+  readonly watches: PartitionWatches
+  readonly counts: SharedCounts
+  /** For the whole broker. */
   readonly sessionsMax: number
-  /** For all sessions together. */
+  /** For all sessions of this shard together. */
   readonly partitionsMax: number
 }
 
@@ -64,19 +72,21 @@ export class SessionSlot {
 }
 
 export class SessionCache {
-  readonly #clock: Pick<Clock, 'monoMs'>
-  readonly #watches: PartitionWatches
-  readonly #limits: SessionLimits
+  readonly #options: SessionCacheOptions
   readonly #byConnection = new Map<Connection, Map<number, SessionSlot>>()
   /** The kept sessions, least recently used first. */
   readonly #slots = new Set<SessionSlot>()
+  /**
+   * Those that count against `sessionsMax`, in the same order. A shard can't evict another's sessions, so an evictable one gives up
+   * its place by itself. It ends if it finds none at its next request.
+   */
+  readonly #counted = new Set<SessionSlot>()
+  #isIdleCheckScheduled = false
   #partitions = 0
   #lastId = NO_SESSION
 
-  constructor(clock: Pick<Clock, 'monoMs'>, watches: PartitionWatches, limits: SessionLimits) {
-    this.#clock = clock
-    this.#watches = watches
-    this.#limits = limits
+  constructor(options: SessionCacheOptions) {
+    this.#options = options
   }
 
   /** Applies a request to its session. Call `release` when the request has its response. @returns an error code if it is rejected */
@@ -90,7 +100,7 @@ export class SessionCache {
     if (named !== undefined) this.#evict(named)
     const last = sessionEpoch === FINAL_EPOCH ? slots?.get(NO_SESSION) : undefined
     const isReused = last !== undefined && !last.isInUse && last.usesTopicIds === usesTopicIds
-    const slot = isReused ? last : new SessionSlot(new FetchSession(this.#watches), usesTopicIds)
+    const slot = isReused ? last : new SessionSlot(new FetchSession(this.#options.watches), usesTopicIds)
     slot.isInUse = true
     const listed = slot.session.replaceAll(request.topics)
     if (sessionEpoch === INITIAL_EPOCH) slot.id = this.#lastId = (this.#lastId % INT32_MAX) + 1
@@ -125,22 +135,47 @@ export class SessionCache {
   #keep(slot: SessionSlot, connection: Connection, request: FetchRequest): boolean {
     const partitions = slot.session.size + SESSION_PARTITIONS
     this.#slots.delete(slot)
-    slot.usedAtMs = this.#clock.monoMs()
-    if (hasLongName(request) || !this.#makeRoom(partitions - slot.countedPartitions, slot.usedAtMs)) {
+    slot.usedAtMs = this.#options.clock.monoMs()
+    const addedPartitions = partitions - slot.countedPartitions
+    if (hasLongName(request) || !this.#tryCount(slot) || !this.#makeRoom(addedPartitions, slot.usedAtMs)) {
+      this.#uncount(slot)
       if (slot.connection !== null) this.#evict(slot)
       return false
     }
-    this.#partitions += partitions - slot.countedPartitions
+    this.#partitions += addedPartitions
     slot.countedPartitions = partitions
     this.#slots.add(slot)
     if (slot.connection === null) this.#addToConnection(slot, connection)
     return true
   }
 
+  #tryCount(slot: SessionSlot): boolean {
+    const { counts, sessionsMax } = this.#options
+    if (!this.#counted.delete(slot) && !counts.tryAdd(COUNT_NAME, sessionsMax)) return false
+    this.#counted.add(slot)
+    if (!this.#isIdleCheckScheduled) this.#uncountIdle()
+    return true
+  }
+
+  #uncount(slot: SessionSlot): void {
+    if (this.#counted.delete(slot)) this.#options.counts.remove(COUNT_NAME)
+  }
+
+  #uncountIdle(): void {
+    const { clock, deadlines } = this.#options
+    for (const oldest of this.#counted) {
+      const leftMs = Math.ceil(oldest.usedAtMs + EVICTABLE_AFTER_MS - clock.monoMs())
+      if (leftMs > 0) {
+        this.#isIdleCheckScheduled = true
+        return void deadlines.after(leftMs, () => this.#uncountIdle())
+      }
+      this.#uncount(oldest)
+    }
+    this.#isIdleCheckScheduled = false
+  }
+
   #makeRoom(partitions: number, nowMs: number): boolean {
-    const { sessionsMax, partitionsMax } = this.#limits
-    const fits = (): boolean =>
-      this.#slots.size < sessionsMax && this.#partitions + partitions <= partitionsMax
+    const fits = (): boolean => this.#partitions + partitions <= this.#options.partitionsMax
     if (fits()) return true
     for (const oldest of this.#slots) {
       if (nowMs - oldest.usedAtMs < EVICTABLE_AFTER_MS) return false
@@ -176,6 +211,7 @@ export class SessionCache {
   #evict(slot: SessionSlot): void {
     this.#byConnection.get(slot.connection!)!.delete(slot.id)
     this.#slots.delete(slot)
+    this.#uncount(slot)
     this.#partitions -= slot.countedPartitions
     slot.countedPartitions = 0
     slot.connection = null

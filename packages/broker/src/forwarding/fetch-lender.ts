@@ -37,7 +37,7 @@ export class FetchLender {
   readonly calls: OwnerCalls = {
     fetchSlice: ({ id, slice }) =>
       this.#options.timed(slice.requester, () => this.#source.read(slice, (read) => this.#lend(id, read))),
-    releaseRead: ({ id, isSent, memory }) => this.#takeBack(id, isSent, memory),
+    releaseRead: ({ id, sent, memory }) => this.#takeBack(id, sent, memory),
     copyRange: ({ id, at }) => (this.#lent.get(id)!.responses[at]!.records as FileRange).keep(),
     awaitFetchMemory: () => {
       this.#memoryWait = this.#source.whenMemoryAvailable(() => this.#notify('fetchMemoryAvailable', null))
@@ -84,16 +84,16 @@ export class FetchLender {
       // Cloning even an empty buffer is expensive.
       return { ...response, records: null }
     })
-    const { isCacheable, bytes, mustAnswer, isBlockedOnMemory, nodeEndpoints } = read
+    const { isCacheable, extents, bytes, mustAnswer, isBlockedOnMemory, nodeEndpoints } = read
     if (bytes > 0) this.#lent.set(id, read)
-    const result = { responses, isCacheable, bytes, mustAnswer, isBlockedOnMemory, nodeEndpoints }
+    const result = { responses, isCacheable, extents, bytes, mustAnswer, isBlockedOnMemory, nodeEndpoints }
     this.#notify('sliceRead', { id, result, ranges }, memory)
   }
 
-  #takeBack(id: number, isSent: boolean, memory: readonly ArrayBuffer[]): void {
+  #takeBack(id: number, sent: readonly number[], memory: readonly ArrayBuffer[]): void {
     const read = this.#lent.get(id)!
     this.#lent.delete(id)
-    if (isSent) read.onSent()
+    read.onSent(sent)
     read.release(true)
     for (const buffer of memory) this.#options.pool.give(Buffer.from(buffer))
   }

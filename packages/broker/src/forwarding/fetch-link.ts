@@ -17,8 +17,12 @@ export interface LentRange {
 /** The reader's messages. A read's id is unique for its link. */
 export interface OwnerCalls {
   fetchSlice(read: { readonly id: number; readonly slice: FetchSlice }): void
-  /** Returns what a read has lent. `isSent` is false if the reader discarded the records. */
-  releaseRead(read: { readonly id: number; readonly isSent: boolean; readonly memory: ArrayBuffer[] }): void
+  /** Returns what a read has lent. `sent` has the indexes of the responses whose records the reader did not discard. */
+  releaseRead(read: {
+    readonly id: number
+    readonly sent: readonly number[]
+    readonly memory: ArrayBuffer[]
+  }): void
   /** Asks for the bytes of a range whose file the reader can't open. */
   copyRange(range: { readonly id: number; readonly at: number }): void
   awaitFetchMemory(nothing: null): void

@@ -8,7 +8,7 @@ export type PartitionedApi = ApiNameOn<'broker', 'partition-shard'>
 /** A request, or one of its topics or partitions. The field names were checked where the API is declared. */
 type Struct = Readonly<Record<string, unknown>>
 
-/** @returns one sub-request per shard; null if this shard can handle the whole request */
+/** @returns one sub-request per shard, which is the whole request if there is only one; null if this shard can handle the whole request */
 export function splitRequestByShard<N extends PartitionedApi>(
   api: N,
   request: RequestOf<N>,
@@ -19,7 +19,9 @@ export function splitRequestByShard<N extends PartitionedApi>(
     const slices = route.splitByShard(request, (topic, index) =>
       targetShard(table.byName(topic), index, table),
     )
-    return slices.size === (slices.has(table.ownShard) ? 1 : 0) ? null : slices
+    if (slices.size > 1) return slices
+    const [shard = table.ownShard] = slices.keys()
+    return shard === table.ownShard ? null : new Map([[shard, request]])
   }
   const fields = route.partitions!
   const topics = (request as Struct)[fields.topics] as Struct[]
@@ -37,7 +39,8 @@ export function splitRequestByShard<N extends PartitionedApi>(
   }
   const slices = new Map<number, RequestOf<N>>()
   for (const [shard, own] of topicsByShard) {
-    const slice = withField(request as Struct, fields.topics, own) as RequestOf<N>
+    const slice =
+      topicsByShard.size === 1 ? request : (withField(request as Struct, fields.topics, own) as RequestOf<N>)
     slices.set(shard, route.slice?.(slice) ?? slice)
   }
   return slices

@@ -113,14 +113,14 @@ export class RemoteSource implements FetchSource {
       memory.push((response.records as Uint8Array).buffer as ArrayBuffer)
       return response
     })
-    let isSent = false
+    let sent: readonly number[] = []
     return {
       ...result,
       responses,
-      onSent: () => void (isSent = true),
+      onSent: (indexes) => void (sent = indexes),
       release: () => {
         this.#borrowed.delete(id)
-        this.#notify('releaseRead', { id, isSent, memory }, memory)
+        this.#notify('releaseRead', { id, sent, memory }, memory)
       },
     }
   }

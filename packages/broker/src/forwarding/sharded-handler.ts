@@ -17,6 +17,7 @@ import type { Handler, HandlersOf, RequestOf, ResponseInputOf } from '@millrace/
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { type PartitionedApi, splitRequestByShard } from './partition-slices.ts'
+import { inRequestOrder } from './response-order.ts'
 import { SliceContext } from '../context/slice-context.ts'
 import { toResponsePromise } from '../context/response-promise.ts'
 import type { SlicedApi, ShardPeers } from './shard-peers.ts'
@@ -46,7 +47,9 @@ function shardedHandler<N extends PartitionedApi>(
   return (request, context) => {
     const slices = splitRequestByShard(api, request, topics)
     if (slices === null) return local(request, context)
-    return dispatchSlices(api, slices, local, topics.ownShard, peers, context)
+    return dispatchSlices(api, slices, local, topics.ownShard, peers, context).then((responses) =>
+      responses.length === 1 ? responses[0]! : inRequestOrder(api, routeOf(api).merge!(responses), request),
+    )
   }
 }
 
@@ -59,7 +62,7 @@ function broadcastHandler<N extends SlicedApi>(
   return async (request, context) => {
     const remote = peers.shards().map((shard) => peers.sendSlice(shard, api, request, context))
     const responses = await Promise.all([toResponsePromise<N>(local(request, context)), ...remote])
-    return routeOf(api).merge!(responses.filter((answer) => answer !== null))
+    return inRequestOrder(api, routeOf(api).merge!(responses.filter((answer) => answer !== null)), request)
   }
 }
 
@@ -106,14 +109,14 @@ function withShardPorts(
   return { ...response, responses }
 }
 
-async function dispatchSlices<N extends PartitionedApi>(
+function dispatchSlices<N extends PartitionedApi>(
   api: N,
   slices: ReadonlyMap<number, RequestOf<N>>,
   local: Handler<N, RequestContext>,
   ownShard: number,
   peers: ShardPeers,
   context: RequestContext,
-): Promise<ResponseInputOf<N>> {
+): Promise<ResponseInputOf<N>[]> {
   const responses = [...slices].map(async ([shard, slice]) => {
     if (shard === ownShard) {
       const own = new SliceContext(context, context.connection)
@@ -125,5 +128,5 @@ async function dispatchSlices<N extends PartitionedApi>(
       createErrorResponse(api, slice, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
     )
   })
-  return routeOf(api).merge!(await Promise.all(responses))
+  return Promise.all(responses)
 }

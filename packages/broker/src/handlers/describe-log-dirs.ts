@@ -9,6 +9,7 @@ import { DiskError, type Env, getOrInsert, type TimestampMs } from '@millrace/ba
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
+import { sortLogDirs } from '../forwarding/response-order.ts'
 import { Partition } from '@millrace/partition'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 
@@ -38,15 +39,16 @@ export function describeLogDirsHandler(
   dependencies: Dependencies,
 ): Handler<'DescribeLogDirs', RequestContext> {
   const { config } = dependencies
-  return ({ topics: requested }) => ({
-    results: [
-      {
-        logDir: config.dataDirectory,
-        topics: describeLocalTopics(dependencies, requested),
-        ...describeVolume(dependencies),
-      },
-    ],
-  })
+  return ({ topics: requested }) =>
+    sortLogDirs({
+      results: [
+        {
+          logDir: config.dataDirectory,
+          topics: describeLocalTopics(dependencies, requested),
+          ...describeVolume(dependencies),
+        },
+      ],
+    })
 }
 
 /** Omitted sizes are sent as −1, which means unknown. */

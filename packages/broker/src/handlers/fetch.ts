@@ -7,7 +7,8 @@
  *   wait if a partition has more records than fit, because no append would make the response larger.
  * - If records were acknowledged before the request arrived and only need a flush, the response waits for them. Only an
  *   otherwise empty response also waits for acknowledged records that followers still lack (acks=1).
- * - The limits are soft (KIP-74): the first batch of the first partition that has one is returned however large.
+ * - The limits are soft (KIP-74): the first batch of the first partition that has one is returned however large. They apply
+ *   once to the whole response, on any number of shards: see `fetch/response-plan.ts`.
  * - Empty batches, which compaction leaves, are not sent to consumers; `empty-tail.ts` has the one exception.
  * - Large reads are sent from their files (`file-range-reader.ts` of storage). If they are not in the page cache, the fetch first
  *   waits until another thread has loaded them.

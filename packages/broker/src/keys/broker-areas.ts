@@ -53,7 +53,7 @@ export const brokerArea = configArea(
       ...housekeepingArea.read(values),
       ...resourceArea.read(values),
       ...registryArea.read(values),
-      /** Limits on connections, per shard. */
+      /** Limits on connections. */
       limits,
       permissions: permissionArea.read(values),
       quotas: quotaArea.read(values),

@@ -34,7 +34,7 @@ export const resourceArea = configArea(
       default: INT_MAX,
       min: 0,
       max: INT_MAX,
-      text: 'The maximum number of fetch sessions that a shard keeps for consumers. Its heap limits them too. With 0, every fetch lists and reads all its partitions.',
+      text: 'The maximum number of fetch sessions on a broker. A session that has been unused for two minutes gives up its place. The heap of each shard limits them too. With 0, every fetch lists and reads all its partitions.',
     }),
     'group.share.max.share.sessions': intKey({
       default: 2000,

@@ -58,6 +58,8 @@ export interface ClientQuotasOptions {
   readonly memory: SharedArrayBuffer
   /** Whether the request comes from a node of this cluster. Nodes have no quotas. */
   readonly isNode: (requester: Requester) => boolean
+  /** Runs after a delayed Produce request was passed on. No socket read then causes the write of its batches. */
+  readonly onHeldServed?: () => void
 }
 
 interface AppliedQuota {
@@ -239,6 +241,7 @@ export class ClientQuotas {
         if (client.isClosed && copy.acks !== 0) return NO_RESPONSE
         return toAwaitable(this.#serveProduce(guarded, { ...request, body: copy }, context, client))
       } finally {
+        this.#options.onHeldServed?.()
         client.throttle.setHolding(false)
         if (client.isClosed) this.#removeClient(context.connection, client)
       }

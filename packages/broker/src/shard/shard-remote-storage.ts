@@ -26,7 +26,7 @@ export class ShardRemoteStorage {
   #isTicking = false
 
   constructor(context: ShardContext, partitions: () => Iterable<Partition>) {
-    const { env, config, deadlines, cluster } = context
+    const { env, config, deadlines, cluster, limitMemory } = context
     const { clock, timers, entropy, log: logger } = env
     const { remote, nodeId } = config
     const limits = limitsPerShard(remote, Math.max(1, config.shards))
@@ -40,8 +40,8 @@ export class ShardRemoteStorage {
       catalog: new Catalog(this.#store, limits.catalogBytes),
       cache: new BlockCache(clock, limits.cacheBytes),
       pool: new BufferPool({ maxPooledBytes: limits.uploadBytes }),
-      copyRateLimiter: new RateLimiter(clock, limits.copyBytesPerSecond),
-      fetchRateLimiter: new RateLimiter(clock, limits.fetchBytesPerSecond),
+      copyRateLimiter: new RateLimiter(clock, remote.copyBytesPerSecondMax, limitMemory.uploadRate),
+      fetchRateLimiter: new RateLimiter(clock, remote.fetchBytesPerSecondMax, limitMemory.downloadRate),
       recoveries: new Semaphore(LOG_DOWNLOADS_MAX),
       store: () => cluster.image.remoteStore,
       checkBucket: () => this.guard.checkBeforeUpload(),
@@ -62,14 +62,12 @@ export class ShardRemoteStorage {
     }
   }
 
-  /** Takes this shard's part of the broker's memory and bandwidth. */
+  /** Takes this shard's part of the broker's memory. */
   shareAmong(shardCount: number): void {
     const limits = limitsPerShard(this.#context.config.remote, shardCount)
-    const { catalog, cache, copyRateLimiter, fetchRateLimiter } = this.dependencies
+    const { catalog, cache } = this.dependencies
     catalog.bytesMax = limits.catalogBytes
     cache.bytesMax = limits.cacheBytes
-    copyRateLimiter.bytesPerSecond = limits.copyBytesPerSecond
-    fetchRateLimiter.bytesPerSecond = limits.fetchBytesPerSecond
     this.uploads.bytesMax = limits.uploadBytes
   }
 
@@ -99,8 +97,6 @@ function limitsPerShard(remote: ShardContext['config']['remote'], shards: number
     catalogBytes: (remote.cacheBytes / shards) * CATALOG_SHARE,
     cacheBytes: (remote.cacheBytes / shards) * (1 - CATALOG_SHARE),
     uploadBytes: remote.objectBytes * Math.max(1, OBJECTS_IN_MEMORY / shards),
-    copyBytesPerSecond: remote.copyBytesPerSecondMax / shards,
-    fetchBytesPerSecond: remote.fetchBytesPerSecondMax / shards,
   }
 }
 

@@ -16,6 +16,7 @@ import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ConsumerFetches } from '../fetch/consumer-fetches.ts'
 import { LocalSource, type LocalSourceDependencies } from '../fetch/local-source.ts'
 import { PartitionWatches } from '../fetch/partition-watches.ts'
+import { RequestRotations } from '../fetch/request-rotations.ts'
 import { BatchRing } from '../forwarding/batch-ring.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
@@ -29,6 +30,7 @@ import { BrokerRequests } from '../context/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
 import { ShardShareGroups } from '../share/shard-share-groups.ts'
+import { brokerClientCounter } from './client-counter.ts'
 import { RequestGate } from './request-gate.ts'
 import type { ShardListenOptions, ShardPorts } from './shard-control.ts'
 import type { ShardContext } from '../context/shard-context.ts'
@@ -123,6 +125,7 @@ export class ShardRequests {
       logins: this.logins,
       isNode: (requester) => permissions.isNode(requester),
       limits: { ...config.limits, heapBytes: config.shardHeapBytes ?? Infinity },
+      clientCounter: brokerClientCounter(context),
       dispatch: this.dispatch,
       beforeReuse: () => storage.stagedWrites.writeAll(),
       metrics: this.requestMetrics ?? undefined,
@@ -208,11 +211,14 @@ export class ShardRequests {
       timers: env.timers,
       heapBytes: config.shardHeapBytes ?? Infinity,
       sessionsMax: config.fetchSessionsMax,
+      counts: this.#context.counts,
       topics,
       cluster,
       permissions,
       deadlines,
       watches,
+      rotations: new RequestRotations(this.#context.limitMemory.fetchRotations),
+      responseBytesMax: config.fetchResponseBytesMax,
       gate: this.gate,
       sourceOf: (shard) => (shard === topics.ownShard ? local : this.peers.fetchSource(shard)),
       writeStaged: () => this.#storage.stagedWrites.writeAll(),
@@ -304,6 +310,7 @@ export class ShardRequests {
       config: config.quotas,
       deadlines,
       memory: start.budgetMemory,
+      onHeldServed: () => this.#storage.stagedWrites.scheduleWrite(),
       isNode: (requester) => permissions.isNode(requester),
     })
   }

@@ -92,6 +92,7 @@ export class DelayedShareFetch {
       } while (partitions.length > 0 && this.#waitMs() > 0)
     } finally {
       this.#isStopped = true
+      this.#sortOutcomes(all)
       if (session.fetch === this) session.fetch = null
       for (const partition of this.#woken)
         if (session.fetch?.onWoken(partition) !== true) this.#dependencies.sessions.pass(session, [partition])
@@ -109,6 +110,15 @@ export class DelayedShareFetch {
   stop(): void {
     this.#isStopped = true
     this.#endWait?.()
+  }
+
+  /** The outcomes have arrived shard by shard, and the response must not show that. */
+  #sortOutcomes(all: readonly SessionPartition[]): void {
+    if (this.outcomes.size < 2) return
+    for (const partition of all) {
+      const outcome = this.outcomes.get(partition)
+      if (this.outcomes.delete(partition)) this.outcomes.set(partition, outcome!)
+    }
   }
 
   /** How much longer the fetch may wait; not positive if it must respond. */

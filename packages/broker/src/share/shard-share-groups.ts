@@ -101,6 +101,7 @@ export class ShardShareGroups {
       ownShard,
       shardsMax: Math.max(1, config.shards),
       sessionsMax: config.shareSessionsMax,
+      counts: context.counts,
       bytesMax: bytesMax.sessions,
       router,
       peers: this.#links,
@@ -110,6 +111,7 @@ export class ShardShareGroups {
     this.#dependencies = {
       ...{ clock, deadlines, permissions, cluster, pool },
       ...{ unsentRecords, router, sessions, settingsOf, isDraining },
+      responseBytesMax: config.fetchResponseBytesMax,
     }
   }
 

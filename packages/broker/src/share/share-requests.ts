@@ -25,6 +25,8 @@ import type { ShareSession } from './share-session.ts'
 export interface ShareRequestDependencies extends ShareFetchDependencies {
   readonly cluster: ClusterView
   readonly pool: BufferPool
+  /** `fetch.max.bytes` */
+  readonly responseBytesMax: number
   settingsOf(groupId: string): ShareGroupSettings
 }
 
@@ -50,7 +52,8 @@ export function serveShareFetch(
 ): FetchResponse | Promise<FetchResponse> {
   const { sessions } = dependencies
   const { requester } = context
-  const { maxWaitMs, minBytes, maxBytes, batchSize, handlesDeliveryLimit } = request
+  const { maxWaitMs, minBytes, batchSize, handlesDeliveryLimit } = request
+  const maxBytes = Math.min(request.maxBytes, dependencies.responseBytesMax)
   // Any positive MaxBytes yields at least one batch. As in Kafka, 0 yields none.
   const maxRecords = maxBytes > 0 ? request.maxRecords : 0
   const isClosing = request.shareSessionEpoch === ShareSessionEpoch.CLOSE

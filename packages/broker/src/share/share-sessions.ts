@@ -9,6 +9,7 @@
 import { type Clock, getOrInsert } from '@millrace/base'
 import type { Connection } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
+import type { SharedCounts } from '../context/shared-counts.ts'
 import type { ShareError } from './core/acknowledgements.ts'
 import { partitionKey, type TopicIdPartition, type Wake } from './share-calls.ts'
 import type { ShareRouter } from './share-router.ts'
@@ -28,6 +29,7 @@ export interface ShareSessionsOptions {
   readonly shardsMax: number
   /** `group.share.max.share.sessions`, for the whole broker. */
   readonly sessionsMax: number
+  readonly counts: SharedCounts
   readonly bytesMax: number
   readonly router: ShareRouter
   readonly peers: ReadonlyMap<number, PeerSessions>
@@ -38,6 +40,7 @@ const SESSION_BYTES = 2000
 /** It includes what a waiting fetch needs for the partition. */
 const PARTITION_BYTES = 400
 const EPOCH_MAX = 0x7fffffff
+const COUNT_NAME = 'share sessions'
 
 const TOO_MANY_SESSIONS: ShareError = {
   errorCode: ErrorCode.SHARE_SESSION_LIMIT_REACHED,
@@ -74,18 +77,18 @@ export class ShareSessions {
 
   /** Replaces the member's session. The new one has no partitions yet, and inherits the member's locks. */
   open(groupId: string, memberId: string, connection: Connection): ShareSession | ShareError {
-    const { clock, ownShard: shard, shardsMax, sessionsMax, bytesMax, peers } = this.#options
+    const { clock, ownShard: shard, shardsMax, sessionsMax, counts, bytesMax, peers } = this.#options
     const key = sessionKey(groupId, memberId)
     this.onOpened(key, Infinity)
     let openedAtMs = clock.monoMs()
-    let count = this.size
+    let replacedCount = 0
     for (const { openTimes } of peers.values()) {
-      count += openTimes.size - Number(openTimes.has(key))
+      replacedCount += Number(openTimes.has(key))
       // The clock may be too coarse to tell the session from its predecessor.
       openedAtMs = Math.max(openedAtMs, (openTimes.get(key) ?? -Infinity) + 0.001)
     }
-    if (count >= sessionsMax) return TOO_MANY_SESSIONS
     if (this.usedBytes + sessionBytes(key) > bytesMax) return NO_MEMORY
+    if (!counts.tryAdd(COUNT_NAME, sessionsMax + replacedCount)) return TOO_MANY_SESSIONS
     const sessionId = this.#openedCount++ * shardsMax + shard
     const session: ShareSession = {
       identity: { groupId, memberId, sessionId, shard },
@@ -141,6 +144,7 @@ export class ShareSessions {
     session.state = state
     session.fetch?.stop()
     this.#byKey.delete(key)
+    this.#options.counts.remove(COUNT_NAME)
     this.#byId.delete(identity.sessionId)
     this.#sessionsOf(connection).delete(session)
     this.usedBytes -= sessionBytes(key) + partitions.size * PARTITION_BYTES

@@ -27,6 +27,8 @@ import type { LifecycleState } from '../lifecycle/broker-lifecycle.ts'
 import type { MetadataUpdate } from '../metadata-publisher.ts'
 import { newQuotaMemory } from '@millrace/partition'
 import { newBudgetMemory } from '../quotas/shared-budgets.ts'
+import { type LimitMemory, newLimitMemory } from '../context/limit-memory.ts'
+import { clearCounts } from '../context/shared-counts.ts'
 import type { ShardControl } from '../shard/shard-control.ts'
 import type { ControllerCall, LeaderLoss, SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
@@ -82,6 +84,7 @@ export class Supervisor {
   readonly #quotaMemory = newQuotaMemory()
   readonly #budgetMemory = newBudgetMemory()
   readonly #evictorMemory = newEvictorMemory()
+  readonly #limitMemory: LimitMemory
   #image: MetadataImage
   #unsubscribe: () => void = () => {}
   #sessionState: BrokerSessionState = 'in-session'
@@ -101,6 +104,7 @@ export class Supervisor {
     const { brokerKeys, ...shardConfig } = config
     this.#brokerKeys = brokerKeys
     this.#shardConfig = shardConfig
+    this.#limitMemory = newLimitMemory(config.shards)
     const count = Math.max(1, config.shards)
     this.healthMonitor = new HealthMonitor(options, this.#slots)
     this.clocks = new ClockMonitor(options, (time) => {
@@ -157,7 +161,7 @@ export class Supervisor {
       directories: this.#directories,
       startOptions: () => this.#startOptions(),
       catchUp: (slot) => this.#catchUp(slot),
-      onEnded: (shard) => this.#scaler?.onShardEnded(shard),
+      onEnded: (shard) => this.#onShardEnded(shard),
       onOutOfMemory: () => this.#scaler?.onOutOfMemory(),
       beforeRestart: async (slot) => this.#scaler?.beforeRestart(slot),
       onStopped: (shard) => (this.#stopped = addStoppedShard(shard, this.#stopped, this.#image)),
@@ -410,7 +414,13 @@ export class Supervisor {
       quotaMemory: this.#quotaMemory,
       budgetMemory: this.#budgetMemory,
       evictorMemory: this.#evictorMemory,
+      limitMemory: this.#limitMemory,
     }
+  }
+
+  #onShardEnded(shard: number): void {
+    clearCounts(this.#limitMemory.counts, shard)
+    this.#scaler?.onShardEnded(shard)
   }
 
   /** Bypasses the queue, so that `open` follows at once. Until then, the shard would reject forwarded requests for lack of metadata. */

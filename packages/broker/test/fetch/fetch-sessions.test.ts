@@ -6,6 +6,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { LocalSource } from '../../src/fetch/local-source.ts'
 import { threadPort } from '../../src/node/thread-port.ts'
 import { ClientQuotas } from '../../src/quotas/client-quotas.ts'
+import { UnsentRecords } from '../../src/unsent-records.ts'
 import { batchOf, ErrorCode, ShardFixture, TestConnection } from '../support/shard-fixture.ts'
 import { TwoShards } from '../support/two-shards.ts'
 
@@ -355,7 +356,28 @@ describe.for([
     await using two = await TwoShards.open()
     const fetch = await caughtUp(two, 2)
     for (const partition of [0, 0, 0, 1, 1, 1]) await two.second.produce('t', partition, batchOf(['a']))
-    expect(await fetch({}, { maxBytes: 4 * SIZE })).toEqual([`0:3:${2 * SIZE}`, `1:3:${2 * SIZE}`])
+    expect(await fetch({}, { maxBytes: 4 * SIZE })).toEqual([`0:3:${3 * SIZE}`, `1:3:${SIZE}`])
+  })
+
+  it('makes the shards read no more of a backlog than it gets, and ask each other once', async () => {
+    await using two = await TwoShards.open()
+    const fetch = await caughtUp(two, 2)
+    for (let count = 0; count < 24; count++) await two.second.produce('t', count % 2, batchOf(['a']))
+    const offsets = [0, 0]
+    const fetchNext = async (): Promise<void> => {
+      for (const result of (await fetch({ ...offsets }, { maxBytes: 2 * SIZE })) as string[]) {
+        const [partition, , bytes] = result.split(':').map(Number)
+        offsets[partition!]! += bytes! / SIZE
+      }
+    }
+    await fetchNext()
+    const reads = countReads()
+    const added = vi.spyOn(UnsentRecords.prototype, 'add')
+    for (let count = 0; count < 5; count++) await fetchNext()
+    expect(offsets[0]! + offsets[1]!).toBe(12)
+    expect(Math.min(...offsets)).toBeGreaterThan(2)
+    expect(added.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0)).toBe(10 * SIZE)
+    expect(reads()).toBe(10)
   })
 
   it('gets no cached end offset from a broker that may have been replaced', async () => {

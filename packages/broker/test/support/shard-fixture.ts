@@ -27,6 +27,7 @@ import { newEvictorMemory } from '@millrace/storage'
 import type { BuildOptions } from '@millrace/record'
 import type { BrokerConfig } from '../../src/config.ts'
 import { newQuotaMemory } from '../../../partition/src/replica/replication-quotas.ts'
+import { newLimitMemory } from '../../src/context/limit-memory.ts'
 import { newBudgetMemory } from '../../src/quotas/shared-budgets.ts'
 import type { SupervisorCalls } from '../../src/context/supervisor-calls.ts'
 import type { ShardPlacement, RecoveryCheckpoint } from '../../src/context/shard-start.ts'
@@ -54,6 +55,7 @@ export class SharedBroker {
   readonly metadata = new LocalMetadata()
   readonly time = new ManualTime()
   readonly faulty = new FaultyDisk()
+  readonly limitMemory = newLimitMemory(3)
   startingPoints: readonly RecoveryCheckpoint[] = []
   /** Shard of a partition. */
   shardOf: (partition: number) => number = () => 0
@@ -163,6 +165,7 @@ export class ShardFixture implements AsyncDisposable {
       quotaMemory: newQuotaMemory(),
       budgetMemory: newBudgetMemory(),
       evictorMemory: newEvictorMemory(),
+      limitMemory: this.broker.limitMemory,
     }
     this.shard = new Shard(env, start, this.#supervisor())
     this.#unsubscribe = metadata.subscribe(({ records: committed, image }) => {

@@ -99,7 +99,9 @@ export class CoordinatorRouter<T extends CoordinatorTypes> {
     const { runtime, peers } = this.#options
     // A partition may move during the wait. Its former shard has then listed it, and its next shard may do so too.
     const own = runtime.activePartitions()
-    return [...new Set([...own, ...(await peers().coordinatorPartitions(this.topic.name))])]
+    return [...new Set([...own, ...(await peers().coordinatorPartitions(this.topic.name))])].sort(
+      (a, b) => a - b,
+    )
   }
 
   /** A request that has waited since it passed the gate may meet a move that began later. */

@@ -1,0 +1,73 @@
+/** Runs a client's program against one broker with one shard, with seven, and with partitions that move between shards. */
+import type { Env } from '@millrace/base'
+import { Admin } from '@millrace/client'
+import { type ClientConnection, connect, type WireName } from '../../../packages/net/src/index.ts'
+import { type ClusterShape, type NodePlan, PORTS } from '../cluster/node-plan.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { sleep } from '../rude/stage.ts'
+import { runScripted } from './scripted-cluster.ts'
+
+export const SHARD_LAYOUTS = { 'with one shard': 1, 'with seven shards': 7, 'across a move': -7 } as const
+export type ShardLayout = keyof typeof SHARD_LAYOUTS
+
+export interface LayoutOptions {
+  readonly settings?: NodePlan['settings'] | undefined
+  readonly shape?: Partial<ClusterShape> | undefined
+}
+
+const BROKER = 1
+const TIME_LIMIT_MS = 200_000
+/** The first moves go to several shards, so most partitions have moved after this many. */
+const MOVES = 6
+
+/** The broker, as a client on another machine sees it. */
+export class LayoutBroker {
+  readonly env: Env
+  readonly cluster: SimCluster
+  readonly #movesPartitions: boolean
+
+  constructor(cluster: SimCluster, env: Env, movesPartitions: boolean) {
+    this.env = env
+    this.cluster = cluster
+    this.#movesPartitions = movesPartitions
+  }
+
+  /** Each connection goes to a random shard. */
+  connect(clientId = 'client', wire: WireName = 'kafka'): Promise<ClientConnection> {
+    const endpoint = { host: this.cluster.brokers[0]!.plan.name, port: PORTS.broker }
+    return connect({ env: this.env, endpoint, wire, clientId, connectTimeoutMs: TIME_LIMIT_MS })
+  }
+
+  /** Leaves no connection open. */
+  async withAdmin<T>(task: (admin: Admin) => Promise<T>): Promise<T> {
+    await using admin = new Admin({ bootstrap: this.cluster.bootstrap, env: this.env })
+    return await task(admin)
+  }
+
+  /** Waits until partitions have moved, if the layout has moves. They also move at other times. */
+  async move(): Promise<void> {
+    const moves = this.cluster.moves + (this.#movesPartitions ? MOVES : 0)
+    while (this.cluster.moves < moves) await sleep(this.env, 50)
+  }
+}
+
+export async function runInLayout<T>(
+  layout: ShardLayout,
+  { settings = {}, shape }: LayoutOptions,
+  program: (broker: LayoutBroker) => Promise<T>,
+): Promise<T> {
+  const shards = SHARD_LAYOUTS[layout]
+  let result: T
+  await runScripted({
+    id: layout,
+    title: layout,
+    shape: { controllers: 1, shards: [shards], ownSettings: new Map([[BROKER, settings]]), ...shape },
+    script(cluster) {
+      const machine = cluster.world.addNode('client')
+      machine.start(() => {})
+      const run = (env: Env): Promise<T> => program(new LayoutBroker(cluster, env, shards < 0))
+      result = cluster.world.perform(machine, run, TIME_LIMIT_MS)
+    },
+  })
+  return result!
+}
