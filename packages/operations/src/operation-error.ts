@@ -2,6 +2,7 @@ import type { MillraceErrorCode } from '@millrace/client'
 
 type OperationErrorCode =
   | MillraceErrorCode
+  | 'BREAKS_APPLICATION'
   | 'BROKERS_DOWN'
   | 'COPY_INCOMPLETE'
   | 'NO_BUCKET'

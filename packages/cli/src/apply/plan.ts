@@ -1,4 +1,5 @@
 /** What `cluster apply` is going to do. Making a plan changes nothing. */
+import type { Change as TopicChange } from '@millrace/operations/applications'
 
 export interface Change {
   readonly kind: 'topic' | 'user' | 'acl'
@@ -10,6 +11,8 @@ export interface Change {
 /** Changes that one request makes. A step without changes is not run. */
 export interface PlanStep {
   readonly changes: readonly Change[]
+  /** Set if the step changes a topic that exists, and that may belong to an application. */
+  readonly guarded?: TopicChange
   readonly run: () => Promise<unknown>
 }
 

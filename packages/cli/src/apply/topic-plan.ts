@@ -59,7 +59,8 @@ async function planConfigs(admin: Admin, topic: TopicSpec, found: readonly Confi
     .map((key) => `topic ${name} keeps its own ${key}; for the default, set it to null`)
   if (alteration.set['cleanup.policy']?.includes('compact'))
     warnings.push(`topic ${name}: ${KEYLESS_RECORDS_NOTE}`)
-  return { steps: [{ changes, run: () => admin.alterConfigs([alteration]) }], warnings }
+  const guarded = { action: 'configure', topic: name, set: alteration.set, remove } as const
+  return { steps: [{ changes, guarded, run: () => admin.alterConfigs([alteration]) }], warnings }
 }
 
 async function planPartitionCount(admin: Admin, topic: TopicSpec, found: TopicDescription): Promise<Plan> {
@@ -77,7 +78,8 @@ async function planPartitionCount(admin: Admin, topic: TopicSpec, found: TopicDe
   const growth = [{ name, totalPartitions: partitions }]
   await admin.createPartitions(growth, { validateOnly: true })
   const changes = [topicChange(name, `grow from ${count} to ${partitions} partitions`)]
-  return { steps: [{ changes, run: () => admin.createPartitions(growth) }], warnings }
+  const guarded = { action: 'add-partitions', topic: name, count: partitions } as const
+  return { steps: [{ changes, guarded, run: () => admin.createPartitions(growth) }], warnings }
 }
 
 function configsToSet({ configs }: TopicSpec): [key: string, value: string][] {

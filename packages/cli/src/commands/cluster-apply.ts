@@ -7,11 +7,12 @@ import type { Change } from '../apply/plan.ts'
 import { planTopics } from '../apply/topic-plan.ts'
 import { addWaitOption, awaitBrokers, type WaitOptions } from '../cluster/broker-wait.ts'
 import { withAdmin } from '../connection/client-session.ts'
-import { addConnectionOptions, integerParser } from '../options/options.ts'
+import { guardApplications } from '../groups/application-guard.ts'
+import { addConnectionOptions, type ForceOption, forceOption, integerParser } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { escapeControls } from '../terminal/plain-text.ts'
 
-interface Options extends WaitOptions {
+interface Options extends WaitOptions, ForceOption {
   readonly dryRun?: true
   readonly waitForBrokers?: number
 }
@@ -29,6 +30,7 @@ export default defineCommand<Options>({
       .argument('<file>', 'YAML or JSON with `topics` and `users`')
       .option('--dry-run', 'show the changes, and make none')
       .option('--wait-for-brokers <count>', 'first wait until this many brokers are up', integerParser(1))
+      .addOption(forceOption())
       .addHelpText('after', HELP)
     addWaitOption(command)
     addConnectionOptions(command)
@@ -48,6 +50,12 @@ export default defineCommand<Options>({
       if (users.length > 0)
         plans.push(await planAcls(admin, users), await planPasswords(admin, users, options))
       const steps = plans.flatMap((plan) => plan.steps).filter(({ changes }) => changes.length > 0)
+      await guardApplications(
+        admin,
+        steps.flatMap(({ guarded }) => guarded ?? []),
+        options,
+        output,
+      )
       const warnings = plans.flatMap((plan) => plan.warnings)
       const executed = options.dryRun === undefined
       for (const warning of warnings) output.info(`warning: ${escapeControls(warning)}`)

@@ -22,9 +22,9 @@ export default defineCommand<Options>({
 
   async run({ args: [group = ''], options, output, signal }) {
     const topics = [...new Set(options.topic)]
-    const [{ withAdmin }, { maybeWarnOfStores }] = await Promise.all([
+    const [{ withAdmin }, { guardApplications }] = await Promise.all([
       import('../connection/client-session.ts'),
-      import('../groups/store-warnings.ts'),
+      import('../groups/application-guard.ts'),
     ])
     await withAdmin(options, async (admin) => {
       const deleted = (await admin.listGroupOffsets(group))
@@ -36,7 +36,7 @@ export default defineCommand<Options>({
           `group ${group} has no offsets for ${unknown}, so nothing was deleted`,
           `See its offsets with \`millrace group describe ${shellWord(group)}\`.`,
         )
-      await maybeWarnOfStores(admin, [group], output, `if it still reads ${topics.join(' or ')}`)
+      await guardApplications(admin, [{ action: 'delete-offsets', group, topics }], options, output)
       const what = `${plural(deleted.length, 'offset')} of group ${group} in ${topics.join(', ')}`
       if (options.yes !== true && isInteractive())
         await confirm(`Delete ${what}?`, usageError('nothing was deleted'), signal)

@@ -19,13 +19,14 @@ export default defineCommand<Options>({
 
   async run({ args, options, output, signal }) {
     const groups = [...new Set(args)]
-    const [{ withAdmin }, { maybeWarnOfStores }, { describeKeptConfigs }] = await Promise.all([
+    const [{ withAdmin }, { guardApplications }, { describeKeptConfigs }] = await Promise.all([
       import('../connection/client-session.ts'),
-      import('../groups/store-warnings.ts'),
+      import('../groups/application-guard.ts'),
       import('../groups/group-configs.ts'),
     ])
     const notes = await withAdmin(options, async (admin) => {
-      await maybeWarnOfStores(admin, groups, output)
+      const changes = groups.map((group) => ({ action: 'delete-offsets', group, topics: null }) as const)
+      await guardApplications(admin, changes, options, output)
       if (options.yes !== true && isInteractive()) {
         const question = `Delete ${groups.join(', ')} with all committed offsets?`
         await confirm(question, usageError('nothing was deleted'), signal)

@@ -5,13 +5,15 @@ import { parseTopicChoices } from '../groups/topic-choice.ts'
 import {
   addConnectionOptions,
   type ConnectionOptions,
+  type ForceOption,
+  forceOption,
   integerParser,
   parsePartitionList,
 } from '../options/options.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
 import { formatTable } from '../terminal/table.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends ConnectionOptions, ForceOption {
   readonly topic?: readonly string[]
   readonly partition?: readonly number[]
   readonly to?: StartPosition
@@ -37,19 +39,20 @@ export default defineCommand<Options>({
       throw usageError('the new position is missing or given twice', 'Give either --to or --shift-by.')
     const [
       { withAdmin },
-      { planReset },
-      { maybeWarnOfRedelivery, maybeWarnOfRewind },
+      { maybeWarnOfRedelivery, planReset },
+      { guardApplications },
       { resetGroupOffsets },
     ] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/reset-plan.ts'),
-      import('../groups/store-warnings.ts'),
+      import('../groups/application-guard.ts'),
       import('@millrace/client/group-state'),
     ])
     const changes = await withAdmin(options, async (admin) => {
       const plan = await planReset(admin, group, { topics, to, shiftBy, type })
       await maybeWarnOfRedelivery(admin, group, plan, output)
-      await maybeWarnOfRewind(admin, group, plan, output)
+      const move = { action: 'move-offsets', group, moves: plan } as const
+      await guardApplications(admin, [move], { ...options, dryRun: execute !== true }, output)
       if (execute === true)
         await resetGroupOffsets(
           admin,
@@ -101,5 +104,6 @@ function configure(command: Command): void {
       ]),
     )
     .option('--execute', 'change the offsets; without this option, only show the plan')
+    .addOption(forceOption())
   addConnectionOptions(command)
 }

@@ -33,6 +33,8 @@ export default defineCommand<Options>({
     await withAdmin(options, async (admin) => {
       const plan = await planApplicationReset(admin, group)
       const { exists, ...shown } = plan
+      for (const topic of plan.namesakes)
+        output.warn(`${topic} stays, because it is only named like a store of group ${group}`)
       if (!exists && plan.topics.length + plan.transactions.length === 0) {
         if (output.format === 'json') output.printResult({ ...shown, executed }, String)
         return output.info(`nothing to reset: there is no group ${group}, and no store of it`)

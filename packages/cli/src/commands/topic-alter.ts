@@ -3,10 +3,16 @@ import { KEYLESS_RECORDS_NOTE, requireKnownConfigs } from '../cluster/topic-conf
 import { usageError } from '../program/cli-error.ts'
 import { maybeWarnOfCleanupPolicy } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
-import { addConnectionOptions, collectValues, integerParser, collectKeyValue } from '../options/options.ts'
-import type { ConnectionOptions } from '../options/options.ts'
+import {
+  addConnectionOptions,
+  collectValues,
+  integerParser,
+  collectKeyValue,
+  forceOption,
+} from '../options/options.ts'
+import type { ConnectionOptions, ForceOption } from '../options/options.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends ConnectionOptions, ForceOption {
   readonly partitions?: number
   readonly set?: ReadonlyMap<string, string>
   readonly unset?: readonly string[]
@@ -28,6 +34,7 @@ export default defineCommand<Options>({
       )
       .option('--set <key=value>', 'set a configuration; repeatable', collectKeyValue)
       .option('--unset <key>', 'return a configuration to its default; repeatable', collectValues)
+      .addOption(forceOption())
     addConnectionOptions(command)
   },
 
@@ -37,15 +44,28 @@ export default defineCommand<Options>({
       throw usageError('nothing to change', 'Give --partitions, --set or --unset.')
     }
     maybeWarnOfCleanupPolicy(name, { set, remove: unset }, output)
-    const { withAdmin } = await import('../connection/client-session.ts')
+    const [{ withAdmin }, { guardApplications }] = await Promise.all([
+      import('../connection/client-session.ts'),
+      import('../groups/application-guard.ts'),
+    ])
     const changes = await withAdmin(options, async (admin) => {
       const done: string[] = []
       const growth = partitions === undefined ? [] : [{ name, totalPartitions: partitions }]
       // Validate the new partition count first, so that the configs stay unchanged if the count is rejected.
       if (growth.length > 0) await admin.createPartitions(growth, { validateOnly: true })
       if (unset.length > 0) await requireKnownConfigs(admin, name, unset)
+      const configs = { set: Object.fromEntries(set), remove: unset }
+      const added = growth.map(
+        ({ totalPartitions: count }) => ({ action: 'add-partitions', topic: name, count }) as const,
+      )
+      await guardApplications(
+        admin,
+        [{ action: 'configure', topic: name, ...configs }, ...added],
+        options,
+        output,
+      )
       if (set.size > 0 || unset.length > 0) {
-        await admin.alterConfigs([{ type: 'topic', name, set: Object.fromEntries(set), remove: unset }])
+        await admin.alterConfigs([{ type: 'topic', name, ...configs }])
         for (const [key, value] of set) done.push(`${key} = ${value}`)
         for (const key of unset) done.push(`${key} at its default`)
       }

@@ -1,11 +1,15 @@
-import { belongsToScheduler } from '@millrace/base'
 import { usageError } from '../program/cli-error.ts'
 import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import {
+  addConnectionOptions,
+  type ConnectionOptions,
+  type ForceOption,
+  forceOption,
+} from '../options/options.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends ConnectionOptions, ForceOption {
   readonly yes?: true
 }
 
@@ -16,26 +20,27 @@ export default defineCommand<Options>({
     command
       .argument('<name...>', 'topics to delete')
       .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .addOption(forceOption())
     addConnectionOptions(command)
   },
 
   async run({ args, options, output, signal }) {
     const names = [...new Set(args)]
     maybeWarnOfDeletion(names, output)
-    for (const name of names.filter(belongsToScheduler))
-      output.warn(
-        `${name} holds the only copy of scheduled messages, or state that they can't be sent without.`,
-      )
-    if (options.yes !== true && isInteractive()) {
-      await confirm(`Delete ${names.join(', ')} with all records?`, usageError('nothing was deleted'), signal)
-    }
-    const [{ withAdmin }, { PartialFailureError }] = await Promise.all([
+    const [{ withAdmin }, { PartialFailureError }, { guardApplications }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('@millrace/client'),
+      import('../groups/application-guard.ts'),
     ])
     const show = (deleted: readonly string[]): void =>
       output.printResult({ deleted }, () => deleted.map((name) => `deleted topic ${name}`).join('\n'))
     await withAdmin(options, async (admin) => {
+      const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
+      await guardApplications(admin, changes, options, output)
+      if (options.yes !== true && isInteractive()) {
+        const question = `Delete ${names.join(', ')} with all records?`
+        await confirm(question, usageError('nothing was deleted'), signal)
+      }
       try {
         await admin.deleteTopics(names)
       } catch (error) {

@@ -7,6 +7,7 @@ import { parseCommitMetadata } from '@millrace/protocol'
 import { usageError } from '../program/cli-error.ts'
 import { selectTopicPartitions } from '../partitions/selection.ts'
 import type { StartPosition } from '../records/start-position.ts'
+import type { Output } from '../terminal/output.ts'
 import type { TopicChoice } from './topic-choice.ts'
 
 export interface ResetPlanOptions {
@@ -46,6 +47,24 @@ export async function planReset(
     )
   const positions = await groupPositions(admin, partitions, committed)
   return await planOffsetChanges(admin, positions, shiftBy === undefined ? (to ?? 'beginning') : { shiftBy })
+}
+
+/** A share group also remembers which records above its start offset are finished, and a reset forgets that. */
+export async function maybeWarnOfRedelivery(
+  admin: Admin,
+  group: string,
+  changes: readonly OffsetChange[],
+  output: Output,
+): Promise<void> {
+  const shared = new Set(
+    (await admin.listGroupOffsets(group, { type: 'share' })).map((each) => partitionName(each)),
+  )
+  const moves = changes.filter((change) => shared.has(partitionName(change)))
+  const ends = await admin.listOffsets(moves.map(({ topic, partition }) => ({ topic, partition, at: 'end' })))
+  if (moves.some(({ to }, index) => to < ends[index]!.offset))
+    output.warn(
+      `share group ${group} gets every record from the new offsets on, even those that it has finished`,
+    )
 }
 
 /** Lists the selected partitions without duplicates. @throws CliError if a partition does not exist */

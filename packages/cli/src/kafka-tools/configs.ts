@@ -1,10 +1,11 @@
 /** `kafka-configs`: topic, broker and group configs, user and client quotas, and SCRAM passwords. */
 import { SCRAM_MECHANISMS } from '@millrace/client'
 import type { Admin, Cluster, ConfigEntry, ConfigSource, QuotaEntity } from '@millrace/client'
+import { guardApplications } from '../groups/application-guard.ts'
 import { listConfigurableGroups } from '../groups/group-configs.ts'
 import { usageError } from '../program/cli-error.ts'
 import { maybeWarnOfCleanupPolicy } from '../schemas/loss-warning.ts'
-import { parseConnection, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { parseConnection, parseGuardOptions, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import { parseChoice, parseKeyValues, type ToolArguments, parseWholeNumber } from './tool-arguments.ts'
 
 const ENTITY_TYPES = ['topic', 'broker', 'user', 'client', 'group'] as const
@@ -22,7 +23,7 @@ interface ConfigChange {
 
 export const configs: KafkaTool = {
   options: `describe alter all entity-type= entity-name= entity-default topic= broker= user= client= group= broker-defaults
-    user-defaults client-defaults add-config= delete-config=`,
+    user-defaults client-defaults add-config= delete-config= force`,
 
   async run(args, output) {
     const change = args.requireOneOf('describe', 'alter') === 'alter' ? parseConfigChange(args) : null
@@ -33,10 +34,13 @@ export const configs: KafkaTool = {
     await withCluster(parseConnection(args), output, async (admin, cluster) => {
       if (type === 'topic' || type === 'broker' || type === 'group') {
         if (change === null) return await printConfigs(admin, cluster, type, name, args.has('all'))
-        if (type === 'topic') maybeWarnOfCleanupPolicy(name ?? '', change, output)
-        await admin.alterConfigs([
-          { type, name: name ?? '', set: Object.fromEntries(change.set), remove: change.remove },
-        ])
+        const edits = { set: Object.fromEntries(change.set), remove: change.remove }
+        if (type === 'topic') {
+          maybeWarnOfCleanupPolicy(name ?? '', change, output)
+          const changes = [{ action: 'configure', topic: name ?? '', ...edits }] as const
+          await guardApplications(admin, changes, parseGuardOptions(args), output)
+        }
+        await admin.alterConfigs([{ type, name: name ?? '', ...edits }])
       } else if (change === null) return await printQuotasAndScram(admin, entities)
       else await alterQuotasOrScram(admin, toQuotaEntity(entities), change)
       print(

@@ -3,13 +3,13 @@ import { findCoordinator, formatEndpoint, MillraceError } from '@millrace/client
 import { resetGroupOffsets } from '@millrace/client/group-state'
 import type { Admin, Cluster, GroupDescription, GroupListing } from '@millrace/client'
 import { fetchGroupProgress } from '@millrace/operations/groups'
+import { guardApplications } from '../groups/application-guard.ts'
 import { type ResetPlanOptions, planReset } from '../groups/reset-plan.ts'
-import { maybeWarnOfRewind, maybeWarnOfStores } from '../groups/store-warnings.ts'
 import { parseTopicChoices } from '../groups/topic-choice.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { parseDateTime } from '../records/date-time.ts'
 import type { Output } from '../terminal/output.ts'
-import { parseConnection, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { parseConnection, parseGuardOptions, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import type { ToolArguments } from './tool-arguments.ts'
 
 type Row = readonly (string | number | null | undefined)[]
@@ -19,7 +19,7 @@ const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000]
 
 export const consumerGroups: KafkaTool = {
   options: `list describe delete reset-offsets group= all-groups offsets members state? type? topic= all-topics to-earliest
-    to-latest to-current to-offset= to-datetime= by-duration= shift-by= dry-run execute timeout=`,
+    to-latest to-current to-offset= to-datetime= by-duration= shift-by= dry-run execute force timeout=`,
 
   async run(args, output) {
     const action = args.requireOneOf('list', 'describe', 'delete', 'reset-offsets')
@@ -38,9 +38,10 @@ export const consumerGroups: KafkaTool = {
             .map(({ group }) => group)
             .toSorted()
       if (args.has('group')) for (const group of groups) await rejectShareGroup(admin, group)
-      if (plan !== null) return await resetOffsets(admin, groups, plan, args.has('execute'), output)
+      if (plan !== null) return await resetOffsets(admin, groups, plan, args, output)
       if (action === 'delete') {
-        await maybeWarnOfStores(admin, groups, output)
+        const changes = groups.map((group) => ({ action: 'delete-offsets', group, topics: null }) as const)
+        await guardApplications(admin, changes, connection, output)
         if (groups.length > 0) await admin.deleteGroups(groups)
         return print(`Deletion of requested consumer groups ('${groups.join("', '")}') was successful.`)
       }
@@ -207,9 +208,10 @@ async function resetOffsets(
   admin: Admin,
   groups: readonly string[],
   options: ResetPlanOptions,
-  executes: boolean,
+  args: ToolArguments,
   output: Output,
 ): Promise<void> {
+  const executes = args.has('execute')
   for (const group of groups) {
     const found = await findGroup(admin, group)
     if (found !== null && found.members.length > 0)
@@ -218,7 +220,8 @@ async function resetOffsets(
         `Assignments can only be reset if the group '${group}' is inactive, but the current state is ${found.state}.`,
       )
     const changes = await planReset(admin, group, options)
-    await maybeWarnOfRewind(admin, group, changes, output)
+    const move = { action: 'move-offsets', group, moves: changes } as const
+    await guardApplications(admin, [move], { ...parseGuardOptions(args), dryRun: !executes }, output)
     const offsets = changes.map(({ topic, partition, to }) => ({
       topic,
       partition,

@@ -6,7 +6,12 @@ import { jaasSections } from '@millrace/credentials'
 import { ClientProperties, readNamedFile } from '../connection/client-properties.ts'
 import { clientOptions, withClientErrors, withClusterErrors } from '../connection/client-session.ts'
 import { readConnectionSettings } from '../connection/connection-settings.ts'
-import { type ConnectionOptions, DEFAULT_BOOTSTRAP, securityEnvVars } from '../options/options.ts'
+import {
+  type ConnectionOptions,
+  DEFAULT_BOOTSTRAP,
+  securityEnvVars,
+  type ForceOption,
+} from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
 import type { CommandSpec, Invocation } from '../program/command.ts'
 import type { Output } from '../terminal/output.ts'
@@ -119,6 +124,11 @@ export function parseConnection(args: ToolArguments, ...fileOptions: readonly st
     ),
     properties,
   }
+}
+
+/** The options of `guardApplications`, for a tool that declares `force`. */
+export function parseGuardOptions(args: ToolArguments): ConnectionOptions & ForceOption {
+  return { ...parseConnection(args), force: args.has('force') }
 }
 
 /** Whether a --config value names a client config file, rather than a topic config given as KEY=VALUE. */

@@ -9,11 +9,13 @@ import {
 import type { PartitionDescription, TopicDescription, TopicListing } from '@millrace/client'
 import topicCreate from '../commands/topic-create.ts'
 import topicDescribe from '../commands/topic-describe.ts'
+import { guardApplications } from '../groups/application-guard.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import type { Output } from '../terminal/output.ts'
 import {
   parseConnection,
+  parseGuardOptions,
   isConfigFile,
   type KafkaTool,
   print,
@@ -40,7 +42,7 @@ const OFFSET_SPEC_BY_TIME: ReadonlyMap<string, OffsetSpec> = new Map([
 
 export const topics: KafkaTool = {
   options: `list create describe alter delete topic= partitions= replication-factor= replica-assignment= config=
-    if-exists if-not-exists exclude-internal topics-with-overrides millrace-format ${Object.keys(FILTERS).join(' ')}`,
+    if-exists if-not-exists force exclude-internal topics-with-overrides millrace-format ${Object.keys(FILTERS).join(' ')}`,
 
   async run(args, output) {
     const action = args.requireOneOf('list', 'create', 'describe', 'alter', 'delete')
@@ -169,9 +171,14 @@ function formatTopicLines(
     .map(formatPartitionLine)
 }
 
-async function alter(admin: Admin, args: ToolArguments): Promise<void> {
+async function alter(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const totalPartitions = args.integer('partitions')!
-  for (const { name, partitions } of await requireMatchingTopics(admin, args))
+  const found = await requireMatchingTopics(admin, args)
+  const changes = found.map(
+    ({ name }) => ({ action: 'add-partitions', topic: name, count: totalPartitions }) as const,
+  )
+  await guardApplications(admin, changes, parseGuardOptions(args), output)
+  for (const { name, partitions } of found)
     await admin.createPartitions([
       { name, totalPartitions, assignments: parseAssignments(args)?.slice(partitions) },
     ])
@@ -180,6 +187,8 @@ async function alter(admin: Admin, args: ToolArguments): Promise<void> {
 async function deleteTopics(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const names = (await requireMatchingTopics(admin, args)).map(({ name }) => name)
   maybeWarnOfDeletion(names, output)
+  const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
+  await guardApplications(admin, changes, parseGuardOptions(args), output)
   if (names.length > 0) await admin.deleteTopics(names)
 }
 

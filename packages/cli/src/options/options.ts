@@ -148,3 +148,12 @@ export function parsePartitionList(text: string): number[] {
     return Array.from({ length: last - first + 1 }, (_, index) => first + index)
   })
 }
+
+export interface ForceOption {
+  readonly force?: boolean | undefined
+}
+
+/** For the commands that `guardApplications` can stop. */
+export function forceOption(): Option {
+  return new Option('--force', "go on even if that loses an application's data, or stops it")
+}

@@ -4,7 +4,7 @@
  * This entry point is not published, so each bundle that uses it gets its own copy of it and of its imports. It must therefore
  * not import any class, or any module that has state.
  */
-import { changelogTopicOf, sumField } from '@millrace/base'
+import { sumField } from '@millrace/base'
 import {
   findLowestWatermark,
   formatCommitMetadata,
@@ -125,13 +125,6 @@ export async function resetGroupOffsets(
   })
   for (const [metadata, targets] of byMetadata)
     await admin.alterGroupOffsets(group, targets, { metadata, type })
-}
-
-/** Whether the group has state stores, judged by the topics and commits that the caller is authorized to see. */
-export async function hasStores(admin: Admin, group: string): Promise<boolean> {
-  const checkpoints = changelogTopicOf(group, '_checkpoint')
-  if ((await admin.listTopics()).some(({ name }) => name === checkpoints)) return true
-  return stateTotals(await admin.listGroupOffsets(group, { type: 'consumer' }), () => false) !== null
 }
 
 /** Whether the new offsets would make the group reprocess records that its state stores already include. */

@@ -4,11 +4,12 @@
  * Invariant: only offsets that the user reviewed are committed, and only if the group's offsets haven't changed since.
  */
 import { type Admin, BrokerError, type GroupDescription } from '@millrace/client'
-import { hasStores, movesBack, resetGroupOffsets } from '@millrace/client/group-state'
+import { movesBack, resetGroupOffsets } from '@millrace/client/group-state'
 import { groupPositions, planOffsetChanges } from '@millrace/client/offset-plan'
 import type { GroupPosition, ResetTarget } from '@millrace/client/offset-plan'
 import { HttpError, RequestFields } from '@millrace/http'
 import { formatCommitMetadata, parseCommitMetadata } from '@millrace/protocol'
+import { fetchApplication } from '@millrace/operations/applications'
 import { decodeRawRecord, type RawRecord } from '@millrace/operations/search'
 import type { Clients } from '../clients.ts'
 import { readFirstRecord } from '../records/one-record.ts'
@@ -23,6 +24,7 @@ import type {
 import { bidiIsolate } from '../shared/plain-text.ts'
 import { plural } from '../shared/quantities.ts'
 import type { Action } from './action.ts'
+import { guardApplications } from './application-guard.ts'
 import { requireSameTopic, describeTopic, parseTopicIdentity } from './known-topic.ts'
 
 export const alterOffsets: Action<AlterOffsetsRequest> = {
@@ -40,7 +42,8 @@ export const alterOffsets: Action<AlterOffsetsRequest> = {
       throw new HttpError(400, 'a skip moves one partition by one offset')
     return { ...parseTopicIdentity(fields), group: fields.text('group'), changes, kind }
   },
-  async run({ admin }, request) {
+  async run(clients, request) {
+    const { admin } = clients
     const { group, topic, changes } = request
     const partitions = changes.map(({ partition }) => partition)
     requirePartitions(topic, partitions, (await requireSameTopic(admin, request)).partitions.length)
@@ -57,6 +60,8 @@ export const alterOffsets: Action<AlterOffsetsRequest> = {
       if (to < startOffset || to > endOffset)
         throw stalePlanError(`partition ${partition} has no offset ${to}`)
     }
+    const moves = changes.map((change) => ({ ...change, topic }))
+    const warnings = await guardApplications(clients, { action: 'move-offsets', group, moves })
     const { partition, to } = changes[0]!
     const offsets = changes.map((change) => ({ topic, partition: change.partition, offset: change.to }))
     if (request.kind === 'skip') {
@@ -67,7 +72,7 @@ export const alterOffsets: Action<AlterOffsetsRequest> = {
       changes.length === 1
         ? `to offset ${to} of ${topic}-${partition}`
         : `in ${changes.length} partitions of ${topic}`
-    return `Moved group ${bidiIsolate(group)} ${where}`
+    return `Moved group ${bidiIsolate(group)} ${where}${warnings}`
   },
 }
 
@@ -94,7 +99,8 @@ export async function planOffsets(clients: Clients, query: OffsetPlanQuery): Pro
   const changes = await planChangesWithLag(admin, positions, wanted)
   const { topicId } = described
   const preview = skipped && toRecordPreview(await decodeRawRecord(clients.schemas, topic, skipped))
-  const rewindsStores = movesBack(changes) && (await hasStores(admin, group))
+  const rewindsStores =
+    movesBack(changes) && (await fetchApplication(admin, group, await admin.listTopics())).hasState
   return { group, topic, topicId, changes, members, rewindsStores, skipped: preview }
 }
 

@@ -12,6 +12,7 @@ import { PARTITIONS_MAX, REPLICAS_MAX } from '../shared/action-view.ts'
 import { bidiIsolate } from '../shared/plain-text.ts'
 import { plural } from '../shared/quantities.ts'
 import type { Action } from './action.ts'
+import { guardApplications } from './application-guard.ts'
 import { requireSameTopic, describeTopic, parseTopicIdentity, rejectInternalTopic } from './known-topic.ts'
 
 export const createTopic: Action<NewTopicRequest> = {
@@ -33,10 +34,12 @@ export const createTopic: Action<NewTopicRequest> = {
 
 export const deleteTopic: Action<TopicIdentity> = {
   parse: (body) => parseTopicIdentity(new RequestFields(body)),
-  async run({ admin }, identity) {
+  async run(clients, identity) {
+    const { admin } = clients
     rejectInternalTopic(await requireSameTopic(admin, identity))
+    const warnings = await guardApplications(clients, { action: 'delete', topic: identity.topic })
     await admin.deleteTopics([identity.topic])
-    return `Deleted ${identity.topic}`
+    return `Deleted ${identity.topic}${warnings}`
   },
 }
 
@@ -48,7 +51,8 @@ export const alterTopic: Action<AlterConfigRequest> = {
       .map((each) => ({ name: each.text('name'), from: each.textOrNull('from'), to: each.textOrNull('to') }))
     return { ...parseTopicIdentity(fields), changes }
   },
-  async run({ admin }, request) {
+  async run(clients, request) {
+    const { admin } = clients
     const { topic, changes } = request
     rejectInternalTopic(await requireSameTopic(admin, request))
     const values = new Map((await fetchTopicConfigs(admin, topic)).map(({ name, value }) => [name, value]))
@@ -59,8 +63,9 @@ export const alterTopic: Action<AlterConfigRequest> = {
     }
     const set = Object.fromEntries(changes.flatMap(({ name, to }) => (to === null ? [] : [[name, to]])))
     const remove = changes.filter(({ to }) => to === null).map(({ name }) => name)
+    const warnings = await guardApplications(clients, { action: 'configure', topic, set, remove })
     await admin.alterConfigs([{ type: 'topic', name: topic, set, remove }])
-    return `Changed ${changes.map(({ name }) => name).join(', ')} of ${topic}`
+    return `Changed ${changes.map(({ name }) => name).join(', ')} of ${topic}${warnings}`
   },
 }
 

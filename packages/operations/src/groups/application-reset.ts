@@ -7,8 +7,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { plural, shellWord, storeOfTopic } from '@millrace/base'
-import { MillraceError, PartialFailureError, partitionName } from '@millrace/client'
+import { partitionName } from '@millrace/client'
 import type { Admin, TopicListing, TopicPartition } from '@millrace/client'
+import { fetchApplication } from '../applications/application.ts'
+import { claimsOf } from '../applications/topic-kinds.ts'
+import { ignoreErrorCodes } from '../ignore-error-codes.ts'
 import { OperationError } from '../operation-error.ts'
 
 interface ChangelogTopic {
@@ -28,10 +31,11 @@ export interface ResetPlan {
   readonly topics: readonly ChangelogTopic[]
   /** The topic of late records, unless it is empty. It is not among `topics`, and is not deleted. */
   readonly keptTopics: readonly string[]
+  /** Topics that are only named like its changelog topics. They are not deleted. */
+  readonly namesakes: readonly string[]
   readonly offsets: readonly (TopicPartition & { readonly offset: number })[]
 }
 
-const CHECKPOINTS: ReadonlySet<string | null> = new Set(['_checkpoint', '_source-checkpoint'])
 const UNFINISHED_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 /**
  * Matches the random suffix that follows the group id in a transform's transactional id. Static members of a stateful run use
@@ -44,25 +48,22 @@ const PENDING_POLL_MS = 100
 
 /** Finds what a reset would delete, without changing anything. */
 export async function planApplicationReset(admin: Admin, group: string): Promise<ResetPlan> {
-  const [members, listed, commits, transactions] = await Promise.all([
-    fetchMemberCount(admin, group),
-    admin.listTopics(),
-    admin.listGroupOffsets(group),
-    listOpenTransactions(admin, group),
-  ])
-  const stores = listed.filter(({ name }) => storeOfTopic(group, name) !== null)
+  const [listed, transactions] = await Promise.all([admin.listTopics(), listOpenTransactions(admin, group)])
+  const { type, memberCount, commits, namesakes } = await fetchApplication(admin, group, listed)
+  const stores = listed.filter(({ name }) => storeOfTopic(group, name) !== null && !namesakes.includes(name))
   const late = stores.find(({ name }) => storeOfTopic(group, name) === '_late')
   const keptTopics = late !== undefined && !(await isEmpty(admin, late)) ? [late.name] : []
   return {
     group,
-    exists: members !== null,
-    members: members ?? 0,
+    exists: type !== null,
+    members: memberCount,
     transactions,
     topics: await fetchTopicSizes(
       admin,
       stores.filter(({ name }) => !keptTopics.includes(name)),
     ),
     keptTopics,
+    namesakes,
     offsets: commits.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
   }
 }
@@ -71,8 +72,12 @@ export async function planApplicationReset(admin: Admin, group: string): Promise
  * Whether the plan deletes a checkpoint topic. If there is none, the topics in the plan may be ordinary topics whose names only
  * look like those of changelog topics.
  */
-export function hasCheckpoints({ group, topics }: ResetPlan): boolean {
-  return topics.some(({ topic }) => CHECKPOINTS.has(storeOfTopic(group, topic)))
+export function hasCheckpoints({ topics }: ResetPlan): boolean {
+  return topics.some(({ topic }) => isCheckpointTopic(topic))
+}
+
+function isCheckpointTopic(topic: string): boolean {
+  return claimsOf(topic).some(({ kind }) => kind === 'checkpoint')
 }
 
 /** @throws OperationError NON_EMPTY_GROUP, UNSTABLE_OFFSET_COMMIT */
@@ -84,7 +89,7 @@ export async function resetApplication(admin: Admin, plan: ResetPlan, signal: Ab
   const members = (await fetchMemberCount(admin, group)) ?? 0
   if (members > 0) throw nonEmptyGroupError(group, members)
   const names = plan.topics.map(({ topic }) => topic)
-  const checkpoints = names.filter((topic) => CHECKPOINTS.has(storeOfTopic(group, topic)))
+  const checkpoints = names.filter(isCheckpointTopic)
   for (const step of [checkpoints, names.filter((topic) => !checkpoints.includes(topic))]) {
     signal.throwIfAborted()
     if (step.length > 0) await ignoreErrorCodes(['UNKNOWN_TOPIC_OR_PARTITION'], admin.deleteTopics(step))
@@ -181,18 +186,4 @@ async function requireNoPendingOffsets(admin: Admin, plan: ResetPlan, signal: Ab
 
 function topicPartitionsOf({ name: topic, partitions }: TopicListing): TopicPartition[] {
   return Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
-}
-
-/** Awaits `call`. Returns null instead of throwing if its error, or every partial failure, has one of `codes`. */
-async function ignoreErrorCodes<Result>(
-  codes: readonly string[],
-  call: Promise<Result>,
-): Promise<Result | null> {
-  try {
-    return await call
-  } catch (error) {
-    const errors = error instanceof PartialFailureError ? [...error.failures.values()] : [error]
-    if (errors.every((each) => each instanceof MillraceError && codes.includes(each.code))) return null
-    throw error
-  }
 }

@@ -1,0 +1,64 @@
+/** What a command is about to do, and what that would do to an application. */
+import type { TopicPartition } from '@millrace/client'
+
+export interface ConfigChange {
+  readonly action: 'configure'
+  readonly topic: string
+  readonly set: Readonly<Record<string, string>>
+  readonly remove: readonly string[]
+}
+
+export interface Growth {
+  readonly action: 'add-partitions'
+  readonly topic: string
+  /** The number of partitions afterwards. */
+  readonly count: number
+}
+
+export interface Restore {
+  readonly action: 'restore'
+  /** The name that the restored topic has. */
+  readonly topic: string
+  readonly backupId: string
+  /** Whether the topic gets a new id. */
+  readonly isNew: boolean
+  /** Whether the topic then lacks writes that it had after the backup; null if that is unknown. */
+  readonly dropsWrites: boolean | null
+}
+
+export interface OffsetMove {
+  readonly action: 'move-offsets'
+  readonly group: string
+  readonly moves: readonly (TopicPartition & { readonly from: number | null; readonly to: number })[]
+}
+
+export interface OffsetDeletion {
+  readonly action: 'delete-offsets'
+  readonly group: string
+  /** Null deletes the group. */
+  readonly topics: readonly string[] | null
+}
+
+export type TopicChange =
+  | { readonly action: 'delete'; readonly topic: string }
+  | ConfigChange
+  | Growth
+  | Restore
+export type Change = TopicChange | OffsetMove | OffsetDeletion
+
+export interface Harm {
+  /** True if results would be wrong, or data would be lost that the command does not name. Otherwise the harm is a warning. */
+  readonly isRejected: boolean
+  /** Names the application, and what it would lose. It has no full stop. */
+  readonly problem: string
+  /** Whole sentences that say how to do the whole job. */
+  readonly remedy: string | null
+}
+
+export function rejection(problem: string, remedy: string): Harm {
+  return { isRejected: true, problem, remedy }
+}
+
+export function warning(problem: string, remedy: string | null = null): Harm {
+  return { isRejected: false, problem, remedy }
+}

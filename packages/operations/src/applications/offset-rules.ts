@@ -1,0 +1,109 @@
+/**
+ * Decides what a change of a group's offsets, or of the partitions that it reads, does to the application. Pure.
+ *
+ * Most changes of offsets are only warned of: a stateful run stops before it counts anything twice, and its error names the offsets
+ * that undo the change.
+ */
+import { changelogTopicOf, plural, shellWord } from '@millrace/base'
+import { movesBack } from '@millrace/client/group-state'
+import { parseCommitMetadata } from '@millrace/protocol'
+import { retriedTopicOf, retryDelayMs } from '../lag.ts'
+import { type Application, storeNamesOf } from './application.ts'
+import { type Harm, type OffsetDeletion, type OffsetMove, rejection, warning } from './change.ts'
+import { repartitionRemedy } from './topic-rules.ts'
+
+/** @param skippedCalls for a scheduler: how many unread calls the move passes */
+export function judgeOffsetMove(
+  { group, target, hasState }: Application,
+  { moves }: OffsetMove,
+  skippedCalls: number,
+): Harm[] {
+  // A scheduler resumes from its checkpoint, so earlier or missing offsets do it no harm.
+  if (target !== null) {
+    if (skippedCalls === 0) return []
+    const problem = `with later offsets, messages that were scheduled for ${target} are lost, and cancelled ones are sent`
+    return [rejection(problem, 'To remove messages, use `millrace schedule cancel`.')]
+  }
+  const ofRetries = moves.filter(
+    ({ topic, from, to }) => isRetryTopic(group, topic) && from !== null && from !== to,
+  )
+  const retries = [...Map.groupBy(ofRetries, ({ topic }) => topic)].map(([topic, inTopic]) =>
+    warning(
+      `${topic} holds retries. Group ${group} ${movesBack(inTopic) ? 'runs finished ones again' : 'loses those that it skips'}`,
+      'To move only its inputs, name them with --topic.',
+    ),
+  )
+  return hasState && movesBack(moves) ? [warnOfStores(group, 'with earlier offsets'), ...retries] : retries
+}
+
+export function judgeOffsetDeletion(application: Application, { topics }: OffsetDeletion): Harm[] {
+  const { group, target, hasState, commits } = application
+  if (target !== null) return []
+  if (hasState)
+    return [
+      warnOfStores(
+        group,
+        topics === null ? 'without its offsets' : `if it still reads ${topics.join(' or ')}`,
+      ),
+    ]
+  const read = commits.filter(
+    ({ topic, offset }) => offset > 0 && isRetryTopic(group, topic) && (topics?.includes(topic) ?? true),
+  )
+  const names = [...new Set(read.map(({ topic }) => topic))]
+  if (names.length === 0) return []
+  return [
+    warning(
+      `if the application starts again without these offsets of group ${group}, it runs the finished retries in ${plural(names.length, 'topic')} again`,
+      `To prevent that, run \`millrace topic delete ${names.join(' ')}\`.`,
+    ),
+  ]
+}
+
+/** For a topic that the application reads, whether an input or a repartition topic. */
+export function judgeInputGrowth(application: Application, topic: string): Harm | null {
+  const { group, commits, subscribed } = application
+  if (!subscribed.has(topic) && commits.every((commit) => commit.topic !== topic)) return null
+  const isKeyed = hasKeyedState(application, topic)
+  if (isKeyed === false) return null
+  const problem = `${isKeyed === null ? 'if ' : ''}group ${group} keeps state for the keys of ${topic}${isKeyed === null ? ',' : ', and'} more partitions would move keys away from their state. The application would stop with STATE_MISMATCH, and partitions can't be removed`
+  return { isRejected: isKeyed === true, problem, remedy: repartitionRemedy(group) }
+}
+
+/** @returns null if the commits don't tell */
+function hasKeyedState({ group, commits, topics }: Application, topic: string): boolean | null {
+  const byTopic = Map.groupBy(commits, (commit) => commit.topic)
+  const own = storeNamesOf(byTopic.get(topic) ?? [])
+  if (own !== null) return hasKeyedStore(own)
+  // Only one input of a stage has the statistics. The stage's other inputs are committed with the same checkpoints.
+  const checkpointsOf = (name: string): string =>
+    (byTopic.get(name) ?? []).map(({ metadata }) => parseCommitMetadata(metadata).checkpoint).join()
+  const verdicts = [...byTopic].flatMap(([name, inTopic]) => {
+    const stores = storeNamesOf(inTopic)
+    return stores === null || checkpointsOf(name) !== checkpointsOf(topic) ? [] : hasKeyedStore(stores)
+  })
+  if (new Set(verdicts).size === 1) return verdicts[0]!
+  // A transform, aggregate or join has all of its state in one stage, which reads `_by` if that exists.
+  const names = topics.flatMap(({ kind, topic: name }) => (kind === 'changelog' ? name : []))
+  if (names.length === 0) return false
+  if (names.includes(changelogTopicOf(group, '_state'))) return null
+  return (topics.find(({ kind }) => kind === 'repartition')?.topic ?? topic) === topic
+}
+
+/** The two stores of a `map` with `concurrency`, `_NAME-buffer` and `_NAME-redriven`, work with any partition count. */
+function hasKeyedStore(names: readonly string[]): boolean {
+  return names.some(
+    (name) =>
+      !name.startsWith('_') || !names.includes(`${name.replace(/-(?:buffer|redriven)$/, '')}-redriven`),
+  )
+}
+
+function isRetryTopic(group: string, topic: string): boolean {
+  return retryDelayMs(group, topic) !== null || retriedTopicOf(group, topic) !== null
+}
+
+function warnOfStores(group: string, condition: string): Harm {
+  return warning(
+    `group ${group} has stores, so its run will refuse to start ${condition}`,
+    `\`millrace group reset ${shellWord(group)}\` removes the offsets together with the stores.`,
+  )
+}
