@@ -1,8 +1,12 @@
-/** The migration page must name every topic and group that the clients create, or a migration would leave it behind. */
+/**
+ * The migration page must name every topic and group that the clients create, or a migration would leave it behind. The commands
+ * must know those topics too, and check every change that could harm one.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
+import { claimsOf } from '../../packages/operations/src/applications/topic-kinds.ts'
 import { filesBelow, root } from './sources.ts'
 
 const CLIENT_PACKAGES = ['base', 'handlers', 'streams', 'producer-client', 'consumer-client']
@@ -36,3 +40,34 @@ it.each(functions)(
     expect(lists.map((list) => new RegExp(`^(?:${list})$`).test(named))).toEqual([isCopied, isCopied])
   },
 )
+
+it.each(functions.filter(({ name }) => !name!.endsWith('Group')))(
+  'the commands know the kind of topic that $name names',
+  async ({ path, name, parameters }) => {
+    const values = [...parameters!.matchAll(/\w+: (\w+)/g)].map(([, type]) =>
+      type === 'number' ? 5000 : 'a',
+    )
+    expect(claimsOf((await import(pathToFileURL(join(root, path)).href))[name!](...values))).toHaveLength(1)
+  },
+)
+
+const CHANGING_CALL =
+  /\.(?:deleteTopics|deleteRecords|createPartitions|alterConfigs|replaceConfigs|deleteGroups|deleteGroupOffsets|alterGroupOffsets)\(|await (?:resetGroupOffsets|sendRestore)\(/
+/** The files that change topics or groups without `guardApplications`, each with the reason. */
+const UNGUARDED = {
+  'packages/cli/src/apply/topic-plan.ts': '`cluster apply` checks its steps',
+  'packages/cli/src/backup/group-restore-run.ts': 'it does the whole job',
+  'packages/cli/src/commands/group-alter.ts': "it changes a group's configs",
+  'packages/operations/src/groups/application-reset.ts': 'it does the whole job',
+  'packages/operations/src/groups/application-restore.ts': 'it does the whole job',
+  'packages/operations/src/groups/group-migration.ts': 'it does the whole job',
+  'packages/operations/src/reassignment/cordon.ts': "it changes a broker's configs",
+  'packages/operations/src/reassignment/reassignment-throttle.ts': 'it changes only throttles',
+}
+
+it("every command that changes a topic or a group's offsets first checks the applications", () => {
+  const unguarded = ['cli', 'dashboard', 'operations']
+    .flatMap((name) => filesBelow(`packages/${name}/src`, '.ts'))
+    .filter((path) => CHANGING_CALL.test(read(path)) && !read(path).includes('guardApplications('))
+  expect(unguarded.toSorted()).toEqual(Object.keys(UNGUARDED))
+})

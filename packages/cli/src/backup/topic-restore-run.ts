@@ -1,19 +1,20 @@
 /** Runs `topic restore`: shows the plan, asks for confirmation, and has a broker carry it out. */
-import { BrokerError, type Cluster, ConnectionError, MillraceError } from '@millrace/client'
+import { type Admin, BrokerError, type Cluster, ConnectionError, MillraceError } from '@millrace/client'
+import type { Change } from '@millrace/operations/applications'
 import { describeBackups } from '@millrace/operations/backups'
 import { ErrorCode, type RequestInputOf, RestoreTopicStep } from '@millrace/protocol'
 import { withClientErrors, withCluster } from '../connection/client-session.ts'
 import { withRetries } from '../connection/retries.ts'
-import type { ConnectionOptions } from '../options/options.ts'
+import { guardApplications } from '../groups/application-guard.ts'
+import type { ConnectionOptions, ForceOption } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import type { Invocation } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
+import type { BackupChoice } from './backup-choice-options.ts'
 import { awaitRestored } from './restore-wait.ts'
 import { formatPlan, formatResult, hasWork, type RestoreReport, undoCommand } from './topic-restore-text.ts'
 
-export interface TopicRestoreOptions extends ConnectionOptions {
-  readonly at?: number
-  readonly backup?: string
+export interface TopicRestoreOptions extends ConnectionOptions, BackupChoice, ForceOption {
   readonly as?: string
   readonly newer?: 'keep' | 'revert'
   readonly retention?: 'on' | 'off'
@@ -44,9 +45,10 @@ export async function runTopicRestore(run: Run): Promise<void> {
   }
   await withCluster(options, async (cluster, admin) => {
     await describeBackups(cluster, signal)
-    const plan = await send(cluster, run, { ...asked, step: RestoreTopicStep.plan })
+    const plan = await sendRestore(cluster, run, { ...asked, step: RestoreTopicStep.plan })
     if (output.format === 'text') await output.write(`${formatPlan(topic, name, plan, options.at)}\n`)
     for (const warning of plan.warnings) output.warn(warning)
+    await guardApplications(admin, describeChanges(name, plan), options, output)
     const print = (report: RestoreReport, text: string): void => {
       const { method, backupId, backupAtMs, newerWrites, partitions, configs, offsets, undoBackupId } = report
       const fields = { method, backupId, backupAtMs, newerWrites, partitions, configs, offsets, undoBackupId }
@@ -59,23 +61,61 @@ export async function runTopicRestore(run: Run): Promise<void> {
     // Fix the choices of the plan, so that a retry does what the user has confirmed.
     const request = { ...asked, backupId: plan.backupId, newerWrites: plan.newerWrites }
     const result = await withRepeatHint(run, request, async () => {
-      const { undoBackupId } = await send(cluster, run, { ...request, step: RestoreTopicStep.prepare })
+      const { undoBackupId } = await sendRestore(cluster, run, { ...request, step: RestoreTopicStep.prepare })
       if (undoBackupId !== null) output.info(`the present state is in the backup ${undoBackupId}`)
-      const done = await send(cluster, run, { ...request, undoBackupId, step: RestoreTopicStep.execute })
+      const done = await sendRestore(cluster, run, {
+        ...request,
+        undoBackupId,
+        step: RestoreTopicStep.execute,
+      })
       for (const warning of done.warnings) output.warn(warning)
       // A retry finds nothing left to do if the first attempt has succeeded.
       const report = {
         ...(done.method === 'none' ? plan : done),
         undoBackupId: done.undoBackupId ?? undoBackupId,
       }
-      const partitions = report.partitions.map(() => ({ startOffset: 0, endOffset: 0 }))
-      const bytes = report.method === 'create' || report.method === 'replace' ? report.bytes : 0
-      if (options.wait !== false)
-        await awaitRestored(cluster, admin, [{ name, isTiered: false, bytes, partitions }], run)
+      if (options.wait !== false) await awaitRestoredTopic(cluster, admin, name, report, run)
       return report
     })
     print(result, formatResult(name, result))
   })
+}
+
+export function awaitRestoredTopic(
+  cluster: Cluster,
+  admin: Admin,
+  name: string,
+  report: RestoreReport,
+  run: Pick<Run, 'output' | 'signal'>,
+): Promise<void> {
+  const partitions = report.partitions.map(() => ({ startOffset: 0, endOffset: 0 }))
+  const bytes = isNewTopic(report) ? report.bytes : 0
+  return awaitRestored(cluster, admin, [{ name, isTiered: false, bytes, partitions }], run)
+}
+
+function isNewTopic({ method }: RestoreReport): boolean {
+  return method === 'create' || method === 'replace'
+}
+
+function describeChanges(topic: string, plan: RestoreReport): Change[] {
+  const { backupId, partitions, newerWrites, configs } = plan
+  const isNew = isNewTopic(plan)
+  const differs = partitions.some(({ lostOffsets, keptOffsets, restoredKeys, deletedKeys }) =>
+    isNew ? lostOffsets > 0 || keptOffsets > 0 : newerWrites === 'revert' && restoredKeys + deletedKeys > 0,
+  )
+  const isUnknown = isNew && partitions.some(({ lostOffsets }) => lostOffsets < 0)
+  const restore = {
+    action: 'restore',
+    topic,
+    backupId,
+    isNew,
+    dropsWrites: differs || (isUnknown ? null : false),
+  } as const
+  const set = Object.fromEntries(
+    configs.flatMap(({ name, after }) => (after === null ? [] : [[name, after]])),
+  )
+  const remove = configs.flatMap(({ name, after }) => (after === null ? name : []))
+  return [restore, { action: 'configure', topic, set, remove }]
 }
 
 /** After a failure or Ctrl-C, names the command that finishes the restore. A relative `--at` would choose another backup by then. */
@@ -91,6 +131,7 @@ async function withRepeatHint<Result>(
       `--backup=${backupId}`,
       ...(newName ? [`--as=${newName}`] : newerWrites ? [`--newer ${newerWrites}`] : []),
       ...(isRetentionOff === true ? ['--retention off'] : []),
+      ...(options.force === true ? ['--force'] : []),
     ]
     const hint = `To finish it, run \`millrace topic restore ${topic} ${flags.join(' ')}\`.`
     if (signal.aborted)
@@ -101,7 +142,11 @@ async function withRepeatHint<Result>(
 }
 
 /** Retries on the next broker, which is safe because each attempt does only what is left. */
-function send(cluster: Cluster, { output, signal }: Run, request: Request): Promise<RestoreReport> {
+export function sendRestore(
+  cluster: Cluster,
+  { output, signal }: Pick<Run, 'output' | 'signal'>,
+  request: Request,
+): Promise<RestoreReport> {
   let attempts = 0
   return withRetries({ waitMs: RETRY_MS, output, signal }, async () => {
     await cluster.refresh()

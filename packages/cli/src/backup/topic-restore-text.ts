@@ -44,12 +44,15 @@ export function formatResult(name: string, report: RestoreReport): string {
       ? `restored ${name}: ${what}${lost > 0 ? `; ${plural(lost, 'offset')} lost` : ''}`
       : 'nothing to restore',
   ]
-  if (undoBackupId !== null)
-    lines.push(
-      `To undo it: ${undoCommand(name, report)}`,
-      `That backup is pinned. Once you are sure: millrace backup unpin ${quoteId(undoBackupId)}`,
-    )
+  if (undoBackupId !== null) lines.push(...formatUndo(undoCommand(name, report)!, undoBackupId))
   return lines.join('\n')
+}
+
+export function formatUndo(command: string, undoBackupId: string): string[] {
+  return [
+    `To undo it: ${command}`,
+    `That backup is pinned. Once you are sure: millrace backup unpin ${quoteId(undoBackupId)}`,
+  ]
 }
 
 export function undoCommand(

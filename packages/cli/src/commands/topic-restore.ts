@@ -1,8 +1,7 @@
 import { Option } from 'commander'
+import { addBackupChoice, requireBackupChoice } from '../backup/backup-choice-options.ts'
 import type { TopicRestoreOptions } from '../backup/topic-restore-run.ts'
-import { addConnectionOptions } from '../options/options.ts'
-import { parseBackupTime } from '../options/time.ts'
-import { usageError } from '../program/cli-error.ts'
+import { addConnectionOptions, forceOption } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 
 export default defineCommand<TopicRestoreOptions>({
@@ -15,17 +14,8 @@ export default defineCommand<TopicRestoreOptions>({
   interruptible: true,
 
   configure(command) {
-    command
-      .argument('<name>', "the topic's name in the backup")
-      .addOption(
-        new Option(
-          '--at <time>',
-          'use the newest backup up to this time: 2026-11-23T08:00Z, how long ago (10m), or now',
-        )
-          .argParser(parseBackupTime)
-          .conflicts('backup'),
-      )
-      .option('--backup <id>', 'use this backup from `millrace backup list`')
+    command.argument('<name>', "the topic's name in the backup")
+    addBackupChoice(command)
       .option('--as <name>', 'restore into a new topic with this name, and leave the original alone')
       .addOption(
         new Option(
@@ -44,6 +34,7 @@ export default defineCommand<TopicRestoreOptions>({
       .option('--dry-run', 'show the plan, and change nothing')
       .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
       .option('--no-wait', 'return before the partitions are online')
+      .addOption(forceOption())
       .addHelpText(
         'after',
         '\nIt brings back a deleted topic, the records that a wrong retention has deleted, or the old values of a compacted topic. Producers and consumers may keep running.',
@@ -52,9 +43,7 @@ export default defineCommand<TopicRestoreOptions>({
   },
 
   async run(invocation) {
-    const { at, backup } = invocation.options
-    if (at === undefined && backup === undefined)
-      throw usageError('give --at or --backup', 'Choose a time before the mistake, such as `--at 10m`.')
+    requireBackupChoice(invocation.options)
     const { runTopicRestore } = await import('../backup/topic-restore-run.ts')
     await runTopicRestore(invocation)
   },

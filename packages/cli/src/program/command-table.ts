@@ -343,6 +343,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         load: () => import('../commands/group-reset.ts'),
       },
       {
+        name: 'restore',
+        summary: "return a stateful application's state stores and offsets to one backup",
+        load: () => import('../commands/group-restore.ts'),
+      },
+      {
         name: 'alter',
         summary: 'change the configuration of a share group, or of one that uses the consumer protocol',
         load: () => import('../commands/group-alter.ts'),

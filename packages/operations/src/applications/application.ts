@@ -42,10 +42,17 @@ export async function fetchApplication(
   const claims = listed.flatMap(({ name }) => claimsOf(name)).filter((claim) => claim.group === group)
   const hasState = claims.some(({ kind }) => kind === 'checkpoint') || namesCheckpoint(offsets)
   const doubtful = claims.map(({ topic }) => topic).filter((topic) => !isKnownStore(group, topic, offsets))
-  const created = await findCreatedAsChangelog(admin, doubtful)
-  // Without statistics, as after a reset of the offsets, only the name can tell.
+  const checkpoints = claims.flatMap(({ kind, topic }) => (kind === 'checkpoint' ? topic : []))
+  const configs = await fetchChangelogConfigs(
+    admin,
+    doubtful.length === 0 ? [] : [...doubtful, ...checkpoints],
+  )
+  const isCreated = (topic: string): boolean => configs.get(topic)?.isCreated ?? hasState
+  // Without statistics, as after a reset of the offsets, any compacted topic may be a store that a user has created for the run.
   const isUndecided = hasState && storeNamesOf(offsets) === null
-  const namesakes = doubtful.filter((topic) => !isUndecided && !created.has(topic))
+  const mayBeStore = (topic: string): boolean =>
+    isUndecided && (configs.get(topic)?.isCompacted === true || !checkpoints.some(isCreated))
+  const namesakes = doubtful.filter((topic) => !isCreated(topic) && !mayBeStore(topic))
   const subscribed = new Set(
     members.flatMap(({ topics = [], partitions }) => [...topics, ...partitions.map(({ topic }) => topic)]),
   )
@@ -58,7 +65,7 @@ export async function fetchApplication(
     topics: claims.filter(
       (claim) => fitsGroup(claim, { type, hasState }) && !namesakes.includes(claim.topic),
     ),
-    removedStores: isUndecided ? [] : doubtful.filter((topic) => created.has(topic)),
+    removedStores: isUndecided ? [] : doubtful.filter(isCreated),
     target: targetOfScheduleTopic(group),
   }
 }
@@ -73,7 +80,10 @@ export function namesCheckpoint(commits: readonly Commit[]): boolean {
 
 /** The stores that the commits' statistics list; null if none has statistics. */
 export function storeNamesOf(commits: readonly Commit[]): string[] | null {
-  const all = commits.flatMap(({ metadata }) => parseCommitMetadata(metadata).statistics ?? [])
+  const all = commits
+    .flatMap(({ metadata }) => parseCommitMetadata(metadata).statistics ?? [])
+    // A task that is restoring may not know its stores yet.
+    .filter(({ stores, restorePercent }) => stores.length > 0 || restorePercent === null)
   return all.length === 0 ? null : all.flatMap(({ stores }) => stores.map(({ name }) => name))
 }
 
@@ -88,20 +98,25 @@ export function hasCheckpointTopic({ group, topics }: Application): boolean {
   return topics.some(({ topic }) => topic === changelogTopicOf(group, '_checkpoint'))
 }
 
-/** If ACLs hide the configs, all of the topics count. */
-async function findCreatedAsChangelog(admin: Admin, topics: readonly string[]): Promise<Set<string>> {
-  if (topics.length === 0) return new Set()
+/** @returns nothing if ACLs hide the configs. `isCreated` tells whether they are those that a run gives its topics. */
+async function fetchChangelogConfigs(
+  admin: Admin,
+  topics: readonly string[],
+): Promise<Map<string, { isCreated: boolean; isCompacted: boolean }>> {
+  if (topics.length === 0) return new Map()
   const described = await ignoreErrorCodes(
     ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'],
     admin.describeConfigs(
       topics.map((name) => ({ type: 'topic', name })),
-      { names: ['segment.bytes'] },
+      { names: ['segment.bytes', 'cleanup.policy'] },
     ),
   )
-  const created = described?.filter(({ configs }) =>
-    configs.some(
-      ({ source, value }) => source === 'dynamic-topic' && CHANGELOG_SEGMENT_BYTES.includes(Number(value)),
-    ),
+  return new Map(
+    described?.map(({ name, configs }) => {
+      const values = new Map(configs.map((entry) => [entry.name, entry]))
+      const { source, value } = values.get('segment.bytes') ?? {}
+      const isCreated = source === 'dynamic-topic' && CHANGELOG_SEGMENT_BYTES.includes(Number(value))
+      return [name, { isCreated, isCompacted: values.get('cleanup.policy')?.value === 'compact' }]
+    }),
   )
-  return new Set(created?.map(({ name }) => name) ?? topics)
 }

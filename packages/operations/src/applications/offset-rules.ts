@@ -5,6 +5,7 @@
  * that undo the change.
  */
 import { changelogTopicOf, plural, shellWord } from '@millrace/base'
+import type { CommittedOffset } from '@millrace/client'
 import { movesBack } from '@millrace/client/group-state'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { retriedTopicOf, retryDelayMs } from '../lag.ts'
@@ -71,22 +72,32 @@ export function judgeInputGrowth(application: Application, topic: string): Harm 
 
 /** @returns null if the commits don't tell */
 function hasKeyedState({ group, commits, topics }: Application, topic: string): boolean | null {
+  const changelogs = topics.flatMap(({ kind, topic: name }) => (kind === 'changelog' ? name : []))
+  // An aggregate with `by` has all of its state behind that topic.
+  const by = changelogTopicOf(group, '_by')
+  if (topics.some((each) => each.topic === by)) return topic === by
   const byTopic = Map.groupBy(commits, (commit) => commit.topic)
-  const own = storeNamesOf(byTopic.get(topic) ?? [])
-  if (own !== null) return hasKeyedStore(own)
+  const own = byTopic.get(topic) ?? []
+  const ownStores = storeNamesOf(own)
+  if (ownStores !== null) return hasKeyedStore(ownStores)
   // Only one input of a stage has the statistics. The stage's other inputs are committed with the same checkpoints.
-  const checkpointsOf = (name: string): string =>
-    (byTopic.get(name) ?? []).map(({ metadata }) => parseCommitMetadata(metadata).checkpoint).join()
-  const verdicts = [...byTopic].flatMap(([name, inTopic]) => {
-    const stores = storeNamesOf(inTopic)
-    return stores === null || checkpointsOf(name) !== checkpointsOf(topic) ? [] : hasKeyedStore(stores)
+  const verdicts = [...byTopic.values()].flatMap((others) => {
+    const stores = storeNamesOf(others)
+    return stores !== null && haveSameCheckpoints(own, others) ? hasKeyedStore(stores) : []
   })
   if (new Set(verdicts).size === 1) return verdicts[0]!
-  // A transform, aggregate or join has all of its state in one stage, which reads `_by` if that exists.
-  const names = topics.flatMap(({ kind, topic: name }) => (kind === 'changelog' ? name : []))
-  if (names.length === 0) return false
-  if (names.includes(changelogTopicOf(group, '_state'))) return null
-  return (topics.find(({ kind }) => kind === 'repartition')?.topic ?? topic) === topic
+  // A transform, aggregate or join has only one stage.
+  return changelogs.includes(changelogTopicOf(group, '_state')) ? null : changelogs.length > 0
+}
+
+function haveSameCheckpoints(one: readonly CommittedOffset[], other: readonly CommittedOffset[]): boolean {
+  const checkpointOf = ({ metadata }: CommittedOffset): number | undefined =>
+    parseCommitMetadata(metadata).checkpoint
+  const byPartition = new Map(other.map((commit) => [commit.partition, checkpointOf(commit)]))
+  const shared = one.filter(({ partition }) => byPartition.has(partition))
+  return (
+    shared.length > 0 && shared.every((commit) => checkpointOf(commit) === byPartition.get(commit.partition))
+  )
 }
 
 /** The two stores of a `map` with `concurrency`, `_NAME-buffer` and `_NAME-redriven`, work with any partition count. */

@@ -22,6 +22,9 @@ export interface Situation {
   readonly deleted: ReadonlySet<string>
 }
 
+/** One segment of a repartition topic. */
+const REPARTITION_BYTES_MIN = 32 * 1024 * 1024
+
 const CONTENTS: Readonly<Record<TopicKind, string>> = {
   changelog: 'state',
   checkpoint: 'the checkpoints',
@@ -185,8 +188,11 @@ function findPolicyHarm(situation: Situation, change: PolicyChange, backlog: Bac
   const remedy =
     kind === 'repartition' ? keep('retention.ms=-1 and retention.bytes=-1') : 'Choose a longer retention.'
   // A run can't tell retention from its own purging of a repartition topic.
-  if (after.retentionMs < (kind === 'repartition' ? EXPIRY_MARGIN_MS : claim.delayMs))
-    return rejection(`${holds}, which would expire before they are processed`, remedy)
+  const isTooShort =
+    kind === 'repartition'
+      ? after.retentionMs < EXPIRY_MARGIN_MS || after.retentionBytes < REPARTITION_BYTES_MIN
+      : after.retentionMs < claim.delayMs
+  if (isTooShort) return rejection(`${holds}, which would expire before they are processed`, remedy)
   if (!isArchive && backlog !== null && backlog.expiring > 0)
     return rejection(
       `${holds}, and retention would delete ${plural(backlog.expiring, 'unfinished message')}`,

@@ -76,7 +76,7 @@ export function hasCheckpoints({ topics }: ResetPlan): boolean {
   return topics.some(({ topic }) => isCheckpointTopic(topic))
 }
 
-function isCheckpointTopic(topic: string): boolean {
+export function isCheckpointTopic(topic: string): boolean {
   return claimsOf(topic).some(({ kind }) => kind === 'checkpoint')
 }
 
@@ -98,10 +98,14 @@ export async function resetApplication(admin: Admin, plan: ResetPlan, signal: Ab
   await ignoreErrorCodes(['GROUP_ID_NOT_FOUND'], admin.deleteGroups([group]))
 }
 
-export function nonEmptyGroupError(group: string, members: number): OperationError {
+export function nonEmptyGroupError(
+  group: string,
+  members: number,
+  done: 'reset' | 'restored' = 'reset',
+): OperationError {
   return new OperationError(
     'NON_EMPTY_GROUP',
-    `group ${group} has ${plural(members, 'member')}, so it can't be reset`,
+    `group ${group} has ${plural(members, 'member')}, so it can't be ${done}`,
     `Stop the application first. A member that was killed counts until its session ends: see \`millrace group describe ${shellWord(group)} --members\`.`,
   )
 }

@@ -5,6 +5,7 @@ export {
   resetApplication,
   type ResetPlan,
 } from './application-reset.ts'
+export { planApplicationRestore, restoreApplication, type RestorePlan } from './application-restore.ts'
 export { migrateGroup, type MigratedOffset, planGroupMigration } from './group-migration.ts'
 export {
   type GroupProgress,

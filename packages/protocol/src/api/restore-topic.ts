@@ -35,6 +35,11 @@ export const restoreTopic = defineApi({
     /** The topic gets `retention.ms=-1` and `retention.bytes=-1`. */
     isRetentionOff: bool({ default: false }),
     undoBackupId: string(OPTIONAL),
+    /**
+     * Set for `group restore`, whose `topic` is the group's checkpoint topic. `plan` then describes the group in the backup, and
+     * `prepare` pins that backup and makes one that can undo the restore.
+     */
+    groupId: string({ tag: 0, ...OPTIONAL }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),
@@ -81,6 +86,24 @@ export const restoreTopic = defineApi({
     /** The committed offsets that the restore sets. */
     offsets: array(struct({ groupId: string(), partition: int32(), offset: int64() }), { default: [] }),
     warnings: array(string(), { default: [] }),
+    /** What the backup has of the request's group. */
+    group: struct(
+      {
+        /** The topics that are named like the group's stores. */
+        topics: array(string()),
+        offsets: array(
+          struct({
+            topic: string(),
+            partition: int32(),
+            offset: int64(),
+            metadata: string(),
+            /** Whether the topic still exists, with the same records at the same offsets. */
+            isContinued: bool(),
+          }),
+        ),
+      },
+      { tag: 0, ...OPTIONAL },
+    ),
   },
   resources: () => clusterActions('Alter'),
   refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),

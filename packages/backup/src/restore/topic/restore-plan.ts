@@ -140,7 +140,11 @@ export function isRestoredFrom(live: TopicImage, backup: Checkpoint): boolean {
   return headOf(live, 0).origin?.backupId === backup.name.id
 }
 
-function validateRequest({ topic, newerWrites }: RestoreRequest, name: string, image: MetadataImage): void {
+export function validateRequest(
+  { topic, newerWrites }: RestoreRequest,
+  name: string,
+  image: MetadataImage,
+): void {
   const fail = (message: string): never => {
     throw new BackupError(message, true)
   }

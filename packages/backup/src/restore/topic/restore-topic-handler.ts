@@ -2,13 +2,15 @@
  * RestoreTopic v0. A failure that needs an operator is INVALID_REQUEST, or KAFKA_STORAGE_ERROR if it comes from object storage.
  * REQUEST_TIMED_OUT may be retried: every attempt plans anew, and does only what is left.
  */
-import { mapConcurrent, ObjectStoreError } from '@millrace/base'
-import { ErrorCode, type ResponseInputOf, RestoreTopicStep } from '@millrace/protocol'
+import { mapConcurrent, ObjectStoreError, storeOfTopic } from '@millrace/base'
+import type { TopicImage } from '@millrace/metadata'
+import { ErrorCode, type RemoteHead, type ResponseInputOf, RestoreTopicStep } from '@millrace/protocol'
 import { type CheckpointName, isLostObjectError } from '@millrace/tiering'
 import { BackupError, isPermanentError } from '../../core/backup-error.ts'
 import { type Checkpoint, readCheckpoint } from '../../store/checkpoint.ts'
 import { pinBackup } from '../../store/pins.ts'
 import { RestoreSafeguards } from '../restore-safeguards.ts'
+import { readGroupBackup } from './group-backup.ts'
 import { compareKeys, prependRecords, restoreConfig } from './in-place-restore.ts'
 import { restoreNewTopic } from './new-topic-restore.ts'
 import { listWarnings, reportPlan } from './plan-report.ts'
@@ -35,6 +37,7 @@ export async function handleRestoreTopic(
   try {
     if (dependencies.context.config.remote.bucket === null)
       throw new BackupError('The cluster has no bucket. Set remote.storage.url on all brokers.', true)
+    if (request.groupId !== null) return await prepareGroup(dependencies, request, request.groupId)
     const plan = await planRestore(dependencies, request)
     if (request.step === RestoreTopicStep.plan) return await describe(dependencies, plan)
     if (request.step !== RestoreTopicStep.prepare && request.step !== RestoreTopicStep.execute)
@@ -43,7 +46,7 @@ export async function handleRestoreTopic(
     // A restore that changes an existing topic needs a writable bucket anyway, for its backups.
     const store = plan.live === undefined ? safeguards.storeForPin(plan.backup.name.id) : dependencies.store
     await pinSources({ ...dependencies, store }, plan)
-    const undo = plan.needsUndo ? await obtainUndoBackup(dependencies, plan) : null
+    const undo = plan.needsUndo ? await obtainUndoBackup(dependencies, request, [plan.live!]) : null
     const undoBackupId = undo?.name.id ?? null
     if (request.step === RestoreTopicStep.prepare) return { undoBackupId }
     const response = await ('heads' in plan
@@ -63,6 +66,28 @@ export async function handleRestoreTopic(
       errorMessage: error.message,
     }
   }
+}
+
+/** The command deletes the group's topics next, so `prepare` first makes sure that the backup can replace them. */
+async function prepareGroup(
+  dependencies: RestoreDependencies,
+  request: RestoreRequest,
+  groupId: string,
+): Promise<Response> {
+  const { backup, topics, offsets } = await readGroupBackup(dependencies, request, groupId)
+  const group = { topics: topics.map(({ name }) => name).sort(), offsets }
+  const response = { backupId: backup.name.id, backupAtMs: backup.name.atMs, group }
+  if (request.step === RestoreTopicStep.plan) return response
+  if (request.step !== RestoreTopicStep.prepare)
+    throw new BackupError(`A group has no step ${request.step}.`, true)
+  await pin(dependencies, backup, 'topic')
+  const heads = topics.flatMap(({ partitions }) => partitions.flatMap(({ head }) => head ?? []))
+  await requireHeadObjects(dependencies, heads, 'Choose another backup.')
+  const live = [...dependencies.context.cluster.image.topics.values()].filter(
+    ({ name }) => storeOfTopic(groupId, name) !== null,
+  )
+  const undo = live.length === 0 ? null : await obtainUndoBackup(dependencies, request, live)
+  return { ...response, undoBackupId: undo?.name.id ?? null }
 }
 
 async function describe(dependencies: RestoreDependencies, plan: RestorePlan): Promise<Response> {
@@ -122,13 +147,19 @@ async function changeTopic(
 }
 
 /** A missing object would keep the topic offline, or stall its consumers. A copy under another name may take that risk. */
-async function requireObjects(
-  { remote: { catalog } }: RestoreDependencies,
-  plan: RestorePlan,
-): Promise<void> {
+async function requireObjects(dependencies: RestoreDependencies, plan: RestorePlan): Promise<void> {
   if (plan.name !== plan.source.name) return
+  const heads = 'heads' in plan ? plan.heads : plan.ranges.flat().map((range) => range.head)
+  await requireHeadObjects(dependencies, heads, 'Choose another backup, or restore what is left with --as.')
+}
+
+async function requireHeadObjects(
+  { remote: { catalog } }: RestoreDependencies,
+  heads: readonly RemoteHead[],
+  remedy: string,
+): Promise<void> {
   try {
-    for (const head of 'heads' in plan ? plan.heads : plan.ranges.flat().map((range) => range.head)) {
+    for (const head of heads) {
       const objects = await Array.fromAsync(catalog.listRequiredObjects(head))
       await mapConcurrent(objects, CHECKS_AT_ONCE, ({ key, sizeBytes }) =>
         catalog.requireObject(key, sizeBytes),
@@ -136,7 +167,7 @@ async function requireObjects(
     }
   } catch (error) {
     if (!isLostObjectError(error)) throw error
-    throw new BackupError(`${error.message}. Choose another backup, or restore what is left with --as.`, true)
+    throw new BackupError(`${error.message}. ${remedy}`, true)
   }
 }
 
@@ -154,15 +185,19 @@ async function pinSources(dependencies: RestoreDependencies, plan: RestorePlan):
 /** The backup stays until a user unpins it, because nobody knows how long it takes to notice a wrong restore. */
 async function obtainUndoBackup(
   dependencies: RestoreDependencies,
-  { request, live, name }: RestorePlan,
+  request: RestoreRequest,
+  topics: readonly TopicImage[],
 ): Promise<Checkpoint> {
-  const hasAll = ({ image, stale = [] }: Checkpoint): boolean =>
-    image.topics.byId(live!.id) !== undefined && !stale.some(({ topic }) => topic === name)
+  const findMissing = ({ image, stale = [] }: Checkpoint): TopicImage | undefined =>
+    topics.find(
+      ({ id, name }) => image.topics.byId(id) === undefined || stale.some(({ topic }) => topic === name),
+    )
   const earlier = request.undoBackupId === null ? null : await readBackup(dependencies, request.undoBackupId)
-  if (earlier !== null && hasAll(earlier)) return earlier
+  if (earlier !== null && findMissing(earlier) === undefined) return earlier
   const backup = await readBackup(dependencies, await dependencies.backUp())
-  if (!hasAll(backup))
-    throw new BackupError(`${name} could not be backed up first: see \`millrace backup status\``)
+  const missing = findMissing(backup)
+  if (missing !== undefined)
+    throw new BackupError(`${missing.name} could not be backed up first: see \`millrace backup status\``)
   await pin(dependencies, backup, 'user')
   return backup
 }

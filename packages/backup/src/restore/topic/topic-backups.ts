@@ -1,5 +1,13 @@
 /** Finds a topic in the cluster's backups. All functions throw `BackupError` or `ObjectStoreError`. */
-import { asBuffer, mapConcurrent, ObjectStoreError, type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
+import {
+  asBuffer,
+  mapConcurrent,
+  ObjectStoreError,
+  type Offset,
+  partitionName,
+  type Uuid,
+  ZERO_UUID,
+} from '@millrace/base'
 import { GROUPS_TOPIC, type TopicImage } from '@millrace/metadata'
 import {
   type CoordinatorRecord,
@@ -18,6 +26,13 @@ import { recordsOf, remoteChunks } from './committed-records.ts'
 export interface TopicVersion {
   readonly name: CheckpointName
   readonly topic: TopicImage
+}
+
+export interface GroupCommit {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  readonly metadata: string
 }
 
 const READS_AT_ONCE = 8
@@ -86,25 +101,57 @@ export async function readGroupOffsets(
   since?: Checkpoint,
 ): Promise<GroupOffsets> {
   const groups: GroupOffsets = new Map()
-  const [nameBytes, idBytes] = [Buffer.from(name), Buffer.from(id, 'base64url')]
-  await mapConcurrent(listGroupLogs(backup, since), READS_AT_ONCE, async (head) => {
+  const parts = [Buffer.from(name), Buffer.from(id, 'base64url')]
+  await scanGroupLogs(catalog, listGroupLogs(backup, since), parts, (record) => {
+    const found = positionIn(record, name, id)
+    if (found === null) return
+    const { group, partition, position } = found
+    const offsets = groups.get(group) ?? new Map()
+    if (position !== null) offsets.set(partition, position)
+    else if (since === undefined) offsets.delete(partition)
+    if (offsets.size === 0) groups.delete(group)
+    else groups.set(group, offsets)
+  })
+  return groups
+}
+
+/** A consumer group's offsets in all topics of the backup, sorted. */
+export async function readGroupCommits(
+  catalog: Catalog,
+  backup: Checkpoint,
+  group: string,
+): Promise<GroupCommit[]> {
+  const commits = new Map<string, GroupCommit>()
+  await scanGroupLogs(catalog, listGroupLogs(backup, undefined), [Buffer.from(group)], (record) => {
+    if (record.type !== 'OffsetCommit' || record.key.group !== group) return
+    const topic = backup.image.topics.byName(record.key.topic)
+    const position = topic && positionIn(record, topic.name, topic.id)?.position
+    const place = { topic: record.key.topic, partition: record.key.partition }
+    if (position) commits.set(partitionName(place), { ...place, ...position })
+    else commits.delete(partitionName(place))
+  })
+  return [...commits.values()]
+    .filter(({ offset }) => offset >= 0)
+    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+}
+
+/** Decodes only the records whose keys contain one of `keyParts`. Those of one group arrive in order. */
+async function scanGroupLogs(
+  catalog: Catalog,
+  heads: readonly RemoteHead[],
+  keyParts: readonly Buffer[],
+  onRecord: (record: CoordinatorRecord) => void,
+): Promise<void> {
+  await mapConcurrent(heads, READS_AT_ONCE, async (head) => {
     for await (const chunk of remoteChunks(catalog, [head])) {
       for (const { key, value } of recordsOf(chunk)) {
         const keyBytes = key && asBuffer(key)
-        if (keyBytes === null || !(keyBytes.includes(nameBytes) || keyBytes.includes(idBytes))) continue
+        if (keyBytes === null || !keyParts.some((part) => keyBytes.includes(part))) continue
         const record = decodeCoordinatorRecord(key, value)
-        const found = 'kind' in record ? null : positionIn(record, name, id)
-        if (found === null) continue
-        const { group, partition, position } = found
-        const offsets = groups.get(group) ?? new Map()
-        if (position !== null) offsets.set(partition, position)
-        else if (since === undefined) offsets.delete(partition)
-        if (offsets.size === 0) groups.delete(group)
-        else groups.set(group, offsets)
+        if (!('kind' in record)) onRecord(record)
       }
     }
   })
-  return groups
 }
 
 /** @returns null if the record is not about the topic. The position is null if the record deletes it. */

@@ -1,0 +1,127 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { startEmbeddedServer } from '@millrace/server'
+import { afterAll, expect, test } from 'vitest'
+import { PATIENT } from '../../../../test/rig/patient-settings.ts'
+import { ApplicationRig } from '../application-rig.ts'
+import { awaitFirstBackup } from '../first-backup.ts'
+
+const bucket = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
+const server = await startEmbeddedServer({
+  settings: {
+    ...PATIENT,
+    'remote.storage.url': pathToFileURL(bucket).href,
+    'remote.backup.interval.ms': 3_600_000,
+  },
+})
+const rig = new ApplicationRig(server.bootstrap)
+afterAll(async () => {
+  for (const each of [rig, server]) await each.close()
+  rmSync(bucket, { recursive: true, force: true, maxRetries: 3 })
+})
+
+async function backUp(): Promise<string> {
+  await awaitFirstBackup(server)
+  return `--backup=${(await rig.succeeds('backup now')).stdout.split(' ')[1]}`
+}
+
+test.each([
+  ['transform', 'counts'],
+  ['aggregate', '_windows'],
+  ['pipeline', '_state'],
+] as const)(
+  'one changelog topic of a %s is not restored alone, and the whole application counts each record once',
+  async (sort, store) => {
+    await rig.count(sort, sort, 'aba', { a: 2, b: 1 })
+    await rig.create(`store.${sort}.notes`)
+    const backup = await backUp()
+    await rig.count(sort, sort, 'abc', { a: 3, b: 2, c: 1 })
+    await rig.producer.send(`store.${sort}.notes`, { value: 'mine' })
+    const alone = `topic restore store.${sort}.${store} ${backup}`
+    await rig.succeeds(`${alone} --dry-run`)
+    const { code, stderr } = await rig.cli(alone)
+    expect(code).toBe(1)
+    await rig.follow(stderr, 'group restore')
+    expect(
+      (await rig.admin.listGroupOffsets(sort))
+        .filter(({ topic }) => topic === `${sort}-in`)
+        .reduce((sum, { offset }) => sum + offset, 0),
+    ).toBe(3)
+    await rig.count(sort, sort, 'abcd', { a: 4, b: 3, c: 2, d: 1 })
+    expect((await rig.cli(`consume store.${sort}.notes --from beginning --exit-at-end`)).stdout).toContain(
+      'mine',
+    )
+  },
+)
+
+test('a backup of a running pipeline undoes a later reset, and a restore can be undone and repeated', async () => {
+  await rig.send('busy', 'a')
+  let [backup, sent] = ['', 1]
+  {
+    await using run = rig.startCounter('pipeline', 'busy')
+    await rig.awaitCounts('busy', { a: 1 })
+    const taken = backUp().then((option) => (backup = option))
+    for (; backup === ''; sent++) await rig.producer.send('busy-in', { key: 'a', value: '1' })
+    await Promise.race([run.done, taken.then(() => rig.awaitCounts('busy', { a: sent }))])
+    expect((await rig.cli(`group restore busy ${backup}`)).stderr).toContain('has 1 member')
+  }
+  await rig.succeeds('group reset busy --execute')
+  await rig.succeeds(`group restore busy ${backup}`)
+  await rig.count('pipeline', 'busy', 'ab', { a: sent + 1, b: 1 })
+  const [, undo] = /To undo it: millrace (.*)/.exec(
+    (await rig.succeeds(`group restore busy ${backup}`)).stdout,
+  )!
+  await rig.succeeds(undo!)
+  await rig.count('pipeline', 'busy', 'ab', { a: sent + 2, b: 2 })
+})
+
+test('a deleted changelog topic comes back alone if the backup has all of it', async () => {
+  await rig.count('transform', 'quiet', 'aba', { a: 2, b: 1 })
+  const backup = await backUp()
+  await rig.admin.deleteTopics(['store.quiet.counts'])
+  expect((await rig.succeeds(`topic restore store.quiet.counts ${backup}`)).stderr).not.toContain('warning')
+  await rig.count('transform', 'quiet', 'ab', { a: 3, b: 2 })
+})
+
+test('nothing is restored while an input lacks records that the state needs', async () => {
+  await rig.count('transform', 'short', 'a', { a: 1 })
+  const backup = await backUp()
+  await rig.count('transform', 'short', 'a', { a: 2 })
+  await backUp()
+  const ends = await rig.admin.listOffsets(
+    [0, 1].map((partition) => ({ topic: 'short-in', partition, at: 'end' })),
+  )
+  await rig.admin.deleteRecords(
+    ends.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
+  )
+  const before = await rig.admin.listTopics()
+  const { code, stderr } = await rig.cli(`group restore short ${backup}`)
+  expect([code, await rig.admin.listTopics()]).toEqual([1, before])
+  await rig.follow(stderr, 'topic restore')
+  await rig.succeeds(`group restore short ${backup}`)
+  await rig.count('transform', 'short', 'a', { a: 3 })
+})
+
+test('a scheduler gets its messages back, with the calls that it had not read and those that it has not deleted', async () => {
+  const group = 'millrace-schedule.mails'
+  const call = (id: string) => rig.producer.schedule('mails', { value: id }, { id, delayMs: 3_600_000 })
+  await rig.schedule('mails', 'stored')
+  await call('unread')
+  const backup = await backUp()
+  await rig.schedule('mails')
+  const commits = await rig.admin.listGroupOffsets(group)
+  await rig.admin.deleteRecords(
+    commits.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
+  )
+  await rig.admin.deleteTopics([`store.${group}._messages`])
+  await call('later')
+  await rig.follow(
+    (await rig.cli(`topic restore store.${group}._messages ${backup}`)).stderr,
+    'group restore',
+  )
+  await rig.schedule('mails', 'last')
+  const messages = await rig.consumer.scheduled('mails').list()
+  expect(messages.map(({ value }) => String(value))).toEqual(['stored', 'unread', 'later', 'last'])
+})

@@ -1,0 +1,136 @@
+/**
+ * Plans and executes `group restore`, which returns a stateful application's topics and offsets to one backup. The caller
+ * restores the single topics, because that request is Millrace's own.
+ *
+ * Invariant: the offsets are set before any topic comes back, and the checkpoints come back last. After an interrupted restore, the
+ * application therefore finds offsets without their checkpoints, and fails to start. Repeating the restore begins again.
+ */
+import { shellWord } from '@millrace/base'
+import { type Admin, type CommittedOffset, partitionName } from '@millrace/client'
+import { formatCommitMetadata, parseCommitMetadata, topicTag } from '@millrace/protocol'
+import { fetchApplication, isKnownStore, storeNamesOf } from '../applications/application.ts'
+import { claimsOf, isState } from '../applications/topic-kinds.ts'
+import { OperationError } from '../operation-error.ts'
+import {
+  isCheckpointTopic,
+  nonEmptyGroupError,
+  planApplicationReset,
+  resetApplication,
+} from './application-reset.ts'
+import { migrateGroup } from './group-migration.ts'
+
+/** What a backup has of a group. */
+interface BackedUpGroup {
+  readonly topics: readonly string[]
+  /** `isContinued` tells whether the topic still exists, with the same records at the same offsets. */
+  readonly offsets: readonly (CommittedOffset & { readonly isContinued: boolean })[]
+}
+
+export interface RestorePlan {
+  readonly group: string
+  /** The topics that are replaced with those of the backup. */
+  readonly topics: readonly string[]
+  /** The topics of stores and steps that were added after the backup. */
+  readonly deletedTopics: readonly string[]
+  readonly offsets: readonly CommittedOffset[]
+  /** The inputs that lack records from the backup's offsets on. */
+  readonly incompleteInputs: readonly string[]
+}
+
+/** Changes nothing. @throws OperationError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
+export async function planApplicationRestore(
+  admin: Admin,
+  group: string,
+  backedUp: BackedUpGroup,
+): Promise<RestorePlan> {
+  const live = await fetchApplication(admin, group, await admin.listTopics())
+  if (live.memberCount > 0) throw nonEmptyGroupError(group, live.memberCount, 'restored')
+  const { offsets } = backedUp
+  // A scheduler finds its position in its checkpoints.
+  if (offsets.length === 0 && live.target === null)
+    throw new OperationError(
+      'GROUP_ID_NOT_FOUND',
+      `the backup has no offsets of group ${group}, so its state can't be continued`,
+      `Choose an earlier backup, or compute the state again after \`millrace group reset ${shellWord(group)} --execute\`.`,
+    )
+  const isUsed = (topic: string): boolean =>
+    isKnownStore(group, topic, offsets) || (storeNamesOf(offsets) === null && !live.namesakes.includes(topic))
+  const topics = backedUp.topics.filter((topic) => claimsOf(topic).some(isState) && isUsed(topic))
+  const inputs = offsets.filter(({ topic }) => !topics.includes(topic))
+  const continued = inputs.filter(({ isContinued }) => isContinued)
+  const [starts, ends] = await Promise.all([
+    listOffsetsAt(admin, continued, 'beginning'),
+    listOffsetsAt(admin, continued, 'end'),
+  ])
+  const incomplete = inputs.filter((commit) => {
+    const name = partitionName(commit)
+    return !commit.isContinued || commit.offset < starts.get(name)! || commit.offset > ends.get(name)!
+  })
+  return {
+    group,
+    topics,
+    deletedTopics: live.topics.flatMap((each) =>
+      isState(each) && !backedUp.topics.includes(each.topic) ? each.topic : [],
+    ),
+    offsets: offsets.map(({ isContinued, ...commit }) =>
+      // All records of a recreated input are unread. A scheduler's input is restored with it.
+      isContinued || topics.includes(commit.topic) || live.target !== null
+        ? commit
+        : { ...commit, offset: 0 },
+    ),
+    incompleteInputs: [...new Set(incomplete.map(({ topic }) => topic))],
+  }
+}
+
+/**
+ * @param restoreTopic creates a deleted topic from the backup, and waits until it is online
+ * @throws OperationError NON_EMPTY_GROUP, UNSTABLE_OFFSET_COMMIT
+ */
+export async function restoreApplication(
+  admin: Admin,
+  plan: RestorePlan,
+  restoreTopic: (topic: string) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { group, topics, deletedTopics } = plan
+  const reset = await planApplicationReset(admin, group)
+  const deleted = [...topics, ...deletedTopics].map((topic) => ({ topic, partitions: 0, sizeBytes: null }))
+  await resetApplication(admin, { ...reset, topics: deleted }, signal)
+  await commitOffsets(admin, plan)
+  for (const topic of topics.filter((name) => !isCheckpointTopic(name))) await restoreTopic(topic)
+  // The restore of a repartition topic gives the group its last offsets there, which are not the backup's.
+  await admin.deleteGroupOffsets(
+    group,
+    (await admin.listGroupOffsets(group, { type: 'consumer' })).filter(({ topic }) => topics.includes(topic)),
+    { type: 'consumer' },
+  )
+  await commitOffsets(admin, plan)
+  for (const topic of topics.filter(isCheckpointTopic)) await restoreTopic(topic)
+}
+
+/** Commits the backup's offsets in the topics that exist, with the ids that these have now. */
+async function commitOffsets(admin: Admin, { group, offsets }: RestorePlan): Promise<void> {
+  const [listed, { clusterId }] = await Promise.all([admin.listTopics(), admin.describeCluster()])
+  const ids = new Map(listed.map(({ name, topicId }) => [name, topicId]))
+  const possible = offsets.filter(({ topic }) => ids.has(topic))
+  // A restored topic without records starts behind the offsets of the deleted one.
+  const starts = await listOffsetsAt(admin, possible, 'beginning')
+  const planned = possible.map((commit) => {
+    const { topic, partition, offset } = commit
+    const metadata = parseCommitMetadata(commit.metadata)
+    const tag = metadata.topic && topicTag(clusterId, ids.get(topic)!)
+    const to = Math.max(offset, starts.get(partitionName(commit))!)
+    return { topic, partition, from: offset, to, metadata: formatCommitMetadata({ ...metadata, topic: tag }) }
+  })
+  await migrateGroup(admin, group, planned)
+}
+
+async function listOffsetsAt(
+  admin: Admin,
+  commits: readonly CommittedOffset[],
+  at: 'beginning' | 'end',
+): Promise<Map<string, number>> {
+  const queries = commits.map(({ topic, partition }) => ({ topic, partition, at }))
+  const found = await admin.listOffsets(queries, { isolationLevel: 'read_uncommitted' })
+  return new Map(found.map((each) => [partitionName(each), each.offset]))
+}
