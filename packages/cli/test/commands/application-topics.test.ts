@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkChanges } from '@millrace/operations/applications'
 import { startEmbeddedServer } from '@millrace/server'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { alterTopic, deleteTopic, fetchTopicDetails } from '../../../dashboard/src/actions/topic-actions.ts'
 import { Clients } from '../../../dashboard/src/clients.ts'
@@ -217,7 +217,8 @@ test('a user who may not see the group gets a warning', async () => {
     },
   })
   const own = new ApplicationRig(guarded.bootstrap)
-  await own.count('transform', 'bank', 'a', { a: 1 }).finally(() => own.close())
+  onTestFinished(() => own.close())
+  await own.count('transform', 'bank', 'a', { a: 1 })
   await own.succeeds('acl add other --operation all --group bank')
   expect((await own.succeeds('topic delete store.bank.counts')).stderr).toContain("can't tell if this harms")
 })

@@ -81,6 +81,9 @@ test('a deleted changelog topic comes back alone if the backup has all of it', a
   await rig.count('transform', 'quiet', 'aba', { a: 2, b: 1 })
   const backup = await backUp()
   await rig.admin.deleteTopics(['store.quiet.counts'])
+  expect((await rig.cli(`group restore quiet ${await backUp()}`)).stderr).toContain(
+    'Choose an earlier backup',
+  )
   expect((await rig.succeeds(`topic restore store.quiet.counts ${backup}`)).stderr).not.toContain('warning')
   await rig.count('transform', 'quiet', 'ab', { a: 3, b: 2 })
 })

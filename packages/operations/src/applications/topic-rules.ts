@@ -57,13 +57,14 @@ export function judgeDeletion(situation: Situation, backlog: Backlog | null): Ha
     return judgeSchedulerDeletion(situation, backlog)
   if (isState(claim)) return judgeStateDeletion(situation, backlog)
   const isWhole = topics.length > 1 && topics.every(({ topic }) => deleted.has(topic))
-  if (!isInUse(situation) || isWhole || backlog?.waiting === 0) return null
+  if (!isInUse(situation) || backlog?.waiting === 0) return null
   if (backlog === null) return warning(`${describe(claim)}, and this command can't tell if any would be lost`)
-  if (claim.kind === 'retry' || claim.kind === 'job-retries')
+  if (!isWhole && (claim.kind === 'retry' || claim.kind === 'job-retries'))
     return rejection(
       `${claim.topic} holds retries of group ${group}, and ${plural(backlog.waiting, 'unfinished message')} would be lost`,
       drainRemedy(application, situation),
     )
+  if (claim.kind === 'control' && isWhole) return null
   if (claim.kind === 'control')
     return rejection(
       `${describe(claim)}, so its workers would resume ${plural(backlog.waiting, 'paused topic')}`,
@@ -88,7 +89,7 @@ function judgeStateDeletion(situation: Situation, backlog: Backlog | null): Harm
     return warning(
       `${describe(claim)} that its last commits don't use. A deploy that uses that store again stops`,
     )
-  const problem = `${describe(claim)}, which is useless without it. The application would stop with STATE_MISMATCH`
+  const problem = `${describe(claim)}. Without it, the rest of the state is unusable, and the application stops with STATE_MISMATCH`
   if (!isInUse(situation) || !hasCheckpointTopic(application)) return warning(problem, remedy)
   // The topic of a removed `keyBy` may be deleted once it is drained.
   if (isPipelineRepartition(claim) && (backlog?.waiting ?? 0) === 0 && !subscribed.has(claim.topic)) {

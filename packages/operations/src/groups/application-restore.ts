@@ -5,7 +5,7 @@
  * Invariant: the offsets are set before any topic comes back, and the checkpoints come back last. After an interrupted restore, the
  * application therefore finds offsets without their checkpoints, and fails to start. Repeating the restore begins again.
  */
-import { shellWord } from '@millrace/base'
+import { changelogTopicOf, SCHEDULE_STORES, shellWord } from '@millrace/base'
 import { type Admin, type CommittedOffset, partitionName } from '@millrace/client'
 import { formatCommitMetadata, parseCommitMetadata, topicTag } from '@millrace/protocol'
 import { fetchApplication, isKnownStore, storeNamesOf } from '../applications/application.ts'
@@ -37,7 +37,7 @@ export interface RestorePlan {
   readonly incompleteInputs: readonly string[]
 }
 
-/** Changes nothing. @throws OperationError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
+/** Changes nothing. @throws OperationError NON_EMPTY_GROUP, STATE_MISMATCH */
 export async function planApplicationRestore(
   admin: Admin,
   group: string,
@@ -46,12 +46,12 @@ export async function planApplicationRestore(
   const live = await fetchApplication(admin, group, await admin.listTopics())
   if (live.memberCount > 0) throw nonEmptyGroupError(group, live.memberCount, 'restored')
   const { offsets } = backedUp
-  // A scheduler finds its position in its checkpoints.
-  if (offsets.length === 0 && live.target === null)
+  const missing = findMissing(group, backedUp, live.target !== null)
+  if (missing !== null)
     throw new OperationError(
-      'GROUP_ID_NOT_FOUND',
-      `the backup has no offsets of group ${group}, so its state can't be continued`,
-      `Choose an earlier backup, or compute the state again after \`millrace group reset ${shellWord(group)} --execute\`.`,
+      'STATE_MISMATCH',
+      `the backup lacks ${missing}, so the state of group ${group} can't be continued from it`,
+      `Choose an earlier backup, or drop the state with \`millrace group reset ${shellWord(group)} --execute\`.`,
     )
   const isUsed = (topic: string): boolean =>
     isKnownStore(group, topic, offsets) || (storeNamesOf(offsets) === null && !live.namesakes.includes(topic))
@@ -80,6 +80,17 @@ export async function planApplicationRestore(
     ),
     incompleteInputs: [...new Set(incomplete.map(({ topic }) => topic))],
   }
+}
+
+/** A backup from after the mistake has the mistake too. @returns what it lacks; null if it seems complete */
+function findMissing(group: string, { topics, offsets }: BackedUpGroup, isScheduler: boolean): string | null {
+  // A scheduler finds its position in its checkpoints.
+  if (offsets.length === 0 && !isScheduler) return "the group's offsets"
+  // All stores of a pipeline share this topic.
+  if (topics.includes(changelogTopicOf(group, '_state'))) return null
+  const stores = isScheduler ? Object.values(SCHEDULE_STORES) : (storeNamesOf(offsets) ?? [])
+  const store = stores.find((name) => !topics.includes(changelogTopicOf(group, name)))
+  return store === undefined ? null : `the changelog topic of the store ${store}`
 }
 
 /**
