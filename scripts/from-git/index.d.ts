@@ -4189,6 +4189,50 @@ declare const apis: {
     }[], true>;
     sourceIgnoresPins: Field$1<boolean, boolean, true>;
     warnings: Field$1<string[], readonly string[], true>;
+    deletionPlan: Field$1<{
+      upToId: string;
+      backups: {
+        backupId: string;
+        atMs: number;
+        isPartial: boolean;
+        freedBytes: number;
+        pins: {
+          reason: string;
+          ownerId: string;
+        }[];
+      }[];
+      topics: {
+        name: string;
+        isDeleted: boolean;
+        bytes: number;
+      }[];
+      remainingId: string | null;
+    } | null, {
+      readonly backups: readonly {
+        readonly atMs: number;
+        readonly backupId: string;
+        readonly freedBytes: number;
+        readonly isPartial: boolean;
+        readonly pins: readonly {
+          readonly ownerId: string;
+          readonly reason: string;
+        }[];
+      }[];
+      readonly remainingId: string | null;
+      readonly topics: readonly {
+        readonly bytes: number;
+        readonly isDeleted: boolean;
+        readonly name: string;
+      }[];
+      readonly upToId: string;
+    } | null, true>;
+    deleted: Field$1<{
+      backupIds: string[];
+      objects: number;
+    } | null, {
+      readonly backupIds: readonly string[];
+      readonly objects: number;
+    } | null, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
@@ -4425,12 +4469,14 @@ declare const apis: {
           isShare: boolean;
         }[];
       }[];
+      deletionNumber: number;
     } | null, {
       readonly allowsTiering: boolean;
       readonly ancestors: readonly Uuid[];
       readonly backedUpSinceMs: number;
       readonly backupKey: string;
       readonly checkpointNumber: number;
+      readonly deletionNumber?: number | undefined;
       readonly partial?: {
         readonly key: string;
         readonly stale: readonly {
@@ -4708,6 +4754,7 @@ declare const apis: {
     newerWrites: Field$1<string | null, string | null, true>;
     isRetentionOff: Field$1<boolean, boolean, true>;
     undoBackupId: Field$1<string | null, string | null, true>;
+    groupId: Field$1<string | null, string | null, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -4754,6 +4801,25 @@ declare const apis: {
       readonly partition: number;
     }[], true>;
     warnings: Field$1<string[], readonly string[], true>;
+    group: Field$1<{
+      topics: string[];
+      offsets: {
+        topic: string;
+        partition: number;
+        offset: number;
+        metadata: string;
+        isContinued: boolean;
+      }[];
+    } | null, {
+      readonly offsets: readonly {
+        readonly isContinued: boolean;
+        readonly metadata: string;
+        readonly offset: number;
+        readonly partition: number;
+        readonly topic: string;
+      }[];
+      readonly topics: readonly string[];
+    } | null, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
@@ -5551,6 +5617,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
         isShare: boolean;
       }[];
     }[];
+    deletionNumber: number;
   };
 }, {
   readonly store: {
@@ -5559,6 +5626,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
     readonly backedUpSinceMs: number;
     readonly backupKey: string;
     readonly checkpointNumber: number;
+    readonly deletionNumber?: number | undefined;
     readonly partial?: {
       readonly key: string;
       readonly stale: readonly {
@@ -5782,6 +5850,8 @@ declare const remoteStoreFields: {
     readonly removesMembers: boolean;
     readonly topicId: Uuid;
   }[], true>;
+  /** The checkpoint number that the last `backup delete` has reserved. No backup with a lower number is recorded after that. */
+  deletionNumber: Field$1<number, number, true>;
 };
 type RemoteStore = Readonly<ValueOf$1<typeof remoteStoreFields>>;
 /** In each of these lists, a name's index is its number in the protocol. */
