@@ -69,6 +69,21 @@ export function parseTicketFileName(name: string): Omit<JournalTicketFile, 'fold
   return { name, journalId: match[1]!, ticket: Number(match[2]), isEnded: match[3] === 'ended' }
 }
 
+/**
+ * Creates a ticket's file by renaming that of an ended ticket, if the directory has one of the same journal. The new ticket cancels
+ * the earlier ones too. So a log has one file for each journal, however often it is closed and opened. The caller syncs the
+ * directory. @throws DiskError
+ */
+export function createTicketFile(disk: Disk, directory: string, id: JournalTicketId): void {
+  const path = `${directory}/${ticketFileName(id)}`
+  const ended = disk.list(directory).find(({ name }) => {
+    const parsed = parseTicketFileName(name)
+    return parsed?.journalId === id.journalId && parsed.isEnded
+  })
+  if (ended === undefined) disk.close(disk.open(path, 'create'))
+  else disk.rename(`${directory}/${ended.name}`, path)
+}
+
 /** Renames the ticket file, which invalidates its journal entries. The caller syncs the directory. @throws DiskError */
 export function endTicketFile(disk: Disk, path: string, endedPath: string): void {
   const error = catchDiskError(() => disk.rename(path, endedPath))

@@ -7,7 +7,7 @@
  * and can be replayed in any order.
  *
  * The ticket ends when the log is truncated, rolls a new segment or is closed. The ticket file is then renamed instead of
- * deleted, so that a replay can tell an ended ticket from a lost file. The log's next ticket reuses that file.
+ * deleted, so that a replay can tell an ended ticket from a lost file. The log's next ticket in that journal reuses the file.
  *
  * Must not know: offsets, checkpoints, other logs.
  * Invariants: the ticket file and the segment's directory entry are durable before the first journal entry is written. The
@@ -22,7 +22,7 @@ import { isOutOfSpace } from '../files/out-of-space.ts'
 import { syncDirectory } from '../flush/failed-sync.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { Journal, JournaledLog } from './journal.ts'
-import { endedTicketName, endTicketFile, ticketFileName } from './journal-files.ts'
+import { createTicketFile, endedTicketName, endTicketFile, ticketFileName } from './journal-files.ts'
 import { encodeEntryLabel } from './journal-format.ts'
 
 export interface JournalUserOptions {
@@ -61,8 +61,6 @@ export class JournalUser implements JournaledLog {
   #ticket: JournalTicket | null = null
   /** A ticket whose segment is fsynced, but whose rename to `.ended` is not durable yet. */
   #endingTicket: JournalTicket | null = null
-  /** The path of the last ended ticket's file, which the next ticket reuses. */
-  #endedPath: string | null = null
   #lastLabel: Buffer | null = null
   /** The size of the active segment when the last flush began. */
   #flushedBytes = 0
@@ -185,10 +183,7 @@ export class JournalUser implements JournaledLog {
     const { disk, journal, directory, topicId } = this.#options
     const name = journal.newTicket()
     const path = `${directory}/${ticketFileName(name)}`
-    const ended = this.#endedPath
-    const error = catchDiskError(() =>
-      ended !== null && disk.exists(ended) ? disk.rename(ended, path) : disk.close(disk.open(path, 'create')),
-    )
+    const error = catchDiskError(() => createTicketFile(disk, directory, name))
     if (error !== null && !isOutOfSpace(error)) throw error
     if (error !== null) return null
     const folder = directory.slice(directory.lastIndexOf('/') + 1)
@@ -242,7 +237,6 @@ export class JournalUser implements JournaledLog {
     this.#closeFile(ticket)
     this.#options.onRemoved(ticket.path)
     if (disk.exists(ticket.path)) endTicketFile(disk, ticket.path, ticket.endedPath)
-    this.#endedPath = ticket.endedPath
     const onSynced: DiskCallback = (error) => {
       if (error === null) this.#endingTicket = null
       done(error)

@@ -62,7 +62,9 @@ export class LeftoverJournals {
         shard === null ||
         (journal.shard === shard && !journal.isKept && !this.#pendingReplays.has(journal.id)),
     )
-    if (journals.length === 0 && (cleanShutdown || shard !== null)) return
+    if (journals.length === 0 && shard !== null) return
+    // A shutdown deletes the ended tickets without a sync, so they can return.
+    if (journals.length === 0 && cleanShutdown) return this.#removeEndedTickets(() => true)
     const tickets = listTickets(disk, path)
     const live = tickets.filter(({ isEnded }) => !isEnded)
     const done = new Set<string>()

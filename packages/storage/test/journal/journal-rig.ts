@@ -24,7 +24,7 @@ export class TestShard {
   constructor(disk: SimDisk, journalBytes = 2 ** 20) {
     this.disk = disk
     this.#journalBytes = journalBytes
-    this.journal = this.#newJournal()
+    this.journal = this.newJournal()
   }
 
   open(folder: string, config: Partial<LogConfig> = {}, topicId?: Uuid): Log {
@@ -91,12 +91,12 @@ export class TestShard {
     if (mode === null) this.disk.onProcessDeath()
     else this.disk.crash({ mode })
     this.#turnEnd = []
-    this.journal = this.#newJournal()
+    this.journal = this.newJournal()
   }
 
   /** @returns the folders that could not be written */
-  async replay(): Promise<string[]> {
-    const journals = this.#leftJournals()
+  async replay(cleanShutdown = false): Promise<string[]> {
+    const journals = this.#leftJournals(cleanShutdown)
     await this.settleWith(journals.replay(null))
     return [...this.#checkpoints.keys()].filter((folder) => journals.pendingJournalsFor(folder).length > 0)
   }
@@ -117,12 +117,12 @@ export class TestShard {
     await Promise.all([ended, complete()])
   }
 
-  #leftJournals(): LeftoverJournals {
+  #leftJournals(cleanShutdown = false): LeftoverJournals {
     return new LeftoverJournals(
       { disk: this.disk, log: this.logger },
       {
         path: DATA,
-        cleanShutdown: false,
+        cleanShutdown,
         setOffsets() {},
         setExpectedEndOffset: ({ topic, partition }, endOffset, isCertain) =>
           this.expectedEnds.set(`${topic}-${partition}`, { endOffset, isCertain }),
@@ -132,7 +132,8 @@ export class TestShard {
     )
   }
 
-  #newJournal(): Journal {
+  /** A journal such as another shard has. */
+  newJournal(): Journal {
     const timers = {
       after: (): TimerId => {
         throw new Error('the journal needs no timer')
