@@ -9,7 +9,7 @@ export { openRegistryHttp } from './http/open-registry-http.ts'
 export { type RunningNode, type StartOptions, startNode } from './node/node.ts'
 export type { RunningServer } from './server.ts'
 export { StartupError, type StartupErrorCode } from './startup/startup-error.ts'
-export { repairDataDirectory } from './data-directory/directory-repair.ts'
+export { repairDataDirectory, verifyDataDirectory } from './data-directory/directory-repair.ts'
 export { type QuorumRecovery, recoverQuorum } from './data-directory/quorum-recovery.ts'
 export type { DirectoryRepair, PartitionRepair } from './data-directory/directory-repair.ts'
 // The names that earlier releases exported.

@@ -1,5 +1,7 @@
 export { type Corruption, CorruptLogError, REPAIR_ADVICE } from './files/corruption.ts'
 export {
+  FileSuffix,
+  isDeletedDirName,
   isPartitionFile,
   LEADER_EPOCH_CHECKPOINT,
   parseSegmentFileName,
@@ -77,7 +79,7 @@ export type { AbortedTransaction } from './transaction/txn-index.ts'
 export { recoverSegments } from './recovery/recover-segments.job.ts'
 export { isSmallLog } from './recovery/small-log.ts'
 export { recoverLog } from './recovery/recovery.ts'
-export type { RepairPolicy } from './recovery/recovery-input.ts'
+export type { RecoveryInput, RepairPolicy } from './recovery/recovery-input.ts'
 export type { RecoveryReport } from './recovery/recovery-report.ts'
 export {
   findTimestampInBatch,
@@ -89,6 +91,7 @@ export { EndedProducers } from './transaction/ended-producers.ts'
 export { TxnIndexCache } from './transaction/txn-index-cache.ts'
 export { readStoredBatches } from './log/log-verification.ts'
 export { acceptLoss, findLoss, type LogLoss } from './repair/log-repair.ts'
+export { checkStoredLog, type SegmentCheck } from './repair/stored-log-check.ts'
 export { createDryRunDisk } from './repair/dry-run-disk.ts'
 export { RecentWrites } from './segment/recent-writes.ts'
 export type { RetentionConfig } from './log/retention.ts'

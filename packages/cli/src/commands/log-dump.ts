@@ -112,7 +112,7 @@ async function dumpRecords(
   { position }: BatchDescription,
   output: Output,
 ): Promise<number> {
-  const { records, problem } = readBatchRecords(step)
+  const { records, problem } = readBatchRecords(step.batch)
   let chunk = ''
   for (const record of records) {
     const printed = toPrintedRecord(record)

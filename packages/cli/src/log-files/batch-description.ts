@@ -1,7 +1,7 @@
 /** Formats the record batches of a segment file for `log dump`. */
 import { formatCount } from '@millrace/base'
 import { compressionName, CorruptRecordError, parseEndTxnMarker, readRecords } from '@millrace/record'
-import type { EndTxnMarker, RecordView } from '@millrace/record'
+import type { EndTxnMarker, RecordBatchView, RecordView } from '@millrace/record'
 import { colorize } from '../terminal/output.ts'
 import { formatTimestamp } from '../records/record-format.ts'
 import type { ScannedBatch } from './segment-scan.ts'
@@ -33,7 +33,7 @@ export interface BatchDescription {
 export function describeBatch(scanned: ScannedBatch): BatchDescription {
   const { batch, position, crcValid } = scanned
   const [control] =
-    batch.isControl && batch.isTransactional && crcValid ? readBatchRecords(scanned).records : []
+    batch.isControl && batch.isTransactional && crcValid ? readBatchRecords(batch).records : []
   const marker = control === undefined ? null : parseEndTxnMarker(control.key, control.value)
   return {
     position,
@@ -57,9 +57,9 @@ export function describeBatch(scanned: ScannedBatch): BatchDescription {
 }
 
 /** The records before the first malformed one. `problem` says why reading ended early. */
-export function readBatchRecords({ batch }: ScannedBatch): { records: RecordView[]; problem: string | null } {
+export function readBatchRecords(batch: RecordBatchView): { records: RecordView[]; problem: string | null } {
   const records: RecordView[] = []
-  const reader = readRecords(batch.bytes.subarray(0, batch.sizeInBytes), {
+  const reader = readRecords(batch.bytes.subarray(batch.position, batch.end), {
     maxDecompressedBytes: DECOMPRESSED_BYTES_MAX,
     checkCrc: false,
   })

@@ -4,6 +4,7 @@ import { basename, dirname, relative } from 'node:path'
 import { isDesktopFile } from '@millrace/base'
 import { nodeDisk } from '@millrace/base/node'
 import { DamagedFileError, OffsetCheckpoint } from '@millrace/storage'
+import { METADATA_LOG_DIR } from './expected-log.ts'
 import { withFileErrors } from './file-errors.ts'
 
 /**
@@ -14,7 +15,7 @@ import { withFileErrors } from './file-errors.ts'
 export function checkCheckpoints(root: string, partitionDirs: readonly string[]): string[] {
   const below = partitionDirs.filter((dir) => relative(root, dir) !== '')
   // The metadata log keeps its checkpoints in its own directory.
-  const metadataDirs = partitionDirs.filter((dir) => basename(dir) === '__cluster_metadata-0')
+  const metadataDirs = partitionDirs.filter((dir) => basename(dir) === METADATA_LOG_DIR)
   return [...new Set([...below.map((dir) => dirname(dir)), ...metadataDirs])].flatMap((dataDir) =>
     withFileErrors(dataDir, () =>
       readdirSync(dataDir)

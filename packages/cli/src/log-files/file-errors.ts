@@ -10,7 +10,7 @@ export function withFileErrors<Result>(path: string, work: () => Result): Result
   }
 }
 
-function asCliError(path: string, error: unknown): unknown {
+export function asCliError(path: string, error: unknown): unknown {
   const { code } = error as NodeJS.ErrnoException
   switch (code) {
     case 'ENOENT':
@@ -29,7 +29,7 @@ function asCliError(path: string, error: unknown): unknown {
       return new CliError(
         'NOT_A_FOLDER',
         `${path} is not a directory`,
-        'Look into one file with `millrace log dump`.',
+        'Name a directory or a segment, or look into this file with `millrace log dump`.',
       )
     case 'EACCES':
     case 'EPERM':

@@ -1,4 +1,7 @@
-/** Reads a segment file, holding one batch in memory at a time. Validates batch lengths, checksums and offset order. */
+/**
+ * Reads a file of batches for `log dump`, holding one in memory at a time. It shows what is there, even a batch with a wrong
+ * checksum, and notes only the damage that it passes. Whether a log is intact is for `log verify` to say.
+ */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
 import { LOG_OVERHEAD, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
@@ -11,7 +14,7 @@ export interface ScannedBatch {
   readonly crcValid: boolean
 }
 
-export interface SegmentCorruption {
+interface SegmentCorruption {
   readonly position: number
   /** A lowercase description, such as "the batch claims 400 bytes, the file has 12 left". */
   readonly reason: string

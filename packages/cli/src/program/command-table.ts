@@ -544,7 +544,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
       },
       {
         name: 'verify',
-        summary: 'check every segment file under a directory',
+        summary: 'check that a data directory, a partition or a segment is intact and complete',
         load: () => import('../commands/log-verify.ts'),
       },
       {

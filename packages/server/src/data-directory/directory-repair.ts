@@ -9,7 +9,7 @@
  */
 import { resolve } from 'node:path'
 import { NO_NODE } from '@millrace/base'
-import type { LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
+import type { Disk, LeaderEpoch, Logger, NodeId, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
 import {
   brokerConfigSources,
   type ConfigEntries,
@@ -32,11 +32,20 @@ import {
   awaitDiskStep,
   createDryRunDisk,
 } from '@millrace/storage'
-import type { Log, LogDirectory, LogLoss, MetaProperties, TopicPartition } from '@millrace/storage'
+import type {
+  Log,
+  LogConfig,
+  LogDirectory,
+  LogLoss,
+  MetaProperties,
+  RecoveryInput,
+  TopicPartition,
+} from '@millrace/storage'
 import { isReplicaAssigned, readCommits, StoredTransactions } from '@millrace/broker'
 import type { PartitionAppend, StoredCommits, StrandedProducer } from '@millrace/broker'
 import { type ConfigSources, loadConfig } from '../config/load-config.ts'
 import { asDirectoryError } from '../startup/startup-failure.ts'
+import { requireNoForeignData } from './foreign-data.ts'
 import { openLogDirectory } from './node-directory.ts'
 import {
   createProblemLogger,
@@ -82,7 +91,19 @@ export interface DirectoryRepair {
   readonly journalProblems: readonly { readonly message: string; readonly facts: object }[]
 }
 
+/** What `millrace log verify` adds to the dry run. */
+export interface DirectoryVerification {
+  /** Limits the search to this partition and the metadata log. */
+  readonly only?: TopicPartition | undefined
+  /**
+   * Called for each partition's directory between the replay of the journals and its recovery.
+   * @returns true if every batch was read and is intact, so that the search need not read the log again
+   */
+  verifyLog(disk: Disk, input: RecoveryInput): Promise<boolean>
+}
+
 interface RepairSettings {
+  readonly verification?: DirectoryVerification
   readonly staticEntries: ConfigEntries
   readonly isLastReplica: boolean
 }
@@ -131,6 +152,23 @@ export async function repairDataDirectory(
   }
 }
 
+/** The dry run of `repairDataDirectory`. @throws StartupError if the directory is in use, is not a node's, or can't be read */
+export async function verifyDataDirectory(
+  dataDir: string,
+  verification: DirectoryVerification,
+): Promise<DirectoryRepair> {
+  const path = resolve(dataDir)
+  const env = createRepairEnv()
+  try {
+    const identity = await readStoppedNodeIdentity(env, path)
+    requireNoForeignData(path)
+    const settings = { staticEntries: new Map(), isLastReplica: false, verification }
+    return await repairDirectory(env, path, identity, settings, false)
+  } catch (error) {
+    throw asDirectoryError(error, path, false)
+  }
+}
+
 /** The caller must ensure that no node is using the directory. @throws DiskError, DamagedFileError, MetadataLogError */
 async function repairDirectory(
   env: RepairEnv,
@@ -157,15 +195,17 @@ async function repairDirectory(
   // If the metadata log has lost records, the image counts as current only if this node is the only voter. Any other node will
   // fetch the lost records from the quorum, so its image is out of date.
   const isImageCurrent = inspection.loss === null || isOnlyVoter(inspection, nodeId)
-  const hasAllLogs = isImageCurrent && isOnlyBroker(inspection.image, nodeId)
+  const hasAllLogs =
+    isImageCurrent && settings.verification?.only === undefined && isOnlyBroker(inspection.image, nodeId)
   const transactions = new StoredTransactions(inspection.image)
   let { nextProducerId } = inspection.image
   for (const replica of [
     ...replicas.filter(isOffsetsTopic),
-    ...replicas.filter((each) => !isOffsetsTopic(each)),
+    ...replicas.filter((each) => !isOffsetsTopic(each) && dryRunBroker.isSelected(each)),
   ]) {
     const log = await dryRunBroker.openLog(replica)
     if (isOffsetsTopic(replica)) readCommits(log, commits)
+    if (!dryRunBroker.isSelected(replica)) continue
     for (const { producerId } of log.producers) nextProducerId = Math.max(nextProducerId, producerId + 1)
     const found = dryRunBroker.findPartitionLoss(log, commits, isImageCurrent, hasAllLogs)
     transactions.loadPartition(replica, log, found)
@@ -222,6 +262,8 @@ class StoppedBroker {
   readonly #nodeId: NodeId
   readonly #image: MetadataImage
   readonly #settings: RepairSettings
+  /** The logs in which `DirectoryVerification.verifyLog` has found every batch intact. */
+  readonly #verified = new Set<Log>()
   #journals: LeftoverJournals | null = null
 
   private constructor(
@@ -268,6 +310,10 @@ class StoppedBroker {
     return [...found, ...missing]
   }
 
+  isSelected(replica: Replica): boolean {
+    return partitionName(replica) === partitionName(this.#settings.verification?.only ?? replica)
+  }
+
   async openLog(replica: Replica): Promise<Log> {
     const dir =
       findPartitionDirectory(this.#env.disk, this.#directory.path, replica) ?? partitionName(replica)
@@ -277,7 +323,17 @@ class StoppedBroker {
     const topic = resolveTopicConfig(this.#image.configs.forTopic(replica.topic), sources)
     const isCompacted = topic['cleanup.policy'].includes('compact') && !topic['remote.storage.enable']
     const config = { ...DEFAULT_LOG_CONFIG, ...(isCompacted && { cleanupPolicy: ['compact'] as const }) }
-    return this.#directory.openLog({ ...replica, config })
+    const isVerified = await this.#verifyLog(replica, config)
+    const log = this.#directory.openLog({ ...replica, config })
+    if (isVerified) this.#verified.add(log)
+    return log
+  }
+
+  async #verifyLog(replica: Replica, config: LogConfig): Promise<boolean> {
+    const { verification } = this.#settings
+    if (verification === undefined || !this.isSelected(replica)) return false
+    const input = this.#directory.recoveryInput(replica, config)
+    return this.#env.disk.exists(input.directory) && (await verification.verifyLog(this.#env.disk, input))
   }
 
   findPartitionLoss(
@@ -300,6 +356,7 @@ class StoppedBroker {
       (highest, { offset }) => (offset > highest ? offset : highest),
       this.#directory.highWatermark(topic, partition),
     )
+    if (this.#verified.has(log) && log.corruption === null && log.logEndOffset >= reached) return null
     const loss = findLoss(this.#env.disk, log, reached, isOnlyReplica, hasAllLogs)
     if (loss === null) return null
     const groups = committed.filter(({ offset }) => offset > loss.soundEndOffset)

@@ -1,0 +1,81 @@
+/**
+ * What a partition's directory must hold, if no dry run of its node's startup can tell: the node is running, or the directory has
+ * been copied alone. The node's checkpoints say it if they are there, and otherwise the names of the log's own files.
+ */
+import { basename, dirname, resolve } from 'node:path'
+import { type Disk, getOrInsert, type Offset } from '@millrace/base'
+import {
+  DamagedFileError,
+  DEFAULT_LOG_CONFIG,
+  FileSuffix,
+  OffsetCheckpoint,
+  parsePartitionDirName,
+  parseSegmentFileName,
+  parseTicketFileName,
+  type RecoveryInput,
+} from '@millrace/storage'
+
+export const METADATA_LOG_DIR = '__cluster_metadata-0'
+
+export class ExpectedLogs {
+  readonly #disk: Disk
+  /** By path; null for a corrupt checkpoint. */
+  readonly #checkpoints = new Map<string, OffsetCheckpoint | null>()
+
+  constructor(disk: Disk) {
+    this.#disk = disk
+  }
+
+  /** @throws DiskError */
+  recoveryInputOf(directory: string): RecoveryInput {
+    const checkpointed = this.#checkpointed(directory, 'recovery-point-offset-checkpoint')
+    const names = this.#disk.list(directory).map(({ name }) => name)
+    const files = names
+      .flatMap((name) => parseSegmentFileName(name) ?? [])
+      .filter(({ stage }) => stage === '')
+    const lastOffsetOf = (wanted: string): number =>
+      files.reduce(
+        (last, { suffix, baseOffset }) => (suffix === wanted ? Math.max(last, baseOffset) : last),
+        0,
+      )
+    const lastBase = lastOffsetOf(FileSuffix.log)
+    // A producer snapshot is named after an offset that the log has reached, and a clean shutdown takes one at the log's end.
+    const reached = checkpointed ?? Math.max(lastBase, lastOffsetOf(FileSuffix.producerSnapshot))
+    // The last records may be only in the flush journal.
+    const usesJournal = names.some((name) => parseTicketFileName(name)?.isEnded === false)
+    return {
+      directory,
+      recoveryPoint: (usesJournal ? Math.min(reached, lastBase) : reached) as Offset,
+      cleanShutdown: false,
+      logStartOffset: this.#checkpointed(directory, 'log-start-offset-checkpoint') ?? null,
+      indexIntervalBytes: DEFAULT_LOG_CONFIG.indexIntervalBytes,
+      gapsAllowed: false,
+      tracksProducers: false,
+    }
+  }
+
+  /** Call this if a running node may have saved newer checkpoints. */
+  forgetCheckpoints(): void {
+    this.#checkpoints.clear()
+  }
+
+  #checkpointed(directory: string, name: string): Offset | undefined {
+    const partition = parsePartitionDirName(basename(directory))
+    if (partition === null) return undefined
+    // The metadata log keeps its checkpoints in its own directory.
+    const holder = basename(directory) === METADATA_LOG_DIR ? directory : dirname(directory)
+    return getOrInsert(this.#checkpoints, resolve(holder, name), () => this.#open(holder, name))?.get(
+      partition,
+    )
+  }
+
+  #open(holder: string, name: string): OffsetCheckpoint | null {
+    try {
+      return OffsetCheckpoint.open(this.#disk, holder, name)
+    } catch (error) {
+      // `checkCheckpoints` reports it.
+      if (error instanceof DamagedFileError) return null
+      throw error
+    }
+  }
+}
