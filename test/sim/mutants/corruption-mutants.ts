@@ -49,9 +49,9 @@ export const corruptionMutants: readonly Mutant[] = [
     },
   ),
   mutant('new-start-unsaved', 'new-log', "A new log's start offset is saved only by the next checkpoint", {
-    file: 'packages/storage/src/log/log.ts',
-    find: 'maybeSaveLogStart(disk, input, recovery)',
-    replace: '',
+    file: 'packages/storage/src/log/log-open.ts',
+    find: 'if (isStartUnsaved &&',
+    replace: 'if (false &&',
   }),
   mutant(
     'splice-revives-key',

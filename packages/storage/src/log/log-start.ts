@@ -5,12 +5,9 @@
  * Invariant: the start never goes back, even after a crash, unless the whole log starts over.
  */
 import { assert } from '@millrace/base'
-import type { Disk, Offset } from '@millrace/base'
+import type { Offset } from '@millrace/base'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { DiskCallback } from '../files/disk-step.ts'
-import { writeStartMarker } from '../files/start-marker.ts'
-import type { RecoveryInput } from '../recovery/recovery-input.ts'
-import type { RecoveryReport } from '../recovery/recovery-report.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogComponents } from './log-components.ts'
 import {
@@ -23,16 +20,6 @@ import { TimestampVerifier } from './timestamp-verifier.ts'
 
 export interface LogStartOptions extends LogComponents {
   readonly compaction: Pick<LogCompaction, 'isSwapping'>
-}
-
-/**
- * Saves the start of a log that begins at 0 and is in no checkpoint yet. The log's first flush makes it durable. A clean shutdown
- * has checkpointed every log. @throws DiskError
- */
-export function maybeSaveLogStart(disk: Disk, input: RecoveryInput, recovery: RecoveryReport): void {
-  const isUnsaved = !input.cleanShutdown && input.logStartOffset === null
-  if (isUnsaved && recovery.logStartOffset === 0 && recovery.corruption === null)
-    writeStartMarker(disk, input.directory)
 }
 
 export class LogStart {

@@ -25,20 +25,20 @@ import type { RetentionConfig } from './retention.ts'
 import type { ProducerTracker } from '../producer/producer-tracker.ts'
 import { closeLogFiles } from './log-close.ts'
 import type { LogConfig } from './log-config.ts'
-import { type LogOptions, recoveryInputOf } from './log-options.ts'
+import { prepareLogFiles } from './log-open.ts'
+import type { LogOptions } from './log-options.ts'
 import { LogIntegrity } from '../integrity/log-integrity.ts'
 import { LogMemory } from './log-memory.ts'
 import { FileRangeReader } from './file-range-reader.ts'
 import { type LogRead, LogReader, type ReadOptions, type ReadRange } from './log-reader.ts'
 import { verifyOrWriteTopicId } from '../files/partition-metadata.ts'
-import { recoverLog } from '../recovery/recovery.ts'
-import { type RecoveryReport, reportRecovery } from '../recovery/recovery-report.ts'
+import type { RecoveryReport } from '../recovery/recovery-report.ts'
 import { LogProducers } from '../producer/log-producers.ts'
 import type { ProducerEntry } from '../producer/producer-entry.ts'
 import type { FirstSequencePolicy, SequenceCheckResult } from '../producer/producer-table.ts'
 import type { OpenTransaction } from '../transaction/transaction-table.ts'
 import type { AbortedTransaction } from '../transaction/txn-index.ts'
-import { LogStart, maybeSaveLogStart } from './log-start.ts'
+import { LogStart } from './log-start.ts'
 import { LogTruncation } from './log-truncation.ts'
 import type { LogComponents } from './log-components.ts'
 import { SegmentList } from './segment-list.ts'
@@ -163,13 +163,7 @@ export class Log {
    * @throws DiskError naming the file; TopicIdMismatchError. Damage does not throw: see `corruption`
    */
   static open(options: LogOptions): Log {
-    const { disk, directory } = options
-    if (!disk.exists(directory)) disk.mkdir(directory)
-    const input = recoveryInputOf(options)
-    const recovery = options.recovery ?? recoverLog(disk, input)
-    maybeSaveLogStart(disk, input, recovery)
-    const log = new Log(options, recovery)
-    reportRecovery(options.logger, input, recovery)
+    const log = new Log(options, prepareLogFiles(options))
     if (log.#isHealthy) log.#flusher.runOrFailLog(() => log.#producers.transactions.aborted.write())
     return log
   }
@@ -350,11 +344,7 @@ export class Log {
   maybeRoll(nowWallMs: number): boolean {
     const { active } = this.#segments
     if (!this.#isHealthy || this.#flusher.isPaused || active.sizeBytes === 0) return false
-    // The first batch has no timestamp if it is an empty batch left by compaction.
-    const first = active.firstTimestamp()
-    const firstTimestamp = first < 0 ? active.maxTimestamp : first
-    if (firstTimestamp < 0 || nowWallMs - firstTimestamp <= this.#config.segmentMs) return false
-    return this.#appender.rollUnlessDiskFull()
+    return active.ageMs(nowWallMs) > this.#config.segmentMs && this.#appender.rollUnlessDiskFull()
   }
 
   /**

@@ -209,6 +209,14 @@ export class Segment {
     return this.#firstTimestamp
   }
 
+  /** The time since the first timestamp; −Infinity if the segment has none. */
+  ageMs(nowWallMs: number): number {
+    // The first batch has no timestamp if it is an empty batch left by compaction.
+    const first = this.firstTimestamp()
+    const firstTimestamp = first < 0 ? this.maxTimestamp : first
+    return firstTimestamp < 0 ? -Infinity : nowWallMs - firstTimestamp
+  }
+
   /** Adds the largest timestamp to the time index, and writes both indexes. @returns whether a file was changed */
   finalizeIndexes(): boolean {
     this.timeIndex.maybeAppend(this.maxTimestamp, this.maxTimestampOffset)
