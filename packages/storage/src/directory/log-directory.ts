@@ -100,10 +100,10 @@ export class LogDirectory implements LogCheckpoints {
   readonly #deletedDirectories: DeletedDirectories
   readonly #logs = new Map<Log, TopicPartition>()
   /**
-   * The partition directories that have been used since this process started. If one of their logs is opened again, recovery must
-   * not rely on the last shutdown having been clean.
+   * The partitions that are still as a clean shutdown left them. Recovery must not rely on that shutdown for a log that this
+   * process has used or created.
    */
-  readonly #usedDirectories = new Set<string>()
+  readonly #cleanPartitions = new Set<string>()
   readonly #removing = new Set<string>()
   readonly #wasClean: boolean
   #metaProperties: MetaProperties | null
@@ -131,6 +131,10 @@ export class LogDirectory implements LogCheckpoints {
       )
     this.#deletedDirectories = new DeletedDirectories(disk)
     this.#deletedDirectories.removeLeftovers(path)
+    for (const { name } of this.#wasClean ? disk.list(path) : []) {
+      const partition = parsePartitionDirName(name)
+      if (partition !== null) this.#cleanPartitions.add(partitionName(partition))
+    }
   }
 
   /**
@@ -272,7 +276,7 @@ export class LogDirectory implements LogCheckpoints {
     return {
       directory: `${this.path}/${name ?? partitionName(partition)}`,
       recoveryPoint: this.#recoveryPoints.get(partition) ?? (0 as Offset),
-      cleanShutdown: this.#wasClean && !this.#usedDirectories.has(partitionName(partition)) && name !== null,
+      cleanShutdown: this.#cleanPartitions.has(partitionName(partition)) && name !== null,
       logStartOffset: this.#logStartOffsets.get(partition) ?? null,
       indexIntervalBytes,
       gapsAllowed: cleanupPolicy.includes('compact'),
@@ -303,7 +307,7 @@ export class LogDirectory implements LogCheckpoints {
       logger: this.#options.logger,
       onFailed: (error) => this.onLogFailed(error),
     })
-    this.#usedDirectories.add(partitionName(options))
+    this.#cleanPartitions.delete(partitionName(options))
     this.#logs.set(log, { topic, partition })
     return log
   }
@@ -335,7 +339,7 @@ export class LogDirectory implements LogCheckpoints {
   setOffsets(partition: TopicPartition, offsets: PartitionOffsets): void {
     const { recoveryPoint, logStartOffset, highWatermark, owedEndOffset, topicId } = offsets
     // The partition is now in use. If its log is opened again, recovery must not rely on the last shutdown having been clean.
-    this.#usedDirectories.add(partitionName(partition))
+    this.#cleanPartitions.delete(partitionName(partition))
     if (recoveryPoint !== undefined) this.#recoveryPoints.set(partition, recoveryPoint)
     if (logStartOffset !== undefined) this.#logStartOffsets.set(partition, logStartOffset)
     if (highWatermark !== undefined) this.#highWatermarks.set(partition, highWatermark)
@@ -419,6 +423,7 @@ export class LogDirectory implements LogCheckpoints {
 
   /** Takes a partition out of the checkpoints, before another thread renames its directory (`Log.remove`). */
   removeFromCheckpoints(partition: TopicPartition, done: DiskCallback): void {
+    this.#cleanPartitions.delete(partitionName(partition))
     for (const checkpoint of this.#checkpoints) checkpoint.delete(partition)
     this.#saveCheckpoints(done)
   }

@@ -163,6 +163,16 @@ test('the clean mark counts once for a log: opened again in the same process, it
   expect(again.recoveryInput(partition, SMALL).cleanShutdown).toBe(false)
 })
 
+test('the clean mark does not count for a log that another thread has created since the start', async () => {
+  const disk = simDisk()
+  const directory = await open(disk)
+  write(openLog(directory))
+  run(disk, (done) => directory.close(1, done))
+  const again = await open(disk)
+  disk.mkdir(`${PATH}/flights-1`)
+  expect(again.recoveryInput({ topic: 'flights', partition: 1 }, SMALL).cleanShutdown).toBe(false)
+})
+
 test('no clean mark is left when a log cannot be flushed', async () => {
   const disk = simDisk()
   const directory = await open(disk)
