@@ -136,6 +136,11 @@ export class LogOpener {
     this.#recoveryCheckpoints.set(partitionName(point), point)
   }
 
+  /** Drops the checkpoint of a log that has left this shard. */
+  forget(identity: TopicPartition): void {
+    this.#recoveryCheckpoints.delete(partitionName(identity))
+  }
+
   /**
    * Returns the checkpoint to recover a log from. That is the checkpoint saved by the log's last `onClosed` call or, if there was
    * no such call, the checkpoint that the shard started with.
@@ -147,7 +152,7 @@ export class LogOpener {
   /** Opens the log of a new partition. @throws DiskError, TopicIdMismatchError */
   create(identity: LogIdentity, config: LogConfig): Log {
     // Discard any checkpoint left by an earlier partition with the same name.
-    this.#recoveryCheckpoints.delete(partitionName(identity))
+    this.forget(identity)
     // The directory may exist if a crash came before the broker learned that it has the partition.
     const directoryExists = this.#findDirectory(identity) !== null
     return this.#open(identity, config, NEW_LOG_CHECKPOINT, directoryExists ? undefined : NEW_LOG_RECOVERY)

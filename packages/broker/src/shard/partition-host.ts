@@ -156,6 +156,7 @@ export class PartitionHost {
       // Cancel its entries in this shard's journal, because the next shard may delete the directory that marks them as ended.
       log.abandon()
       this.#admission.release(identityOf(entry, index))
+      this.#options.logs.forget(identityOf(entry, index))
       return { ...closedLogCheckpoint(replica, true), topicId }
     })
     return (await Promise.all(released)).filter((point) => point !== undefined)
@@ -380,6 +381,7 @@ export class PartitionHost {
     const slot = entry.slots[index]
     const identity = identityOf(entry, index)
     this.#admission.release(identity)
+    this.#options.logs.forget(identity)
     if (slot instanceof Partition) slot.close(errorCode)
     // A replica that is still waiting for an older directory to be removed has not created its own directory, so it leaves
     // nothing to remove.

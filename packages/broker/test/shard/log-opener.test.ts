@@ -4,7 +4,7 @@ import { nodeClock, nodeEnv, silentLog } from '@millrace/base/node'
 import { SimDisk } from '@millrace/sim'
 import { DEFAULT_LOG_CONFIG, LogDirectory } from '@millrace/storage'
 import type { Log } from '@millrace/storage'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { LogOpener } from '../../src/shard/log-opener.ts'
 import type { PartitionCheckpoint } from '../../src/context/supervisor-calls.ts'
 import type { RecoveryCheckpoint } from '../../src/context/shard-start.ts'
@@ -79,6 +79,23 @@ describe('a log of this broker', () => {
     isFull = false
     expect(await flushed(log, disk)).toBeNull()
   })
+})
+
+it.each(['moves to another shard', 'is deleted'])('keeps no checkpoint of a log that %s', async (fate) => {
+  using adoptions = vi.spyOn(LogOpener.prototype, 'onAdopted')
+  await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+  const { shard, broker } = fixture
+  await fixture.produce('t', 0, batchOf(['a']), { acks: -1 })
+  const partitions = [{ topicId: broker.metadata.image.topics.byName('t')!.id, partition: 0 }]
+  await shard.setLeaseEnd(broker.time.monoMs() + 60_000)
+  await shard.adoptPartitions(
+    await shard.releasePartitions({ partitions: await shard.prepareMove(partitions), target: 1 }),
+  )
+  const opener = adoptions.mock.contexts[0] as LogOpener
+  expect(opener.checkpointOf(IDENTITY).highWatermark).toBe(1)
+  if (fate === 'is deleted') broker.metadata.deleteTopic('t')
+  else await shard.releasePartitions({ partitions, target: 1 })
+  await expect.poll(() => opener.checkpointOf(IDENTITY).highWatermark).toBe(0)
 })
 
 it('recovers only the large ones of many logs in the maintenance pool', async () => {
