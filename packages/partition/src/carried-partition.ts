@@ -2,6 +2,7 @@ import type { Offset } from '@millrace/base'
 import type { CarriedLog } from '@millrace/storage'
 import type { GraceHistory } from './failover-grace.ts'
 import type { CarriedNotifier } from './fetch-notifier.ts'
+import type { CarriedRemoteLog } from './remote-log.ts'
 import type { CarriedReplica } from './replica/replica-driver-options.ts'
 import type { TrackedWrite } from './written-bytes.ts'
 
@@ -13,4 +14,5 @@ export interface CarriedPartition {
   readonly acknowledgedEndOffset: Offset
   readonly uncommittedWrites: readonly TrackedWrite[]
   readonly notifier: CarriedNotifier
+  readonly remote: CarriedRemoteLog | null
 }

@@ -193,6 +193,7 @@ export class Partition implements ReplicaEvents {
     this.#acknowledged.onAcknowledged(carried.acknowledgedEndOffset)
     this.#uncommittedBytes.resume(carried.uncommittedWrites)
     this.#fetchNotifier.resume(carried.notifier)
+    if (carried.remote !== null) this.remote?.resume(carried.remote)
     this.replica.start(carried.replica)
   }
 
@@ -205,6 +206,7 @@ export class Partition implements ReplicaEvents {
       acknowledgedEndOffset: this.#acknowledged.endOffset,
       uncommittedWrites: this.#uncommittedBytes.carry(),
       notifier: this.#fetchNotifier.carry(),
+      remote: this.remote?.carry() ?? null,
     }
   }
 
@@ -258,8 +260,9 @@ export class Partition implements ReplicaEvents {
   get moveReadiness(): MoveReadiness {
     const { log, remote } = this
     const isDamaged = log.failure !== null || log.corruption !== null || log.integrity.ranges.length > 0
+    // A download or a full upload may take hours, and would begin again on another shard.
     const isRewritten =
-      this.repair.isInProgress || log.compaction.isRunning || remote?.recovery.isFilling === true
+      this.repair.isInProgress || log.compaction.isRunning || remote?.pausesCompaction === true
     if (isDamaged || isRewritten || remote?.mayHaveLastCopy === true) return 'blocked'
     const queues = [this.#staged, this.#validationQueue, this.#verificationQueue, this.#earlyAppends]
     return queues.some((queue) => queue?.isEmpty === false) ? 'busy' : this.replica.moveReadiness

@@ -74,7 +74,7 @@ const overtakenBackup: ScriptedScenario = {
     const junk = rig.keysOf('junk')
     const number = storeOf(rig).checkpointNumber + 1
     const slow = new RegExp(`/backups/0*${number}-`)
-    world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: slow, delayMs: 200_000 })
+    world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: slow, delayMs: 40_000 })
     let hasArrived = false
     world.bucket.listeners.push(({ key }) => void (hasArrived ||= slow.test(key)))
     rig.backUpSoon()
@@ -89,7 +89,11 @@ const overtakenBackup: ScriptedScenario = {
     deleteAll(rig)
     assert(!hasObjects(rig, junk) && !hasArrived, 'the deletion has not overtaken the backup')
     const isRecorded = (): boolean => parseCheckpointKey(storeOf(rig).backupKey)?.number === number
-    world.runUntil(() => isRecorded() || (hasArrived && !hasObjects(rig, slow)), 250_000, "the backup's end")
+    world.runUntil(
+      () => isRecorded() || (hasArrived && !hasObjects(rig, slow)),
+      CHANGE_MS,
+      "the backup's end",
+    )
     assert(!isRecorded(), 'the metadata names a backup that lacks objects')
   },
 }

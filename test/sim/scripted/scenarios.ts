@@ -53,6 +53,7 @@ import { transactionScenarios } from './transaction-scenarios.ts'
 import { verificationScenarios } from './verification-scenarios.ts'
 import { voterScenarios } from './voter-scenarios.ts'
 import { workerScenarios } from './worker-scenarios.ts'
+import { uploadTimerScenarios } from './upload-timer-scenarios.ts'
 
 export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
@@ -95,6 +96,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...backupScenarios,
   ...cleanupScenarios,
   ...fullBucketScenarios,
+  ...uploadTimerScenarios,
   ...partialBackupScenarios,
   ...verificationScenarios,
   ...topicRestoreScenarios,

@@ -34,8 +34,6 @@ export class ShardCuts {
   readonly #remoteStorage: BackupHost['remoteStorage']
   readonly #markerHold: BackupHost['markerHold']
   readonly #cutsById = new Map<Uuid, ShardCut>()
-  /** Since when backups have found each partition's last stable offset where it is. */
-  readonly #blocked = new WeakMap<Uploader, { readonly offset: number; readonly sinceMs: number }>()
 
   constructor(
     context: BackupContext,
@@ -94,7 +92,7 @@ export class ShardCuts {
   }
 
   #findBlocker(uploader: Uploader, { endOffset }: BackupPoint): UploadBlocker | null {
-    const { config, env } = this.#context
+    const { config } = this.#context
     const { topic, index, lastStableOffset, highWatermark } = uploader.partition
     const blocker = (text: string): UploadBlocker => ({
       message: `${topic}-${index}${text}`,
@@ -108,14 +106,11 @@ export class ShardCuts {
     if (failure !== null) return blocker(`: ${failure.message}`)
     if (lastStableOffset >= endOffset) return null
     if (highWatermark < endOffset) return blocker(' has too few replicas in sync')
-    const nowMs = env.clock.monoMs()
-    if (this.#blocked.get(uploader)?.offset !== lastStableOffset)
-      this.#blocked.set(uploader, { offset: lastStableOffset, sinceMs: nowMs })
     const patienceMs = Math.min(
       2 ** 31 - 1,
       config.transactions.coordinator.maxTimeoutMs + HANGING_PADDING_MS,
     )
-    return nowMs - this.#blocked.get(uploader)!.sinceMs >= patienceMs
+    return uploader.sampleStableOffsetAgeMs() >= patienceMs
       ? blocker(` has a hanging transaction at offset ${lastStableOffset}`)
       : { ...blocker(' has an open transaction'), patienceMs, isTransaction: true }
   }

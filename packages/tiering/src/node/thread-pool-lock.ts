@@ -2,26 +2,37 @@
  * Lets the directory stores of all threads use at most two of the four threads of Node's pool. The others stay free for log
  * flushes, however many shards wait for a slow network share.
  *
- * Each lock is a cell in shared memory. It holds 0 if free, or else the time of its holder's last renewal, so that the lock of a
- * terminated thread expires.
+ * Each lock is a cell in shared memory. It holds 0 if free, or else its holder's thread id plus 1.
+ *
+ * Invariant: a lock is never taken from a thread that may still occupy the pool. A terminated thread exits only when its file
+ * calls have returned, and its locks are released then. With an expiry, each restarted shard would lose one more thread of the pool.
  */
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import { nodeClock } from '@millrace/base/node'
+import { getEnvironmentData, setEnvironmentData, threadId } from 'node:worker_threads'
 
 const NAME = 'millrace.pool-lanes'
 const LOCK_COUNT = 2
 /** Index of the shared cell that counts instances, which are assigned to the locks round-robin. */
 const INSTANCE_COUNT_INDEX = LOCK_COUNT
-const RENEW_MS = 1000
-const ABANDONED_SECONDS = 10
+/** How often a waiter looks at its signal. */
+const POLL_MS = 1000
 /** How long the previous holder waits before it locks again, so that a woken waiter can go first. */
 const HAND_OVER_MS = 2
 
+let watchesWorkers = false
+
 /** Returns the shared locks, creating them if needed. Worker threads started after this call inherit them. */
 export function shareThreadPoolLocks(): Int32Array<SharedArrayBuffer> {
-  if (getEnvironmentData(NAME) === undefined)
-    setEnvironmentData(NAME, new SharedArrayBuffer(4 * (LOCK_COUNT + 1)))
-  return new Int32Array(getEnvironmentData(NAME) as SharedArrayBuffer)
+  const inherited = getEnvironmentData(NAME) as SharedArrayBuffer | undefined
+  const cells = new Int32Array(inherited ?? new SharedArrayBuffer(4 * (LOCK_COUNT + 1)))
+  if (inherited === undefined) setEnvironmentData(NAME, cells.buffer)
+  if (!watchesWorkers) {
+    process.on('worker', (worker) => {
+      const holder = worker.threadId + 1
+      worker.once('exit', () => releaseLocksOf(cells, holder))
+    })
+  }
+  watchesWorkers = true
+  return cells
 }
 
 export class ThreadPoolLock {
@@ -40,23 +51,20 @@ export class ThreadPoolLock {
     if (this.#hasWokenWaiter) await Atomics.waitAsync(cells, lockIndex, 0, HAND_OVER_MS).value
     for (;;) {
       if (signal.aborted) return
-      const seen = Atomics.load(cells, lockIndex)
-      const isFree = seen === 0 || nowSeconds() - seen > ABANDONED_SECONDS
-      if (isFree && Atomics.compareExchange(cells, lockIndex, seen, nowSeconds()) === seen) break
-      await Atomics.waitAsync(cells, lockIndex, seen, RENEW_MS).value
+      const holder = Atomics.compareExchange(cells, lockIndex, 0, threadId + 1)
+      if (holder === 0) break
+      await Atomics.waitAsync(cells, lockIndex, holder, POLL_MS).value
     }
-    const renewal = setInterval(() => Atomics.store(cells, lockIndex, nowSeconds()), RENEW_MS).unref()
     try {
       await work()
     } finally {
-      clearInterval(renewal)
       Atomics.store(cells, lockIndex, 0)
       this.#hasWokenWaiter = Atomics.notify(cells, lockIndex, 1) > 0
     }
   }
 }
 
-/** Monotonic seconds, the same in all threads. Never 0, which marks a free lock. */
-function nowSeconds(): number {
-  return Math.floor(nodeClock.monoMs() / 1000) + 1
+function releaseLocksOf(cells: Int32Array<SharedArrayBuffer>, holder: number): void {
+  for (let index = 0; index < LOCK_COUNT; index++)
+    if (Atomics.compareExchange(cells, index, holder, 0) === holder) Atomics.notify(cells, index)
 }

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
-import { nodeEnv } from '@millrace/base/node'
-import { expect, test } from 'vitest'
+import { nodeClock, nodeEnv } from '@millrace/base/node'
+import { expect, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
 import { withObjectStore } from '../../src/node/index.ts'
 import { ThreadPoolLock, shareThreadPoolLocks } from '../../src/node/thread-pool-lock.ts'
@@ -28,12 +28,33 @@ test('two of many users work at once, and a busy one does not keep the others ou
   expect(order.indexOf(4)).toBeLessThan(order.lastIndexOf(0))
 })
 
-test('a lane whose holder shows no sign of life is taken, but not for work that was given up', async () => {
-  const lane = new ThreadPoolLock(newCells().fill(-100, 0, 2))
+test('work that was given up does not run', async () => {
+  const lane = new ThreadPoolLock(newCells())
   const done: string[] = []
   await lane.runExclusive(AbortSignal.abort(), async () => void done.push('given up'))
   await lane.runExclusive(NEVER, async () => void done.push('wanted'))
   expect(done).toEqual(['wanted'])
+})
+
+test('a thread keeps its lanes until it has exited, however long it shows no sign of life', async () => {
+  withObjectStore(nodeEnv())
+  const module = JSON.stringify(new URL('../../src/node/thread-pool-lock.ts', import.meta.url))
+  const program = `import(${module}).then(({ ThreadPoolLock }) => {
+    const { parentPort } = require('node:worker_threads')
+    parentPort.on('message', () => {})
+    let count = 0
+    const hang = () => new Promise(() => ++count === 2 && parentPort.postMessage('both are held'))
+    for (const lane of [new ThreadPoolLock(), new ThreadPoolLock()]) lane.runExclusive(new AbortController().signal, hang)
+  })`
+  const worker = new Worker(program, { eval: true, execArgv: [...FROM_SOURCES] })
+  await once(worker, 'message')
+  using _ = vi.spyOn(nodeClock, 'monoMs').mockReturnValue(nodeClock.monoMs() + 3_600_000)
+  const work = vi.fn(async () => {})
+  const waiting = new ThreadPoolLock().runExclusive(NEVER, work)
+  expect(work).not.toHaveBeenCalled()
+  await worker.terminate()
+  await waiting
+  expect(work).toHaveBeenCalledOnce()
 })
 
 test('a thread that starts after the Env was made has the same lanes', async () => {
