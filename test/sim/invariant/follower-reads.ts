@@ -19,9 +19,9 @@ export class FollowerReads implements Disposable {
     this.#cluster = cluster
     const watch = (partition: Partition): void => this.#watch(partition)
     const start = this.#start.value as Partition['start']
-    Partition.prototype.start = function (this: Partition) {
+    Partition.prototype.start = function (this: Partition, carried?: Parameters<Partition['start']>[0]) {
       watch(this)
-      start.call(this)
+      start.call(this, carried)
     }
   }
 

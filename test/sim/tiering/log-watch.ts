@@ -42,10 +42,14 @@ export class LogWatch implements Disposable {
     this.#ledger = ledger
     const watch = (partition: Partition): void => this.#watch(partition)
     const start = Object.getOwnPropertyDescriptor(Partition.prototype, 'start')!.value as Partition['start']
-    this.#unstub = stub(Partition.prototype, 'start', function (this: Partition) {
-      watch(this)
-      start.call(this)
-    })
+    this.#unstub = stub(
+      Partition.prototype,
+      'start',
+      function (this: Partition, carried?: Parameters<Partition['start']>[0]) {
+        watch(this)
+        start.call(this, carried)
+      },
+    )
     scheduler.afterStep.push(() => {
       for (const watched of this.#watched.get(scheduler.owner?.node ?? '')?.values() ?? [])
         this.#checkStart(watched)

@@ -43,9 +43,9 @@ export class ReplicaWatch implements Disposable {
     this.#onOwnAppend = onOwnAppend
     const watch = (partition: Partition): void => this.#watch(partition)
     const start = this.#start.value as Partition['start']
-    Partition.prototype.start = function (this: Partition) {
+    Partition.prototype.start = function (this: Partition, carried?: Parameters<Partition['start']>[0]) {
       watch(this)
-      start.call(this)
+      start.call(this, carried)
     }
     this.#lookSoon()
   }
