@@ -11,6 +11,8 @@ const OBJECTS_IN_MEMORY = 2
 const LOG_DOWNLOADS_MAX = 16
 /** The share of the cache for manifests and indexes. */
 const CATALOG_SHARE = 1 / 16
+/** The name of the running uploads in the broker's shared counts. */
+const UPLOADS = 'uploads'
 const LOG_WINDOW_MS = 60_000
 const LOG_LINES_MAX = 10
 
@@ -52,7 +54,10 @@ export class ShardRemoteStorage {
         logger.error({ ...fields, reason, leftOut: this.#logLimiter.suppressedCount }, message)
       },
     }
-    this.uploads = new UploadQueue(this.dependencies, limits.uploadBytes, () => env.rng.u32())
+    this.uploads = new UploadQueue(this.dependencies, limits.uploadBytes, () => env.rng.u32(), {
+      tryAdd: (max) => context.counts.tryAdd(UPLOADS, max),
+      remove: () => context.counts.remove(UPLOADS),
+    })
   }
 
   *uploaders(): Generator<Uploader> {

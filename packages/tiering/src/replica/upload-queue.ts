@@ -2,7 +2,8 @@
  * Schedules the uploads of one shard.
  *
  * Invariants: the running uploads together use at most `bytesMax` of memory, but a single upload may exceed it. While requests to
- * the bucket are failing, one upload runs at a time. A step that only updates a partition's remote log metadata never waits for
+ * the bucket are failing, one upload runs at a time. A shard begins a second upload only while its broker has fewer than
+ * `UPLOADS_MAX`; the first needs no place, so no shard waits for another. A step that only updates a partition's remote log metadata never waits for
  * the bucket.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError } from '@millrace/base'
@@ -20,12 +21,20 @@ interface BackoffState {
   untilMs: number
 }
 
+/** Counts the running uploads of all shards of the broker. */
+interface UploadCount {
+  /** Counts one more, unless there would then be more than `max`. */
+  tryAdd(max: number): boolean
+  remove(): void
+}
+
 export class UploadQueue {
   /** The object store's error in the last upload; null if there was none. */
   failure: ObjectStoreError | null = null
   readonly #dependencies: RemoteDependencies
   bytesMax: number
   readonly #random: () => number
+  readonly #ofBroker: UploadCount
   /** The uploaders that wait for memory, in order, with the bytes that they need. */
   readonly #waiting = new Map<Uploader, number>()
   readonly #running = new Set<Uploader>()
@@ -34,10 +43,16 @@ export class UploadQueue {
   #runningUploadCount = 0
   #runningUploadBytes = 0
 
-  constructor(dependencies: RemoteDependencies, bytesMax: number, random: () => number) {
+  constructor(
+    dependencies: RemoteDependencies,
+    bytesMax: number,
+    random: () => number,
+    ofBroker: UploadCount,
+  ) {
     this.#dependencies = dependencies
     this.bytesMax = bytesMax
     this.#random = random
+    this.#ofBroker = ofBroker
   }
 
   startDueSteps(uploaders: Iterable<Uploader>): void {
@@ -68,12 +83,14 @@ export class UploadQueue {
     for (const [uploader, bytes] of this.#waiting) {
       if (
         nowMs < this.#storeBackoff.untilMs ||
-        this.#runningUploadCount >= (this.#storeBackoff.count > 0 ? 1 : UPLOADS_MAX)
+        (this.#storeBackoff.count > 0 && this.#runningUploadCount > 0)
       )
         return
       if (this.#runningUploadCount > 0 && this.#runningUploadBytes + bytes > this.bytesMax) return
+      if (!this.#ofBroker.tryAdd(this.#runningUploadCount === 0 ? Infinity : UPLOADS_MAX)) return
       this.#waiting.delete(uploader)
       const step = this.#nextStepFor(uploader)
+      if (step?.kind !== 'object') this.#ofBroker.remove()
       if (step !== null) void this.#runStep(uploader, step)
     }
   }
@@ -106,6 +123,7 @@ export class UploadQueue {
     // Yield, so that a step that ends at once can't cause a busy loop.
     await pause(this.#dependencies, 1)
     this.#running.delete(uploader)
+    if (step.kind === 'object') this.#ofBroker.remove()
     this.#runningUploadCount -= uploads
     this.#runningUploadBytes -= bytes
     this.startDueSteps([uploader])

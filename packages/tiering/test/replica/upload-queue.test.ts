@@ -31,10 +31,26 @@ class FakeUploader {
   }
 }
 
+function newBroker() {
+  return {
+    count: 0,
+    tryAdd(max) {
+      return this.count < max && ++this.count > 0
+    },
+    remove() {
+      this.count--
+    },
+  }
+}
+
 function started(...sizes) {
+  return startedOn(newBroker(), sizes)
+}
+
+function startedOn(broker, sizes) {
   const shard = new TestShard()
   // This random number adds no jitter.
-  const queue = new UploadQueue(shard.dependencies, 100, () => 2 ** 31)
+  const queue = new UploadQueue(shard.dependencies, 100, () => 2 ** 31, broker)
   const uploaders = sizes.map((bytes) => new FakeUploader(bytes))
   queue.startDueSteps(uploaders)
   /** @returns how often each uploader has run after `ms` */
@@ -66,6 +82,20 @@ test('at most 16 uploads run, and the end of one starts the next by itself', asy
   uploaders[0].succeed()
   await shard.settle(1)
   expect(uploaders.slice(16).map(({ runs }) => runs)).toEqual([0, 1])
+})
+
+test("shards share the broker's 16 uploads, but each may run one", async () => {
+  const broker = newBroker()
+  const [busy, other] = [16, 3].map((length) =>
+    startedOn(
+      broker,
+      Array.from({ length }, () => 1),
+    ),
+  )
+  expect(await other.runsAfter(0)).toEqual([1, 0, 0])
+  for (const uploader of busy.uploaders.slice(0, 2)) uploader.succeed()
+  await busy.runsAfter(1)
+  expect([await other.runsAfter(0), broker.count]).toEqual([[1, 1, 0], 16])
 })
 
 test('a waiting uploader that no longer needs memory leaves the queue', async () => {
