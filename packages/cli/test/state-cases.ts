@@ -156,6 +156,21 @@ export function stateCases(bootstrapOf: () => string): void {
     ])
   })
 
+  test("one of a group's stores is neither deleted nor given a retention alone, unless forced", async () => {
+    const { admin, left } = await stopped('kept')
+    await admin.alterConfigs([
+      { type: 'topic', name: 'store.kept.sums', set: { 'cleanup.policy': 'compact' } },
+    ])
+    const rejection = { code: 1, stderr: expect.stringContaining('`millrace group reset kept --execute`') }
+    expect(await cli('topic delete store.kept.sums')).toMatchObject(rejection)
+    expect(await cli('topic alter kept --partitions 3')).toMatchObject(rejection)
+    expect(
+      await cli('topic alter store.kept.sums --set cleanup.policy=delete --set retention.ms=1'),
+    ).toMatchObject(rejection)
+    expect(await cli('topic delete store.kept.sums --force')).toMatchObject({ code: 0 })
+    await expect.poll(left).toEqual({ stores: 2, offsets: 2 })
+  })
+
   test('group reset refuses a group with members', async () => {
     const { bootstrap, left } = await stopped('busy')
     await using consumer = new Consumer({ bootstrap, group: 'busy' })

@@ -1,7 +1,8 @@
 /** Builds the commander program from the command table. Each command is loaded just before its arguments are parsed. */
 import { Command, CommanderError, type HelpConfiguration, Option } from 'commander'
 import { CliError, ExitCode, usageError } from './cli-error.ts'
-import { commandTable, type CommandEntry, type ParentCommand, type CommandGroup } from './command-table.ts'
+import type { CommandEntry, CommandGroup, ParentCommand } from './command-entry.ts'
+import { commandTable } from './command-table.ts'
 import type { CommandSpec } from './command.ts'
 import { Output, colorize, type OutputFormat } from '../terminal/output.ts'
 import { interruptSignal } from './interrupt.ts'
