@@ -29,6 +29,8 @@ export interface BrokerProcessOptions {
   /** `--set key=value` for each entry. */
   readonly config?: Readonly<Record<string, string | number | boolean>>
   readonly startTimeoutMs?: number
+  /** More environment variables. */
+  readonly env?: Readonly<Record<string, string>>
   /** `ulimit -n` */
   readonly openFilesMax?: number
 }
@@ -84,7 +86,10 @@ export class BrokerProcess implements AsyncDisposable {
       args.push('--set', `${key}=${value}`)
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax} && `
     const command = ['-c', `${limit}exec "$@"`, 'sh', process.execPath, installedMain(), ...args]
-    const child = spawn('sh', command, { stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn('sh', command, {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...this.#options.env },
+    })
     this.#child = child
     child.stdout.on('data', (text: Buffer) => (this.#output += text.toString()))
     child.stderr.on('data', (text: Buffer) => (this.#output += text.toString()))

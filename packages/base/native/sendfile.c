@@ -11,7 +11,9 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <node_api.h>
+#include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
@@ -149,6 +151,62 @@ extern int malloc_trim(size_t) __attribute__((weak));
 
 static int64_t call_trim(const int64_t *a) { return malloc_trim == NULL ? 0 : malloc_trim(0); }
 
+/* The exit watchdog. From the first stop signal on, it ends the process unless the main thread keeps calling `watch`. */
+enum { RUNNING, STOPPING, EXITING };
+static atomic_int phase, seconds_left, exit_code;
+static struct sigaction node_actions[SIGTERM + 1];
+
+static void on_stop_signal(int number, siginfo_t *info, void *context) {
+  int running = RUNNING;
+  atomic_compare_exchange_strong(&phase, &running, STOPPING);
+  node_actions[number].sa_sigaction(number, info, context);
+}
+
+static void *run_watchdog(void *unused) {
+  static const char message[] = "error: the main thread hangs, probably in a file call, so the process ends without a clean "
+                                "shutdown. Check the disk of the data directory\n";
+  for (sigset_t pending;;) {
+    sleep(1);
+    /* A thread that waits for a network share runs no handler, so a signal that was meant for it stays pending. */
+    sigpending(&pending);
+    if (phase == RUNNING && !sigismember(&pending, SIGTERM) && !sigismember(&pending, SIGINT)) continue;
+    if (seconds_left-- > 0) continue;
+    /* The alarm ends the process if the output hangs too. */
+    alarm(1);
+    if (phase != EXITING) (void)!write(STDERR_FILENO, message, sizeof message - 1);
+    _exit(exit_code);
+  }
+}
+
+static void observe_signal(int number) {
+  struct sigaction action;
+  if (sigaction(number, NULL, &action) < 0 || action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN) return;
+  node_actions[number] = action;
+  action.sa_sigaction = on_stop_signal;
+  action.sa_flags |= SA_SIGINFO;
+  sigaction(number, &action, NULL);
+}
+
+static int64_t call_watch(const int64_t *a) {
+  static int is_started;
+  seconds_left = a[0];
+  exit_code = a[1];
+  if (a[2] != RUNNING) phase = a[2];
+  if (is_started) return 0;
+  /* The thread inherits this mask. `sigpending` reports only blocked signals. */
+  sigset_t all, before;
+  pthread_t thread;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  const int error = pthread_create(&thread, NULL, run_watchdog, NULL);
+  pthread_sigmask(SIG_SETMASK, &before, NULL);
+  if (error != 0) return -error;
+  is_started = 1;
+  observe_signal(SIGTERM);
+  observe_signal(SIGINT);
+  return 0;
+}
+
 typedef struct {
   const char *name;
   size_t arguments;
@@ -158,7 +216,7 @@ typedef struct {
 static const call_t calls[] = {
     {"send", 4, call_send},     {"cork", 2, call_cork},   {"cached", 3, call_cached},
     {"detach", 2, call_detach}, {"probe", 1, call_probe}, {"drop", 3, call_drop},
-    {"alone", 1, call_alone},   {"trim", 0, call_trim},
+    {"alone", 1, call_alone},   {"trim", 0, call_trim},   {"watch", 3, call_watch},
 };
 
 static napi_value invoke(napi_env env, napi_callback_info info) {

@@ -357,8 +357,9 @@ export interface Disk {
    * The file must be open for writing. `done` gets null on success. After an error the content must be treated as lost:
    * never retry a failed sync.
    */
-  sync(file: FileId, done: (error: DiskError | null) => void): void
-  syncDir(path: string, done: (error: DiskError | null) => void): void
+  sync(file: FileId, done: (error: DiskError | null, tookMs?: number) => void): void
+  /** Here and in `sync`, `tookMs` is the disk's own time, without the waits for threads. It is absent if the disk can't tell. */
+  syncDir(path: string, done: (error: DiskError | null, tookMs?: number) => void): void
   /**
    * Like `sync` of a file or `syncDir` of a directory, but blocks the thread. It is only for rare steps of a recovery.
    * A disk that makes nothing durable may leave it out.

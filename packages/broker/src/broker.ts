@@ -4,6 +4,7 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TransitionClient } from '@millrace/net'
 import type { BrokerConfig } from './config.ts'
 import type { BrokerDependencies } from './connections.ts'
+import { ShutdownWatch } from './lifecycle/shutdown-watch.ts'
 import { PooledJobs } from './node/pooled-jobs.ts'
 import type { ShardMetrics } from './shard/shard-metrics.ts'
 import type { BrokerHealth } from './supervisor/health-monitor.ts'
@@ -50,7 +51,7 @@ export interface Broker {
    *   meanwhile
    */
   start(): Promise<Endpoint>
-  /** Hands leaderships over, drains connections, flushes, and marks the data directory as cleanly shut down. */
+  /** Hands leaderships over, drains connections, flushes, and marks the data directory as cleanly shut down, unless a step hangs. */
   stop(): Promise<void>
 }
 
@@ -59,6 +60,7 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
   const schemas = config.ownsProcess === true || shardThreads + config.jobThreads.codec > 0 ? 1 : 0
   const jobs = new PooledJobs({ threads: { ...config.jobThreads, schemas }, logger: env.log })
   const schemaJobs = schemas > 0 ? jobs : env.jobs
+  const shutdown = connections.shutdown ?? new ShutdownWatch(env, connections.flushes)
   let loading: Promise<Supervisor> | null = null
   let supervisor: Supervisor | null = null
   return {
@@ -98,14 +100,15 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     },
     async start() {
       loading = createShardLauncher(env, config, jobs).then(
-        (launcher) => (supervisor = new Supervisor({ env, config, launcher, schemaJobs, ...connections })),
+        (launcher) =>
+          (supervisor = new Supervisor({ env, config, launcher, schemaJobs, ...connections, shutdown })),
       )
       return (await loading).start()
     },
     async stop() {
       // Stop the supervisor even if it is still loading, or the clean-shutdown marker would not be written.
       await (await loading)?.stop()
-      await jobs.close()
+      await shutdown.awaitThreadEnd('a job thread', jobs.close())
     },
   }
 }

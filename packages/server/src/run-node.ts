@@ -1,10 +1,12 @@
 /**
  * Runs a node as a process. On the first stop signal, the node hands over its leaderships, finishes in-flight requests, flushes
- * its logs and writes the clean-shutdown marker. A second signal exits at once, as a crash would.
+ * its logs and writes the clean-shutdown marker. A second signal exits at once, as a crash would. The process ends even if a
+ * file call hangs.
  */
 import { DiskError, type Logger } from '@millrace/base'
-import { nodeHost, openFilesMax, cleanUpWhenIdle } from '@millrace/base/node'
+import { ExitWatchdog, nodeHost, openFilesMax, cleanUpWhenIdle } from '@millrace/base/node'
 import { onStopSignal, STOP_EXIT_CODES } from '@millrace/base/node/stop-signals'
+import { ShutdownHangError } from '@millrace/broker'
 import { DEFAULT_HTTP_LISTENERS } from './config/http-listeners.ts'
 import { type ConfigSources, type LoadedConfig, loadConfig } from './config/load-config.ts'
 import { nodeConfig } from './config/node-config.ts'
@@ -18,6 +20,9 @@ import { StartupError } from './startup/startup-error.ts'
 export { DEFAULT_HTTP_LISTENERS, StartupError }
 
 export const EXIT_UNEXPECTED = 70
+const EXIT_FAILED = 1
+const UNCLEAN_HINT =
+  'Check the disk and its free space. The next start scans the ends of the logs, as after a crash.'
 
 /**
  * Resolves when the node has stopped. The option `signal` stops it as SIGTERM does.
@@ -29,14 +34,34 @@ export async function runNode(
   { signal, ...callbacks }: Pick<ProcessOptions, 'signal' | 'onHttp' | 'onSchemaRegistry'> = {},
 ): Promise<void> {
   const loaded = await loadConfig(sources)
-  const { broker } = nodeConfig(loaded)
+  const { broker, membership } = nodeConfig(loaded)
   prepareShardWorkers(broker?.scalesShards === true ? 1 : (broker?.shards ?? 0), broker?.shardHeapBytes)
   const { 'logging.level': level, 'logging.format': format } = loaded.values
   const log = createLog({ level, format })
   const stop = listenForStop(log, signal)
   exitOnUncaughtErrors(log)
+  const watchdog = new ExitWatchdog(membership.shutdownStallTimeoutMs, EXIT_FAILED)
+  void stop.requested.then(() => watchdog.onStopping())
+  try {
+    await serve(loaded, log, stop, callbacks)
+  } finally {
+    watchdog.onStopped(() =>
+      log.warn(
+        { pending: process.getActiveResourcesInfo() },
+        'exiting, although some calls have not returned',
+      ),
+    )
+  }
+}
 
-  const node = await startUnlessStopped(loaded, log, { signal: stop.signal, ownsProcess: true, ...callbacks })
+async function serve(
+  loaded: LoadedConfig,
+  log: Logger,
+  stop: ReturnType<typeof listenForStop>,
+  callbacks: ProcessOptions,
+): Promise<void> {
+  const starting = startUnlessStopped(loaded, log, { ...callbacks, signal: stop.signal, ownsProcess: true })
+  const node = await Promise.race([starting, stop.requested.then(() => failIfStartHangs(starting, loaded))])
   if (node === null) {
     log.info({}, 'stopped before it was ready')
     return
@@ -66,6 +91,19 @@ async function startUnlessStopped(
   }
 }
 
+/** An abort does not interrupt the recovery of logs, or a file call. Ending the process instead is safe, because it is like a crash. */
+function failIfStartHangs<T>(starting: Promise<T>, loaded: LoadedConfig): Promise<T> {
+  const timeoutMs = nodeConfig(loaded).membership.shutdownStallTimeoutMs
+  return new Promise((resolve, reject) => {
+    const message = `stopped while it was still opening its data directory, after waiting ${timeoutMs} ms for that`
+    const timer = setTimeout(
+      () => reject(new StartupError('DATA_FOLDER_UNWRITABLE', message, UNCLEAN_HINT)),
+      timeoutMs,
+    )
+    void starting.then(resolve, reject).finally(() => clearTimeout(timer))
+  })
+}
+
 /**
  * Halts the node if its data directory disappears. Otherwise the node would keep acknowledging records that it could not find
  * after a restart.
@@ -75,16 +113,16 @@ function haltIfDirectoryRemoved({ dataDirectory }: RunningNode, logger: Logger):
   watchDataDirectory(dataDirectory, () => nodeHost(logger).halt(reason))
 }
 
-/** Converts a disk error during shutdown into a StartupError, so that it is not reported as a bug in Millrace. */
+/** Converts a disk error or a hang during shutdown into a StartupError, so that it is not reported as a bug in Millrace. */
 async function closeNode(node: RunningNode): Promise<void> {
   try {
     await node.close()
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error
+    if (!(error instanceof DiskError || error instanceof ShutdownHangError)) throw error
     throw new StartupError(
       'DATA_FOLDER_UNWRITABLE',
       `stopped, but data directory ${node.dataDirectory} could not be closed cleanly: ${error.message}`,
-      'Check the disk and its free space. The next start scans the ends of the logs, as after a crash.',
+      UNCLEAN_HINT,
     )
   }
 }

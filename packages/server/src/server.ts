@@ -1,6 +1,7 @@
 /** Starts a node in the real environment, with a data directory locked against other processes. */
 import type { Env, Logger } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
+import { ShutdownHangError } from '@millrace/broker'
 import { withObjectStore } from '@millrace/tiering/node'
 import { dataDirectory } from './config/broker-config.ts'
 import { httpAccess } from './config/http-access.ts'
@@ -42,9 +43,11 @@ export async function startConfiguredNode(
   const closeLockSocket = await listenOnLockSocket(dataDir)
   let http: NodeHttp | null = null
   let registry: RegistryHttp | null = null
-  const release = async (): Promise<void> => {
+  const release = async (failure?: unknown): Promise<void> => {
     await registry?.close()
     await http?.close()
+    // A step that hangs may still write to the directory, so no other node may open it.
+    if (failure instanceof ShutdownHangError) return
     await closeLockSocket()
     lock.release()
   }
@@ -67,9 +70,11 @@ export async function startConfiguredNode(
       http?.onStopping()
       try {
         await node.close()
-      } finally {
-        await release()
+      } catch (error) {
+        await release(error)
+        throw error
       }
+      await release()
     }
     const httpListener = http?.addresses[0] ?? null
     return {

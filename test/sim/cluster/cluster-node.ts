@@ -9,6 +9,7 @@ import { DiskError, NO_NODE, type Env, type Rng } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { type LoadedConfig, type RunningNode, startNode, StartupError } from '@millrace/server'
 import { type CrashMode, EventKind, type SimNode, type SimThread, type World } from '@millrace/sim'
+import { ShutdownHangError } from '../../../packages/broker/src/index.ts'
 import type { NodeView } from '../../../packages/server/src/node/node.ts'
 import { MetadataFiles } from '../invariant/metadata-files.ts'
 import { ObservedDisk } from '../invariant/observed-disk.ts'
@@ -263,8 +264,8 @@ export class ClusterNode {
       const later = (): void => void world.scheduler.schedule(0, EventKind.task, null, ended)
       const close = (node: RunningNode): void =>
         void node.close().then(later, (error: unknown) => {
-          // With a failing disk the node can't shut down cleanly. It reports that and exits.
-          if (!this.#isForgiven(error)) throw error
+          // With a failing or hanging disk the node can't shut down cleanly. It reports that and exits.
+          if (!(error instanceof ShutdownHangError) && !this.#isForgiven(error)) throw error
           later()
         })
       // If the start completes despite the abort, close the node afterwards, as a real process does.

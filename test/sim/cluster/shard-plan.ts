@@ -4,7 +4,7 @@ import { seededRng } from '@millrace/base'
 export interface ShardPlan {
   /**
    * Values of the setting `shards`, used in rotation by the brokers and by each broker's starts. Default: 0, which is one shard
-   * on the main thread. With -N, a broker starts and stops up to N shards at random times.
+   * on the main thread. With -N, a broker uses up to N shards, and changes their number at random times.
    */
   readonly shards?: readonly number[]
   /** Whether only the brokers' listeners can be reached, and not their shards' own ports. */

@@ -73,6 +73,8 @@ export type ShardFault = OfNode & { readonly shard: number } & (
     | { readonly kind: 'kill-shard' }
     /** The thread does nothing, as in a long garbage collection. */
     | { readonly kind: 'block-shard'; readonly durationMs: number }
+    /** The thread is in a file call, so it can't be ended either. That lasts longer than `broker.fault.timeout.ms`. */
+    | { readonly kind: 'hang-shard'; readonly durationMs: number }
     | { readonly kind: 'slow-shard'; readonly durationMs: number; readonly eventMs: number }
   )
 
@@ -107,7 +109,12 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   'clock-drift',
 ]
 
-export const SHARD_FAULT_KINDS: readonly FaultKind[] = ['kill-shard', 'block-shard', 'slow-shard']
+export const SHARD_FAULT_KINDS: readonly FaultKind[] = [
+  'kill-shard',
+  'block-shard',
+  'hang-shard',
+  'slow-shard',
+]
 
 /** Kinds that can destroy data which the disk has acknowledged. */
 export const DATA_LOSS_KINDS: ReadonlySet<FaultKind> = new Set(['wipe', 'bit-flip', 'sync-error', 'io-error'])

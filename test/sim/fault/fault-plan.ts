@@ -135,6 +135,8 @@ function materialise(
       return { atMs, kind, node, shard: own.u32() }
     case 'block-shard':
       return { atMs, kind, node, shard: own.u32(), durationMs }
+    case 'hang-shard':
+      return { atMs, kind, node, shard: own.u32(), durationMs: 5000 + durationMs }
     case 'slow-shard':
       return { atMs, kind, node, shard: own.u32(), durationMs, eventMs: 1 + own.below(20) }
     case 'wall-jump': {

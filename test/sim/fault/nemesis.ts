@@ -99,6 +99,7 @@ export class Nemesis {
         return this.#strikeNetwork(fault)
       case 'kill-shard':
       case 'block-shard':
+      case 'hang-shard':
       case 'slow-shard':
         return this.#strikeShard(fault)
       default:
@@ -164,7 +165,9 @@ export class Nemesis {
         this.#target.killThread(fault.node, thread)
         break
       case 'block-shard':
-        thread.pause()
+      case 'hang-shard':
+        if (fault.kind === 'hang-shard') thread.hang()
+        else thread.pause()
         this.#undoLater(fault.durationMs, () => thread.resume())
         break
       case 'slow-shard':

@@ -41,12 +41,11 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
   }
   const before = states()
   const movesBefore = cluster.moves
-  const threadCounts = new Set<number>()
   const write = async (env: Env, writer: number): Promise<void> => {
     const endMs = env.clock.monoMs() + durationMs
     const ends = Array.from({ length: PARTITIONS_PER_WRITER }, () => 0)
     while (env.clock.monoMs() < endMs) {
-      // A new connection may reach a new shard, and lets an unused one stop.
+      // A new connection may reach a new shard.
       const connection = await connectToLeader(cluster, env)
       const responses: Promise<void>[] = []
       for (let count = 0; count < 100; count++) {
@@ -59,7 +58,6 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
       }
       await Promise.all(responses)
       connection.close()
-      threadCounts.add(brokers[0]!.machine.threads.length)
     }
   }
   const writeAll = (env: Env) =>
@@ -67,7 +65,7 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
   world.perform(machine, writeAll, durationMs + TIMEOUT_MS)
   if (states() !== before)
     cluster.checks.violate('invisible-move', `the epochs went from ${before} to ${states()}`)
-  if (threadCounts.size < 2) throw new Error('the leader never changed its number of shards')
+  if (brokers[0]!.machine.threads.length < 2) throw new Error('the leader never added a shard')
   if (cluster.moves === movesBefore) throw new Error('no partition moved')
   machine.kill()
 }

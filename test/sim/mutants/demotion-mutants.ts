@@ -119,4 +119,37 @@ export const demotionMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'stalled-metadata-unseen',
+    trap: 0,
+    foundBy: 'scenario demoted-stalled-metadata',
+    title: 'A broker that applies no metadata stays ready',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/health-monitor.ts',
+        find: 'updates.finished < updates.sent',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    id: 'busy-shard-is-slow-disk',
+    trap: 0,
+    foundBy: 'scenario demoted-not-for-busy-shard',
+    title: "A shard's late response counts as a slow flush",
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/health-monitor.ts',
+        find: 'stalledMs >= faultTimeoutMs / 4',
+        replace: 'stalledMs > 0',
+      },
+    ],
+  },
+  {
+    id: 'sync-includes-event-loop',
+    trap: 0,
+    foundBy: 'scenario demoted-not-for-busy-shard',
+    title: "A sync's time includes the wait for the event loop",
+    edits: [{ file: 'packages/storage/src/flush/flush-monitor.ts', find: 'tookMs ?? ', replace: '' }],
+  },
 ]

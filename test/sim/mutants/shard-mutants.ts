@@ -252,4 +252,82 @@ export const shardMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    id: 'handover-waits-for-ever',
+    trap: 0,
+    foundBy: 'scenario stall-in-adoptPartitions',
+    title: 'Metadata and held requests wait for a hung shard',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/partition-mover.ts',
+        find: 'config.faultTimeoutMs + STEP_TIMEOUT_MS',
+        replace: '3_600_000',
+      },
+    ],
+  },
+  {
+    id: 'late-release-is-dropped',
+    trap: 0,
+    foundBy: 'scenario stall-in-releasePartitions',
+    title: 'No shard opens the logs that a blocked shard has closed too late',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/partition-mover.ts',
+        find: 'shard.adoptPartitions(await releasing)',
+        replace: 'shard.adoptPartitions([])',
+      },
+    ],
+  },
+  {
+    id: 'placed-on-starting-shard',
+    trap: 0,
+    foundBy: 'scenario stall-in-start',
+    title: 'New partitions wait for a shard that is still starting',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/shard-map.ts',
+        find: 'this.takesNewPartitions(wanted)',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    id: 'unended-shard-unseen',
+    trap: 0,
+    foundBy: 'scenario stall-in-kill',
+    title: "A shard whose thread can't end is no fault",
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/health-monitor.ts',
+        find: 'shard === null ? killedAtMs',
+        replace: 'shard === null ? null',
+      },
+    ],
+  },
+  {
+    id: 'hung-shard-counts-as-clean',
+    trap: 0,
+    foundBy: 'scenario stall-stop-in-close',
+    title: 'A shutdown that has given up a shard is marked as clean',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/shard-shutdown.ts',
+        find: 'clean: false',
+        replace: 'clean: true',
+      },
+    ],
+  },
+  {
+    id: 'slow-shutdown-given-up',
+    trap: 0,
+    foundBy: 'scenario stall-stop-slow-disk',
+    title: 'A shutdown gives up a step that makes progress',
+    edits: [
+      {
+        file: 'packages/broker/src/lifecycle/shutdown-watch.ts',
+        find: 'value !== null && value !== lastProgress',
+        replace: 'false',
+      },
+    ],
+  },
 ]

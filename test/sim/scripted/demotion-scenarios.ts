@@ -7,10 +7,12 @@ import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { GrayFault } from '../fault/gray-fault.ts'
 import { requireWrites, strikeGray } from '../invariant/majority-writes.ts'
+import { sleep } from '../rude/stage.ts'
 import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { requireActive, restart, type ScriptedScenario } from './scripted-cluster.ts'
+import { currentThread, hangIn, MOVE_STEPS, readinessOf, type ShardStep } from './stall-scenarios.ts'
 
 const RESUME_MS = 10_000
 /** Longer than the first hold of a demotion, and than `replica.lag.time.max.ms`. */
@@ -103,27 +105,7 @@ function faultyLeader(
   }
 }
 
-const MOVE_STEPS = ['holdRequests', 'settleMove', 'releasePartitions', 'adoptPartitions'] as const
-type MoveStep = (typeof MOVE_STEPS)[number]
-
-/** Runs until one of the broker's shards begins this step, and pauses that thread. @returns a function that resumes it */
-function hangIn(step: MoveStep, { world }: SimCluster, { machine }: ClusterNode): () => void {
-  const run = Shard.prototype[step]
-  let hung: (typeof machine.threads)[number] | undefined
-  const unstub = stub(Shard.prototype, step, function (this: Shard, argument: never) {
-    hung ??= machine.threads.find(({ incarnation }) => incarnation === world.scheduler.owner)
-    hung?.pause()
-    return run.call(this, argument)
-  })
-  try {
-    world.runUntil(() => hung !== undefined, CHANGE_MS, step)
-  } finally {
-    unstub()
-  }
-  return () => hung!.resume()
-}
-
-function hungMove(step: MoveStep): ScriptedScenario {
+function hungMove(step: ShardStep): ScriptedScenario {
   return {
     id: `demoted-shard-hangs-in-${step}`,
     title: `writes resume if a shard hangs while partitions move (${step}), and nothing is lost`,
@@ -132,13 +114,62 @@ function hungMove(step: MoveStep): ScriptedScenario {
       const faulty = cluster.node(1)
       const load = new Workload(cluster, faulty)
       for (const name of ['second', 'third']) load.create(name, cluster.brokers, 2)
-      const resume = hangIn(step, cluster, faulty)
+      const hung = hangIn(step, cluster, faulty)
       cluster.world.runUntil(() => leaderOf(cluster) !== faulty, RESUME_MS, 'the demotion')
       requireWrites(cluster, RESUME_MS, load.write)
-      resume()
+      hung.resume()
       load.requireReturnOf(faulty)
     },
   }
+}
+
+const stalledMetadata: ScriptedScenario = {
+  id: 'demoted-stalled-metadata',
+  title: 'a broker whose shards respond but apply no metadata is unready and demoted, and recovers by itself',
+  shape: { ...SHAPE, shards: [2] },
+  script(cluster) {
+    const faulty = cluster.node(1)
+    const load = new Workload(cluster, faulty)
+    const { publish } = Shard.prototype
+    let isStalled = true
+    const unstub = stub(Shard.prototype, 'publish', async function (this: Shard, update: never) {
+      const thread = currentThread(cluster, faulty)
+      const mustWait = (): boolean => isStalled && thread !== undefined
+      while (mustWait()) await sleep(thread!.env, 100)
+      return publish.call(this, update)
+    })
+    try {
+      restart(cluster, cluster.active!)
+      cluster.world.runUntil(() => leaderOf(cluster) !== faulty, RESUME_MS, 'the demotion')
+      assert(readinessOf(cluster, faulty)?.includes('applying metadata') === true, 'the broker is ready')
+      requireWrites(cluster, RESUME_MS, load.write)
+    } finally {
+      isStalled = false
+      unstub()
+    }
+    load.requireReturnOf(faulty)
+    assert(readinessOf(cluster, faulty) === null, 'the broker stays unready')
+  },
+}
+
+const busyShard: ScriptedScenario = {
+  id: 'demoted-not-for-busy-shard',
+  title: "a healthy disk is not blamed for the long turns of a shard's event loop",
+  shape: { ...SHAPE, shards: [1] },
+  script(cluster) {
+    const busy = cluster.node(1)
+    const load = new Workload(cluster, busy)
+    const thread = busy.machine.threads[0]!
+    busy.machine.disk.setExtraLatency(20, 10)
+    for (let turn = 0; turn < OBSERVED_SECONDS; turn++) {
+      load.client.produceSoon('data', ['busy'])
+      thread.pause()
+      cluster.world.runFor(1000)
+      thread.resume()
+      cluster.world.runFor(5)
+      assert(busy.view!.health().demotedFor === 0, 'the broker was demoted')
+    }
+  },
 }
 
 const slowFollower: ScriptedScenario = {
@@ -276,6 +307,8 @@ export const demotionScenarios: readonly ScriptedScenario[] = [
     victim: (cluster) => requireActive(cluster, CHANGE_MS),
   }),
   ...MOVE_STEPS.map(hungMove),
+  stalledMetadata,
+  busyShard,
   slowFollower,
   neededInSync,
   equallySlow,

@@ -45,6 +45,7 @@ import { sendfileScenarios } from './sendfile-scenarios.ts'
 import { shardScenarios } from './shard-scenarios.ts'
 import { snapshotScenarios } from './snapshot-scenarios.ts'
 import { strayScenarios } from './stray-scenarios.ts'
+import { stallScenarios } from './stall-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { tieringScenarios } from './tiering-scenarios.ts'
 import { timerScenarios } from './timer-scenarios.ts'
@@ -79,6 +80,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...sendfileScenarios,
   ...shardScenarios,
   ...timerScenarios,
+  ...stallScenarios,
   ...securityScenarios,
   ...snapshotScenarios,
   ...throttleScenarios,

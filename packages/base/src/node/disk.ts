@@ -14,6 +14,7 @@ import { DiskError } from '../env.ts'
 import type { DirEntry, Disk, FileId, OpenMode, PageCache } from '../env.ts'
 import { queueMicrotask } from '../microtask.ts'
 import { mayBeBusy, retryWhileBusy } from './busy-files.ts'
+import { nodeClock } from './clock.ts'
 import { finishDeletion, renameAndUnlink } from './deleted-names.ts'
 import { DescriptorCache, isOutOfDescriptors, type OpenFile } from './descriptor-cache.ts'
 import { directorySyncFlags, isDirSyncUnsupported } from './directory-sync.ts'
@@ -22,9 +23,10 @@ import { NodePageCache } from './page-cache.ts'
 import { openFilesMax, platform } from './platform.ts'
 import { sendfileAddon } from './sendfile-addon.ts'
 import { SyncLimiter } from './sync-limiter.ts'
+import { SyncStopwatch } from './sync-stopwatch.ts'
 import { nodeTimers } from './timers.ts'
 
-type SyncCallback = (error: DiskError | null) => void
+type SyncCallback = Parameters<Disk['sync']>[1]
 
 const OPEN_FLAGS: Record<OpenMode, number> = {
   read: fs.constants.O_RDONLY,
@@ -83,6 +85,7 @@ class NodeDisk implements Disk {
   readonly #limiter = new SyncLimiter(CONCURRENT_SYNCS, () =>
     Math.min(CONCURRENT_SYNCS_MAX, this.#descriptors.max * SHARE_OF_SYNCS),
   )
+  readonly #stopwatch = new SyncStopwatch(nodeClock, nodeTimers)
   /** Directory syncs that are queued and have not started. Later calls for the same directory join them. */
   readonly #directorySyncs = new Map<string, SyncCallback[]>()
   #nextId = 1
@@ -151,11 +154,11 @@ class NodeDisk implements Disk {
     const state = this.#stateOf(id, 'sync')
     state.syncsInFlight++
     this.#limiter.schedule((end) =>
-      this.#sync(state.file, (error) => {
+      this.#sync(state.file, (error, tookMs) => {
         end()
         state.syncsInFlight--
         if (state.closing && state.syncsInFlight === 0) this.#closeAfterSync(id, state.file)
-        done(error)
+        done(error, tookMs)
       }),
     )
   }
@@ -170,11 +173,12 @@ class NodeDisk implements Disk {
       return queueMicrotask(() => done(toDiskError(error, file.path, 'sync')))
     }
     file.holds++
+    const stopTiming = this.#stopwatch.start()
     fs.fdatasync(descriptor, (syncError) => {
       file.holds--
       const error = syncError ?? file.closeError
       file.closeError = null
-      done(error === null ? null : toDiskError(error, file.path, 'sync'))
+      done(error === null ? null : toDiskError(error, file.path, 'sync'), stopTiming())
     })
   }
 
@@ -186,9 +190,9 @@ class NodeDisk implements Disk {
     this.#limiter.schedule((end) => {
       // The sync starts now, so later calls must not join it: they may refer to a new directory with the same name.
       this.#directorySyncs.delete(path)
-      this.#syncDirectory(path, (error) => {
+      this.#syncDirectory(path, (error, tookMs) => {
         end()
-        for (const waiter of waiters) waiter(error)
+        for (const waiter of waiters) waiter(error, tookMs)
       })
     })
   }
@@ -205,6 +209,7 @@ class NodeDisk implements Disk {
         done(isDirSyncUnsupported(error) ? null : toDiskError(error, path, 'open directory')),
       )
     }
+    const stopTiming = this.#stopwatch.start()
     fs.fsync(descriptor, (syncError) => {
       let error: unknown = syncError !== null && isDirSyncUnsupported(syncError) ? null : syncError
       try {
@@ -212,7 +217,7 @@ class NodeDisk implements Disk {
       } catch (closeError) {
         error ??= closeError
       }
-      done(error === null ? null : toDiskError(error, path, 'sync directory'))
+      done(error === null ? null : toDiskError(error, path, 'sync directory'), stopTiming())
     })
   }
 

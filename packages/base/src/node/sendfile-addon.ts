@@ -21,6 +21,11 @@ export interface SendfileAddon {
   probe(directory: number): number
   /** Returns the pages that the C library has kept after `free` to the system. @returns 1 if there were any, else 0 */
   trim(): number
+  /**
+   * Ends the process with `exitCode` if this is not called again within `seconds`. The time counts from the first SIGTERM or SIGINT.
+   * @param phase 0: running; 1: stopping, so the time counts at once; 2: exiting, which also omits the message about the main thread
+   */
+  watch(seconds: number, exitCode: number, phase: 0 | 1 | 2): number
 }
 
 let loaded: ReturnType<typeof loadBundledAddon<SendfileAddon>> | undefined

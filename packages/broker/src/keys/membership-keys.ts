@@ -24,7 +24,7 @@ export const membershipArea = configArea(
       min: 100,
       max: DAY_MS,
       unit: 'ms',
-      text: "A broker is demoted, and other replicas take its leaderships, once its disk or a shard has hung or been far slower than the other brokers' for this long. If its followers report that they can't reach it, half of this time is enough. Set it on brokers and controllers. (ours)",
+      text: "A broker is demoted, and other replicas take its leaderships, once its disk or a shard has hung or been far slower than the other brokers' for this long, or once it has stopped applying metadata for this long. If its followers report that they can't reach it, half of this time is enough. Set it on brokers and controllers. (ours)",
     }),
     'broker.slow.flush.ms': intKey({
       default: 250,

@@ -80,7 +80,7 @@ export const resourceArea = configArea(
       min: 1,
       max: DAY_MS,
       unit: 'ms',
-      text: 'With `shards=-1`, partitions return to fewer shards if half of them would have used at most 30 % of a core each over this time. An unused shard stops when its last connection has closed. (ours)',
+      text: 'With `shards=-1`, partitions return to fewer shards if half of them would have used at most 30 % of a core each over this time. An unused shard keeps its thread and its open connections, and gets no new ones. (ours)',
     }),
     'shard.restart.backoff.ms': longKey({
       default: 100,

@@ -46,6 +46,11 @@ function ownCalls(shard: ShardControl, env: Env): Partial<ShardControl> {
       shareDescriptors(ports.shardCount)
       return shard.announce(ports)
     },
+    setAccepting(isAccepting) {
+      // The thread of an unused shard stays, so it frees the memory that its partitions have left.
+      if (!isAccepting) cleanUpWhenIdle(env.log)
+      return shard.setAccepting(isAccepting)
+    },
     async metrics() {
       const { used_heap_size: usedBytes, heap_size_limit: limit } = getHeapStatistics()
       const maxBytes = platform.limitsHeap ? limit : (start.config.shardHeapBytes ?? limit)

@@ -23,11 +23,12 @@ import { ReplicaAdmission } from './replica-admission.ts'
 import type { ReleasedPartition, ShardCloseResult } from './shard-control.ts'
 import type { PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardPlacement } from '../context/shard-start.ts'
+import { endsWithin } from '../thread/ends-within.ts'
 import { UnopenedReplica } from './unopened-replica.ts'
 
 export interface PartitionHostOptions {
   readonly env: Pick<Env, 'clock' | 'log' | 'timers'>
-  readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries' | 'shardHeapBytes'>
+  readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries' | 'shardHeapBytes' | 'faultTimeoutMs'>
   readonly topics: TopicTable
   readonly logs: LogOpener
   readonly dependencies: PartitionDependencies
@@ -37,6 +38,8 @@ export interface PartitionHostOptions {
 }
 
 export class PartitionHost {
+  /** How many new partitions this shard has begun to create. It shows the progress of a large change of metadata. */
+  createdCount = 0
   readonly #options: PartitionHostOptions
   readonly #topics: TopicTable
   /** The shard number of each of this broker's partitions, by topic id and partition index. */
@@ -144,15 +147,18 @@ export class PartitionHost {
 
   /**
    * Closes partitions for another shard. No metadata may be applied until that shard has adopted them.
-   * @returns those that were closed cleanly. The others stay, and are recovered.
+   * @returns those that were closed cleanly and in time. The others stay, and are recovered.
    */
   async release(partitions: readonly Partition[], shard: number): Promise<ReleasedPartition[]> {
+    const { env, config } = this.#options
     const released = partitions.map(async (partition) => {
       const { topicId, index, log, replica } = partition
       const entry = this.#topics.byId(topicId)!
       entry.slots[index] = { shard }
       partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-      if (!(await closeLog(log))) return this.#reopenWhenClosed(partition, Promise.resolve(false), {})
+      const closed = closeLog(log)
+      const isClosed = (await endsWithin(env.timers, config.faultTimeoutMs, [closed])) && (await closed)
+      if (!isClosed) return this.#reopenWhenClosed(partition, closed, {})
       // Cancel its entries in this shard's journal, because the next shard may delete the directory that marks them as ended.
       log.abandon()
       this.#admission.release(identityOf(entry, index))
@@ -163,16 +169,18 @@ export class PartitionHost {
   }
 
   /**
-   * Opens a partition that another shard has released.
+   * Opens a partition that a shard has released. That of a dead shard is recovered afterwards, because that may take minutes.
    * @param resume starts it with the state that it has carried, unless the opening fails or is delayed
    */
-  adopt(point: ReleasedPartition, resume?: (partition: Partition) => void): Promise<void> {
+  async adopt(point: ReleasedPartition, resume?: (partition: Partition) => void): Promise<void> {
     const { topicId, topic, partition: index } = point
+    const entry = this.#topics.byId(topicId)!
     const image = this.#image.topics.byId(topicId)!.partitions[index]!
     this.#recordPlacements([{ topicId, partition: index, shard: this.#topics.ownShard }])
     this.#options.logs.onAdopted(point)
+    if (!point.cleanShutdown) return this.#openWhenAdmitted(entry, index, image, 'resumed')
     const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true, resume }
-    return this.#openStored(this.#topics.byId(topicId)!, index, opening)
+    await this.#openStored(entry, index, opening)
   }
 
   /** Routes requests to the shards that partitions have moved to. */
@@ -277,6 +285,7 @@ export class PartitionHost {
   }
 
   #createPartition(entry: TopicEntry, index: number, image: PartitionImage, settings: TopicSettings): void {
+    this.createdCount++
     if (!this.#admission.tryAdmit(identityOf(entry, index)))
       return this.#openWhenAdmitted(entry, index, image, 'new')
     try {

@@ -77,6 +77,8 @@ export interface ShardLoad {
 
 export interface HealthReport {
   readonly unreachable: readonly NodeId[]
+  /** See `PartitionHost.createdCount`. */
+  readonly createdCount: number
   /** The fsync latencies of the shard's worker thread; absent for a shard on the main thread. */
   readonly flushes?: FlushSample
   /** Absent if the number of shards is fixed. */
@@ -142,8 +144,6 @@ export interface ShardControl {
   resumeRequests(placements: readonly ShardPlacement[]): Promise<void>
   /** Stops or resumes listening on the ports that all shards share. Open connections stay. */
   setAccepting(isAccepting: boolean): Promise<void>
-  /** Like `drain`, but does nothing and returns false if the shard has a connection, or works on a backup. */
-  drainIfUnused(): Promise<boolean>
   /** Stops accepting requests, completes those in flight, and closes all connections. */
   drain(): Promise<void>
   /** Flushes and closes all logs. Call it only after all other shards have stopped forwarding requests to this shard. */
@@ -152,5 +152,7 @@ export interface ShardControl {
 
 /** The supervisor's calls to a shard that has its own thread. */
 export type ShardThreadCalls<PeerPort> = ShardControl & {
+  /** See `FlushMonitor.syncCount`. */
+  syncCount(): Promise<number>
   connectPeer(peer: { readonly shard: number; readonly port: PeerPort }): void
 }

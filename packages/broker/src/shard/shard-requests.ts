@@ -154,6 +154,10 @@ export class ShardRequests {
     return { brokerPort: broker?.port ?? null, ownPort: own?.port ?? null }
   }
 
+  get isAccepting(): boolean {
+    return this.#isAccepting
+  }
+
   async setAccepting(isAccepting: boolean): Promise<void> {
     if (isAccepting === this.#isAccepting || this.#context.isDraining) return
     this.#isAccepting = isAccepting

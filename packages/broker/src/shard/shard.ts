@@ -114,9 +114,10 @@ export class Shard implements ShardControl {
     cluster.demoted = demoted
     cluster.isMetadataStale = isMetadataStale
     if (isChange) this.#tickLeaders()
-    const unreachable = this.#replication.unreachableBrokers()
-    if (config.scalesShards !== true) return { unreachable }
-    return { unreachable, load: measureLoad(this.#context, this.#storage, this.#requests, wantsWork) }
+    const { createdCount } = this.#storage.host
+    const report = { unreachable: this.#replication.unreachableBrokers(), createdCount }
+    if (config.scalesShards !== true) return report
+    return { ...report, load: measureLoad(this.#context, this.#storage, this.#requests, wantsWork) }
   }
 
   #tickLeaders(): void {
@@ -183,6 +184,7 @@ export class Shard implements ShardControl {
       this.#requests.server.connectionCount > 0 ||
       this.#storage.host.partitions().next().done !== true
     return {
+      isIdle: !hasWork && !this.#requests.isAccepting,
       connections: this.#requests.server.connectionCount,
       sentBytes: { ...this.#requests.server.sentBytes },
       logins: this.#requests.logins.counts,
@@ -311,12 +313,6 @@ export class Shard implements ShardControl {
 
   setAccepting(isAccepting: boolean): Promise<void> {
     return this.#requests.setAccepting(isAccepting)
-  }
-
-  async drainIfUnused(): Promise<boolean> {
-    if (this.#requests.server.connectionCount > 0 || this.#requests.backups.isBusy) return false
-    await this.drain()
-    return true
   }
 
   connectPeer(shard: number, port: Port): void {

@@ -101,7 +101,7 @@ export class BrokerPorts {
     const slots = this.#slots
     const shardPorts = Array.from({ length: slots.length > 1 ? slots.at(-1)!.index + 1 : 0 }, () => 0)
     if (slots.length > 1) for (const { index, ownPort } of slots) shardPorts[index] = ownPort
-    const shardCount = slots.filter(({ isRetiring }) => !isRetiring).length
+    const shardCount = slots.filter(({ isUnused }) => !isUnused).length
     const ports = { brokerPort: this.#endpoint.port, clientPorts: this.#clientPorts, shardPorts, shardCount }
     await Promise.all(recipients.map((slot) => slot.callQueued((shard) => shard.announce(ports))))
   }

@@ -18,6 +18,7 @@ import type { HealthReport } from '../shard/shard-control.ts'
 import type { LaunchedShard } from './shard-launcher.ts'
 import type { ShardScaler } from './shard-scaler.ts'
 import type { ShardSlot } from './shard-slot.ts'
+import { StallTimer } from './stall-timer.ts'
 
 export interface BrokerHealth {
   /** The longest time for which an fsync or a shard has been stalled. */
@@ -32,6 +33,16 @@ interface HealthMonitorOptions {
   readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe'>
 }
 
+/** How far the metadata has come on its way from the node's replica to the shards. */
+interface MetadataFlow {
+  /** The last offset that the node's replica has committed. */
+  receivedOffset(): Offset
+  /** The last offset that the shards were sent. */
+  sentOffset(): Offset
+  /** Whether nothing depends on the metadata of this shard yet. */
+  mayLag(slot: ShardSlot): boolean
+}
+
 type HeartbeatFields = Pick<
   RequestOf<'BrokerHeartbeat'>,
   'flushMs' | 'localFault' | 'unreachableBrokers' | 'demotedBrokers'
@@ -44,6 +55,8 @@ const FLUSH_MS_MAX = 2 ** 31 - 1
 export class HealthMonitor {
   /** Gets the shards' load; null if their number is fixed. */
   scaler: Pick<ShardScaler, 'wantsWork' | 'onLoad'> | null = null
+  /** Null until the broker serves, because opening its logs may take minutes. */
+  metadata: MetadataFlow | null = null
   readonly #options: HealthMonitorOptions
   readonly #slots: readonly ShardSlot[]
   readonly #reports = new WeakMap<LaunchedShard, HealthReport>()
@@ -52,6 +65,10 @@ export class HealthMonitor {
   /** The resolvers of pending `awaitUnlessBlocked` calls, invoked when a shard is found to be blocked. */
   readonly #blockedShardWaiters = new Set<(nothing: null) => void>()
   #demoted: ReadonlyMap<NodeId, number> = new Map()
+  readonly #sendingTimer = new StallTimer()
+  readonly #applyingTimers = new WeakMap<LaunchedShard, StallTimer>()
+  /** What the controller has committed, according to its last response. */
+  #committed = { offset: NO_OFFSET, atMs: -Infinity }
   #appliedOffset = NO_OFFSET
   /**
    * This broker treats its metadata as stale until it has applied this offset. The controller has demoted the broker as
@@ -73,8 +90,8 @@ export class HealthMonitor {
   }
 
   /**
-   * The reason why this broker is stuck, if its disk hangs or a shard is blocked. Null in all other cases, even if the broker is
-   * slow or unreachable.
+   * The reason why this broker is stuck, if its disk hangs, a shard is blocked or it applies no metadata. Null in all other cases,
+   * even if the broker is slow or unreachable.
    */
   get stallReason(): string | null {
     const fault = this.#localFault
@@ -94,14 +111,16 @@ export class HealthMonitor {
 
   /** Builds a heartbeat's health fields from the shards' latest reports, and polls the shards for new reports. */
   nextHeartbeat(): HeartbeatFields {
-    const { heartbeatIntervalMs } = this.#options.config
-    const { stalledMs } = this.health
+    const { heartbeatIntervalMs, faultTimeoutMs } = this.#options.config
     const latencies = this.#flushSamples()
       .filter(({ idleMs }) => idleMs <= SAMPLE_HEARTBEATS * heartbeatIntervalMs)
       .map(({ latencyMs }) => latencyMs)
-    const isMeasured = latencies.length > 0 || stalledMs > 0
+    // A busy thread causes short stalls, which say nothing about the disk. The controller needs the long ones, because it
+    // compares a hang with the other brokers' flushes.
+    const stalledMs = Math.max(this.health.stalledMs, this.#metadataStalledMs())
+    if (stalledMs >= faultTimeoutMs / 4) latencies.push(stalledMs)
     const fields = {
-      flushMs: isMeasured ? Math.min(FLUSH_MS_MAX, Math.ceil(Math.max(stalledMs, ...latencies))) : -1,
+      flushMs: Math.min(FLUSH_MS_MAX, Math.ceil(Math.max(-1, ...latencies))),
       localFault: this.#localFault,
       unreachableBrokers: [...new Set(this.#lastReports().flatMap(({ unreachable }) => unreachable))],
       demotedBrokers: [...this.#demoted].map(([brokerId, fault]) => ({ brokerId, fault })),
@@ -115,6 +134,7 @@ export class HealthMonitor {
   onResponse(response: ResponseInputOf<'BrokerHeartbeat'>): void {
     const { demotedBrokers = [], wantsFlushProbe = false, decidedOffset = NO_OFFSET } = response
     const { env, flushes } = this.#options
+    this.#committed = { offset: response.committedOffset ?? NO_OFFSET, atMs: env.clock.monoMs() }
     const before = this.#demotedFor
     this.#demoted = new Map(demotedBrokers.map(({ brokerId, fault }) => [brokerId, fault]))
     const fault = this.#demotedFor
@@ -142,18 +162,43 @@ export class HealthMonitor {
 
   get #localFault(): number {
     if (this.#slots.some((slot) => this.#isBlocked(slot))) return BrokerFault.blockedShard
-    return this.health.stalledMs >= this.#options.config.faultTimeoutMs
-      ? BrokerFault.hungDisk
-      : BrokerFault.none
+    const { faultTimeoutMs } = this.#options.config
+    if (this.health.stalledMs >= faultTimeoutMs) return BrokerFault.hungDisk
+    return this.#metadataStalledMs() >= faultTimeoutMs ? BrokerFault.stalledMetadata : BrokerFault.none
+  }
+
+  /** How long committed metadata has waited without any progress: on its way to the shards, or in one of them. */
+  #metadataStalledMs(): number {
+    const { metadata } = this
+    if (metadata === null) return 0
+    const { env, config } = this.#options
+    const nowMs = env.clock.monoMs()
+    // A controller that has gone may have been the only source of what it committed last. That is no fault of this broker.
+    const isKnown = nowMs - this.#committed.atMs < config.faultTimeoutMs / 2
+    const dueOffset = Math.max(metadata.receivedOffset(), isKnown ? this.#committed.offset : NO_OFFSET)
+    const sentOffset = metadata.sentOffset()
+    const applyingMs = this.#slots.map((slot) => {
+      const { shard, updates } = slot
+      if (shard === null) return 0
+      if (!this.#applyingTimers.has(shard)) this.#applyingTimers.set(shard, new StallTimer())
+      const hasWork = updates.finished < updates.sent && !metadata.mayLag(slot)
+      const progress = updates.finished + (this.#reports.get(shard)?.createdCount ?? 0)
+      return this.#applyingTimers.get(shard)!.sample(hasWork ? progress : null, nowMs)
+    })
+    return Math.max(
+      this.#sendingTimer.sample(sentOffset < dueOffset ? sentOffset : null, nowMs),
+      ...applyingMs,
+    )
   }
 
   #isBlocked(slot: ShardSlot): boolean {
     return this.#blockedMs(slot) >= this.#options.config.faultTimeoutMs
   }
 
-  #blockedMs({ shard }: ShardSlot): number {
-    const sinceMs = shard === null ? undefined : this.#polledAtMs.get(shard)
-    return sinceMs === undefined ? 0 : this.#options.env.clock.monoMs() - sinceMs
+  /** The time for which the shard has not responded, or its thread has not ended. */
+  #blockedMs({ shard, killedAtMs }: ShardSlot): number {
+    const sinceMs = shard === null ? killedAtMs : (this.#polledAtMs.get(shard) ?? null)
+    return sinceMs === null ? 0 : this.#options.env.clock.monoMs() - sinceMs
   }
 
   #lastReports(): HealthReport[] {

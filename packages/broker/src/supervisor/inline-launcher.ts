@@ -29,13 +29,20 @@ export class InlineLauncher implements ShardLauncher<InlineShard> {
 
 class InlineShard extends Shard implements LaunchedShard {
   readonly index: number
+  #isClosing = false
 
   constructor(env: Env, start: ShardStartOptions, supervisor: SupervisorCalls) {
     super(env, start, supervisor)
     this.index = start.shard
   }
 
+  override close(): ReturnType<Shard['close']> {
+    this.#isClosing = true
+    return super.close()
+  }
+
   async kill(): Promise<void> {
+    if (this.#isClosing) return
     await this.drain()
     await this.close()
   }

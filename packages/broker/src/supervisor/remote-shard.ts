@@ -27,6 +27,8 @@ export function remoteShard(thread: ShardThread, onDeath: (reason: Error) => voi
   })
   const kill = (): Promise<void> => {
     isEnding = true
+    // A thread does not end while it is in a file call, so no caller may wait for that.
+    calls.close()
     thread.terminate()
     return ended
   }
@@ -35,7 +37,7 @@ export function remoteShard(thread: ShardThread, onDeath: (reason: Error) => voi
     listen: (options) => calls.call('listen', options).catch(restoreNetError),
     close() {
       isEnding = true
-      return calls.call('close', undefined).finally(kill)
+      return calls.call('close', undefined)
     },
   })
 }

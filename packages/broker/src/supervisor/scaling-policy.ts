@@ -44,7 +44,7 @@ interface ShardState {
 const SATURATED = 0.9
 const OVERLOADED = 0.7
 const SPARE = 0.35
-/** Shards are given back if the remaining ones would stay below this utilization. */
+/** Fewer shards are used if the remaining ones would stay below this utilization. */
 const QUIET = 0.3
 /** Shares of one shard's capacity. The rest is for what arrives while partitions move. */
 const MEMORY_HIGH = 0.4

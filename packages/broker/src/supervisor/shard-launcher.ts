@@ -4,8 +4,10 @@ import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions } from '../context/shard-start.ts'
 
 export interface LaunchedShard extends ShardControl {
-  /** Ends the shard at once, because it failed to start or to apply metadata. */
+  /** Ends the shard at once, and rejects its pending calls. Resolves when its thread has ended. Call it after `close` too. */
   kill(): Promise<void>
+  /** How many syncs the shard's thread has completed. Absent for a shard on the supervisor's thread. */
+  readonly syncCount?: () => Promise<number>
 }
 
 export interface ShardLauncher<L extends LaunchedShard = LaunchedShard> {

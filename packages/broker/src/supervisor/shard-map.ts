@@ -29,6 +29,8 @@ export interface PendingMove {
 }
 
 export class ShardMap {
+  /** A new partition goes to shard 0 if this rejects the shard on which it belongs. It moves there later. */
+  takesNewPartitions: (shard: number) => boolean = () => true
   readonly #nodeId: NodeId
   readonly #replicasMax: number
   readonly #assignment: ShardAssignment
@@ -168,9 +170,10 @@ export class ShardMap {
       const isOwn = replicas.includes(this.#nodeId)
       const shard = shards.get(partition)
       if (isOwn && shard === undefined) {
+        const wanted = this.#wantedShard(placed, partition)
         const chosen =
           this.#pendingRemovals.get(partitionName({ topic: name, partition })) ??
-          this.#unlessFull(this.#wantedShard(placed, partition))
+          this.#unlessFull(this.takesNewPartitions(wanted) ? wanted : 0)
         this.#partitionCountByShard[chosen]!++
         shards.set(partition, chosen)
         placements.push({ topicId: topic.id, partition, shard: chosen })

@@ -1,16 +1,17 @@
 /**
- * The shards that a broker runs: launches and connects them, restarts those that die, and stops those that are no longer used.
+ * The shards that a broker runs: launches and connects them, and restarts those that die. A shard that is no longer used stays,
+ * idle, because connections and file calls can keep a thread from ending.
  *
  * Owns: the slots. Must not know: why a shard is needed, what it does.
  * Invariant: a shard's journal is replayed before a successor opens its logs.
  */
-import { backoffMs, DiskError, type Env, queueMicrotask } from '@millrace/base'
+import { backoffMs, type Env, queueMicrotask } from '@millrace/base'
 import type { LeftoverJournals } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
 import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { RecoveryCheckpoint, ShardStartOptions } from '../context/shard-start.ts'
+import { endsWithin } from '../thread/ends-within.ts'
 import type { BrokerPorts } from './broker-ports.ts'
-import type { StoppedShard } from './former-counters.ts'
 import type { PartitionDirectories } from './partition-directories.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 import { ShardDiedError, ShardSlot, throwIfShardDied } from './shard-slot.ts'
@@ -32,12 +33,14 @@ export interface ShardPoolOptions {
   onOutOfMemory(): void
   /** The dead shard's logs may now be opened by others. */
   beforeRestart(slot: ShardSlot): Promise<void>
-  onStopped(lastReports: StoppedShard): void
   /** Whether nothing is placed on the shard. */
   isEmpty(shard: number): boolean
   /** An added shard has died before it served, and is not restarted. */
   onStartFailed(shard: number): void
 }
+
+/** How long an added shard may take to start. It has no logs to recover, and no partition moves until it serves. */
+const START_TIMEOUT_MS = 30_000
 
 export class ShardPool {
   readonly slots: readonly ShardSlot[]
@@ -47,6 +50,7 @@ export class ShardPool {
   /** The error that killed a shard during startup. Saved because calls to a dead shard just return null. */
   #startFailure: Error | null = null
   readonly #firstDeath = Promise.withResolvers<void>()
+  readonly #connected = new WeakSet<LaunchedShard>()
   #started: Promise<unknown> = Promise.resolve()
 
   constructor(options: ShardPoolOptions) {
@@ -61,7 +65,7 @@ export class ShardPool {
   /** Launches the broker's first shards, and resolves when they have opened their partitions. */
   async open(count: number, points: readonly RecoveryCheckpoint[]): Promise<void> {
     const added = Array.from({ length: count }, (_, index) => this.#add(index))
-    for (const slot of added) this.#launch(slot, points, false)
+    for (const slot of added) this.#connect(this.#launch(slot, points, false))
     await Promise.all(added.map((slot) => throwIfShardDied(slot.callQueued((shard) => shard.open()))))
   }
 
@@ -84,8 +88,8 @@ export class ShardPool {
       if (!this.slots.some((slot) => slot.index === index))
         changes.push(this.#bringUp(this.#add(index), [], false))
     for (const slot of this.slots) {
-      if (slot.isRetiring === slot.index >= count) continue
-      slot.isRetiring = !slot.isRetiring
+      if (slot.isUnused === slot.index >= count) continue
+      slot.isUnused = !slot.isUnused
       changes.push(this.#updateAccepting(slot))
     }
     changes.push(this.#options.ports.announce())
@@ -97,39 +101,24 @@ export class ShardPool {
     await this.#started
   }
 
-  /** Stops a shard that has no partitions, unless it has connections. No metadata may be published meanwhile. */
-  async stopIfUnused(slot: ShardSlot): Promise<void> {
-    const { env, slots, ports, journals, onEnded, onStopped } = this.#options
-    const { index, shard } = slot
-    if (shard === null || !slot.isServing) return
-    if ((await slot.callQueued((running) => running.drainIfUnused())) !== true) return
-    const metrics = await slot.callQueued((running) => running.metrics())
-    const storage = await slot.callQueued((running) => running.storageReport())
-    const transitionClients = await slot.callQueued((running) => running.transitionClients())
-    if (metrics === null || storage === null || transitionClients === null || slot.shard !== shard) return
-    onStopped({ metrics, storage, transitionClients })
-    slots.splice(slots.indexOf(slot), 1)
-    onEnded(index)
-    await ports.announce()
-    await slot.callQueued((running) => running.close())
-    slot.detach()
-    env.log.info({ shard: index, shards: slots.length }, 'stopped a shard that is no longer used')
-    await journals.replay(index).catch((error: unknown) => {
-      // The shard has closed its logs cleanly, so the replay only deletes its journal. The broker's next start does that too.
-      if (!(error instanceof DiskError)) throw error
-      env.log.warn({ shard: index, error }, 'the flush journal of a stopped shard could not be deleted')
-    })
-  }
-
-  /** Ends the shard, and starts it again. */
+  /** Ends the shard, and starts it again. Its thread can't end while it is in a file call. */
   kill(slot: ShardSlot, reason: Error): void {
+    const { env } = this.#options
     const { shard } = slot
     if (shard === null) return
     slot.detach()
-    shard.kill().then(
-      () => this.#onDeath(slot, reason),
-      (error: unknown) => this.#options.env.host.halt(`shard ${slot.index} can't be ended: ${String(error)}`),
-    )
+    slot.killedAtMs = env.clock.monoMs()
+    const ended = shard
+      .kill()
+      .catch((error: unknown) => env.host.halt(`shard ${slot.index} can't be ended: ${String(error)}`))
+    // Only the successor of a shard that may have logs open must wait for the thread's end.
+    if (this.isBlank(slot)) this.#onDeath(slot, reason)
+    else void ended.then(() => this.#onDeath(slot, reason))
+  }
+
+  /** Whether the shard has neither served nor got a partition, so that nothing is lost without it. */
+  isBlank({ hasServed, index }: ShardSlot): boolean {
+    return !hasServed && this.#options.isEmpty(index)
   }
 
   #add(index: number): ShardSlot {
@@ -145,9 +134,14 @@ export class ShardPool {
     const launched = launcher.launch(start, calls, (reason) => {
       if (slot.shard === launched) this.#onDeath(slot, reason)
     })
-    for (const { shard } of this.slots) if (shard !== null) launcher.connect(launched, shard)
     slot.attach(launched)
     return launched
+  }
+
+  #connect(launched: LaunchedShard): void {
+    for (const { shard } of this.slots)
+      if (shard !== null && this.#connected.has(shard)) this.#options.launcher.connect(launched, shard)
+    this.#connected.add(launched)
   }
 
   /** Adds a shard to those that serve. @returns false if it has failed, and will be restarted */
@@ -156,17 +150,14 @@ export class ShardPool {
     points: readonly RecoveryCheckpoint[],
     isRestart: boolean,
   ): Promise<boolean> {
-    const { ports, catchUp } = this.#options
+    const { env, ports } = this.#options
     let shard: LaunchedShard | undefined
     try {
       shard = this.#launch(slot, points, isRestart)
-      // Other shards forward requests for a partition as soon as it is open.
-      catchUp(slot)
-      slot.isOpening = true
-      await throwIfShardDied(slot.callQueued((launched) => launched.open()))
-      slot.isOpening = false
-      if (this.state !== 'running' || slot.shard !== shard) return false
-      await ports.listenOnShard(slot)
+      const listens = this.#openAndListen(slot, shard, isRestart)
+      if (!isRestart && !(await endsWithin(env.timers, START_TIMEOUT_MS, [listens])))
+        throw new Error(`the shard has not started within ${START_TIMEOUT_MS} ms`)
+      if (!(await listens)) return false
       await this.#updateAccepting(slot)
       await ports.announce()
       return true
@@ -178,10 +169,26 @@ export class ShardPool {
     }
   }
 
+  async #openAndListen(slot: ShardSlot, shard: LaunchedShard, isRestart: boolean): Promise<boolean> {
+    const { ports, catchUp } = this.#options
+    // Other shards forward requests for a partition as soon as it is open. An added shard has none, and is connected only
+    // afterwards, because requests that ask every shard would wait for its start.
+    if (isRestart) this.#connect(shard)
+    catchUp(slot)
+    slot.isOpening = true
+    await throwIfShardDied(slot.callQueued((launched) => launched.open()))
+    slot.isOpening = false
+    if (slot.shard !== shard) return false
+    if (!isRestart) this.#connect(shard)
+    if (this.state !== 'running') return false
+    await ports.listenOnShard(slot)
+    return true
+  }
+
   async #updateAccepting(slot: ShardSlot): Promise<void> {
     if (!slot.isServing) return
     await slot
-      .callQueued((shard) => shard.setAccepting(!slot.isRetiring))
+      .callQueued((shard) => shard.setAccepting(!slot.isUnused))
       .catch((error: unknown) =>
         this.#options.env.log.warn({ shard: slot.index, error }, "a shard can't listen on the broker's port"),
       )
@@ -190,11 +197,12 @@ export class ShardPool {
   #onDeath(slot: ShardSlot, reason: Error): void {
     const { env, config, ports, onEnded } = this.#options
     slot.detach()
+    slot.killedAtMs = null
     if (this.state === 'starting') this.#startFailure ??= reason
     this.#firstDeath.resolve()
     if (this.state !== 'running' || !this.slots.includes(slot)) return
     onEnded(slot.index)
-    if (!slot.hasServed && this.#options.isEmpty(slot.index)) return this.#giveUp(slot, reason)
+    if (this.isBlank(slot)) return this.#giveUp(slot, reason)
     const { first, max } = config.shardRestartBackoffMs
     // A shard that outlived the longest backoff had started successfully, so reset the backoff.
     if (env.clock.monoMs() - slot.startedAtMs > max) slot.deathsInARow = 0

@@ -1,17 +1,17 @@
 /**
- * Carries out the decisions of `ScalingPolicy`: starts shards, moves partitions a few at a time, and stops the shards that have
- * neither partitions nor connections left.
+ * Carries out the decisions of `ScalingPolicy`: starts shards, and moves partitions a few at a time.
  *
  * Must not know: what a load means, how a partition is handed over.
- * Invariants: one move or stop runs at a time. A shard is launched before the shard map places anything on it.
+ * Invariants: one move runs at a time. A shard is launched before the shard map places anything on it.
  */
 import { backoffMs, type BackoffOptions, type Env, type TimerId } from '@millrace/base'
 import type { MetadataRecord } from '@millrace/metadata'
 import type { BrokerConfig } from '../config.ts'
 import { replicasMax } from '../heap-shares.ts'
 import type { ShardLoad } from '../shard/shard-control.ts'
-import { endsWithin, PartitionMover, type PartitionMoverOptions } from './partition-mover.ts'
-import { type ScalingDecision, ScalingPolicy } from './scaling-policy.ts'
+import { endsWithin } from '../thread/ends-within.ts'
+import { PartitionMover, type PartitionMoverOptions } from './partition-mover.ts'
+import { needsAllShards, type ScalingDecision, ScalingPolicy } from './scaling-policy.ts'
 import type { ShardCountFile } from './shard-count-file.ts'
 import type { ShardPool } from './shard-pool.ts'
 import type { ShardSlot } from './shard-slot.ts'
@@ -25,7 +25,7 @@ export interface ShardScalerOptions extends Omit<PartitionMoverOptions, 'slots' 
 
 /** Clients wait while a batch of partitions moves, and each partition adds a few fsyncs to that. */
 const PARTITIONS_PER_MOVE = 16
-/** For partitions that could not move, and shards that still have connections. */
+/** For partitions that could not move. */
 const RETRY_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 30_000 }
 /** How long a dead shard's restart waits for the shards that should take some of its partitions. */
 const START_TIMEOUT_MS = 5000
@@ -44,6 +44,8 @@ export class ShardScaler {
   #retryTimer: TimerId | null = null
   #retries = 0
   #saved: Promise<void>
+  /** The broker's replicas, as a share of what one shard can hold. */
+  #replicaShare = 0
   #isClosed = false
 
   constructor(options: ShardScalerOptions) {
@@ -98,16 +100,27 @@ export class ShardScaler {
       const isAssignment = record.type === 'PartitionRecord' || record.type === 'PartitionChangeRecord'
       if (isAssignment && record.replicas?.includes(config.nodeId) === true) count++
     }
-    this.#carryOut(this.#policy.onReplicas(count / replicasMax(config.shardHeapBytes ?? Infinity)))
+    this.#replicaShare = count / replicasMax(config.shardHeapBytes ?? Infinity)
+    this.#carryOut(this.#policy.onReplicas(this.#replicaShare))
   }
 
-  /** Resolves when no partition is between two shards. */
+  /** Metadata would wait for a shard that is still starting, so it gets new partitions only if the others lack the memory. */
+  takesNewPartitions(shard: number): boolean {
+    const slot = this.#options.pool.slots.find(({ index }) => index === shard)
+    return slot?.hasServed === true || needsAllShards(this.#replicaShare)
+  }
+
+  /** Resolves when each partition has a shard. The calls that end its move may still be in that shard's queue. */
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#mover.close()
     this.#cancelRetry()
-    await this.#pass
     await this.#exclusive
-    await this.#saved
+  }
+
+  /** Resolves when the number of shards is on disk. */
+  whenSaved(): Promise<void> {
+    return this.#saved
   }
 
   #carryOut(decision: ScalingDecision | null): void {
@@ -177,19 +190,7 @@ export class ShardScaler {
         { moved: movedInAll, left, tookMs: Math.ceil(env.clock.monoMs() - passStartMs) },
         'partitions have moved between shards',
       )
-    for (const slot of [...pool.slots]) await this.#maybeStopShard(slot)
-    return map.pendingMoves(PARTITIONS_PER_MOVE).length === 0 && pool.slots.length === this.#policy.shardCount
-  }
-
-  async #maybeStopShard(slot: ShardSlot): Promise<void> {
-    const { index } = slot
-    const { pool, map } = this.#options
-    const isUnused = (): boolean => !this.#isClosed && index >= this.#policy.shardCount && map.isEmpty(index)
-    if (!isUnused()) return
-    // Ask first, so that metadata doesn't wait for a shard that is blocked, or that will stay anyway.
-    const metrics = await slot.callQueued((shard) => shard.metrics())
-    if (metrics?.connections !== 0 || !isUnused()) return
-    await this.#exclusively(() => pool.stopIfUnused(slot))
+    return left === 0
   }
 
   /** Keeps shards from being launched meanwhile, and placements from changing. */

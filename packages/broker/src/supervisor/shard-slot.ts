@@ -15,6 +15,10 @@ export class ShardSlot {
   deathsInARow = 0
   readonly crashLoop = new CrashLoopDetector()
   startedAtMs = 0
+  /** When the shard was told to end; null unless its thread is still running since then. */
+  killedAtMs: number | null = null
+  /** How many metadata updates the shard has got, and how many of them it has finished. */
+  readonly updates = { sent: 0, finished: 0 }
   ownPort = 0
   /** The shard has recovered its partitions and serves them. */
   isServing = false
@@ -22,8 +26,8 @@ export class ShardSlot {
   isOpening = false
   /** Whether this shard, or one that it replaces, has ever served. */
   hasServed = false
-  /** The shard is no longer in use, and stops once it has no partitions and no connections. */
-  isRetiring = false
+  /** The broker uses fewer shards for now, so this one hands its partitions over and accepts no new connections. */
+  isUnused = false
   #shard: LaunchedShard | null = null
   #lastQueuedCall: Promise<unknown> = Promise.resolve()
   #lastPublished: Promise<unknown> = Promise.resolve()
@@ -70,9 +74,10 @@ export class ShardSlot {
   /** Sends a metadata update. Rejects if the shard can't apply it. */
   publish(update: ShardUpdate): Promise<unknown> {
     const published = this.callQueued((shard) => shard.publish(update))
-    this.#lastPublished = published.catch(() => {
-      // The caller of `publish` handles the error by killing the shard, so `whenMetadataApplied` can just resolve.
-    })
+    const onFinished = (): void => void this.updates.finished++
+    this.updates.sent++
+    // The caller of `publish` handles the error by killing the shard, so `whenMetadataApplied` can just resolve.
+    this.#lastPublished = published.then(onFinished, onFinished)
     return published
   }
 

@@ -6,7 +6,7 @@ import type { Env, SimulatedThread } from '@millrace/base'
 import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions } from '../context/shard-start.ts'
 import { serveShard } from '../shard/serve-shard.ts'
-import type { ShardThreadCalls } from '../shard/shard-control.ts'
+import type { ShardControl, ShardThreadCalls } from '../shard/shard-control.ts'
 import { memoryChannel, type MemoryPort } from '../thread/memory-channel.ts'
 import { nullIfPortClosed, RpcChannel } from '../thread/rpc-channel.ts'
 import { remoteShard } from './remote-shard.ts'
@@ -86,24 +86,32 @@ class ShardThread {
 
   #serve(start: ShardStartOptions, port: MemoryPort): void {
     const { env } = this.#thread
+    let isUsed = true
     const createEnv = (): Env => ({
       ...env,
-      clock: { ...env.clock, threadCpuMs: randomCpuTime(env) },
+      clock: { ...env.clock, threadCpuMs: randomCpuTime(env, () => isUsed) },
       log: env.log.child({ shard: start.shard }),
     })
-    serveShard({ timers: env.timers, createEnv, openPeerPort: (at: number) => this.#ports[at]! }, port, start)
+    const ownCalls = (shard: ShardControl): Partial<ShardControl> => ({
+      setAccepting(isAccepting) {
+        isUsed = isAccepting
+        return shard.setAccepting(isAccepting)
+      },
+    })
+    const openPeerPort = (at: number): MemoryPort => this.#ports[at]!
+    serveShard({ timers: env.timers, createEnv, openPeerPort, ownCalls }, port, start)
   }
 }
 
 /**
  * Work takes no time in a simulation. So a thread reports phases of high and low load at random, and a broker with `shards=-1`
- * starts shards, moves partitions and stops shards at random times.
+ * changes its number of shards and moves partitions at random times. An unused shard has no load.
  */
-function randomCpuTime({ clock, rng }: Env): () => number {
+function randomCpuTime({ clock, rng }: Env, isUsed: () => boolean): () => number {
   let [cpuMs, lastMs, utilization] = [0, clock.monoMs(), 0]
   return () => {
     if (rng.below(4) === 0) utilization = [0, 0, 0, 0, 0.8, 1][rng.below(6)]!
-    cpuMs += utilization * (clock.monoMs() - lastMs)
+    if (isUsed()) cpuMs += utilization * (clock.monoMs() - lastMs)
     lastMs = clock.monoMs()
     return cpuMs
   }

@@ -4,7 +4,7 @@
  *
  * Owns: shards, shard map. Must not know: what a shard does with a request.
  * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
- * request that changes the metadata is answered only when every serving shard has applied the change.
+ * request that changes the metadata is answered only when every serving shard has applied the change, or one is blocked.
  */
 import type { Endpoint, Env, JobRunner, Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
@@ -24,19 +24,19 @@ import { replicasMax } from '../heap-shares.ts'
 import { BrokerStoppedError } from '../lifecycle/broker-registration-error.ts'
 import { BrokerLifecycle } from '../lifecycle/broker-lifecycle.ts'
 import type { LifecycleState } from '../lifecycle/broker-lifecycle.ts'
+import { ShutdownWatch } from '../lifecycle/shutdown-watch.ts'
 import type { MetadataUpdate } from '../metadata-publisher.ts'
 import { newQuotaMemory } from '@millrace/partition'
 import { newBudgetMemory } from '../quotas/shared-budgets.ts'
 import { type LimitMemory, newLimitMemory } from '../context/limit-memory.ts'
 import { clearCounts } from '../context/shared-counts.ts'
-import type { ShardControl } from '../shard/shard-control.ts'
+import type { ShardCloseResult, ShardControl } from '../shard/shard-control.ts'
 import type { ControllerCall, LeaderLoss, SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import type { BrokerSessionState } from '../view/cluster-view.ts'
 import { CheckpointWriter } from './checkpoint-writer.ts'
-import { addCounters, addStoppedShard, type StoppedShard } from './former-counters.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { Housekeeping } from './housekeeping.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
@@ -45,6 +45,7 @@ import { needsAllShards } from './scaling-policy.ts'
 import { ShardCountFile } from './shard-count-file.ts'
 import { ShardPool } from './shard-pool.ts'
 import { ShardScaler } from './shard-scaler.ts'
+import { closeShards, killShards } from './shard-shutdown.ts'
 import type { ShardSlot } from './shard-slot.ts'
 import { isReplicaAssigned, type StrayUsage } from './stray-directories.ts'
 import { BrokerPorts } from './broker-ports.ts'
@@ -81,6 +82,7 @@ export class Supervisor {
   readonly #shardConfig: ShardConfig
   readonly #lifecycle: BrokerLifecycle
   readonly #controller: ControllerLink
+  readonly #shutdown: ShutdownWatch
   readonly #quotaMemory = newQuotaMemory()
   readonly #budgetMemory = newBudgetMemory()
   readonly #evictorMemory = newEvictorMemory()
@@ -91,8 +93,6 @@ export class Supervisor {
   #leaseEndMs = -Infinity
   /** Null if the number of shards is fixed. */
   #scaler: ShardScaler | null = null
-  /** The last reports of the shards that were stopped, merged; null if none was. */
-  #stopped: StoppedShard | null = null
   /** Null unless metadata updates are being delayed. */
   #delayedUpdates: (() => void)[] | null = null
   #lastDelayedUpdate: Promise<void> = Promise.resolve()
@@ -123,6 +123,7 @@ export class Supervisor {
     const route = controllerRoute(options, OLD_CONTROLLER_GRACE_MS)
     this.#controller = new ControllerLink({ env, config, quorum, route })
     this.#options = options
+    this.#shutdown = options.shutdown ?? new ShutdownWatch(env, options.flushes)
     this.#shardMap = new ShardMap(config.nodeId, count, replicasMax(config.shardHeapBytes ?? Infinity))
     this.#image = metadata.current().image
     this.#ports = new BrokerPorts(env.net, config, this.#slots)
@@ -164,7 +165,6 @@ export class Supervisor {
       onEnded: (shard) => this.#onShardEnded(shard),
       onOutOfMemory: () => this.#scaler?.onOutOfMemory(),
       beforeRestart: async (slot) => this.#scaler?.beforeRestart(slot),
-      onStopped: (shard) => (this.#stopped = addStoppedShard(shard, this.#stopped, this.#image)),
       isEmpty: (shard) => this.#shardMap.isEmpty(shard),
       onStartFailed: (shard) => this.#scaler?.onStartFailed(shard),
     })
@@ -214,7 +214,7 @@ export class Supervisor {
       if (deaths > 0) return `shard ${index} keeps dying, ${deaths} times in a row: the log says why`
     }
     const downShards = this.#slots
-      .filter(({ isServing, deathsInARow }) => !isServing && deathsInARow > 0)
+      .filter(({ isServing, hasServed, deathsInARow }) => !isServing && (hasServed || deathsInARow > 0))
       .map(({ index }) => index)
     return downShards.length === 0 ? null : `shard ${downShards.join(', ')} died and is being started again`
   }
@@ -235,7 +235,7 @@ export class Supervisor {
 
   async transitionClients(): Promise<TransitionClient[]> {
     const byShard = await this.#callResponsiveShards((shard) => shard.transitionClients())
-    return [...byShard.values(), this.#stopped?.transitionClients ?? []].flat()
+    return [...byShard.values()].flat()
   }
 
   async scrubLog(step: ScrubStep): Promise<ScrubResult | null> {
@@ -245,18 +245,11 @@ export class Supervisor {
   }
 
   async storageReports(): Promise<StorageReport[]> {
-    const reports = [...(await this.#callResponsiveShards((shard) => shard.storageReport())).values()]
-    return this.#stopped === null ? reports : [...reports, this.#stopped.storage]
+    return [...(await this.#callResponsiveShards((shard) => shard.storageReport())).values()]
   }
 
-  async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
-    const former = this.#stopped
-    const byShard = await this.#callResponsiveShards((shard) => shard.metrics())
-    // A shard was stopped meanwhile, and may be counted twice or not at all.
-    if (former !== this.#stopped) return this.metrics()
-    const first = byShard.get(0)
-    if (first === undefined || former === null) return byShard
-    return byShard.set(0, addCounters(first, former.metrics, this.#image))
+  metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
+    return this.#callResponsiveShards((shard) => shard.metrics())
   }
 
   /** @returns the responses by shard number. Shards that are blocked or down are left out. */
@@ -312,6 +305,11 @@ export class Supervisor {
       throw cause
     }
     this.#isStarted = true
+    this.healthMonitor.metadata = {
+      receivedOffset: () => metadata.current().image.position.lastOffset,
+      sentOffset: () => this.#image.position.lastOffset,
+      mayLag: (slot) => this.#mayLag(slot),
+    }
     return this.#ports.endpoint
   }
 
@@ -344,7 +342,7 @@ export class Supervisor {
   }
 
   #startScaler(): void {
-    this.#scaler = new ShardScaler({
+    const scaler = new ShardScaler({
       ...this.#options,
       pool: this.#pool,
       map: this.#shardMap,
@@ -353,8 +351,10 @@ export class Supervisor {
       countFile: this.#countFile,
       withMetadataPaused: (work) => this.#withMetadataPaused(work),
     })
-    this.healthMonitor.scaler = this.#scaler
-    this.#scaler.beforeMetadata([])
+    this.#scaler = scaler
+    this.healthMonitor.scaler = scaler
+    this.#shardMap.takesNewPartitions = (shard) => scaler.takesNewPartitions(shard)
+    scaler.beforeMetadata([])
   }
 
   async #abandonStart(error: unknown): Promise<void> {
@@ -369,10 +369,11 @@ export class Supervisor {
     this.#controller.close()
     this.#unsubscribe()
     await this.#scaler?.close()
-    const launched = this.#slots.flatMap(({ shard }) => shard ?? [])
-    await Promise.all(launched.map((shard) => shard.kill()))
+    await this.#scaler?.whenSaved()
+    const isLaunched = this.#slots.some(({ shard }) => shard !== null)
+    await killShards(this.#slots, this.#shutdown)
     // No log was opened, so the previous clean shutdown still holds: write its marker again.
-    if (launched.length === 0 && directory.cleanShutdown) {
+    if (!isLaunched && directory.cleanShutdown) {
       const { brokerEpoch } = this.#lifecycle
       await closeCleanly(directory, brokerEpoch >= 0 ? brokerEpoch : identity.previousBrokerEpoch)
     }
@@ -380,7 +381,7 @@ export class Supervisor {
 
   /** Drains connections, flushes and closes all logs, writes the checkpoints and the clean-shutdown marker. */
   async #drainAndClose(): Promise<void> {
-    const { directory, env } = this.#options
+    const { config } = this.#options
     await this.#scaler?.close()
     this.#pool.state = 'stopping'
     // Unsubscribe first to avoid a deadlock. A metadata update would queue behind `drain`. But `drain` waits for
@@ -388,13 +389,25 @@ export class Supervisor {
     this.#unsubscribe()
     this.#housekeeping.stop()
     this.registry.close()
-    // Drain all shards before closing any, because they still forward requests to each other.
-    await Promise.all(this.#slots.map((slot) => slot.callQueued((shard) => shard.drain())))
-    this.#controller.close()
-    const stopped = await Promise.all(this.#slots.map((slot) => slot.callQueued((shard) => shard.close())))
-    for (const shard of stopped) if (shard !== null) this.#checkpoints.stageOffsets(shard.checkpoints)
+    // A shard that is still starting has nothing to flush, and its start may hang.
+    const served = this.#slots.filter((slot) => !this.#pool.isBlank(slot))
+    const closing = closeShards(served, {
+      watch: this.#shutdown,
+      drainTimeoutMs: config.drainTimeoutMs,
+      onDrained: () => this.#controller.close(),
+    })
+    // The threads must end even if a shard fails to close. The next step throws that error.
+    await Promise.allSettled([closing])
+    await killShards(this.#slots, this.#shutdown)
+    await this.#shutdown.run('writing the checkpoints', this.#saveFinalState(await closing))
+  }
+
+  async #saveFinalState(closed: readonly ShardCloseResult[]): Promise<void> {
+    const { directory, env } = this.#options
+    for (const { checkpoints } of closed) this.#checkpoints.stageOffsets(checkpoints)
+    await this.#scaler?.whenSaved()
     await this.clocks.saveCheckpoint()
-    if (stopped.every((shard) => shard !== null && shard.clean)) {
+    if (closed.every(({ clean }) => clean)) {
       await this.#journals.removeAll()
       await closeCleanly(directory, this.#lifecycle.brokerEpoch)
     } else {
@@ -511,15 +524,16 @@ export class Supervisor {
 
   async #whenMetadataApplied(): Promise<void> {
     if (this.#delayedUpdates !== null) await this.#lastDelayedUpdate
-    await Promise.all(this.#slots.flatMap((slot) => (this.#mayLag(slot) ? [] : slot.whenMetadataApplied())))
+    const applied = this.#slots.flatMap((slot) => (this.#mayLag(slot) ? [] : slot.whenMetadataApplied()))
+    await this.healthMonitor.awaitUnlessBlocked(Promise.all(applied))
   }
 
   /**
    * A thread may take seconds to start on a busy machine, and the lease would expire meanwhile. An empty shard needs no lease, and
    * it applies its queued updates before it listens.
    */
-  #mayLag({ isOpening, index }: ShardSlot): boolean {
-    return isOpening && this.#shardMap.isEmpty(index)
+  #mayLag({ isOpening, hasServed, index }: ShardSlot): boolean {
+    return (isOpening || (!hasServed && this.#isStarted)) && this.#shardMap.isEmpty(index)
   }
 
   /** A shard that can't apply the metadata must stop serving. */

@@ -5,6 +5,7 @@ import { nodeEnv, silentLog } from '@millrace/base/node'
 import type { ClientConnection } from '@millrace/net'
 import { FEATURE_LEVEL_MAX, FEATURE_NAME } from '@millrace/metadata'
 import { AcknowledgeType, ErrorCode, metadataRecord, type ResponseOf } from '@millrace/protocol'
+import { Log } from '@millrace/storage'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import type { BrokerConfig } from '../../src/config.ts'
@@ -117,6 +118,10 @@ async function threeShardPorts(broker: RunningBroker): Promise<number[]> {
   return ports().finally(() => client.close())
 }
 
+async function idleShards(broker: RunningBroker): Promise<number[]> {
+  return [...(await broker.metrics())].flatMap(([shard, { isIdle }]) => (isIdle === true ? [shard] : []))
+}
+
 describe('a broker that scales its shards', () => {
   it.each([-1, 1])('grows and shrinks without an error or a reordered record, with acks=%i', async (acks) => {
     const { broker, launcher, client } = await start()
@@ -125,13 +130,16 @@ describe('a broker that scales its shards', () => {
     launcher.memoryShare = 1
     await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
     launcher.memoryShare = 0
-    await expect.poll(() => launcher.partitionCounts()).toEqual([6])
+    await expect.poll(() => launcher.partitionCounts()).toEqual([6, 0, 0])
     const written = await stop()
     await expect.poll(() => readBack(client, 'flights', PARTITIONS)).toEqual(written)
-    // The stopped shards' counters are kept.
-    expect((await broker.metrics()).get(0)!.traffic).toMatchObject([
-      ['flights', { recordsIn: written.flat().length }],
-    ])
+    const metrics = [...(await broker.metrics()).values()]
+    expect(metrics.map(({ isIdle }) => isIdle)).toEqual([false, true, true])
+    const traffic = metrics.flatMap((shard) => shard.traffic.map(([, { recordsIn }]) => recordsIn))
+    expect(traffic.reduce((sum, count) => sum + count)).toBe(written.flat().length)
+    // The idle shards are used again.
+    launcher.memoryShare = 1
+    await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
   })
 
   it('moves the locks of share groups with their partitions, so each record is delivered once', async () => {
@@ -190,7 +198,7 @@ describe('a broker that scales its shards', () => {
       launcher.memoryShare = memoryShare!
       const isSpread = async (): Promise<boolean> => {
         const counts = await launcher.partitionCounts()
-        return counts.length === shards && counts.every((count) => count >= 2)
+        return counts.filter((count) => count >= 2).length === shards && !counts.includes(1)
       }
       do await acceptAndFetch()
       while (!(await isSpread()))
@@ -200,7 +208,7 @@ describe('a broker that scales its shards', () => {
     expect(accepted).toEqual(written)
   })
 
-  it('starts a thread when its connections would crowd one shard, and ends it again', async () => {
+  it('starts a thread when its connections would crowd one shard, and leaves it idle afterwards', async () => {
     const broker = await RunningBroker.start({
       ...SCALING,
       shards: 2,
@@ -219,7 +227,7 @@ describe('a broker that scales its shards', () => {
     // The writers' load could keep the second thread in use.
     await stop()
     for (const client of crowd) client.close()
-    await expect.poll(partitionCounts).toEqual([6])
+    await expect.poll(partitionCounts).toEqual([6, 0])
   })
 
   it('keeps a waiting fetch through a move, and completes it with a record from the new shard', async () => {
@@ -248,6 +256,31 @@ describe('a broker that scales its shards', () => {
     launcher.memoryShare = 1
     await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
     await stop()
+  })
+
+  it("applies metadata while a moving log's close hangs, and moves that log later", async () => {
+    const { broker, launcher, client } = await start(new Launcher(), { faultTimeoutMs: 300 })
+    for (let index = 0; index < PARTITIONS; index++) await produceTo(client, 'flights', index, batchOf(['a']))
+    const [hanging, returned] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const close = vi.spyOn(Log.prototype, 'close').mockImplementationOnce(function (this: Log, done) {
+      hanging.resolve()
+      void returned.promise.then(() => this.close(done))
+    })
+    onTestFinished(() => {
+      returned.resolve()
+      close.mockRestore()
+    })
+    launcher.memoryShare = 1
+    await hanging.promise
+    broker.metadata.createTopic('trains', 3)
+    await broker.metadata.applied
+    for (const index of [0, 1, 2])
+      await expect
+        .poll(() => produceTo(client, 'trains', index, batchOf(['a'])))
+        .toMatchObject({ baseOffset: 0 })
+    returned.resolve()
+    await expect.poll(() => launcher.partitionCounts()).toEqual([3, 3, 3])
+    expect((await readBack(client, 'flights', PARTITIONS)).flat()).toHaveLength(PARTITIONS)
   })
 
   it('restarts a shard that has run out of heap with only its share of the partitions', async () => {
@@ -340,7 +373,7 @@ describe('a broker that scales its shards', () => {
     expect(await untold.promise).toEqual([])
   })
 
-  it('stops a shard that was dead when its topic was deleted', async () => {
+  it('leaves a shard idle that was dead when its topic was deleted', async () => {
     const { broker, launcher } = await start()
     launcher.memoryShare = 1
     await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
@@ -348,7 +381,7 @@ describe('a broker that scales its shards', () => {
     broker.metadata.deleteTopic('flights')
     await expect.poll(() => launcher.partitionCounts()).toEqual([0, 0, 0])
     launcher.memoryShare = 0
-    await expect.poll(() => launcher.partitionCounts()).toEqual([0])
+    await expect.poll(() => idleShards(broker)).toEqual([1, 2])
   })
 
   it('applies a deletion that arrives while the partitions are between two shards', async () => {
@@ -388,18 +421,19 @@ describe('a broker that scales its shards', () => {
     expect(await namesOtherShard()).toBe(true)
   })
 
-  it('keeps an unused shard until its last connection closes, and gives it no new ones', async () => {
+  it('serves the connections of an unused shard until they close, and gives it no new ones', async () => {
     const { broker, launcher, client } = await start()
     launcher.memoryShare = 1
     const ports = await threeShardPorts(broker)
     const direct = await broker.connect('native', { ...broker.endpoint, port: ports[2]! })
     launcher.memoryShare = 0
-    await expect.poll(() => [...launcher.running.keys()]).toEqual([0, 2])
+    await expect.poll(() => idleShards(broker)).toEqual([1])
+    await expect.poll(() => launcher.partitionCounts()).toEqual([6, 0, 0])
     for (let count = 0; count < 10; count++) await broker.connect()
     for (const [baseOffset, each] of [direct, client].entries())
       expect(await produceTo(each, 'flights', 2, batchOf(['a']))).toMatchObject({ baseOffset })
     direct.close()
-    await expect.poll(() => [...launcher.running.keys()]).toEqual([0])
+    await expect.poll(() => idleShards(broker)).toEqual([1, 2])
   })
 
   it('starts all shards before it places more replicas than one should hold', async () => {
@@ -490,7 +524,7 @@ describe('a broker that scales its shards', () => {
     expect(await produceTo(client, 'flights', 1, batchOf(['a']))).toMatchObject({ baseOffset: 0 })
   })
 
-  it('remembers the clients in transition and the repairs of a shard that it has stopped', async () => {
+  it('remembers the clients in transition and the repairs of an idle shard', async () => {
     const { broker, launcher } = await start()
     const late = { listener: 'CLIENTS', clientId: 'nightly', address: '::1', lacks: 'tls', lastSeenMs: 1 }
     const repairs = { found: 1, repaired: 1, copiedBytes: 9 }
@@ -501,8 +535,8 @@ describe('a broker that scales its shards', () => {
     launcher.memoryShare = 1
     await expect.poll(() => launcher.partitionCounts()).toEqual([2, 2, 2])
     launcher.memoryShare = 0
-    await expect.poll(() => launcher.partitionCounts()).toEqual([6])
-    expect(await broker.transitionClients()).toEqual([late])
+    await expect.poll(() => launcher.partitionCounts()).toEqual([6, 0, 0])
+    expect(await broker.transitionClients()).toEqual([late, late])
     const reports = await broker.storageReports()
     expect(reports.reduce((bytes, report) => bytes + report.repairs.copiedBytes, 0)).toBe(18)
   })

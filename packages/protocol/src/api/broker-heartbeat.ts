@@ -54,6 +54,8 @@ export const brokerHeartbeat = defineApi({
       default: [],
       ignorable: true,
     }),
+    /** The metadata log's last committed offset. Not part of Kafka's schema. */
+    committedOffset: offset({ tag: 10_060, default: NO_OFFSET, ignorable: true }),
   },
   resources: () => clusterActions('ClusterAction'),
   refuse: (_request, { errorCode }) => ({ errorCode }),

@@ -1,5 +1,6 @@
-/** Config keys for joining a cluster, and for the timers of the active controller. */
+/** Config keys for joining and leaving a cluster, and for the timers of the active controller. */
 import { booleanKey, configArea, INT_MAX, intKey, longKey } from '@millrace/base'
+import { DEFAULT_SHUTDOWN_STALL_MS } from '@millrace/broker'
 
 const DAY_MS = 86_400_000
 
@@ -12,6 +13,13 @@ export const clusterWaitsArea = configArea(
       unit: 'ms',
       text: 'How long a starting broker waits for the active controller to accept its registration. After this time the broker gives up.',
     }),
+    'shutdown.stall.timeout.ms': intKey({
+      default: DEFAULT_SHUTDOWN_STALL_MS,
+      min: 1000,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'A stopping node gives up a step that has made no progress for this long, as when a disk hangs. Its next start is then like one after a crash. Raise it if a single fsync can take longer. (ours)',
+    }),
     'metadata.propagation.timeout.ms': intKey({
       default: 5000,
       min: 0,
@@ -22,6 +30,7 @@ export const clusterWaitsArea = configArea(
   },
   (values) => ({
     registrationTimeoutMs: values['initial.broker.registration.timeout.ms'],
+    shutdownStallTimeoutMs: values['shutdown.stall.timeout.ms'],
     /** Applies to requests that carry no timeout of their own. */
     propagationTimeoutMs: values['metadata.propagation.timeout.ms'],
   }),

@@ -381,6 +381,7 @@ export class ActiveController implements ControllerChannel {
     const decidedOffset = records.length === 0 ? null : ((lastOffset + records.length) as Offset)
     const sessionFields = {
       decidedOffset: decidedOffset ?? lastOffset,
+      committedOffset: this.#options.quorum.image.position.lastOffset,
       clocks: this.#options.clocks?.list() ?? [],
       sessionTimeoutMs: this.#options.sessionTimeoutMs,
     }

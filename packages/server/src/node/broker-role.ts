@@ -10,6 +10,7 @@ import {
   type ControllerChannel,
   createBroker,
   type ShardMetrics,
+  type ShutdownWatch,
 } from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { DialNode, TransitionClient } from '@millrace/net'
@@ -25,6 +26,7 @@ export interface BrokerRoleOptions {
   readonly folder: NodeDirectory
   readonly space: SpaceWatch
   readonly flushes: FlushMonitor
+  readonly shutdown: ShutdownWatch
   readonly quorum: MetadataQuorum
   /** The controller in the same process, if there is one. */
   readonly localController: ControllerChannel | null
@@ -54,6 +56,7 @@ export class BrokerRole {
       directory: folder.directory,
       space: options.space,
       flushes: options.flushes,
+      shutdown: options.shutdown,
       scrub: options.scrub,
       describeSecurity: options.describeSecurity,
       identity: { directoryId, previousBrokerEpoch: folder.previousBrokerEpoch },

@@ -3,7 +3,7 @@
  * simulator starts its nodes with this code too.
  */
 import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/base'
-import type { Broker, ListenerConfig, ShardMetrics } from '@millrace/broker'
+import { type Broker, type ListenerConfig, type ShardMetrics, ShutdownWatch } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
 import { type DialNode, routeDialler } from '@millrace/net'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -58,7 +58,10 @@ export interface RunningNode extends AsyncDisposable {
    * and report the error. Otherwise the promise stays pending.
    */
   readonly refused: Promise<StartupError>
-  /** Hands over leaderships, drains connections, flushes, and records a clean shutdown. It is safe to call again. */
+  /**
+   * Hands over leaderships, drains connections, flushes, and records a clean shutdown. It is safe to call again.
+   * Rejects if a step hangs for `shutdown.stall.timeout.ms`. The data directory then stays locked until the process ends.
+   */
   close(): Promise<void>
 }
 
@@ -123,18 +126,21 @@ export async function startNode(
   const { env, ...disk } = setUpDiskMonitoring(baseEnv, config)
   const dialNode = routeDialler(env, config.security.controllers)
   const cleanup = new CleanupStack(env.log)
+  const shutdown = new ShutdownWatch(env, disk.flushes, config.membership.shutdownStallTimeoutMs)
+  cleanup.defer(() => shutdown.throwIfHung())
   try {
     const security = warnAndWatchCertificates(env, loaded, certificates, cleanup)
     await rejectDuplicateController(dialNode, config)
     const folder = await openNodeDirectory(env, config)
     let isOpenedByBroker = false
     cleanup.defer(async () => {
-      if (!isOpenedByBroker) await closeNodeDirectory(folder)
+      if (!isOpenedByBroker && !shutdown.hasHung)
+        await shutdown.run('closing the data directory', closeNodeDirectory(folder))
     })
     disk.space.start()
     cleanup.defer(() => disk.space.stop())
     const quorum = await openQuorum(env, dialNode, config, folder)
-    cleanup.defer(() => quorum.close())
+    cleanup.defer(() => shutdown.run('closing the metadata log', quorum.close()))
     onQuorum?.(quorum)
     monitorSecurityMetadata(env, loaded, config, quorum, cleanup)
 
@@ -143,7 +149,7 @@ export async function startNode(
     const controller = config.roles.isController
       ? new ControllerRole({ env, config, clusterId, quorum, scrub: scrub.handle })
       : null
-    if (controller !== null) cleanup.defer(() => controller.stop())
+    if (controller !== null) cleanup.defer(() => shutdown.run('stopping the controller', controller.stop()))
     const controllerEndpoint = (await controller?.start()) ?? null
     quorum.start()
 
@@ -156,6 +162,7 @@ export async function startNode(
             config: { ...config.broker, clusterId, ownsProcess },
             folder,
             ...disk,
+            shutdown,
             quorum,
             localController: controller?.guard ?? null,
             registrationTimeoutMs: config.membership.registrationTimeoutMs,

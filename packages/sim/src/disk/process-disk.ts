@@ -57,6 +57,10 @@ export function createThreadDisk(machineDisk: SimDisk, owner: Incarnation, sched
     <Result extends unknown[]>(done: (...result: Result) => void) =>
     (...result: Result): void =>
       void scheduler.schedule(0, EventKind.sync, owner, () => done(...result))
+  const timed = (done: Parameters<Disk['sync']>[1]): typeof done => {
+    const startMs = scheduler.nowMs
+    return (error) => onThread(done)(error, scheduler.nowMs - startMs)
+  }
   return {
     ...disk,
     open(path, mode) {
@@ -68,8 +72,8 @@ export function createThreadDisk(machineDisk: SimDisk, owner: Incarnation, sched
       disk.close(file)
       opened.delete(file)
     },
-    sync: (file, done) => disk.sync(file, onThread(done)),
-    syncDir: (path, done) => disk.syncDir(path, onThread(done)),
+    sync: (file, done) => disk.sync(file, timed(done)),
+    syncDir: (path, done) => disk.syncDir(path, timed(done)),
     pages: {
       ...pages,
       load: (file, position, length, done) => pages.load(file, position, length, onThread(done)),

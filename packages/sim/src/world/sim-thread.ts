@@ -8,6 +8,7 @@ export class SimThread implements SimulatedThread {
   readonly env: Env
   readonly incarnation: Incarnation
   readonly #scheduler: Scheduler
+  #hang: { mustEnd: boolean } | null = null
 
   constructor(name: string, env: Env, incarnation: Incarnation, scheduler: Scheduler) {
     this.name = name
@@ -17,7 +18,14 @@ export class SimThread implements SimulatedThread {
   }
 
   terminate(): void {
-    this.#scheduler.kill(this.incarnation)
+    if (this.#hang === null) this.#scheduler.kill(this.incarnation)
+    else this.#hang.mustEnd = true
+  }
+
+  /** Like `pause`, but the thread can't end before `resume` either, as in a file call that does not return. */
+  hang(): void {
+    this.#hang ??= { mustEnd: false }
+    this.pause()
   }
 
   pause(): void {
@@ -25,7 +33,10 @@ export class SimThread implements SimulatedThread {
   }
 
   resume(): void {
-    this.#scheduler.resume(this.incarnation)
+    const mustEnd = this.#hang?.mustEnd === true
+    this.#hang = null
+    if (mustEnd) this.terminate()
+    else this.#scheduler.resume(this.incarnation)
   }
 
   /** Each event keeps the thread busy for `eventMs`. 0 is normal speed. */

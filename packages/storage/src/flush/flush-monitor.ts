@@ -5,11 +5,11 @@
  * A long queue is not a hang, so a sync counts as stalled only from the time at which it became the oldest. The sync of
  * a large write is not measured at all, because a healthy disk may need many seconds for it.
  */
-import type { Disk, DiskError, Env, FileId } from '@millrace/base'
+import type { Disk, Env, FileId } from '@millrace/base'
 import { catchDiskError } from '../files/disk-step.ts'
 
 export interface FlushSample {
-  /** The mean duration of the latest syncs. */
+  /** The mean time that the disk took for the latest syncs, without their waits for a thread. */
   readonly latencyMs: number
   /** How long the oldest pending fsync has been at the head of the queue; 0 if none is pending. */
   readonly stalledMs: number
@@ -17,7 +17,7 @@ export interface FlushSample {
   readonly idleMs: number
 }
 
-type SyncDone = (error: DiskError | null) => void
+type SyncDone = Parameters<Disk['sync']>[1]
 
 const MEASURED_BYTES_MAX = 32 * 1024 * 1024
 /** The time window over which fsync latency is averaged. */
@@ -27,7 +27,10 @@ const PROBE_FILE = '.flush-probe'
 export class FlushMonitor {
   /** An instrumented wrapper of `env.disk`. Only fsyncs that go through this wrapper are measured. */
   readonly disk: Disk
+  /** How many syncs have ended, of any size, except probes. */
+  syncCount = 0
   readonly #env: Pick<Env, 'clock' | 'log'>
+  readonly #unmeasured: Disk
   readonly #directory: string
   /** Oldest first. */
   readonly #pending: { readonly startedAtMs: number }[] = []
@@ -42,6 +45,13 @@ export class FlushMonitor {
     const unsynced = this.#unsyncedBytes
     this.#env = env
     this.#directory = directory
+    const counted =
+      (done: SyncDone): SyncDone =>
+      (error) => {
+        this.syncCount++
+        done(error)
+      }
+    this.#unmeasured = disk
     this.disk = {
       ...disk,
       pwritev(file, chunks, position) {
@@ -56,10 +66,10 @@ export class FlushMonitor {
       sync: (file, done) => {
         const bytes = unsynced.get(file) ?? 0
         if (bytes > 0) unsynced.set(file, 0)
-        if (bytes > MEASURED_BYTES_MAX) disk.sync(file, done)
-        else this.#timeSync((end) => disk.sync(file, end), done)
+        if (bytes > MEASURED_BYTES_MAX) disk.sync(file, counted(done))
+        else this.#timeSync((end) => disk.sync(file, end), counted(done))
       },
-      syncDir: (path, done) => this.#timeSync((end) => disk.syncDir(path, end), done),
+      syncDir: (path, done) => this.#timeSync((end) => disk.syncDir(path, end), counted(done)),
     }
   }
 
@@ -75,7 +85,7 @@ export class FlushMonitor {
   /** Measures an idle disk by syncing a temporary file. Skipped if a sync is pending or ended in the last `idleMsMin`. */
   maybeProbe(idleMsMin: number): void {
     if (this.#pending.length > 0 || this.sample().idleMs < idleMsMin) return
-    const { disk } = this
+    const disk = this.#unmeasured
     const path = `${this.#directory}/${PROBE_FILE}`
     // Probe errors are only logged. Partition logs will hit the same disk errors and handle them.
     const report: SyncDone = (error) => {
@@ -86,7 +96,7 @@ export class FlushMonitor {
       try {
         disk.unlink(path)
         disk.pwritev(file, [new Uint8Array(1)], 0)
-        disk.sync(file, report)
+        this.#timeSync((end) => disk.sync(file, end), report)
       } finally {
         disk.close(file)
       }
@@ -97,14 +107,14 @@ export class FlushMonitor {
   #timeSync(start: (end: SyncDone) => void, done: SyncDone): void {
     const { clock } = this.#env
     const sync = { startedAtMs: clock.monoMs() }
-    start((error) => {
+    start((error, tookMs) => {
       const nowMs = clock.monoMs()
       const at = this.#pending.indexOf(sync)
       if (at === 0) this.#oldestSinceMs = nowMs
       if (at >= 0) this.#pending.splice(at, 1)
       this.#endedAtMs = nowMs
       if (nowMs - this.#window.startMs > WINDOW_MS) this.#window = { startMs: nowMs, totalMs: 0, count: 0 }
-      this.#window.totalMs += nowMs - sync.startedAtMs
+      this.#window.totalMs += tookMs ?? nowMs - sync.startedAtMs
       this.#window.count += 1
       done(error)
     })

@@ -148,7 +148,7 @@ export const quotaMetrics = {
 export const replicationMetrics = {
   demoted: gauge(
     'millrace_broker_demoted',
-    'Why this broker is demoted: 0 it is not, 1 unreachable, 2 slow disk, 3 hung disk, 4 blocked shard.',
+    'Why this broker is demoted: 0 it is not, 1 unreachable, 2 slow disk, 3 hung disk, 4 blocked shard, 5 stalled metadata.',
   ),
   partitions: gauge('kafka_server_replicamanager_partitioncount', 'Replicas that this broker has.'),
   leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.'),
@@ -450,7 +450,10 @@ export const processMetrics = {
   ),
   residentBytes: gauge('process_resident_memory_bytes', 'Memory of the process.'),
   heapBytes: gauge('nodejs_heap_size_used_bytes', 'Used heap of the main thread.'),
-  shards: gauge('millrace_shards', 'Shards that serve. With `shards=-1`, their number follows the load.'),
+  shards: gauge(
+    'millrace_shards',
+    "Shards that serve. With `shards=-1`, their number follows the load, and unused ones without partitions and connections don't count.",
+  ),
   shardHeapBytes: gauge('millrace_shard_heap_used_bytes', 'Heap of a shard that has its own thread.', [
     'shard',
   ]),

@@ -338,7 +338,11 @@ export class NodeMetrics {
 
   #writeProcessMetrics(out: PrometheusWriter, shards: MetricsByShard): void {
     const nowMs = performance.now()
-    if (this.#node.isBroker) out.writeSingle(processMetrics.shards, shards.size)
+    if (this.#node.isBroker)
+      out.writeSingle(
+        processMetrics.shards,
+        [...shards.values()].filter(({ isIdle }) => isIdle !== true).length,
+      )
     out.begin(processMetrics.loopDelay)
     for (const [shard, { loopDelays }] of shards) {
       const all = new DurationHistogram()

@@ -178,7 +178,7 @@ export const alerts: readonly Alert[] = [
     name: 'BrokerDemoted',
     expression: 'max_over_time(millrace_broker_demoted[15m]) > 0',
     lasts: '1m',
-    text: 'A broker had to step down as leader in the last 15 minutes, because of its disk or its network. Its log says which.',
+    text: 'A broker had to step down as leader in the last 15 minutes, because of its disk, its network or a stall. Its log says which.',
   },
   {
     name: 'ShardOverloaded',
