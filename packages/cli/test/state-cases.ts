@@ -163,7 +163,7 @@ export function stateCases(bootstrapOf: () => string): void {
     ])
     const rejection = { code: 1, stderr: expect.stringContaining('`millrace group reset kept --execute`') }
     expect(await cli('topic delete store.kept.sums')).toMatchObject(rejection)
-    expect(await cli('topic alter kept --partitions 3')).toMatchObject(rejection)
+    expect(await cli('topic alter store.kept.sums --partitions 3')).toMatchObject(rejection)
     expect(
       await cli('topic alter store.kept.sums --set cleanup.policy=delete --set retention.ms=1'),
     ).toMatchObject(rejection)

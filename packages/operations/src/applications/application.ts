@@ -71,7 +71,7 @@ export async function fetchApplication(
 }
 
 /** Whether any of the commits belongs to a stateful run. */
-export function namesCheckpoint(commits: readonly Commit[]): boolean {
+function namesCheckpoint(commits: readonly Commit[]): boolean {
   return commits.some(({ metadata }) => {
     const { checkpoint, statistics } = parseCommitMetadata(metadata)
     return checkpoint !== undefined || statistics !== undefined

@@ -8,7 +8,7 @@ export interface ConfigChange {
   readonly remove: readonly string[]
 }
 
-export interface Growth {
+interface Growth {
   readonly action: 'add-partitions'
   readonly topic: string
   /** The number of partitions afterwards. */
