@@ -142,9 +142,9 @@ export const shardMutants: readonly Mutant[] = [
     title: 'A moved transaction coordinator starts its check interval again',
     edits: [
       {
-        file: 'packages/broker/src/coordinator/transaction-kind.ts',
-        find: 'shardFill, carried',
-        replace: 'shardFill',
+        file: 'packages/coordinator/src/transactions/transaction-coordinator.ts',
+        find: 'this.#carried = carried',
+        replace: '',
       },
     ],
   },

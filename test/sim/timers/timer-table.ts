@@ -18,11 +18,11 @@ export interface Timer {
 }
 
 /** Long enough for several moves. */
-export const TIMEOUT_MS = 12_000
+const TIMEOUT_MS = 12_000
 const LONG_MS = 300_000
 const CHECK_MS = 500
-/** Longer than the time between two moves, so a check would never come if each move started its interval again. */
-const SLOW_CHECK_MS = 5000
+const OFFSETS_CHECK_MS = 5000
+const REPLICA_LAG_MS = 30_000
 const OFFSETS_RETENTION_MS = 60_000
 /** The cleaner drops no tombstone until the ISR has been complete for this long. */
 const ISR_STABLE_MS = 10_000
@@ -31,9 +31,9 @@ const EXACT = [TIMEOUT_MS, TIMEOUT_MS] as const
 export const TIMER_SETTINGS = {
   'producer.id.expiration.ms': TIMEOUT_MS,
   'transactional.id.expiration.ms': TIMEOUT_MS,
-  'transaction.remove.expired.transaction.cleanup.interval.ms': SLOW_CHECK_MS,
+  'transaction.remove.expired.transaction.cleanup.interval.ms': TIMEOUT_MS,
   'offsets.retention.minutes': OFFSETS_RETENTION_MS / 60_000,
-  'offsets.retention.check.interval.ms': SLOW_CHECK_MS,
+  'offsets.retention.check.interval.ms': OFFSETS_CHECK_MS,
   'group.consumer.min.session.timeout.ms': TIMEOUT_MS,
   'group.consumer.session.timeout.ms': TIMEOUT_MS,
   'group.share.min.session.timeout.ms': TIMEOUT_MS,
@@ -44,7 +44,7 @@ export const TIMER_SETTINGS = {
   'group.initial.rebalance.delay.ms': 500,
   'log.retention.check.interval.ms': CHECK_MS,
   'log.cleaner.backoff.ms': CHECK_MS,
-  'replica.lag.time.max.ms': TIMEOUT_MS,
+  'replica.lag.time.max.ms': REPLICA_LAG_MS,
 }
 
 async function initProducer(client: TimerClient, transactionalId: string | null) {
@@ -174,7 +174,7 @@ const producerTimers: readonly Timer[] = [
   },
   {
     name: 'transactional.id.expiration.ms',
-    firesMs: [TIMEOUT_MS, TIMEOUT_MS + SLOW_CHECK_MS],
+    firesMs: [TIMEOUT_MS, 2 * TIMEOUT_MS],
     async start(client) {
       await initProducer(client, client.target.key)
       return async () => (await transactionState(client)) === 'Dead'
@@ -216,7 +216,7 @@ const producerTimers: readonly Timer[] = [
 const groupTimers: readonly Timer[] = [
   {
     name: 'offsets.retention.minutes',
-    firesMs: [OFFSETS_RETENTION_MS, OFFSETS_RETENTION_MS + SLOW_CHECK_MS],
+    firesMs: [OFFSETS_RETENTION_MS, OFFSETS_RETENTION_MS + OFFSETS_CHECK_MS],
     async start(client) {
       const { key: groupId, topic: name, partition: partitionIndex } = client.target
       const topics = [{ name, partitions: [{ partitionIndex, committedOffset: 1 }] }]
@@ -334,7 +334,7 @@ export const SINGLE_BROKER_TIMERS: readonly Timer[] = [...producerTimers, ...gro
 /** It needs a follower that has stopped fetching. Until it fires, the leader's high watermark is below its log's end. */
 export const REPLICA_LAG_TIMER: Timer = {
   name: 'replica.lag.time.max.ms',
-  firesMs: [TIMEOUT_MS, TIMEOUT_MS + 1000],
+  firesMs: [REPLICA_LAG_MS, REPLICA_LAG_MS + 1000],
   async start(client) {
     await client.produce('x')
     return async () => (await client.listOffset(-1)) === 1
