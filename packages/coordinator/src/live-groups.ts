@@ -155,7 +155,7 @@ export class LiveGroups {
    * rebalance, the log still has the members and the generation from before it.
    */
   resume(carried: CarriedLiveGroups, nowMonoMs: number): void {
-    for (const { members, staticMembers: _, pendingMembers, ...fields } of carried.classicGroups) {
+    for (const { members, pendingMembers, ...fields } of carried.classicGroups) {
       const group = this.getOrCreateClassic(fields.groupId)
       for (const member of members.values()) this.addMember(group, member)
       for (const pending of pendingMembers.values()) this.addPendingMember(group, pending, nowMonoMs)
