@@ -18,7 +18,6 @@ const PARTITIONS = 12
 const FETCHES_PER_SESSION = 4
 const TIMEOUT_MS = 600_000
 const REQUEST = { timeoutMs: TIMEOUT_MS, version: 12 }
-const SMALL_READ_BYTES = 64 * 1024
 
 interface Position {
   readonly partition: number
@@ -126,9 +125,7 @@ function batchCounts(order: readonly Position[], sizes: BatchSizes, maxBytes: nu
     while (count < batches.length && (bytes + batches[count]! <= limit || counts.size + count === 0))
       bytes += batches[count++]!
     if (count > 0) counts.set(position, count)
-    if (count === batches.length) leftBytes -= bytes
-    else if (count > 0) leftBytes -= bytes > limit / 2 ? Math.max(bytes, limit) : bytes
-    else if (limit > SMALL_READ_BYTES) leftBytes -= Math.floor(limit / 2)
+    leftBytes -= count < batches.length && bytes > limit / 2 ? Math.max(bytes, limit) : bytes
   }
   return counts
 }

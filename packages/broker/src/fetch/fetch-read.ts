@@ -295,7 +295,11 @@ export class FetchRead implements SliceRead {
     if (request.fetchOffset >= endOffset) return this.#endOfLogResponse(partition, request)
     const limitBytes = this.#limitBytes(request)
     const maxBytes = Math.min(limitBytes, this.#memoryBytesLeft)
-    if (maxBytes === 0 && !this.#mayExceed) {
+    // Every later partition tries what is left of a nearly full response, and reading that much from each would cost many responses.
+    const isNearlyFull = maxBytes < request.partitionMaxBytes && !this.#mayExceed
+    const hasNoRoom =
+      maxBytes === 0 || (isNearlyFull && partition.log.ranges.isBatchLarger(request.fetchOffset, maxBytes))
+    if (hasNoRoom && !this.#mayExceed) {
       this.#onRead(partition, request, 0, request.fetchOffset)
       return this.#successResponse(partition, request, NO_RECORDS)
     }

@@ -50,18 +50,13 @@ export interface ReadExtent {
   readonly unreadBytes: number
 }
 
-/** Up to this size, a read that finds its first batch too large costs little. */
-const SMALL_READ_BYTES = 64 * 1024
-
 /**
  * The part of a response's limit that a read uses up. As in Kafka, which would send the beginning of the next batch, a read that
  * its limit has stopped takes the whole limit. Such a read is mostly full, unlike most that stop at the end of a segment or remote
- * block. A large read in which no batch fits takes half, so that a request makes few such reads.
+ * block.
  */
 export function chargedBytes({ bytes, unreadBytes }: ReadExtent, limitBytes: number): number {
-  if (unreadBytes === 0) return bytes
-  if (bytes > 0) return bytes > limitBytes / 2 ? Math.max(bytes, limitBytes) : bytes
-  return limitBytes > SMALL_READ_BYTES ? Math.floor(limitBytes / 2) : 0
+  return unreadBytes > 0 && bytes > limitBytes / 2 ? Math.max(bytes, limitBytes) : bytes
 }
 
 /** The part of a fetch that one shard reads, in the order of `positions`. It is cloneable. */

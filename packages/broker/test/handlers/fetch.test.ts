@@ -4,7 +4,8 @@ import { nodeEntropy } from '@millrace/base/node'
 import { decodeKafkaRequest, encodeKafkaRequest, DeferredResponse } from '@millrace/protocol'
 import type { DecodedRequest } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Partition } from '@millrace/partition'
 import { volumeTest } from '../../../../test/rig/volume.ts'
 import { batchOf, ErrorCode, ShardFixture, TestConnection } from '../support/shard-fixture.ts'
 
@@ -42,6 +43,26 @@ describe('Fetch', () => {
     expect(countBatches(records!)).toBe(1)
     expect(records!.length).toBeGreaterThan(5000)
   })
+
+  it.runIf(process.platform === 'linux')(
+    'reads only headers of the partitions whose batch does not fit into its rest',
+    async () => {
+      await using fixture = await ShardFixture.open({ topics: { t: 4 } })
+      for (const index of [0, 1, 2]) await fixture.produce('t', index, batchOf(['x'.repeat(100_000)]))
+      await fixture.produce('t', 3, batchOf(['small']))
+      const reads = vi.spyOn(Partition.prototype, 'read')
+      onTestFinished(() => reads.mockRestore())
+      const partitions = [0, 1, 2, 3].map((partition) => ({
+        partition,
+        fetchOffset: offset(0),
+        partitionMaxBytes: 1 << 20,
+      }))
+      const body = { maxWaitMs: 0, minBytes: 1, maxBytes: 190_000, topics: [{ topic: 't', partitions }] }
+      const { responses } = await fixture.send('Fetch', body, { version: 12 })
+      expect(responses[0]!.partitions.map(({ records }) => countBatches(records!))).toEqual([1, 0, 0, 1])
+      expect(reads.mock.contexts.map((partition) => (partition as Partition).index)).toEqual([0, 3])
+    },
+  )
 
   it('reads a partition once, however often it is named', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 } })

@@ -39,6 +39,8 @@ interface FileRegion {
 const SMALL_BATCH_BYTES = 12 * 1024
 /** After this many consecutive small batches, the scan reads whole chunks. A single one may be just a transaction marker. */
 const CONSECUTIVE_SMALL_BATCHES_MIN = 3
+/** A large batch has an index entry, or follows the batch that has one. */
+const HEADERS_MAX = 2
 /** Small batches are read in pieces that stay in the processor's cache. */
 const CHUNK_BYTES = 256 * 1024
 
@@ -74,6 +76,25 @@ export class FileRangeReader {
         return this.#createRangeRead(segment, position, endPosition, endOffset)
       return this.#scanBatchHeaders(segment, position, { ...options, endOffset }, atLeastOneBatch)
     })
+  }
+
+  /**
+   * Whether the batch that holds the offset is larger than `maxBytes`, so that a read would return nothing. Only headers are read,
+   * and they are not verified. False if in doubt.
+   */
+  isBatchLarger(offset: Offset, maxBytes: number): boolean {
+    const isLarger = this.#withSegment({ offset, endOffset: offset, maxBytes, minBytes: 0 }, (segment) => {
+      const known = this.#components.reader.cachedPosition(segment, offset)
+      let position = known >= 0 ? known : segment.indexedPosition(offset)
+      for (let count = 0; count < HEADERS_MAX; count++) {
+        const length = readFully(this.#components.options.disk, segment.file, header, position)
+        if (length < header.length || checkBatchHeader(batch) !== null) return false
+        if (batch.lastOffset >= offset) return batch.sizeInBytes > maxBytes
+        position += batch.sizeInBytes
+      }
+      return false
+    })
+    return isLarger === true
   }
 
   /** Whether this is a large read that would wait for the disk. */
