@@ -54,7 +54,7 @@ test.each<[Action, string, string, Partial<ObjectStoreConfig>?]>([
   ['delete from', '400 InvalidRequest Object is WORM protected and cannot be overwritten', 'object lock'],
   ['delete from', '403 ObjectUnderActiveHold', 'a hold'],
   ['write', '403 AccessDenied Cannot upload files, storage cap exceeded.', 'raise its quota or cap'],
-  ['write', '403 QuotaExceeded', 'quota'],
+  ['write', '403 QuotaExceeded', '`millrace backup delete --all`'],
   ['write', '400 XMinioAdminBucketQuotaExceeded', 'quota'],
   ['write', '507 InsufficientStorage', 'Make room'],
   ['list', '403 UserSuspended', 'disabled the account'],

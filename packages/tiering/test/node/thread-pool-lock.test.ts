@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { nodeClock, nodeEnv } from '@millrace/base/node'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
 import { withObjectStore } from '../../src/node/index.ts'
 import { ThreadPoolLock, shareThreadPoolLocks } from '../../src/node/thread-pool-lock.ts'
@@ -48,7 +48,9 @@ test('a thread keeps its lanes until it has exited, however long it shows no sig
   })`
   const worker = new Worker(program, { eval: true, execArgv: [...FROM_SOURCES] })
   await once(worker, 'message')
-  using _ = vi.spyOn(nodeClock, 'monoMs').mockReturnValue(nodeClock.monoMs() + 3_600_000)
+  const laterMs = nodeClock.monoMs() + 3_600_000
+  const clock = vi.spyOn(nodeClock, 'monoMs').mockReturnValue(laterMs)
+  onTestFinished(() => clock.mockRestore())
   const work = vi.fn(async () => {})
   const waiting = new ThreadPoolLock().runExclusive(NEVER, work)
   expect(work).not.toHaveBeenCalled()
