@@ -1,6 +1,6 @@
 /** The scenarios for one broker, as tests of Millrace or of Apache Kafka. */
 import { describe, it } from 'vitest'
-import { RawConnection } from '../rig/raw-connection.ts'
+import type { RawConnection } from '../rig/raw-connection.ts'
 import { acceptedDifferences } from './accepted-differences.ts'
 import { Comparison } from './comparison.ts'
 import { consumerGroupDifferences } from './consumer-group-differences.ts'
@@ -83,15 +83,23 @@ export const SETTINGS = {
   ...TRANSACTION_SETTINGS,
 }
 
+/** @param topics the names that the scenario has taken; it adds to them later */
+type Connect = (topics: readonly string[]) => Promise<RawConnection>
+
 let names = 0
-async function observe(scenario: Scenario, port: number): Promise<unknown> {
+async function observe(scenario: Scenario, connect: Connect): Promise<unknown> {
+  const taken: string[] = []
   const connections: RawConnection[] = []
   const open = async (): Promise<RawConnection> => {
-    const connection = await RawConnection.open(port, 'kafka')
+    const connection = await connect(taken)
     connections.push(connection)
     return connection
   }
-  const world: World = { connection: await open(), open, topicName: (hint) => `${hint}-${++names}` }
+  const topicName = (hint: string): string => {
+    taken.push(`${hint}-${++names}`)
+    return taken.at(-1)!
+  }
+  const world: World = { connection: await open(), open, topicName }
   try {
     return plain(await scenario.run(world))
   } finally {
@@ -99,10 +107,10 @@ async function observe(scenario: Scenario, port: number): Promise<unknown> {
   }
 }
 
-export function brokerCases(side: 'millrace' | 'kafka', port: () => number): void {
+export function brokerCases(side: 'millrace' | 'kafka', connect: Connect): void {
   describe.each(Object.entries(groups))('%s', (group, scenarios) => {
     it.each(scenarios.map((scenario) => [scenario.name, scenario] as const))('%s', async (name, scenario) => {
-      comparison[side](`${group}: ${name}`, await observe(scenario, port()))
+      comparison[side](`${group}: ${name}`, await observe(scenario, connect))
     })
   })
 }

@@ -1,6 +1,7 @@
 /** One broker of Apache Kafka still gives the recorded answers. ORACLE_UPDATE=1 records them again. */
 import { afterAll, beforeAll, describe } from 'vitest'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'
+import { RawConnection } from '../rig/raw-connection.ts'
 import { brokerCases, comparison, HOUR_MS, keys, SETTINGS } from './broker-cases.ts'
 import { javaWorks } from './comparison.ts'
 import { KAFKA_TRANSACTION_SETTINGS } from './scenarios/transactions.ts'
@@ -23,5 +24,5 @@ describe.runIf(javaWorks())('Apache Kafka', () => {
     await kafka[Symbol.asyncDispose]()
   })
 
-  brokerCases('kafka', () => kafka.port(1))
+  brokerCases('kafka', () => RawConnection.open(kafka.port(1), 'kafka'))
 })

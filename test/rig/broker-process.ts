@@ -28,6 +28,8 @@ export interface BrokerProcessOptions {
   readonly listeners?: (address: string) => string
   /** `--set key=value` for each entry. */
   readonly config?: Readonly<Record<string, string | number | boolean>>
+  /** Script of the command line. Default: this checkout's bundle */
+  readonly main?: string | undefined
   readonly startTimeoutMs?: number
   /** More environment variables. */
   readonly env?: Readonly<Record<string, string>>
@@ -73,7 +75,13 @@ export class BrokerProcess implements AsyncDisposable {
 
   /** Starts the process on the same port and folder as before, and waits until it serves. */
   async startAgain(): Promise<void> {
-    const { flush, config = {}, startTimeoutMs = WAIT_MS, openFilesMax } = this.#options
+    const {
+      flush,
+      config = {},
+      main = installedMain(),
+      startTimeoutMs = WAIT_MS,
+      openFilesMax,
+    } = this.#options
     const args = [
       'broker',
       '--listen',
@@ -85,7 +93,7 @@ export class BrokerProcess implements AsyncDisposable {
     for (const [key, value] of Object.entries({ ...PATIENT_WITH_BROKERS, ...config, ...FORCED_SHARDS }))
       args.push('--set', `${key}=${value}`)
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax} && `
-    const command = ['-c', `${limit}exec "$@"`, 'sh', process.execPath, installedMain(), ...args]
+    const command = ['-c', `${limit}exec "$@"`, 'sh', process.execPath, main, ...args]
     const child = spawn('sh', command, {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...this.#options.env },

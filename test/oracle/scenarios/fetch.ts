@@ -7,6 +7,31 @@ async function threeBatches(world: World, hint: string): Promise<{ topic: string
   return { topic, bytes: records.length }
 }
 
+const TWO_RECORDS = batchOf([{ value: 'first' }, { value: 'second' }])
+
+/** A topic with that many batches in each partition. @returns a fetch that gives the batches of each partition, in the response's order */
+async function severalPartitions(world: World, batchCounts: readonly number[]) {
+  const topic = await createTopic(world, 'several', { partitions: batchCounts.length })
+  for (const [partition, count] of batchCounts.entries())
+    for (let i = 0; i < count; i++) await produce(world, topic, Buffer.from(TWO_RECORDS), { partition })
+  return async (
+    order: readonly number[],
+    maxBatches: number,
+    partitionMaxBatches = 100,
+  ): Promise<string[]> => {
+    const partitionMaxBytes = Math.floor(partitionMaxBatches * TWO_RECORDS.length)
+    const partitions = order.map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes }))
+    const maxBytes = Math.floor(maxBatches * TWO_RECORDS.length)
+    const body = { maxWaitMs: 0, minBytes: 0, maxBytes, topics: [{ topic, partitions }] }
+    const { responses } = await world.connection.request('Fetch', 12, body as never)
+    // Kafka may end a partition's records with part of a batch.
+    return responses[0]!.partitions.map(
+      ({ partitionIndex, records }) =>
+        `${partitionIndex}: ${Math.floor((records?.length ?? 0) / TWO_RECORDS.length)}`,
+    )
+  }
+}
+
 export const fetching = [
   scenario('everything from the beginning', async (world) => {
     const { topic } = await threeBatches(world, 'all')
@@ -36,6 +61,22 @@ export const fetching = [
     const { topic, bytes } = await threeBatches(world, 'tiny')
     const response = await fetchFrom(world, topic, 0, { partitionMaxBytes: 1, maxBytes: 1 })
     return { batches: response.responses[0]!.partitions[0]!.records!.length / bytes }
+  }),
+  scenario("the response's limit is used up in the order of the request", async (world) => {
+    const fetch = await severalPartitions(world, [2, 2, 2, 2, 2, 2])
+    return [
+      await fetch([0, 1, 2, 3, 4, 5], 5),
+      await fetch([4, 1, 5, 0, 3, 2], 7),
+      await fetch([5, 4, 3, 2, 1, 0], 4, 1),
+    ]
+  }),
+  scenario('only the first partition with records may exceed a limit', async (world) => {
+    const fetch = await severalPartitions(world, [0, 2, 2, 0, 2, 2])
+    return [
+      await fetch([0, 1, 2, 3, 4, 5], 0.5),
+      await fetch([3, 0, 5, 4, 2, 1], 100, 0.5),
+      await fetch([2, 1], 0),
+    ]
   }),
   scenario('a leader epoch from the future, and from the past', async (world) => {
     const { topic } = await threeBatches(world, 'epoch')
