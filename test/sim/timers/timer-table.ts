@@ -303,6 +303,19 @@ const groupTimers: readonly Timer[] = [
 
 const logTimers: readonly Timer[] = [
   {
+    name: 'fetch.max.wait.ms',
+    firesMs: EXACT,
+    async start(client) {
+      const { topic, partition } = client.target
+      const topics = [{ topic, partitions: [{ partition, fetchOffset: 0, partitionMaxBytes: 1000 }] }]
+      await client.produce('too little')
+      return async () => {
+        await client.ask('Fetch', { maxWaitMs: TIMEOUT_MS, minBytes: 1000, maxBytes: 1000, topics })
+        return true
+      }
+    },
+  },
+  {
     name: 'retention.ms',
     firesMs: [TIMEOUT_MS, TIMEOUT_MS + CHECK_MS],
     topicConfig: { 'retention.ms': String(TIMEOUT_MS) },

@@ -88,6 +88,8 @@ export class DelayedFetch {
   #pendingReads = 0
   #state: 'reading' | 'waiting' | 'woken' | 'done' = 'reading'
   #isFirstRead = true
+  /** Whether the partitions have reported the missing bytes. A partition that moves wakes the fetch without any. */
+  #hasCountedEnough = false
   #mayWaitForRecords: boolean
   #mayWaitForMemory: boolean
   #isAbandoned = false
@@ -152,6 +154,7 @@ export class DelayedFetch {
   /** Reads at the end of the turn, so that the response includes other partitions that become readable in this turn. */
   #wake(): void {
     this.#state = 'woken'
+    this.#hasCountedEnough = this.#missingBytes > -Infinity
     this.#dependencies.timers.endOfTurn(() => this.#state === 'woken' && this.#read())
   }
 
@@ -260,7 +263,7 @@ export class DelayedFetch {
     if (this.#isAbandoned) return this.#finish(null)
     const mustAnswer =
       this.#isDenied || (plan.hasMoreRecords && bytes > 0) || this.#reads.some(({ read }) => read.mustAnswer)
-    const isEnough = mustAnswer || bytes >= this.#minBytes || (bytes > 0 && !this.#isFirstRead)
+    const isEnough = mustAnswer || bytes >= this.#minBytes || (bytes > 0 && this.#hasCountedEnough)
     const blocked =
       bytes > 0 || mustAnswer ? undefined : this.#reads.find(({ read }) => read.isBlockedOnMemory)
     const blockedSource = blocked === undefined ? undefined : this.#dependencies.sourceOf(blocked.shard)
