@@ -416,8 +416,9 @@ interface Disk {
    * The file must be open for writing. `done` gets null on success. After an error the content must be treated as lost:
    * never retry a failed sync.
    */
-  sync(file: FileId, done: (error: DiskError | null) => void): void;
-  syncDir(path: string, done: (error: DiskError | null) => void): void;
+  sync(file: FileId, done: (error: DiskError | null, tookMs?: number) => void): void;
+  /** Here and in `sync`, `tookMs` is the disk's own time, without the waits for threads. It is absent if the disk can't tell. */
+  syncDir(path: string, done: (error: DiskError | null, tookMs?: number) => void): void;
   /**
    * Like `sync` of a file or `syncDir` of a directory, but blocks the thread. It is only for rare steps of a recovery.
    * A disk that makes nothing durable may leave it out.
@@ -3279,6 +3280,7 @@ declare const apis: {
       readonly nodeId: NodeId;
       readonly wallMs: number;
     }[], true>;
+    committedOffset: Field$1<Offset, Offset, true>;
   }>, {
     readonly controller: "active-controller";
   }>;
@@ -11029,7 +11031,10 @@ interface RunningNode extends AsyncDisposable {
    * and report the error. Otherwise the promise stays pending.
    */
   readonly refused: Promise<StartupError>;
-  /** Hands over leaderships, drains connections, flushes, and records a clean shutdown. It is safe to call again. */
+  /**
+   * Hands over leaderships, drains connections, flushes, and records a clean shutdown. It is safe to call again.
+   * Rejects if a step hangs for `shutdown.stall.timeout.ms`. The data directory then stays locked until the process ends.
+   */
   close(): Promise<void>;
 }
 /** The size and settings of a cluster to start. */

@@ -25,6 +25,7 @@ controller.wait.timeout.ms: {"type":"int","min":0,"max":2147483647,"unit":"ms","
 controller.retry.backoff.ms: {"type":"int","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 controller.retry.backoff.max.ms: {"type":"int","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 initial.broker.registration.timeout.ms: {"type":"int","min":1,"max":2147483647,"unit":"ms","valid":"1 … 2147483647"}
+shutdown.stall.timeout.ms: {"type":"int","min":1000,"max":86400000,"unit":"ms","valid":"1000 … 86400000"}
 metadata.propagation.timeout.ms: {"type":"int","min":0,"max":2147483647,"unit":"ms","valid":"0 … 2147483647"}
 auto.leader.rebalance.enable: {"type":"boolean"}
 leader.imbalance.check.interval.seconds: {"type":"long","min":1,"max":86400,"valid":"1 … 86400"}
