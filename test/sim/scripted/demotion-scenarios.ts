@@ -161,10 +161,10 @@ const busyShard: ScriptedScenario = {
     const load = new Workload(cluster, busy)
     const thread = busy.machine.threads[0]!
     busy.machine.disk.setExtraLatency(20, 10)
-    for (let turn = 0; turn < OBSERVED_SECONDS; turn++) {
+    for (let turn = 0; turn < 2 * OBSERVED_SECONDS; turn++) {
       load.client.produceSoon('data', ['busy'])
       thread.pause()
-      cluster.world.runFor(1000)
+      cluster.world.runFor(1200)
       thread.resume()
       cluster.world.runFor(5)
       assert(busy.view!.health().demotedFor === 0, 'the broker was demoted')

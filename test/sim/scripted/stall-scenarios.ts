@@ -5,6 +5,7 @@ import { Shard } from '../../../packages/broker/src/shard/shard.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { strikeGray } from '../invariant/majority-writes.ts'
+import { sleep } from '../rude/stage.ts'
 import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, keep } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
@@ -34,7 +35,10 @@ export function hangIn(step: ShardStep, cluster: SimCluster, broker: ClusterNode
   let hung: SimThread | undefined
   const unstub = stub(Shard.prototype, step, function (this: Shard, argument: never) {
     hung ??= currentThread(cluster, broker)
-    if (hung === currentThread(cluster, broker)) hung?.hang()
+    if (hung === undefined || hung !== currentThread(cluster, broker)) return run.call(this, argument)
+    hung.hang()
+    // A hang begins with the thread's next event, and an adoption would have responded by then.
+    if (step === 'adoptPartitions') return sleep(hung.env, 1).then(() => run.call(this, argument))
     return run.call(this, argument)
   })
   try {

@@ -246,7 +246,7 @@ export class SimNode {
     this.#incarnation = null
     this.#env = null
     this.#scheduler.kill(incarnation)
-    for (const thread of this.threads) thread.terminate()
+    for (const thread of this.threads) this.#scheduler.kill(thread.incarnation)
   }
 
   /** A machine's monotonic clock starts anywhere in the first hour. */

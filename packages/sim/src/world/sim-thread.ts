@@ -35,7 +35,7 @@ export class SimThread implements SimulatedThread {
   resume(): void {
     const mustEnd = this.#hang?.mustEnd === true
     this.#hang = null
-    if (mustEnd) this.terminate()
+    if (mustEnd && this.incarnation.alive) this.terminate()
     else this.#scheduler.resume(this.incarnation)
   }
 
