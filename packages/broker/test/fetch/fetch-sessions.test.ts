@@ -363,9 +363,9 @@ describe.for([
     await using two = await TwoShards.open()
     const fetch = await caughtUp(two, 2)
     for (let count = 0; count < 24; count++) await two.second.produce('t', count % 2, batchOf(['a']))
-    const offsets = [0, 0]
+    const offsets: Record<number, number> = { 0: 0, 1: 0 }
     const fetchNext = async (): Promise<void> => {
-      for (const result of (await fetch({ ...offsets }, { maxBytes: 2 * SIZE })) as string[]) {
+      for (const result of (await fetch(offsets, { maxBytes: 2 * SIZE })) as string[]) {
         const [partition, , bytes] = result.split(':').map(Number)
         offsets[partition!]! += bytes! / SIZE
       }
@@ -375,7 +375,7 @@ describe.for([
     const added = vi.spyOn(UnsentRecords.prototype, 'add')
     for (let count = 0; count < 5; count++) await fetchNext()
     expect(offsets[0]! + offsets[1]!).toBe(12)
-    expect(Math.min(...offsets)).toBeGreaterThan(2)
+    expect(Math.min(...Object.values(offsets))).toBeGreaterThan(2)
     expect(added.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0)).toBe(10 * SIZE)
     expect(reads()).toBe(10)
   })
