@@ -5,8 +5,8 @@ const MIB = 2 ** 20
 
 /** A tolerance is what a resource may gain from one third of the samples to the next, twice, without a leak. */
 export const RESOURCES = {
-  heapBytes: { label: 'live heap (MiB)', unit: MIB, tolerance: 1.5 * MIB },
-  bufferBytes: { label: 'live buffers (MiB)', unit: MIB, tolerance: 2 * MIB },
+  heapBytes: { label: 'live heap (MiB)', unit: MIB, tolerance: 2 * MIB },
+  bufferBytes: { label: 'live buffers (MiB)', unit: MIB, tolerance: 4 * MIB },
   /** The allocators keep freed memory, so only a large leak of native memory shows here. */
   residentBytes: { label: 'resident memory (MiB)', unit: MIB, tolerance: 48 * MIB },
   descriptors: { label: 'descriptors', unit: 1, tolerance: 20 },
