@@ -35,9 +35,10 @@ export default defineCommand<Options>({
     const show = (deleted: readonly string[]): void =>
       output.printResult({ deleted }, () => deleted.map((name) => `deleted topic ${name}`).join('\n'))
     await withAdmin(options, async (admin) => {
-      const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
+      const isScripted = options.yes === true || !isInteractive()
+      const changes = names.map((topic) => ({ action: 'delete', topic, isScripted }) as const)
       await guardApplications(admin, changes, options, output)
-      if (options.yes !== true && isInteractive()) {
+      if (!isScripted) {
         const question = `Delete ${names.join(', ')} with all records?`
         await confirm(question, usageError('nothing was deleted'), signal)
       }

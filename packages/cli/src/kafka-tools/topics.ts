@@ -187,7 +187,7 @@ async function alter(admin: Admin, args: ToolArguments, output: Output): Promise
 async function deleteTopics(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const names = (await requireMatchingTopics(admin, args)).map(({ name }) => name)
   maybeWarnOfDeletion(names, output)
-  const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
+  const changes = names.map((topic) => ({ action: 'delete', topic, isScripted: true }) as const)
   await guardApplications(admin, changes, parseGuardOptions(args), output)
   if (names.length > 0) await admin.deleteTopics(names)
 }

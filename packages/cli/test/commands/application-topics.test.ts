@@ -122,12 +122,6 @@ describe.each(Object.entries(VERDICTS).filter(([, verdicts]) => verdicts.include
       const before = await snapshot()
       const details = await fetchTopicDetails(rig.admin, topic)
       const commands = [
-        ...(rejected.includes('delete')
-          ? [
-              () => rig.cli(`topic delete dlq.archive ${topic} --yes`),
-              () => rig.cli(`kafka-tool kafka-topics --delete --topic dlq.arch.*,${topic}`),
-            ]
-          : []),
         ...(rejected.includes('grow')
           ? [
               () => rig.cli(`topic alter ${topic} --partitions 9 --set segment.ms=100000`),
@@ -189,7 +183,9 @@ test.each([
   ['retry.billing.3600000', 'group delete', '.billing', ['retry.billing.control', 'store.billing.stock']],
   [`millrace-schedule.${JOBS}`, 'group delete', '.mailer', []],
 ])('the rejection to delete %s names a command that does the whole job', async (topic, start, part, left) => {
-  await rig.follow((await rig.cli(`topic delete ${topic}`)).stderr, start)
+  const checking = { admin: rig.admin, consumer: async () => rig.consumer }
+  const changes = [{ action: 'delete', topic, isScripted: false }] as const
+  await rig.follow((await checkChanges(checking, changes, false).catch((error) => error)).hint, start)
   expect(await rig.topics(part)).toEqual(left)
 })
 
@@ -197,6 +193,25 @@ test('--force deletes a changelog topic, and the run then stops', async () => {
   expect((await rig.succeeds('topic delete store.sums._windows --force')).stderr).toContain('STATE_MISMATCH')
   await using run = rig.startCounter('aggregate', 'sums')
   await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
+})
+
+test("a script can't delete a running application's changelog topic, but can remove a stopped application topic by topic", async () => {
+  await rig.send('shop', 'a')
+  {
+    await using run = rig.startCounter('transform', 'shop')
+    await Promise.race([run.done, rig.awaitCounts('shop', { a: 1 })])
+    for (const line of [
+      'topic delete dlq.archive store.shop.counts --yes',
+      'kafka-tool kafka-topics --delete --topic dlq.arch.*,store.shop.counts',
+    ])
+      expect(await rig.cli(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('with --force') })
+    expect(await rig.topics('dlq.archive')).toHaveLength(1)
+  }
+  expect((await rig.succeeds('topic delete store.shop.counts')).stderr).toContain(
+    '`millrace group reset shop --execute`',
+  )
+  for (const topic of await rig.topics('shop')) await rig.succeeds(`topic delete ${topic}`)
+  expect(await rig.topics('shop')).toEqual([])
 })
 
 test('all state topics can be deleted together, and leftovers one by one', async () => {

@@ -107,7 +107,7 @@ class ChangeCheck {
       isInUse(situation) ? await countBacklog(this.#clients, application, claim, { policy, existing }) : null
     switch (change.action) {
       case 'delete':
-        return judgeDeletion(situation, await count(null))
+        return judgeDeletion(situation, change, await count(null))
       case 'configure': {
         const policies = await fetchPolicyChange(this.#clients.admin, change)
         return judgePolicy(situation, policies, retainsLess(policies) ? await count(policies.after) : null)

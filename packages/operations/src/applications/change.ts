@@ -1,6 +1,13 @@
 /** What a command is about to do, and what that would do to an application. */
 import type { TopicPartition } from '@millrace/client'
 
+export interface Deletion {
+  readonly action: 'delete'
+  readonly topic: string
+  /** Whether the command asks nobody for a confirmation. */
+  readonly isScripted: boolean
+}
+
 export interface ConfigChange {
   readonly action: 'configure'
   readonly topic: string
@@ -39,11 +46,7 @@ export interface OffsetDeletion {
   readonly topics: readonly string[] | null
 }
 
-export type TopicChange =
-  | { readonly action: 'delete'; readonly topic: string }
-  | ConfigChange
-  | Growth
-  | Restore
+export type TopicChange = Deletion | ConfigChange | Growth | Restore
 export type Change = TopicChange | OffsetMove | OffsetDeletion
 
 export interface Harm {
