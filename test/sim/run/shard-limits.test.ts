@@ -275,6 +275,9 @@ const CASES: readonly LimitCase[] = [
     settings: {
       'group.share.partition.max.record.locks': 1,
       'group.share.min.partition.max.record.locks': 1,
+      // No lock may expire during the wait for moves.
+      'group.share.record.lock.duration.ms': 600_000,
+      'group.share.max.record.lock.duration.ms': 600_000,
     },
     async observe(broker) {
       const shareFetch = await shareGroup(broker)
