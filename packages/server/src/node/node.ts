@@ -133,10 +133,7 @@ export async function startNode(
     await rejectDuplicateController(dialNode, config)
     const folder = await openNodeDirectory(env, config)
     let isOpenedByBroker = false
-    cleanup.defer(async () => {
-      if (!isOpenedByBroker && !shutdown.hasHung)
-        await shutdown.run('closing the data directory', closeNodeDirectory(folder))
-    })
+    cleanup.defer(() => isOpenedByBroker || closeUnlessHung(folder, shutdown))
     disk.space.start()
     cleanup.defer(() => disk.space.stop())
     const quorum = await openQuorum(env, dialNode, config, folder)
@@ -146,9 +143,8 @@ export async function startNode(
 
     const { clusterId } = folder.identity
     const scrub = new NodeScrub({ env, config, quorum, dialNode })
-    const controller = config.roles.isController
-      ? new ControllerRole({ env, config, clusterId, quorum, scrub: scrub.handle })
-      : null
+    const parts = { env, config, clusterId, quorum, scrub: scrub.handle }
+    const controller = config.roles.isController ? new ControllerRole(parts) : null
     if (controller !== null) cleanup.defer(() => shutdown.run('stopping the controller', controller.stop()))
     const controllerEndpoint = (await controller?.start()) ?? null
     quorum.start()
@@ -198,6 +194,11 @@ export async function startNode(
     await closeAfterFailure(env, cleanup)
     throw asStartupError(error, config.dataDirectory, config.broker?.listener ?? config.controllerListener!)
   }
+}
+
+/** Marks the directory as cleanly shut down, which it is not if a step of the shutdown has hung. */
+async function closeUnlessHung(folder: NodeDirectory, shutdown: ShutdownWatch): Promise<void> {
+  if (!shutdown.hasHung) await shutdown.run('closing the data directory', closeNodeDirectory(folder))
 }
 
 function viewFieldsFromRoles(
