@@ -7,13 +7,13 @@ export const serverLimitsArea = configArea(
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections of a broker. A connection beyond the limit is closed at its first request. Other brokers are not counted. If the key is not set, the default applies to each shard.',
+      text: 'The maximum number of client connections of each shard, or with `max.connections.scope=broker` of the whole broker. A connection beyond the limit is closed at its first request. Other brokers are not counted.',
     }),
     'max.connections.per.ip': intKey({
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections that a broker accepts from one address. If the key is not set, the default applies to each shard.',
+      text: 'The maximum number of client connections from one address, in the same scope as `max.connections`.',
     }),
     'connections.max.idle.ms': longKey({
       default: 600_000,

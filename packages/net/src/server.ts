@@ -43,7 +43,7 @@ export interface ServerOptions {
   readonly beforeReuse?: () => void
   readonly limits?: Partial<ServerLimits>
   /** Limits the clients of this and other servers together. Default: only `limits` apply. */
-  readonly clientCounter?: ClientCounter
+  readonly clientCounter?: ClientCounter | undefined
   /** Memory for frames that span reads. Default: a pool of the server's own. */
   readonly pool?: BufferPool
   /** Counts requests and measures their phases. Default: no metrics. */

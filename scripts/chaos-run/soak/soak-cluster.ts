@@ -29,6 +29,7 @@ const SETTINGS = {
   'shards.max': 3,
   'shards.scale.down.ms': 3000,
   'max.connections': CONNECTIONS_MAX,
+  'max.connections.scope': 'broker',
 
   'log.retention.ms': RETENTION_MS,
   'log.roll.ms': 15_000,

@@ -235,13 +235,13 @@ const CASES: readonly LimitCase[] = [
   },
   {
     limit: 'max.connections',
-    settings: { 'max.connections': 40 },
+    settings: { 'max.connections': 40, 'max.connections.scope': 'broker' },
     observe: countConnections,
     expected: [40, 3],
   },
   {
     limit: 'max.connections.per.ip',
-    settings: { 'max.connections.per.ip': 40 },
+    settings: { 'max.connections.per.ip': 40, 'max.connections.scope': 'broker' },
     observe: countConnections,
     expected: [40, 3],
   },
@@ -472,7 +472,11 @@ describe.each(throttleScenarios.filter(({ id }) => id.startsWith('throttled-move
 })
 
 it("a dead shard's connections free their places before it has restarted", async () => {
-  const settings = { 'max.connections': 40, 'shard.restart.backoff.ms': 5000 }
+  const settings = {
+    'max.connections': 40,
+    'max.connections.scope': 'broker',
+    'shard.restart.backoff.ms': 5000,
+  }
   const observe = async (broker: LayoutBroker): Promise<number[]> => {
     const connections = await Promise.all(Array.from({ length: 40 }, () => tryConnect(broker)))
     let lost = 0
@@ -484,4 +488,10 @@ it("a dead shard's connections free their places before it has restarted", async
   const [lost, accepted] = (await observeIn('with seven shards', { settings, observe })) as number[]
   expect(lost).toBeGreaterThan(0)
   expect(accepted).toBe(lost)
+})
+
+it('without a scope, each shard accepts max.connections, as in earlier releases', async () => {
+  const observe = (broker: LayoutBroker): Promise<number> =>
+    countSuccesses(broker, 100, async () => (await tryConnect(broker)) !== null)
+  expect(await observeIn('with seven shards', { settings: { 'max.connections': 5 }, observe })).toBe(35)
 })

@@ -1,5 +1,5 @@
 /** Config keys for a broker's job threads and buffers, and for restarting and stopping its shards. */
-import { configArea, INT_MAX, intKey, longKey } from '@millrace/base'
+import { configArea, enumKey, INT_MAX, intKey, longKey } from '@millrace/base'
 
 const DAY_MS = 86_400_000
 
@@ -29,6 +29,11 @@ export const resourceArea = configArea(
       min: 1_048_576,
       unit: 'bytes',
       text: 'Memory that a shard keeps pooled for responses. It may keep as much again for the batches that it forwards to other shards. (ours)',
+    }),
+    'max.connections.scope': enumKey({
+      default: 'shard',
+      values: ['shard', 'broker'],
+      text: 'What `max.connections` and `max.connections.per.ip` limit. shard: each shard, which protects its heap. broker: all shards together, as in Kafka. (ours)',
     }),
     'max.incremental.fetch.session.cache.slots': intKey({
       default: INT_MAX,
@@ -109,6 +114,7 @@ export const resourceArea = configArea(
     jobThreads: { codec: values['codec.threads'], maintenance: values['num.recovery.threads.per.data.dir'] },
     inlineValidationBytesMax: values['codec.inline.max.bytes'],
     bufferPoolBytesMax: values['buffer.pool.max.bytes'],
+    connectionsScope: values['max.connections.scope'],
     fetchSessionsMax: values['max.incremental.fetch.session.cache.slots'],
     shareSessionsMax: values['group.share.max.share.sessions'],
     /** A size of 0 disables the flush journal. */

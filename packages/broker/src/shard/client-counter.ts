@@ -1,24 +1,18 @@
-/**
- * Applies `max.connections` and `max.connections.per.ip` to all shards together, if they are set. Their defaults only protect each
- * thread's heap, which the shard's own `ConnectionQuota` does.
- */
+/** Applies `max.connections` and `max.connections.per.ip` to all shards together. Each shard's `ConnectionQuota` applies them to itself. */
 import type { ClientCounter } from '@millrace/net'
 import type { ShardContext } from '../context/shard-context.ts'
 
 const ALL = 'connections'
 
-export function brokerClientCounter({
-  config,
-  counts,
-}: Pick<ShardContext, 'config' | 'counts'>): ClientCounter {
-  const { staticEntries } = config
+/** @returns undefined unless `max.connections.scope` is `broker` */
+export function brokerClientCounter(context: ShardContext): ClientCounter | undefined {
+  const { config, counts } = context
+  if (config.connectionsScope === 'shard') return void maybeWarnOfScope(context)
   const { connectionsMax = Infinity, connectionsPerIpMax = Infinity } = config.limits
-  const totalMax = staticEntries.has('max.connections') ? connectionsMax : Infinity
-  const perIpMax = staticEntries.has('max.connections.per.ip') ? connectionsPerIpMax : Infinity
   return {
     tryAdd(ip) {
-      if (!counts.tryAdd(ALL, totalMax)) return false
-      if (counts.tryAdd(`${ALL} from ${ip}`, perIpMax)) return true
+      if (!counts.tryAdd(ALL, connectionsMax)) return false
+      if (counts.tryAdd(`${ALL} from ${ip}`, connectionsPerIpMax)) return true
       counts.remove(ALL)
       return false
     },
@@ -27,4 +21,15 @@ export function brokerClientCounter({
       counts.remove(`${ALL} from ${ip}`)
     },
   }
+}
+
+/** An operator who sets one of Kafka's keys may expect Kafka's meaning. */
+function maybeWarnOfScope({ config: { staticEntries, shards }, env, start }: ShardContext): void {
+  const keys = ['max.connections', 'max.connections.per.ip'].filter((key) => staticEntries.has(key))
+  if (keys.length === 0 || shards === 1 || staticEntries.has('max.connections.scope')) return
+  if (start.shard === 0 && !start.isRestart)
+    env.log.warn(
+      { keys, shards },
+      'the connection limits apply to each shard. Set max.connections.scope to broker for one total, as in Kafka, or to shard to keep this',
+    )
 }
