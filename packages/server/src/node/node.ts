@@ -122,11 +122,11 @@ export async function startNode(
 ): Promise<RunningNode> {
   const certificates = loadNodeCertificates(baseEnv.net, loaded, nodeConfig(loaded, shardHeapBytes))
   const { config } = certificates
-  const { nodeId } = config
+  const { nodeId, membership } = config
   const { env, ...disk } = setUpDiskMonitoring(baseEnv, config)
   const dialNode = routeDialler(env, config.security.controllers)
   const cleanup = new CleanupStack(env.log)
-  const shutdown = new ShutdownWatch(env, disk.flushes, config.membership.shutdownStallTimeoutMs)
+  const shutdown = new ShutdownWatch(env, disk.flushes, membership.shutdownStallTimeoutMs)
   cleanup.defer(() => shutdown.throwIfHung())
   try {
     const security = warnAndWatchCertificates(env, loaded, certificates, cleanup)
@@ -153,18 +153,12 @@ export async function startNode(
       config.broker === null
         ? null
         : new BrokerRole({
-            env,
-            dialNode,
+            ...{ env, dialNode, folder, shutdown, quorum, signal, ...disk },
             config: { ...config.broker, clusterId, ownsProcess },
-            folder,
-            ...disk,
-            shutdown,
-            quorum,
             localController: controller?.guard ?? null,
-            registrationTimeoutMs: config.membership.registrationTimeoutMs,
+            registrationTimeoutMs: membership.registrationTimeoutMs,
             scrub: scrub.handle,
             describeSecurity: () => security.read(),
-            signal,
           })
     const health = createNodeHealth(disk, broker, config.faults)
     scrub.attach(broker, health)
@@ -182,11 +176,9 @@ export async function startNode(
     const refused = watchQuorum(env, { dialNode, nodeId, clusterId, quorum, broker }, cleanup)
     isOpenedByBroker = broker !== null
     const brokerEndpoint = (await broker?.start()) ?? null
-    if (broker !== null) {
-      cleanup.defer(() => broker.stop())
-      const warning = minIsrWarning(quorum.image, nodeId, loaded.explicit)
-      if (warning !== null) env.log.warn({}, warning)
-    }
+    if (broker !== null) cleanup.defer(() => broker.stop())
+    const warning = broker && minIsrWarning(quorum.image, nodeId, loaded.explicit)
+    if (warning !== null) env.log.warn({}, warning)
     cleanup.adopt(scrub.scrubber, (scrubber) => scrubber.stop()).start()
     cleanup.defer(warnHourly(env, insecureListenerWarnings(loaded, config)))
     return createRunningNode({ config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }, cleanup)
