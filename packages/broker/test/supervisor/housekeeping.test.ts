@@ -19,6 +19,7 @@ test.each([true, false])(
       config,
       slots,
       {} as CheckpointWriter,
+      { purge() {} },
     )
     housekeeping.start()
     time.advance(10)

@@ -62,8 +62,8 @@ export class LogAppender {
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
   /** When the active segment was started. `segment.ms` counts from this time if the first batch has no timestamp. */
   activeSinceMs: number
-  /** The size of the active segment at which it is next compared with the free space. */
-  #spaceCheckBytes = SPACE_CHECK_BYTES_MIN
+  /** The size of the active segment when it was last compared with the free space. */
+  #spaceCheckedBytes = 0
 
   constructor(options: LogAppenderOptions) {
     this.#options = options
@@ -170,7 +170,6 @@ export class LogAppender {
     flusher.markSegmentDirty(next)
     flusher.markDirectoryDirty(directory)
     this.activeSinceMs = clock.monoMs()
-    this.#spaceCheckBytes = SPACE_CHECK_BYTES_MIN
   }
 
   /**
@@ -272,8 +271,10 @@ export class LogAppender {
    * deleting the newest records. The disk is asked each time that the segment has grown by an eighth.
    */
   #outgrowsFreeSpace({ sizeBytes }: Segment): boolean {
-    if (sizeBytes < this.#spaceCheckBytes) return false
-    this.#spaceCheckBytes = sizeBytes + sizeBytes / 8
+    // The log has rolled, or was truncated.
+    if (sizeBytes < this.#spaceCheckedBytes) this.#spaceCheckedBytes = 0
+    if (sizeBytes < Math.max(SPACE_CHECK_BYTES_MIN, this.#spaceCheckedBytes * (1 + 1 / 8))) return false
+    this.#spaceCheckedBytes = sizeBytes
     const { disk, directory } = this.#options
     // Some file systems can't tell their free space, and fail or report none. If the disk is faulty or full, the write shows that.
     let freeBytes = 0

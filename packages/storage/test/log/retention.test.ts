@@ -215,6 +215,17 @@ describe('a log', () => {
     expect(log.segmentCount).toBe(count)
   })
 
+  test('rolls early on a disk that fills up, however large its segment was before a truncation', () => {
+    const disk = simDisk()
+    const log = openLog(disk, { config: { segmentBytes: 2 ** 30 } })
+    for (let index = 0; index < 40; index++) write(log, batch({ valueBytes: 100_000 }))
+    log.truncateTo(offset(0))
+    flush(log, disk)
+    disk.setCapacity(4_000_000)
+    for (let index = 0; index < 30; index++) write(log, batch({ valueBytes: 100_000 }))
+    expect(log.segmentCount).toBe(3)
+  })
+
   test('renames dropped segments at once and unlinks them after file.delete.delay.ms', () => {
     const disk = simDisk()
     const clock = new TestClock()
