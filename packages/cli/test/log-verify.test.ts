@@ -16,20 +16,19 @@ import { Admin, Producer, startServer } from '../src/index.ts'
 import { callCli } from './run-cli.ts'
 
 const PATIENT = { noBrokerTimeoutMs: 60_000 }
+const SETTINGS = {
+  listeners: '127.0.0.1:0',
+  shards: 0,
+  'offsets.topic.num.partitions': 1,
+  'log.dir.reserve.bytes': 0,
+}
 const root = mkdtempSync(join(tmpdir(), 'millrace-verify-'))
 const [stopped, live] = [join(root, 'stopped'), join(root, 'live')]
 let whileRunning: Awaited<ReturnType<typeof callCli>>
 let copies = 0
 
 beforeAll(async () => {
-  const settings = {
-    'log.dirs': stopped,
-    listeners: '127.0.0.1:0',
-    shards: 0,
-    'offsets.topic.num.partitions': 1,
-    'log.dir.reserve.bytes': 0,
-  }
-  await using server = await startServer({ settings })
+  await using server = await startServer({ settings: { ...SETTINGS, 'log.dirs': stopped } })
   await using admin = new Admin({ bootstrap: server.bootstrap, ...PATIENT })
   await using producer = new Producer({ bootstrap: server.bootstrap, ...PATIENT })
   const configs = { 'segment.bytes': '1048576' }
@@ -114,6 +113,41 @@ test.each<[string, string, (log: string) => void]>([
   damage(log)
   for (const path of [node, log, copyOf(log)]) expect(await verify(path), path).toMatchObject(DAMAGED)
   expect(await verify(join(node, 'trimmed-0'))).toMatchObject(INTACT)
+})
+
+test("passes the gaps that Kafka's compaction leaves, but not in Millrace's logs, nor Kafka's corrupt batches", async () => {
+  const log = copyOf(join(stopped, 'table-0'))
+  for (const [baseOffset, kept] of [
+    [0, 0],
+    [2, 1],
+  ] as const) {
+    const bytes = readFileSync(segment(log, baseOffset))
+    const size = bytes.length / 2
+    writeFileSync(segment(log, baseOffset), bytes.subarray(kept * size, (kept + 1) * size))
+  }
+  const metadata = join(log, 'partition.metadata')
+  const asKafkaWrites = readFileSync(metadata, 'utf8').split('\ncrc32c')[0]!
+  // A file that an operator has restored by hand has no checksum either.
+  writeFileSync(metadata, `${asKafkaWrites}\n`)
+  expect(await verify(log)).toMatchObject(DAMAGED)
+  writeFileSync(metadata, asKafkaWrites)
+  for (const path of [log, segment(log, 0), segment(log, 2)])
+    expect(await verify(path), path).toMatchObject(INTACT)
+  flip(segment(log, 4), 1000)
+  expect(await verify(log)).toMatchObject(DAMAGED)
+})
+
+test("only warns of a group's offset beyond the end of a log that was closed cleanly", async () => {
+  const node = copyOf(stopped)
+  {
+    await using server = await startServer({ settings: { ...SETTINGS, 'log.dirs': node } })
+    await using admin = new Admin({ bootstrap: server.bootstrap, ...PATIENT })
+    await admin.alterGroupOffsets('early', [{ topic: 'orders', partition: 0, offset: 100 }])
+  }
+  const warned = { code: 0, stderr: expect.stringContaining('Group early') }
+  expect(await callCli(['log', 'verify', node])).toMatchObject(warned)
+  rmSync(join(node, '.kafka_cleanshutdown'))
+  expect(await verify(node)).toMatchObject({ ...DAMAGED, losses: [{ directory: 'orders-0' }] })
 })
 
 test('lists the offsets that log repair finds to be lost, and changes nothing', async () => {

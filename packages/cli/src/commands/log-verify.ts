@@ -77,6 +77,10 @@ export default defineCommand<object>({
       output.info(
         `${node} is in use, so missing partitions were not looked for. Stop its node for a complete check.`,
       )
+    for (const { directory, group } of verification.commitsAhead)
+      output.warn(
+        `Group ${group} has committed an offset beyond the end of ${basename(directory)}, which is as its node left it. If the node had lost records earlier, \`millrace log repair\` shows them.`,
+      )
     if (journals.damage.length === 0 && journals.partitions > 0)
       output.info(
         `The broker is running or has crashed. After a power cut, the last records of ${plural(journals.partitions, 'partition')} may be only in the flush journal. The next start writes them into the segments.`,

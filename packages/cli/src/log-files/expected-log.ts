@@ -49,7 +49,8 @@ export class ExpectedLogs {
       cleanShutdown: false,
       logStartOffset: this.#checkpointed(directory, 'log-start-offset-checkpoint') ?? null,
       indexIntervalBytes: DEFAULT_LOG_CONFIG.indexIntervalBytes,
-      gapsAllowed: false,
+      // The topic's configuration is unknown, so it may be compacted.
+      gapsAllowed: true,
       tracksProducers: false,
     }
   }

@@ -37,6 +37,8 @@ export class LogVerification {
   readonly losses: Loss[] = []
   /** The data directories in which no search for lost records was possible. */
   readonly runningNodes: string[] = []
+  /** See `DirectoryVerification.onCommitAhead`. */
+  readonly commitsAhead: { readonly directory: string; readonly group: string }[] = []
   readonly #options: LogVerificationOptions
   readonly #disk = nodeDisk()
   readonly #expected = new ExpectedLogs(this.#disk)
@@ -79,6 +81,7 @@ export class LogVerification {
       const repair = await verifyDataDirectory(node, {
         only,
         verifyLog: (disk, input) => this.#verifyLog(disk, input),
+        onCommitAhead: (directory, group) => void this.commitsAhead.push({ directory, group }),
       })
       for (const { lost, reason, ...partition } of repair.partitions)
         this.losses.push({ directory: join(node, partitionName(partition)), lost, reason })

@@ -100,6 +100,11 @@ export interface DirectoryVerification {
    * @returns true if every batch was read and is intact, so that the search need not read the log again
    */
   verifyLog(disk: Disk, input: RecoveryInput): Promise<boolean>
+  /**
+   * Called for a group that has committed an offset beyond the end of a log that is as a clean shutdown left it. The directory
+   * lacks nothing that its node had, so this counts as no loss.
+   */
+  onCommitAhead(directory: string, group: string): void
 }
 
 interface RepairSettings {
@@ -262,8 +267,8 @@ class StoppedBroker {
   readonly #nodeId: NodeId
   readonly #image: MetadataImage
   readonly #settings: RepairSettings
-  /** The logs in which `DirectoryVerification.verifyLog` has found every batch intact. */
-  readonly #verified = new Set<Log>()
+  /** The logs in which `DirectoryVerification.verifyLog` has found every batch intact, with what it was told about them. */
+  readonly #verified = new Map<Log, RecoveryInput>()
   #journals: LeftoverJournals | null = null
 
   private constructor(
@@ -323,17 +328,19 @@ class StoppedBroker {
     const topic = resolveTopicConfig(this.#image.configs.forTopic(replica.topic), sources)
     const isCompacted = topic['cleanup.policy'].includes('compact') && !topic['remote.storage.enable']
     const config = { ...DEFAULT_LOG_CONFIG, ...(isCompacted && { cleanupPolicy: ['compact'] as const }) }
-    const isVerified = await this.#verifyLog(replica, config)
+    const verified = await this.#verifyLog(replica, config)
     const log = this.#directory.openLog({ ...replica, config })
-    if (isVerified) this.#verified.add(log)
+    if (verified !== null) this.#verified.set(log, verified)
     return log
   }
 
-  async #verifyLog(replica: Replica, config: LogConfig): Promise<boolean> {
+  /** @returns null unless every batch was read and is intact */
+  async #verifyLog(replica: Replica, config: LogConfig): Promise<RecoveryInput | null> {
     const { verification } = this.#settings
-    if (verification === undefined || !this.isSelected(replica)) return false
+    if (verification === undefined || !this.isSelected(replica)) return null
     const input = this.#directory.recoveryInput(replica, config)
-    return this.#env.disk.exists(input.directory) && (await verification.verifyLog(this.#env.disk, input))
+    const { disk } = this.#env
+    return disk.exists(input.directory) && (await verification.verifyLog(disk, input)) ? input : null
   }
 
   findPartitionLoss(
@@ -352,11 +359,18 @@ class StoppedBroker {
       .filter(({ offset }) => offset - log.logEndOffset < COMMIT_AHEAD_MAX)
     // If this is the partition's only replica, its log must once have reached every offset that a group has committed. With other
     // replicas that is not certain: this one may have been a follower that was behind the group.
-    const reached = (isOnlyReplica ? committed : []).reduce(
+    const ahead = isOnlyReplica ? committed.filter(({ offset }) => offset > log.logEndOffset) : []
+    const highWatermark = this.#directory.highWatermark(topic, partition)
+    const verified =
+      log.corruption === null && log.logEndOffset >= highWatermark ? this.#verified.get(log) : undefined
+    if (verified !== undefined && (ahead.length === 0 || verified.cleanShutdown)) {
+      for (const { group } of ahead) this.#settings.verification?.onCommitAhead(log.directory, group)
+      return null
+    }
+    const reached = ahead.reduce(
       (highest, { offset }) => (offset > highest ? offset : highest),
-      this.#directory.highWatermark(topic, partition),
+      highWatermark,
     )
-    if (this.#verified.has(log) && log.corruption === null && log.logEndOffset >= reached) return null
     const loss = findLoss(this.#env.disk, log, reached, isOnlyReplica, hasAllLogs)
     if (loss === null) return null
     const groups = committed.filter(({ offset }) => offset > loss.soundEndOffset)

@@ -32,6 +32,12 @@ export function readPartitionMetadata(disk: Disk, directory: string): Uuid | nul
   return checksum === undefined || checksum === textChecksum(content!) ? parseUuid(topicId!) : null
 }
 
+/** Whether Apache Kafka created the directory. Only Kafka ends the file with the topic id, without a newline. */
+export function isCreatedByKafka(disk: Disk, directory: string): boolean {
+  const text = readRedundantFile(disk, `${directory}/${PARTITION_METADATA}`)?.toString('latin1') ?? ''
+  return FORMAT.test(text) && !text.endsWith('\n')
+}
+
 /**
  * Whether the directory has records but no `partition.metadata`. A log's first flush makes that file durable, so this state means
  * that the power failed before the first flush. The records may then belong to an earlier topic of the same name.

@@ -28,6 +28,8 @@ export interface FileToVerify {
   readonly baseOffset: Offset
   /** The position and offset at which the segment should end. The offset is Infinity if unknown. */
   readonly end: BatchBoundary
+  /** Whether offsets may be missing, as in a log that Kafka has compacted. Default false. */
+  readonly gapsAllowed?: boolean
 }
 
 export interface VerifyLimits {
@@ -80,7 +82,7 @@ export function verifyBatches(
   from: BatchBoundary,
   limits: VerifyLimits,
 ): VerificationResult {
-  const { disk, file, end } = source
+  const { disk, file, end, gapsAllowed = false } = source
   const { offset = 0, endOffset = Infinity, maxBytes, visit } = limits
   let first = from.position
   let next = from.offset
@@ -90,14 +92,15 @@ export function verifyBatches(
   const windowBytes = Math.min(WINDOW_BYTES, expectedEnd - from.position)
   const options = { disk, file, pool, from: from.position, to: end.position, verifyFrom: offset }
   const scan = scanBatches({ ...options, windowBytes, expectedEnd, stopsBefore }, (batch, position) => {
-    const problem = checkOffsetsAndEpoch(source, batch, next)
+    const skipsOffsets = gapsAllowed && batch.baseOffset > next
+    const problem = checkOffsetsAndEpoch(source, batch, skipsOffsets ? batch.baseOffset : next)
     if (problem !== null) return problem
     next = (batch.lastOffset + 1) as Offset
     if (next <= offset) first = position + batch.sizeInBytes
     else visit?.(batch, position)
     return null
   })
-  const isShort = scan.end >= end.position && next < end.offset && end.offset < Infinity
+  const isShort = !gapsAllowed && scan.end >= end.position && next < end.offset && end.offset < Infinity
   const problem =
     scan.problem?.reason ?? (isShort ? `offsets ${next} to ${end.offset - 1} are missing` : null)
   return { position: first, end: { position: scan.end, offset: next }, problem }

@@ -2,6 +2,8 @@
  * Verifies the files of a log that is not open, and changes none of them. It has no rules of its own: a dry run of recovery judges
  * the log's start and end and provides the leader epochs, and the verifier of open logs judges every batch.
  *
+ * Kafka's compaction leaves gaps, which look like lost records. So in a log that Kafka may have compacted, only the batches count.
+ *
  * Must not know: records, other logs, where the checkpointed offsets come from.
  */
 import { BufferPool, NO_LEADER_EPOCH } from '@millrace/base'
@@ -10,6 +12,7 @@ import type { RecordBatchView } from '@millrace/record'
 import type { Corruption } from '../files/corruption.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
+import { isCreatedByKafka } from '../files/partition-metadata.ts'
 import {
   findNextIntactBatch,
   skipCorruptBatch,
@@ -17,6 +20,7 @@ import {
   verifyBatches,
 } from '../integrity/segment-verifier.ts'
 import type { BatchBoundary, FileToVerify } from '../integrity/segment-verifier.ts'
+import { NEW_LOG_RECOVERY } from '../log/new-log.ts'
 import { cleanUpLeftoverFiles } from '../recovery/leftover-file.ts'
 import type { RecoveryInput } from '../recovery/recovery-input.ts'
 import type { RecoveryReport } from '../recovery/recovery-report.ts'
@@ -47,7 +51,10 @@ export function* checkStoredLog(
   input: RecoveryInput,
   { only, checkBatch }: StoredLogOptions,
 ): Generator<number, SegmentCheck[]> {
-  const recovery = recoverLog(createDryRunDisk(real), input)
+  const gapsAllowed = input.gapsAllowed && isCreatedByKafka(real, input.directory)
+  const recovery = gapsAllowed
+    ? NEW_LOG_RECOVERY
+    : recoverLog(createDryRunDisk(real), { ...input, gapsAllowed })
   const pathOf = (base: number): string => `${input.directory}/${segmentFileName(base, FileSuffix.log)}`
   const epochs = trustedEpochs(recovery)
   // Read the segments as they are once an interrupted compaction is finished, but before anything is truncated.
@@ -66,7 +73,8 @@ export function* checkStoredLog(
         position: check.bytes,
         offset: (nextBase > recovery.logStartOffset ? nextBase : Infinity) as Offset,
       }
-      yield* checkSegment({ disk: tolerateBadBlocks(disk), file, epochs, baseOffset, end }, check, checkBatch)
+      const source = { disk: tolerateBadBlocks(disk), file, epochs, baseOffset, end, gapsAllowed }
+      yield* checkSegment(source, check, checkBatch)
     } finally {
       disk.close(file)
     }
