@@ -2,8 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { Admin, ConnectionError } from '@millrace/client'
 import { startEmbeddedServer } from '@millrace/server'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { ApplicationRig } from '../application-rig.ts'
 import { awaitFirstBackup } from '../first-backup.ts'
@@ -25,6 +26,30 @@ afterAll(async () => {
 async function backUp(): Promise<string> {
   await awaitFirstBackup(server)
   return `--backup=${(await rig.succeeds('backup now')).stdout.split(' ')[1]}`
+}
+
+async function deleteInput(group: string): Promise<void> {
+  const ends = await rig.admin.listOffsets(
+    [0, 1].map((partition) => ({ topic: `${group}-in`, partition, at: 'end' })),
+  )
+  await rig.admin.deleteRecords(
+    ends.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
+  )
+}
+
+/** Calls `before` ahead of each change that an admin client makes, until the result is called. */
+function interceptChanges(before: () => unknown): () => void {
+  const names = ['deleteTopics', 'deleteGroups', 'alterGroupOffsets', 'deleteGroupOffsets'] as const
+  const spies = names.map((name) => {
+    const original = Object.getOwnPropertyDescriptor(Admin.prototype, name)!.value
+    return vi.spyOn(Admin.prototype, name).mockImplementation(async function (...args) {
+      await before()
+      return original.apply(this, args)
+    })
+  })
+  const stop = () => spies.forEach((spy) => spy.mockRestore())
+  onTestFinished(stop)
+  return stop
 }
 
 test.each([
@@ -93,18 +118,60 @@ test('nothing is restored while an input lacks records that the state needs', as
   const backup = await backUp()
   await rig.count('transform', 'short', 'a', { a: 2 })
   await backUp()
-  const ends = await rig.admin.listOffsets(
-    [0, 1].map((partition) => ({ topic: 'short-in', partition, at: 'end' })),
-  )
-  await rig.admin.deleteRecords(
-    ends.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
-  )
+  await deleteInput('short')
   const before = await rig.admin.listTopics()
   const { code, stderr } = await rig.cli(`group restore short ${backup}`)
   expect([code, await rig.admin.listTopics()]).toEqual([1, before])
   await rig.follow(stderr, 'topic restore')
   await rig.succeeds(`group restore short ${backup}`)
   await rig.count('transform', 'short', 'a', { a: 3 })
+})
+
+test('input that expires during a restore stops the application, and is not skipped', async () => {
+  await rig.count('transform', 'late', 'a', { a: 1 })
+  const backup = await backUp()
+  await rig.count('transform', 'late', 'a', { a: 2 })
+  const offsets = async () => (await rig.admin.listGroupOffsets('late')).map(({ offset }) => offset)
+  const stop = interceptChanges(() => deleteInput('late'))
+  await rig.succeeds(`group restore late ${backup}`).finally(stop)
+  expect(await offsets()).toContain(1)
+  await using run = rig.startCounter('transform', 'late')
+  await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
+})
+
+test('wherever a restore is interrupted, the application does not start until the restore is repeated', async () => {
+  await rig.count('aggregate', 'cut', 'abda', { a: 2, b: 1, d: 1 })
+  const backup = await backUp()
+  await rig.count('aggregate', 'cut', 'abc', { a: 3, b: 2, c: 1, d: 1 })
+  let allowed = 1
+  for (; ; allowed++) {
+    let changes = 0
+    const stop = interceptChanges(() => {
+      if (changes++ === allowed) throw new ConnectionError('the connection is lost')
+    })
+    const { code, stderr } = await rig.cli(`group restore cut ${backup}`).finally(stop)
+    if (code === 0) break
+    expect(stderr).toContain(`To finish it, run \`millrace group restore cut ${backup}\``)
+    expect(await rig.admin.listGroupOffsets('cut')).not.toEqual([])
+    await using run = rig.startCounter('aggregate', 'cut')
+    await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
+  }
+  expect(allowed).toBeGreaterThan(4)
+  await rig.count('aggregate', 'cut', 'abcd', { a: 4, b: 3, c: 2, d: 2 })
+})
+
+test("a script can restore a scheduler's topics in turn, after it has deleted the group", async () => {
+  const group = 'millrace-schedule.texts'
+  await rig.schedule('texts', 'stored')
+  const backup = await backUp()
+  await rig.schedule('texts', 'later')
+  const stores = await rig.topics(`store.${group}.`)
+  await rig.succeeds(`topic delete store.${group}._messages`)
+  await rig.succeeds(`group delete ${group}`)
+  for (const topic of stores) await rig.succeeds(`topic restore ${topic} ${backup}`)
+  await rig.schedule('texts', 'last')
+  const messages = await rig.consumer.scheduled('texts').list()
+  expect(messages.map(({ value }) => String(value))).toEqual(expect.arrayContaining(['stored', 'last']))
 })
 
 test('a scheduler gets its messages back, with the calls that it had not read and those that it has not deleted', async () => {

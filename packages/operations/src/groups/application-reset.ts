@@ -82,20 +82,36 @@ export function isCheckpointTopic(topic: string): boolean {
 
 /** @throws OperationError NON_EMPTY_GROUP, UNSTABLE_OFFSET_COMMIT */
 export async function resetApplication(admin: Admin, plan: ResetPlan, signal: AbortSignal): Promise<void> {
+  await fenceApplication(admin, plan, signal)
+  const names = plan.topics.map(({ topic }) => topic)
+  await deleteStateTopics(admin, names.filter(isCheckpointTopic), signal)
+  await deleteStateTopics(
+    admin,
+    names.filter((topic) => !isCheckpointTopic(topic)),
+    signal,
+  )
+  signal.throwIfAborted()
+  await ignoreErrorCodes(['GROUP_ID_NOT_FOUND'], admin.deleteGroups([plan.group]))
+}
+
+/** Makes sure that no member and no transaction can still commit. @throws OperationError NON_EMPTY_GROUP, UNSTABLE_OFFSET_COMMIT */
+export async function fenceApplication(admin: Admin, plan: ResetPlan, signal: AbortSignal): Promise<void> {
   const { group, transactions } = plan
   if (plan.members > 0) throw nonEmptyGroupError(group, plan.members)
   if (transactions.length > 0) await admin.fenceProducers(transactions)
   await requireNoPendingOffsets(admin, plan, signal)
   const members = (await fetchMemberCount(admin, group)) ?? 0
   if (members > 0) throw nonEmptyGroupError(group, members)
-  const names = plan.topics.map(({ topic }) => topic)
-  const checkpoints = names.filter(isCheckpointTopic)
-  for (const step of [checkpoints, names.filter((topic) => !checkpoints.includes(topic))]) {
-    signal.throwIfAborted()
-    if (step.length > 0) await ignoreErrorCodes(['UNKNOWN_TOPIC_OR_PARTITION'], admin.deleteTopics(step))
-  }
+}
+
+/** Ignores the topics that are already gone. */
+export async function deleteStateTopics(
+  admin: Admin,
+  topics: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
   signal.throwIfAborted()
-  await ignoreErrorCodes(['GROUP_ID_NOT_FOUND'], admin.deleteGroups([group]))
+  if (topics.length > 0) await ignoreErrorCodes(['UNKNOWN_TOPIC_OR_PARTITION'], admin.deleteTopics(topics))
 }
 
 export function nonEmptyGroupError(
@@ -165,7 +181,7 @@ async function fetchTopicSizes(admin: Admin, stores: readonly TopicListing[]): P
 }
 
 /**
- * Throws if an open transaction could still commit offsets after the reset. `resetApplication` has already fenced the producers
+ * Throws if an open transaction could still commit offsets after the reset. `fenceApplication` has already fenced the producers
  * in the plan. But the plan omits transactions that ACLs hide from the caller, and transactions that don't belong to a transform.
  */
 async function requireNoPendingOffsets(admin: Admin, plan: ResetPlan, signal: AbortSignal): Promise<void> {

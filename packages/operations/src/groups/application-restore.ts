@@ -2,8 +2,9 @@
  * Plans and executes `group restore`, which returns a stateful application's topics and offsets to one backup. The caller
  * restores the single topics, because that request is Millrace's own.
  *
- * Invariant: the offsets are set before any topic comes back, and the checkpoints come back last. After an interrupted restore, the
- * application therefore finds offsets without their checkpoints, and fails to start. Repeating the restore begins again.
+ * Invariant: the checkpoints are deleted first and come back last, and the group never loses its offsets. After an interrupted
+ * restore, the application therefore finds offsets without their checkpoints, and fails to start.
+ * Repeating the restore begins again.
  */
 import { changelogTopicOf, SCHEDULE_STORES, shellWord } from '@millrace/base'
 import { type Admin, type CommittedOffset, partitionName } from '@millrace/client'
@@ -12,10 +13,11 @@ import { fetchApplication, isKnownStore, storeNamesOf } from '../applications/ap
 import { claimsOf, isState } from '../applications/topic-kinds.ts'
 import { OperationError } from '../operation-error.ts'
 import {
+  deleteStateTopics,
+  fenceApplication,
   isCheckpointTopic,
   nonEmptyGroupError,
   planApplicationReset,
-  resetApplication,
 } from './application-reset.ts'
 import { migrateGroup } from './group-migration.ts'
 
@@ -104,36 +106,44 @@ export async function restoreApplication(
   signal: AbortSignal,
 ): Promise<void> {
   const { group, topics, deletedTopics } = plan
-  const reset = await planApplicationReset(admin, group)
-  const deleted = [...topics, ...deletedTopics].map((topic) => ({ topic, partitions: 0, sizeBytes: null }))
-  await resetApplication(admin, { ...reset, topics: deleted }, signal)
+  const replaced = [...topics, ...deletedTopics]
+  await fenceApplication(admin, await planApplicationReset(admin, group), signal)
+  await deleteStateTopics(admin, replaced.filter(isCheckpointTopic), signal)
+  // The group may have no offsets. Without any offsets and stores, the application would start anew.
   await commitOffsets(admin, plan)
+  await deleteStateTopics(
+    admin,
+    replaced.filter((topic) => !isCheckpointTopic(topic)),
+    signal,
+  )
   for (const topic of topics.filter((name) => !isCheckpointTopic(name))) await restoreTopic(topic)
   // The restore of a repartition topic gives the group its last offsets there, which are not the backup's.
-  await admin.deleteGroupOffsets(
-    group,
-    (await admin.listGroupOffsets(group, { type: 'consumer' })).filter(({ topic }) => topics.includes(topic)),
-    { type: 'consumer' },
-  )
-  await commitOffsets(admin, plan)
+  const committed = await commitOffsets(admin, plan)
+  const present = await admin.listGroupOffsets(group, { type: 'consumer' })
+  const newer = present.filter((commit) => !committed.has(partitionName(commit)))
+  await admin.deleteGroupOffsets(group, newer, { type: 'consumer' })
   for (const topic of topics.filter(isCheckpointTopic)) await restoreTopic(topic)
 }
 
-/** Commits the backup's offsets in the topics that exist, with the ids that these have now. */
-async function commitOffsets(admin: Admin, { group, offsets }: RestorePlan): Promise<void> {
+/** Commits the backup's offsets in the partitions that exist, with the ids that their topics have now. @returns their names */
+async function commitOffsets(admin: Admin, plan: RestorePlan): Promise<Set<string>> {
+  const { group, offsets, topics, incompleteInputs } = plan
   const [listed, { clusterId }] = await Promise.all([admin.listTopics(), admin.describeCluster()])
-  const ids = new Map(listed.map(({ name, topicId }) => [name, topicId]))
-  const possible = offsets.filter(({ topic }) => ids.has(topic))
-  // A restored topic without records starts behind the offsets of the deleted one.
-  const starts = await listOffsetsAt(admin, possible, 'beginning')
+  const byName = new Map(listed.map((listing) => [listing.name, listing]))
+  const possible = offsets.filter(({ topic, partition }) => partition < (byName.get(topic)?.partitions ?? 0))
+  // A restored topic without records starts behind the offsets of the deleted one. An input that was complete keeps its offsets,
+  // so that the application stops if retention has deleted records since the plan.
+  const movable = possible.filter(({ topic }) => topics.includes(topic) || incompleteInputs.includes(topic))
+  const starts = await listOffsetsAt(admin, movable, 'beginning')
   const planned = possible.map((commit) => {
     const { topic, partition, offset } = commit
     const metadata = parseCommitMetadata(commit.metadata)
-    const tag = metadata.topic && topicTag(clusterId, ids.get(topic)!)
-    const to = Math.max(offset, starts.get(partitionName(commit))!)
+    const tag = metadata.topic && topicTag(clusterId, byName.get(topic)!.topicId)
+    const to = Math.max(offset, starts.get(partitionName(commit)) ?? 0)
     return { topic, partition, from: offset, to, metadata: formatCommitMetadata({ ...metadata, topic: tag }) }
   })
   await migrateGroup(admin, group, planned)
+  return new Set(planned.map((commit) => partitionName(commit)))
 }
 
 async function listOffsetsAt(
