@@ -55,6 +55,18 @@ export async function callCli(args: readonly string[]): Promise<CliResult> {
   }
 }
 
+/** Makes `callCli` look like a command that a person has typed. It must not reach a question. */
+export async function inTerminal(call: () => Promise<CliResult>): Promise<CliResult> {
+  const { stdin, stderr } = process
+  const before = [stdin.isTTY, stderr.isTTY] as const
+  stdin.isTTY = stderr.isTTY = true
+  try {
+    return await call()
+  } finally {
+    ;[stdin.isTTY, stderr.isTTY] = before
+  }
+}
+
 /** The lines of JSON that a command printed. */
 export function jsonLines(text: string): Record<string, unknown>[] {
   return text

@@ -35,10 +35,9 @@ export default defineCommand<Options>({
     const show = (deleted: readonly string[]): void =>
       output.printResult({ deleted }, () => deleted.map((name) => `deleted topic ${name}`).join('\n'))
     await withAdmin(options, async (admin) => {
-      const isScripted = options.yes === true || !isInteractive()
-      const changes = names.map((topic) => ({ action: 'delete', topic, isScripted }) as const)
+      const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
       await guardApplications(admin, changes, options, output)
-      if (!isScripted) {
+      if (options.yes !== true && isInteractive()) {
         const question = `Delete ${names.join(', ')} with all records?`
         await confirm(question, usageError('nothing was deleted'), signal)
       }

@@ -4,11 +4,14 @@ import type { Consumer } from '@millrace/consumer-client'
 import { type Change, checkChanges } from '@millrace/operations/applications'
 import { clientOptions } from '../connection/client-session.ts'
 import type { ConnectionOptions, ForceOption } from '../options/options.ts'
+import { isInteractive } from '../terminal/confirm.ts'
 import type { Output } from '../terminal/output.ts'
 
 interface GuardOptions extends ConnectionOptions, ForceOption {
   /** A command that only shows its plan warns of what it would reject. */
   readonly dryRun?: boolean | undefined
+  /** Marks a script, even in a terminal. */
+  readonly yes?: boolean | undefined
 }
 
 /** Call it before the first change. @throws OperationError BREAKS_APPLICATION */
@@ -24,7 +27,9 @@ export async function guardApplications(
   try {
     const clients = { admin, consumer: () => (opened ??= open()) }
     const isForced = options.force === true || options.dryRun === true
-    for (const warning of await checkChanges(clients, changes, isForced)) output.warn(warning)
+    const isScripted = options.yes === true || !isInteractive()
+    const protection = isForced ? 'none' : isScripted ? 'running' : 'all'
+    for (const warning of await checkChanges(clients, changes, protection)) output.warn(warning)
   } finally {
     await (await opened)?.close()
   }

@@ -187,8 +187,9 @@ async function alter(admin: Admin, args: ToolArguments, output: Output): Promise
 async function deleteTopics(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const names = (await requireMatchingTopics(admin, args)).map(({ name }) => name)
   maybeWarnOfDeletion(names, output)
-  const changes = names.map((topic) => ({ action: 'delete', topic, isScripted: true }) as const)
-  await guardApplications(admin, changes, parseGuardOptions(args), output)
+  const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
+  // This tool never asks for a confirmation.
+  await guardApplications(admin, changes, { ...parseGuardOptions(args), yes: true }, output)
   if (names.length > 0) await admin.deleteTopics(names)
 }
 

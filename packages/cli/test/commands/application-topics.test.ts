@@ -9,7 +9,7 @@ import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { alterTopic, deleteTopic, fetchTopicDetails } from '../../../dashboard/src/actions/topic-actions.ts'
 import { Clients } from '../../../dashboard/src/clients.ts'
 import { ApplicationRig } from '../application-rig.ts'
-import { callCli } from '../run-cli.ts'
+import { callCli, inTerminal } from '../run-cli.ts'
 
 const server = await startEmbeddedServer({ settings: PATIENT })
 const rig = new ApplicationRig(server.bootstrap)
@@ -92,7 +92,7 @@ function judge(change: object, topic: string): Promise<string> {
   const checked = checkChanges(
     { admin: rig.admin, consumer: async () => rig.consumer },
     [{ ...change, topic } as never],
-    false,
+    'all',
   )
   return checked.then(
     ({ length }) => (length === 0 ? '.' : 'w'),
@@ -122,6 +122,7 @@ describe.each(Object.entries(VERDICTS).filter(([, verdicts]) => verdicts.include
       const before = await snapshot()
       const details = await fetchTopicDetails(rig.admin, topic)
       const commands = [
+        ...(rejected.includes('delete') ? [() => rig.cli(`topic delete dlq.archive ${topic}`)] : []),
         ...(rejected.includes('grow')
           ? [
               () => rig.cli(`topic alter ${topic} --partitions 9 --set segment.ms=100000`),
@@ -138,7 +139,10 @@ describe.each(Object.entries(VERDICTS).filter(([, verdicts]) => verdicts.include
             ]),
       ]
       for (const command of commands)
-        expect(await command()).toMatchObject({ code: 1, stderr: expect.stringContaining('with --force') })
+        expect(await inTerminal(command)).toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining('with --force'),
+        })
       const conflict = { status: 409, message: expect.stringContaining('with --force') }
       if (rejected.includes('delete'))
         await expect(deleteTopic.run(clients, details)).rejects.toMatchObject(conflict)
@@ -164,7 +168,10 @@ test("a scheduler's offsets can't pass unread calls, and its topic keeps the bro
     `kafka-tool kafka-consumer-groups --reset-offsets --group ${SCHEDULE} --all-topics --to-latest --execute`,
     `topic alter ${SCHEDULE} --unset message.timestamp.type`,
   ])
-    expect(await rig.cli(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('with --force') })
+    expect(await inTerminal(() => rig.cli(line))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('with --force'),
+    })
 })
 
 test('moving a group past its retries causes a warning', async () => {
@@ -184,8 +191,8 @@ test.each([
   [`millrace-schedule.${JOBS}`, 'group delete', '.mailer', []],
 ])('the rejection to delete %s names a command that does the whole job', async (topic, start, part, left) => {
   const checking = { admin: rig.admin, consumer: async () => rig.consumer }
-  const changes = [{ action: 'delete', topic, isScripted: false }] as const
-  await rig.follow((await checkChanges(checking, changes, false).catch((error) => error)).hint, start)
+  const changes = [{ action: 'delete', topic }] as const
+  await rig.follow((await checkChanges(checking, changes, 'all').catch((error) => error)).hint, start)
   expect(await rig.topics(part)).toEqual(left)
 })
 
@@ -212,6 +219,21 @@ test("a script can't delete a running application's changelog topic, but can rem
   )
   for (const topic of await rig.topics('shop')) await rig.succeeds(`topic delete ${topic}`)
   expect(await rig.topics('shop')).toEqual([])
+})
+
+test.each([
+  ['grown', 'topic alter grown-in --partitions 4'],
+  ['widened', 'kafka-tool kafka-topics --alter --topic widened-in --partitions 4'],
+  ['purged', 'topic alter store.purged.counts --set cleanup.policy=delete --set retention.ms=1'],
+])('a script may change the application %s and then reset it, but not while it runs', async (group, line) => {
+  await rig.send(group, 'a')
+  {
+    await using run = rig.startCounter('transform', group)
+    await Promise.race([run.done, rig.awaitCounts(group, { a: 1 })])
+    expect(await rig.cli(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('with --force') })
+  }
+  await rig.follow((await rig.succeeds(line)).stderr, 'group reset')
+  expect(await rig.topics(`store.${group}.`)).toEqual([])
 })
 
 test('all state topics can be deleted together, and leftovers one by one', async () => {

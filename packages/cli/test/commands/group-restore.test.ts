@@ -8,6 +8,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { ApplicationRig } from '../application-rig.ts'
 import { awaitFirstBackup } from '../first-backup.ts'
+import { inTerminal } from '../run-cli.ts'
 
 const bucket = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
 const server = await startEmbeddedServer({
@@ -66,7 +67,7 @@ test.each([
     await rig.producer.send(`store.${sort}.notes`, { value: 'mine' })
     const alone = `topic restore store.${sort}.${store} ${backup}`
     await rig.succeeds(`${alone} --dry-run`)
-    const { code, stderr } = await rig.cli(alone)
+    const { code, stderr } = await inTerminal(() => rig.cli(alone))
     expect(code).toBe(1)
     await rig.follow(stderr, 'group restore')
     expect(
@@ -160,15 +161,16 @@ test('wherever a restore is interrupted, the application does not start until th
   await rig.count('aggregate', 'cut', 'abcd', { a: 4, b: 3, c: 2, d: 2 })
 })
 
-test("a script can restore a scheduler's topics in turn, after it has deleted the group", async () => {
+test("a script can restore a scheduler's topics in turn, before or after it has deleted the group", async () => {
   const group = 'millrace-schedule.texts'
   await rig.schedule('texts', 'stored')
   const backup = await backUp()
   await rig.schedule('texts', 'later')
   const stores = await rig.topics(`store.${group}.`)
   await rig.succeeds(`topic delete store.${group}._messages`)
+  expect((await rig.succeeds(`topic restore ${stores[0]} ${backup}`)).stderr).toContain('group restore')
   await rig.succeeds(`group delete ${group}`)
-  for (const topic of stores) await rig.succeeds(`topic restore ${topic} ${backup}`)
+  for (const topic of stores.slice(1)) await rig.succeeds(`topic restore ${topic} ${backup}`)
   await rig.schedule('texts', 'last')
   const messages = await rig.consumer.scheduled('texts').list()
   expect(messages.map(({ value }) => String(value))).toEqual(expect.arrayContaining(['stored', 'last']))
@@ -188,7 +190,7 @@ test('a scheduler gets its messages back, with the calls that it had not read an
   await rig.admin.deleteTopics([`store.${group}._messages`])
   await call('later')
   await rig.follow(
-    (await rig.cli(`topic restore store.${group}._messages ${backup}`)).stderr,
+    (await inTerminal(() => rig.cli(`topic restore store.${group}._messages ${backup}`))).stderr,
     'group restore',
   )
   await rig.schedule('mails', 'last')

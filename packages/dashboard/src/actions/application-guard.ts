@@ -8,7 +8,7 @@ import type { Clients } from '../clients.ts'
 export async function guardApplications(clients: Clients, change: Change): Promise<string> {
   try {
     const consumer = () => Promise.resolve(clients.consumer)
-    const warnings = await checkChanges({ admin: clients.admin, consumer }, [change], false)
+    const warnings = await checkChanges({ admin: clients.admin, consumer }, [change], 'all')
     return warnings.map((warning) => `. Warning: ${warning.replace(/\.$/, '')}`).join('')
   } catch (error) {
     if (!(error instanceof OperationError)) throw error

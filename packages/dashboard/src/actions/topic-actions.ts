@@ -37,11 +37,7 @@ export const deleteTopic: Action<TopicIdentity> = {
   async run(clients, identity) {
     const { admin } = clients
     rejectInternalTopic(await requireSameTopic(admin, identity))
-    const warnings = await guardApplications(clients, {
-      action: 'delete',
-      topic: identity.topic,
-      isScripted: false,
-    })
+    const warnings = await guardApplications(clients, { action: 'delete', topic: identity.topic })
     await admin.deleteTopics([identity.topic])
     return `Deleted ${identity.topic}${warnings}`
   },

@@ -28,25 +28,30 @@ import {
   warnOfScheduleLoss,
 } from './topic-rules.ts'
 
+/**
+ * Which applications a rejection protects. The others get a warning. A script protects only `running` ones, because it may be
+ * removing, resetting or restoring a stopped application in several commands, of which the first looks like a mistake.
+ */
+type Protection = 'all' | 'running' | 'none'
+
 const LOOKUPS_AT_ONCE = 8
 const PROBLEMS_SHOWN_MAX = 5
 
 /**
  * Judges the changes of one command together, because deleting all of an application's topics is harmless.
- * @param isForced turns rejections into warnings
  * @returns the warnings
  * @throws OperationError BREAKS_APPLICATION; MillraceError if the topics can't be listed
  */
 export async function checkChanges(
   clients: CheckClients,
   changes: readonly Change[],
-  isForced: boolean,
+  protection: Protection,
 ): Promise<string[]> {
   const relevant = changes.filter((change) => change.action !== 'configure' || touchesPolicy(change))
   if (relevant.length === 0) return []
-  const check = new ChangeCheck(clients, relevant, await clients.admin.listTopics())
+  const check = new ChangeCheck(clients, relevant, await clients.admin.listTopics(), protection)
   const harms = (await mapConcurrent(relevant, LOOKUPS_AT_ONCE, (change) => check.judge(change))).flat()
-  const rejected = isForced ? [] : harms.filter(({ isRejected }) => isRejected)
+  const rejected = harms.filter(({ isRejected }) => isRejected)
   if (rejected.length === 0)
     return [
       ...new Set(harms.map(({ problem, remedy }) => (remedy === null ? problem : `${problem}. ${remedy}`))),
@@ -67,9 +72,16 @@ class ChangeCheck {
   readonly #listed: readonly TopicListing[]
   readonly #existing: ReadonlyMap<string, number>
   readonly #deleted: ReadonlySet<string>
+  readonly #protection: Protection
   readonly #applications = new Map<string, Promise<Application>>()
 
-  constructor(clients: CheckClients, changes: readonly Change[], listed: readonly TopicListing[]) {
+  constructor(
+    clients: CheckClients,
+    changes: readonly Change[],
+    listed: readonly TopicListing[],
+    protection: Protection,
+  ) {
+    this.#protection = protection
     this.#clients = clients
     this.#listed = listed
     this.#existing = new Map(listed.map(({ name, partitions }) => [name, partitions]))
@@ -98,7 +110,10 @@ class ChangeCheck {
     const [existing, deleted] = [this.#existing, this.#deleted]
     const situation = { application, claim, existing, deleted, queue: await this.#queueOf(application) }
     const harm = await this.#applyRule(change, situation)
-    return harm === null ? [] : [harm]
+    if (harm === null) return []
+    // Only a reset still helps once the topic is deleted.
+    const isTooLate = change.action === 'delete' && !(isState(claim) && application.target === null)
+    return [isTooLate && !(await this.#isProtected(claim.group)) ? warning(harm.problem) : harm]
   }
 
   async #applyRule(change: TopicChange, situation: Situation): Promise<Harm | null> {
@@ -107,7 +122,7 @@ class ChangeCheck {
       isInUse(situation) ? await countBacklog(this.#clients, application, claim, { policy, existing }) : null
     switch (change.action) {
       case 'delete':
-        return judgeDeletion(situation, change, await count(null))
+        return judgeDeletion(situation, await count(null))
       case 'configure': {
         const policies = await fetchPolicyChange(this.#clients.admin, change)
         return judgePolicy(situation, policies, retainsLess(policies) ? await count(policies.after) : null)
@@ -194,9 +209,18 @@ class ChangeCheck {
     )
   }
 
+  async #isProtected(group: string): Promise<boolean> {
+    if (this.#protection !== 'running') return this.#protection === 'all'
+    const application = await this.#applicationOf(group)
+    return application.memberCount > 0 || ((await this.#queueOf(application))?.memberCount ?? 0) > 0
+  }
+
   async #attempt(group: string, judge: () => Promise<Harm[]>): Promise<Harm[]> {
     try {
-      return await judge()
+      const harms = await judge()
+      return (await this.#isProtected(group))
+        ? harms
+        : harms.map(({ problem, remedy }) => warning(problem, remedy))
     } catch (error) {
       // The command may need neither the permission nor the broker that this lookup needs.
       if (!(error instanceof MillraceError)) throw error

@@ -1,11 +1,9 @@
 /** What a command is about to do, and what that would do to an application. */
 import type { TopicPartition } from '@millrace/client'
 
-export interface Deletion {
+interface Deletion {
   readonly action: 'delete'
   readonly topic: string
-  /** Whether the command asks nobody for a confirmation. */
-  readonly isScripted: boolean
 }
 
 export interface ConfigChange {

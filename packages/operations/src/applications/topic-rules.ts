@@ -7,7 +7,7 @@
 import { changelogTopicOf, plural, scheduleTopicOf, shellWord, storeOfTopic } from '@millrace/base'
 import { type Application, hasCheckpointTopic, storeNamesOf } from './application.ts'
 import { type Backlog, EXPIRY_MARGIN_MS } from './backlog.ts'
-import { type Deletion, type Harm, rejection, type Restore, warning } from './change.ts'
+import { type Harm, rejection, type Restore, warning } from './change.ts'
 import { claimsOf, isState, type TopicClaim, type TopicKind } from './topic-kinds.ts'
 import { type PolicyChange, retainsLess } from './topic-policy.ts'
 
@@ -50,21 +50,7 @@ export function isInUse({ application, queue, existing, deleted }: Situation): b
   return existing.has(target) && remains(target) && (queue === null || reads(queue))
 }
 
-/** A script may be removing a stopped application, one topic after another. Its first deletion looks like a mistake, but is none. */
-export function judgeDeletion(
-  situation: Situation,
-  { isScripted }: Deletion,
-  backlog: Backlog | null,
-): Harm | null {
-  const { application, claim, queue } = situation
-  const harm = findDeletionHarm(situation, backlog)
-  const isRunning = application.memberCount > 0 || (queue?.memberCount ?? 0) > 0
-  if (harm?.isRejected !== true || !isScripted || isRunning) return harm
-  // The other remedies need the topic.
-  return warning(harm.problem, isState(claim) && application.target === null ? harm.remedy : null)
-}
-
-function findDeletionHarm(situation: Situation, backlog: Backlog | null): Harm | null {
+export function judgeDeletion(situation: Situation, backlog: Backlog | null): Harm | null {
   const { application, claim, deleted } = situation
   const { topics, group } = application
   if (application.target !== null && (isState(claim) || claim.kind === 'schedule'))
