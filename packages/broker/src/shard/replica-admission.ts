@@ -34,7 +34,7 @@ export class ReplicaAdmission {
 
   /** @returns whether the replica may be opened now. If so, it counts against the limit until `release` is called */
   tryAdmit(identity: LogIdentity): boolean {
-    if (isInternalTopic(identity.topic) || identity.topic === SCHEMAS_TOPIC) return true
+    if (isAlwaysAdmitted(identity)) return true
     const key = keyOf(identity)
     if (this.#waiting.size === 0 && this.#hasRoom) this.#admitted.add(key)
     return this.#admitted.has(key)
@@ -42,6 +42,7 @@ export class ReplicaAdmission {
 
   /** Admits the replica and calls `open` once there is room. */
   enqueue(identity: LogIdentity, open: () => void): void {
+    if (isAlwaysAdmitted(identity)) return open()
     this.#waiting.set(keyOf(identity), { topic: identity.topic, open })
     this.#scheduleOpening()
   }
@@ -94,6 +95,10 @@ export class ReplicaAdmission {
       "replicas stay offline, because the shard's heap has no room for them: raise shard.heap.max.bytes or shards, or delete or reassign partitions",
     )
   }
+}
+
+function isAlwaysAdmitted({ topic }: LogIdentity): boolean {
+  return isInternalTopic(topic) || topic === SCHEMAS_TOPIC
 }
 
 function keyOf({ topicId, partition }: LogIdentity): string {

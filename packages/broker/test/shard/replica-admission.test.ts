@@ -41,3 +41,10 @@ test('a shard opens more replicas than a controller would assign, as long as the
   expect(shardWith(2000, 2 ** 26).errors).toEqual([])
   expect(shardWith(6000, 2 ** 26).opened.length).toBeLessThan(2000)
 })
+
+test("a full shard opens a coordinator's replica that it takes over from a dead shard", () => {
+  const { admission, opened, settle } = shardWith(600, 1000)
+  admission.enqueue(replica(7, '__consumer_offsets'), () => opened.push(-7))
+  settle()
+  expect(opened.slice(500)).toEqual([-7])
+})
