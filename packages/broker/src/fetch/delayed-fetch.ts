@@ -314,7 +314,7 @@ export class DelayedFetch {
   /** Gives the next turn to the partitions that got no records. @returns for each read, the indexes of its responses with records */
   #onResponse({ settled, hasMoreRecords }: Plan): Map<SliceRead, number[]> {
     if (hasMoreRecords && this.#rotationKey !== null)
-      this.#dependencies.rotations.onRecordsLeftOut(this.#rotationKey)
+      this.#dependencies.rotations.onRecordsLeftOut(this.#rotationKey, this.#options.chance)
     const sent = new Map<SliceRead, number[]>()
     for (const { partition, read, at, response } of settled) {
       if (response.records!.length === 0) continue

@@ -4,12 +4,14 @@
  * out, the start moves.
  *
  * The repetitions are counted in a fixed-size table that all shards share. A request that loses its slot begins in its own order
- * again, and so may one that races with another shard.
+ * again, and so may one that races with another shard. It then takes a random slot of its bucket, so that two clients can't keep
+ * taking each other's.
  */
 import type { FetchRequest } from './fetch-source.ts'
 
 /** This step, from the golden ratio, spreads the starts evenly, whatever the numbers of clients and partitions. */
 const ROTATION_STEP = (3 - Math.sqrt(5)) / 2
+const SLOTS_PER_BUCKET = 8
 const FNV_PRIME = 0x01000193
 
 export class RequestRotations {
@@ -26,19 +28,28 @@ export class RequestRotations {
     return first === 0 ? partitions : [...partitions.slice(first), ...partitions.slice(0, first)]
   }
 
-  onRecordsLeftOut(key: number): void {
-    const cell = this.#cellOf(key)
+  /** @param chance a number in [0, 1) that differs between requests */
+  onRecordsLeftOut(key: number, chance: number): void {
+    const cell = this.#findCell(key) ?? this.#cellOf(key, Math.floor(chance * SLOTS_PER_BUCKET))
     Atomics.store(this.#cells, cell + 1, this.#countOf(key) + 1)
     Atomics.store(this.#cells, cell, key)
   }
 
   #countOf(key: number): number {
-    const cell = this.#cellOf(key)
-    return Atomics.load(this.#cells, cell) === key ? Atomics.load(this.#cells, cell + 1) >>> 0 : 0
+    const cell = this.#findCell(key)
+    return cell === null ? 0 : Atomics.load(this.#cells, cell + 1) >>> 0
   }
 
-  #cellOf(key: number): number {
-    return 2 * ((key >>> 8) % (this.#cells.length / 2))
+  #findCell(key: number): number | null {
+    for (let slot = 0; slot < SLOTS_PER_BUCKET; slot++) {
+      const cell = this.#cellOf(key, slot)
+      if (Atomics.load(this.#cells, cell) === key) return cell
+    }
+    return null
+  }
+
+  #cellOf(key: number, slot: number): number {
+    return 2 * (((key >>> 8) * SLOTS_PER_BUCKET + slot) % (this.#cells.length / 2))
   }
 }
 
