@@ -53,11 +53,12 @@ export class LocalSource implements FetchSource {
     const { cold } = read
     if (readable.length === 0 && cold.size === 0) return onRead(read)
     read.release()
-    const reread = Promise.all([...readable, ...loadIntoPageCache(read)]).then(() =>
+    const ready = Promise.all([...readable, ...loadIntoPageCache(read)])
+    void ready.then(() =>
       // The shard may have closed its logs while the records were being loaded.
       onRead(cold.size > 0 && isDraining() ? failedRead(slice, ErrorCode.NONE) : this.#readNow(slice, cold)),
     )
-    this.#dependencies.gate.keepHere(slice.positions, reread)
+    this.#dependencies.gate.keepHere(slice.positions, ready)
   }
 
   whenMemoryAvailable(onDone: () => void): MemoryWait {
