@@ -212,7 +212,9 @@ export class HealthMonitor {
 
   async #pollShardHealth(slot: ShardSlot): Promise<void> {
     const { shard } = slot
-    if (shard === null || !slot.isServing || this.#polledAtMs.has(shard)) return
+    // An added shard creates the partitions that it has got before it listens, and only its reports show that progress.
+    const isPolled = slot.isServing || (!slot.isOpening && this.metadata?.mayLag(slot) === false)
+    if (shard === null || !isPolled || this.#polledAtMs.has(shard)) return
     this.#polledAtMs.set(shard, this.#options.env.clock.monoMs())
     const verdict = {
       demoted: this.#demoted,
@@ -222,6 +224,7 @@ export class HealthMonitor {
     const report = await slot.callUnqueued(() => shard.checkHealth(verdict))
     this.#polledAtMs.delete(shard)
     if (report !== null) this.#reports.set(shard, report)
-    if (report?.load !== undefined && slot.shard === shard) this.scaler?.onLoad(slot.index, report.load)
+    if (report?.load !== undefined && slot.shard === shard && slot.isServing)
+      this.scaler?.onLoad(slot.index, report.load)
   }
 }

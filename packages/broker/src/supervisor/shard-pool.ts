@@ -39,7 +39,7 @@ export interface ShardPoolOptions {
   onStartFailed(shard: number): void
 }
 
-/** How long an added shard may take to start. It has no logs to recover, and no partition moves until it serves. */
+/** How long an added shard may take to start, unless it has new partitions to create. No partition moves until it serves. */
 const START_TIMEOUT_MS = 30_000
 
 export class ShardPool {
@@ -155,7 +155,7 @@ export class ShardPool {
     try {
       shard = this.#launch(slot, points, isRestart)
       const listens = this.#openAndListen(slot, shard, isRestart)
-      if (!isRestart && !(await endsWithin(env.timers, START_TIMEOUT_MS, [listens])))
+      if (!isRestart && !(await endsWithin(env.timers, START_TIMEOUT_MS, [listens])) && this.isBlank(slot))
         throw new Error(`the shard has not started within ${START_TIMEOUT_MS} ms`)
       if (!(await listens)) return false
       await this.#updateAccepting(slot)
