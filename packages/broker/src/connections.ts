@@ -19,7 +19,7 @@ export interface BrokerDependencies {
   /** Reports whether the disk is full. If it is left out, the disk never counts as full. */
   readonly space?: Pick<SpaceWatch, 'isFull' | 'onChange' | 'onNoSpace'>
   /** Measures the main thread's fsync calls. If it is omitted, only those of worker threads are measured. */
-  readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe' | 'syncCount'>
+  readonly flushes?: Pick<FlushMonitor, 'sample' | 'maybeProbe' | 'progress'>
   /** Limits the steps of the node's shutdown. Default: one of the broker's own. */
   readonly shutdown?: ShutdownWatch
   readonly identity: BrokerIdentity

@@ -23,12 +23,12 @@ export class ShutdownHangError extends Error {
   override readonly name = 'ShutdownHangError'
 }
 
-type Flushes = Pick<FlushMonitor, 'sample' | 'syncCount'>
+type Flushes = Pick<FlushMonitor, 'sample' | 'progress'>
 
 interface StepOptions {
   /** How long the step may wait by design, before it can count as stalled. */
   readonly graceMs?: number
-  /** Returns a number that changes with progress, or null. It may never resolve. Default: the count of this thread's syncs. */
+  /** Returns a number that changes with progress, or null. It may never resolve. Default: that of this thread's syncs. */
   readonly progress?: (() => Promise<number | null>) | undefined
 }
 
@@ -47,7 +47,7 @@ export class ShutdownWatch {
     this.#checkIntervalMs = stallTimeoutMs / CHECKS_PER_TIMEOUT
     // The metadata log may go on syncing for ever, so that is no progress while another sync hangs.
     this.#ownProgress = async () =>
-      flushes !== undefined && flushes.sample().stalledMs < stallTimeoutMs ? flushes.syncCount : null
+      flushes !== undefined && flushes.sample().stalledMs < stallTimeoutMs ? flushes.progress : null
   }
 
   get hasHung(): boolean {

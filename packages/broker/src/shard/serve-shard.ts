@@ -35,7 +35,7 @@ export function serveShard<Supervisor extends SupervisorCalls, PeerPort>(
       { call: (name: keyof ShardControl, argument) => control[name](argument) },
       {
         connectPeer: (peer) => shard.connectPeer(peer.shard, host.openPeerPort(peer.port)),
-        syncCount: async () => flushes.syncCount,
+        flushProgress: async () => flushes.progress,
         checkHealth: async (verdict) => ({
           ...(await control.checkHealth(verdict)),
           flushes: flushes.sample(),

@@ -152,7 +152,7 @@ export interface ShardControl {
 
 /** The supervisor's calls to a shard that has its own thread. */
 export type ShardThreadCalls<PeerPort> = ShardControl & {
-  /** See `FlushMonitor.syncCount`. */
-  syncCount(): Promise<number>
+  /** See `FlushMonitor.progress`. */
+  flushProgress(): Promise<number>
   connectPeer(peer: { readonly shard: number; readonly port: PeerPort }): void
 }

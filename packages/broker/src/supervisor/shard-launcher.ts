@@ -6,8 +6,8 @@ import type { ShardStartOptions } from '../context/shard-start.ts'
 export interface LaunchedShard extends ShardControl {
   /** Ends the shard at once, and rejects its pending calls. Resolves when its thread has ended. Call it after `close` too. */
   kill(): Promise<void>
-  /** How many syncs the shard's thread has completed. Absent for a shard on the supervisor's thread. */
-  readonly syncCount?: () => Promise<number>
+  /** The `FlushMonitor.progress` of the shard's thread. Absent for a shard on the supervisor's thread. */
+  readonly flushProgress?: () => Promise<number>
 }
 
 export interface ShardLauncher<L extends LaunchedShard = LaunchedShard> {

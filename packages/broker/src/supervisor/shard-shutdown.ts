@@ -29,11 +29,17 @@ export async function closeShards(
       progress: async () => null,
     })
   }
+  // The shards share the disk and the thread pool, so one's syncs may wait for all of another's.
+  const progressByShard = new Map<number, number>()
+  const progressOfAll = async (slot: ShardSlot): Promise<number | null> => {
+    const own = await slot.callUnqueued((shard) => shard.flushProgress!())
+    if (own === null) return null
+    return [...progressByShard.set(slot.index, own).values()].reduce((sum, progress) => sum + progress)
+  }
   const close = (slot: ShardSlot): Promise<ShardCloseResult | null> => {
     const closed = slot.callQueued((shard) => shard.close())
-    const syncCount = slot.shard?.syncCount
     return watch.run(`flushing the logs of shard ${slot.index}`, closed, {
-      progress: syncCount && (() => slot.callUnqueued(() => syncCount())),
+      progress: slot.shard?.flushProgress && (() => progressOfAll(slot)),
     })
   }
   // Drain all shards before closing any, because they still forward requests to each other.

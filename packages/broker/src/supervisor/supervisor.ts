@@ -370,10 +370,11 @@ export class Supervisor {
     this.#unsubscribe()
     await this.#scaler?.close()
     await this.#scaler?.whenSaved()
-    const isLaunched = this.#slots.some(({ shard }) => shard !== null)
-    await killShards(this.#slots, this.#shutdown)
+    // The shards may still write to their logs, and the caller unlocks the data directory afterwards.
+    const launched = this.#slots.flatMap(({ shard }) => shard ?? [])
+    await this.#shutdown.run('ending the shards', Promise.all(launched.map((shard) => shard.kill())))
     // No log was opened, so the previous clean shutdown still holds: write its marker again.
-    if (!isLaunched && directory.cleanShutdown) {
+    if (launched.length === 0 && directory.cleanShutdown) {
       const { brokerEpoch } = this.#lifecycle
       await closeCleanly(directory, brokerEpoch >= 0 ? brokerEpoch : identity.previousBrokerEpoch)
     }

@@ -20,6 +20,8 @@ export interface FlushSample {
 type SyncDone = Parameters<Disk['sync']>[1]
 
 const MEASURED_BYTES_MAX = 32 * 1024 * 1024
+/** The sync of a large write may be this slow without counting as hung. Other syncs share the disk with it. */
+const BYTES_PER_SECOND_MIN = 16 * 1024 * 1024
 /** The time window over which fsync latency is averaged. */
 const WINDOW_MS = 500
 const PROBE_FILE = '.flush-probe'
@@ -27,14 +29,18 @@ const PROBE_FILE = '.flush-probe'
 export class FlushMonitor {
   /** An instrumented wrapper of `env.disk`. Only fsyncs that go through this wrapper are measured. */
   readonly disk: Disk
-  /** How many syncs have ended, of any size, except probes. */
-  syncCount = 0
   readonly #env: Pick<Env, 'clock' | 'log'>
   readonly #unmeasured: Disk
   readonly #directory: string
   /** Oldest first. */
   readonly #pending: { readonly startedAtMs: number }[] = []
   readonly #unsyncedBytes = new Map<FileId, number>()
+  /** The pending syncs of large writes, oldest first. */
+  readonly #large = new Set<{ readonly allowedMs: number }>()
+  /** When the last of those ended, or the first of them began. */
+  #largeSinceMs = 0
+  /** How many syncs have ended, of any size, except probes. */
+  #syncCount = 0
   #oldestSinceMs = 0
   #endedAtMs = -Infinity
   #window = { startMs: -Infinity, totalMs: 0, count: 0 }
@@ -48,7 +54,7 @@ export class FlushMonitor {
     const counted =
       (done: SyncDone): SyncDone =>
       (error) => {
-        this.syncCount++
+        this.#syncCount++
         done(error)
       }
     this.#unmeasured = disk
@@ -66,11 +72,17 @@ export class FlushMonitor {
       sync: (file, done) => {
         const bytes = unsynced.get(file) ?? 0
         if (bytes > 0) unsynced.set(file, 0)
-        if (bytes > MEASURED_BYTES_MAX) disk.sync(file, counted(done))
+        if (bytes > MEASURED_BYTES_MAX) this.#syncLarge(file, bytes, counted(done))
         else this.#timeSync((end) => disk.sync(file, end), counted(done))
       },
       syncDir: (path, done) => this.#timeSync((end) => disk.syncDir(path, end), counted(done)),
     }
+  }
+
+  /** A number that changes when a sync ends, and also while the sync of a large write takes no longer than on a slow disk. */
+  get progress(): number {
+    const [oldest] = this.#large
+    return this.#syncCount + Math.min(oldest?.allowedMs ?? 0, this.#env.clock.monoMs() - this.#largeSinceMs)
   }
 
   sample(): FlushSample {
@@ -102,6 +114,18 @@ export class FlushMonitor {
       }
     }
     report(catchDiskError(probe))
+  }
+
+  #syncLarge(file: FileId, bytes: number, done: SyncDone): void {
+    const { clock } = this.#env
+    const sync = { allowedMs: (1000 * bytes) / BYTES_PER_SECOND_MIN }
+    this.#unmeasured.sync(file, (error) => {
+      this.#large.delete(sync)
+      this.#largeSinceMs = clock.monoMs()
+      done(error)
+    })
+    if (this.#large.size === 0) this.#largeSinceMs = clock.monoMs()
+    this.#large.add(sync)
   }
 
   #timeSync(start: (end: SyncDone) => void, done: SyncDone): void {

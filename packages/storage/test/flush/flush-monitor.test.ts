@@ -32,6 +32,25 @@ test('the sync of a large write is not measured', () => {
   expect(monitor.sample().stalledMs).toBe(0)
 })
 
+test('the sync of a large write counts as progress for as long as a slow disk would need, and no longer', () => {
+  const { disk, clock, monitor } = monitored()
+  const bytes = new Uint8Array(48 * 2 ** 20)
+  for (const name of ['first', 'second']) {
+    const file = monitor.disk.open(`/data/${name}`, 'create')
+    monitor.disk.pwritev(file, [bytes], 0)
+    monitor.disk.sync(file, () => {})
+  }
+  const secondsWithProgress = (): number =>
+    Array.from({ length: 10 }).filter(() => {
+      const before = monitor.progress
+      clock.nowMs += 1000
+      return monitor.progress !== before
+    }).length
+  const counts = [secondsWithProgress()]
+  while (disk.completeNext()) counts.push(secondsWithProgress())
+  expect(counts).toEqual([3, 3, 0])
+})
+
 test('probes run one at a time, leave no file, and survive a full disk', () => {
   const { disk, monitor } = monitored()
   monitor.maybeProbe(0)
