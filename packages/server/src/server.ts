@@ -1,7 +1,6 @@
 /** Starts a node in the real environment, with a data directory locked against other processes. */
 import type { Env, Logger } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
-import { ShutdownHangError } from '@millrace/broker'
 import { withObjectStore } from '@millrace/tiering/node'
 import { dataDirectory } from './config/broker-config.ts'
 import { httpAccess } from './config/http-access.ts'
@@ -43,11 +42,12 @@ export async function startConfiguredNode(
   const closeLockSocket = await listenOnLockSocket(dataDir)
   let http: NodeHttp | null = null
   let registry: RegistryHttp | null = null
-  const release = async (failure?: unknown): Promise<void> => {
+  let hasHung = false
+  const release = async (): Promise<void> => {
     await registry?.close()
     await http?.close()
     // A step that hangs may still write to the directory, so no other node may open it.
-    if (failure instanceof ShutdownHangError) return
+    if (hasHung) return
     await closeLockSocket()
     lock.release()
   }
@@ -64,17 +64,15 @@ export async function startConfiguredNode(
       registry?.watch(view)
       options.onParts?.(view)
     }
-    const node = await startNode(env, loaded, { ...options, onParts })
+    const node = await startNode(env, loaded, { ...options, onParts, onHung: () => (hasHung = true) })
     http?.onStarted(node.bootstrap)
     const close = async (): Promise<void> => {
       http?.onStopping()
       try {
         await node.close()
-      } catch (error) {
-        await release(error)
-        throw error
+      } finally {
+        await release()
       }
-      await release()
     }
     const httpListener = http?.addresses[0] ?? null
     return {

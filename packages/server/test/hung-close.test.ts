@@ -24,3 +24,21 @@ test.runIf(deletesOpenFiles)(
     await expect(startEmbeddedServer({ settings })).rejects.toMatchObject({ code: 'DATA_FOLDER_IN_USE' })
   },
 )
+
+test.runIf(deletesOpenFiles)(
+  'an embedded server whose failed start hangs keeps its directory locked',
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'millrace-hung-'))
+    const settings = { 'log.dirs': directory, 'shutdown.stall.timeout.ms': 1000 }
+    const listen = vi.spyOn(Shard.prototype, 'listen').mockRejectedValueOnce(new Error('planned'))
+    const close = vi.spyOn(Shard.prototype, 'close').mockReturnValueOnce(new Promise(() => {}))
+    onTestFinished(async () => {
+      const [shard] = close.mock.contexts as Shard[]
+      for (const spy of [listen, close]) spy.mockRestore()
+      await shard?.close()
+      rmSync(directory, { recursive: true })
+    })
+    await expect(startEmbeddedServer({ settings })).rejects.toThrow('planned')
+    await expect(startEmbeddedServer({ settings })).rejects.toMatchObject({ code: 'DATA_FOLDER_IN_USE' })
+  },
+)

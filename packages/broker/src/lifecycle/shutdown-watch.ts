@@ -93,8 +93,13 @@ export class ShutdownWatch {
     )
   }
 
-  /** @throws ShutdownHangError if a step was given up */
-  throwIfHung(): void {
-    if (this.hasHung) throw new ShutdownHangError(`the shutdown gave up ${this.#hungSteps.join(', and ')}`)
+  /**
+   * @param onHung is called first, because an earlier error of the shutdown may hide this one
+   * @throws ShutdownHangError if a step was given up
+   */
+  throwIfHung(onHung?: () => void): void {
+    if (!this.hasHung) return
+    onHung?.()
+    throw new ShutdownHangError(`the shutdown gave up ${this.#hungSteps.join(', and ')}`)
   }
 }

@@ -13,7 +13,6 @@ import type { LeaderLoss, SupervisorCalls } from '../../src/context/supervisor-c
 import { InlineLauncher } from '../../src/supervisor/inline-launcher.ts'
 import { PortClosedError } from '../../src/thread/rpc-channel.ts'
 import { BrokerStoppedError } from '../../src/lifecycle/broker-registration-error.ts'
-import { ShutdownWatch } from '../../src/lifecycle/shutdown-watch.ts'
 import { batchOf, valuesOf } from '../../../partition/test/support/batches.ts'
 import { LateReplica } from '../support/late-replica.ts'
 import { NODE, partitionRecord } from '../support/local-metadata.ts'
@@ -96,23 +95,6 @@ it('a start fails with the reason for which a shard died', async () => {
   onTestFinished(() => rmSync(path, { recursive: true }))
   quorum.elect(NODE)
   await expect(broker.start()).rejects.toBe(reason)
-})
-
-it('a failed start waits for its shards to end for as long as a step of a shutdown may take', async () => {
-  const failure = new Error('planned')
-  class FailingLauncher extends InlineLauncher {
-    override launch(...[start, supervisor]: Parameters<InlineLauncher['launch']>) {
-      return Object.assign(super.launch(start, supervisor), { listen: () => Promise.reject(failure) })
-    }
-  }
-  const run = vi.spyOn(ShutdownWatch.prototype, 'run')
-  onTestFinished(() => run.mockRestore())
-  const launcher = new FailingLauncher(nodeEnv({ log: silentLog }))
-  const { broker, quorum, path } = await brokerParts({}, { launcher })
-  onTestFinished(() => rmSync(path, { recursive: true }))
-  quorum.elect(NODE)
-  await expect(broker.start()).rejects.toBe(failure)
-  expect(run.mock.settledResults).toEqual([{ type: 'fulfilled', value: [undefined] }])
 })
 
 it('a blocked shard does not hold up the reports that /metrics needs', async () => {

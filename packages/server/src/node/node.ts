@@ -76,6 +76,8 @@ export interface StartOptions {
   readonly ownsProcess?: boolean | undefined
   /** Called as soon as the node's parts are created, before its broker starts. */
   readonly onParts?: ((node: NodeView) => void) | undefined
+  /** Called if a shutdown or a failed start has given up a step, which may still write to the data directory. */
+  readonly onHung?: (() => void) | undefined
 }
 
 /** A read-only view of a node for monitoring, valid from its start until it has stopped. */
@@ -118,7 +120,7 @@ export interface NodeView extends NodeHealth {
 export async function startNode(
   baseEnv: Env,
   loaded: LoadedConfig,
-  { signal, onQuorum, onParts, shardHeapBytes, ownsProcess }: StartOptions = {},
+  { signal, onQuorum, onParts, onHung, shardHeapBytes, ownsProcess }: StartOptions = {},
 ): Promise<RunningNode> {
   const certificates = loadNodeCertificates(baseEnv.net, loaded, nodeConfig(loaded, shardHeapBytes))
   const { config } = certificates
@@ -127,7 +129,7 @@ export async function startNode(
   const dialNode = routeDialler(env, config.security.controllers)
   const cleanup = new CleanupStack(env.log)
   const shutdown = new ShutdownWatch(env, disk.flushes, membership.shutdownStallTimeoutMs)
-  cleanup.defer(() => shutdown.throwIfHung())
+  cleanup.defer(() => shutdown.throwIfHung(onHung))
   try {
     const security = warnAndWatchCertificates(env, loaded, certificates, cleanup)
     await rejectDuplicateController(dialNode, config)
