@@ -36,6 +36,14 @@ export const backupMutants: readonly Mutant[] = [
     'await this.#marks.update(storeId, [], [])',
   ),
   bug(
+    'deletion-leaves-checkpoints',
+    'bucket-full',
+    'A deletion of backups removes their objects while the bucket still lists them',
+    DELETION,
+    'const gone = await deletions.delete(',
+    'const gone = new Set(',
+  ),
+  bug(
     'deletion-without-fence',
     'bucket-deletion-overtakes-backup',
     'A backup is recorded although a deletion has removed its objects',

@@ -94,7 +94,8 @@ export class BucketWatch {
 
   /** A backup must stay until a newer checkpoint is old enough, or another cluster takes its store over. An hourly one stays. */
   isKept({ key, storeId, number }: Pick<StoredBackup, 'key' | 'storeId' | 'number'>): boolean {
-    if (number <= (this.#givenUp.get(storeId) ?? 0)) return false
+    // A backup that is given up can be restored, and needs its objects, for as long as the bucket lists it.
+    if (this.#isGivenUp(storeId, number) && this.#world.bucket.contentOf(key) === undefined) return false
     if (this.#keepsHourly && this.#firstKeys.get(storeId) === key) {
       const next = this.backupsOf(this.#owners.get(storeId)!).find((one) => one.number > number)
       // A backup that was made at the same time may take its place.
@@ -132,6 +133,10 @@ export class BucketWatch {
     // A leader may still make the head that has the next number.
     const isAhead = Number(number) > (topic?.partitions[Number(index)]?.head?.number ?? 0)
     return topic === undefined || !isAhead || storeId !== remoteStore.storeId
+  }
+
+  #isGivenUp(storeId: string, number: number): boolean {
+    return number <= (this.#givenUp.get(storeId) ?? 0)
   }
 
   /** Whether the backup may outlast newer ones: as the last verified one, or as the first of its hour. */
@@ -206,7 +211,8 @@ export class BucketWatch {
     if (checkpoint === null) return
     this.#checkpoints.push(checkpoint)
     // A backup that arrives late may have lost its objects already.
-    if (checkpoint.isBackup && this.isKept(checkpoint)) this.#onBackup(ledger, checkpoint)
+    const isLate = this.#isGivenUp(storeId, checkpoint.number) || !this.isKept(checkpoint)
+    if (checkpoint.isBackup && !isLate) this.#onBackup(ledger, checkpoint)
   }
 
   #onDeleted(ledger: Ledger, key: string, isHeir: boolean): void {
