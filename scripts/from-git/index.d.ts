@@ -4235,6 +4235,7 @@ declare const apis: {
       readonly backupIds: readonly string[];
       readonly objects: number;
     } | null, true>;
+    knowsDeletion: Field$1<boolean, boolean, true>;
   }>, {
     readonly broker: "any-shard";
   }>;

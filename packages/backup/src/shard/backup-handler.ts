@@ -44,7 +44,7 @@ export class BackupHandler {
 
   async handle(request: Request): Promise<Response> {
     const { action } = request
-    if (action === BackupAction.describe) return this.#statusResponse()
+    if (action === BackupAction.describe) return { ...this.#statusResponse(), knowsDeletion: true }
     try {
       const { bucket } = this.#dependencies.context.config.remote
       if (bucket === null)

@@ -179,6 +179,8 @@ export const backup = defineApi({
       { backupIds: array(string()), objects: int64() },
       { tag: 27, nullable: '0+', default: null },
     ),
+    /** False up to 0.5.0. Such a broker would record a backup whose objects a `delete` on another broker has removed. */
+    knowsDeletion: bool({ tag: 28, default: false }),
   },
   resources: ({ action }) => clusterActions(action === BackupAction.describe ? 'Describe' : 'Alter'),
   refuse: (_request, { errorCode, errorMessage }) => ({ errorCode, errorMessage }),

@@ -3,8 +3,8 @@
  *
  * Invariants: the running uploads together use at most `bytesMax` of memory, but a single upload may exceed it. While requests to
  * the bucket are failing, one upload runs at a time. A shard begins a second upload only while its broker has fewer than
- * `UPLOADS_MAX`; the first needs no place, so no shard waits for another. A step that only updates a partition's remote log metadata never waits for
- * the bucket.
+ * `UPLOADS_MAX`; its first upload always begins, so no shard waits for another. A step that only updates a partition's remote log
+ * metadata never waits for the bucket.
  */
 import { backoffMs, type BackoffOptions, DiskError, ObjectStoreError } from '@millrace/base'
 import { CorruptLogError } from '@millrace/storage'
