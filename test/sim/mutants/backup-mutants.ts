@@ -36,6 +36,14 @@ export const backupMutants: readonly Mutant[] = [
     'await this.#marks.update(storeId, [], [])',
   ),
   bug(
+    'delete-records-overtakes-backup',
+    'bucket-backup-keeps-deleted-records',
+    'DeleteRecords removes records that a running backup has yet to upload',
+    'packages/broker/src/handlers/delete-records.ts',
+    'Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX)',
+    '0',
+  ),
+  bug(
     'deletion-leaves-checkpoints',
     'bucket-full',
     'A deletion of backups removes their objects while the bucket still lists them',

@@ -1,4 +1,4 @@
-/** What `backup delete` must free, and what it must keep. The checks of `--tiering` judge each deletion. */
+/** What `backup delete` and DeleteRecords must free, and what they must keep. The checks of `--tiering` judge each deletion. */
 import { assert } from '@millrace/base'
 import { ErrorCode, type RemoteStore } from '@millrace/protocol'
 import { parseCheckpointKey } from '../../../packages/tiering/src/index.ts'
@@ -98,4 +98,31 @@ const overtakenBackup: ScriptedScenario = {
   },
 }
 
-export const fullBucketScenarios: readonly ScriptedScenario[] = [fullBucket, overtakenBackup]
+const deletedDuringBackup: ScriptedScenario = {
+  id: 'bucket-backup-keeps-deleted-records',
+  title: 'DeleteRecords waits for a running backup to upload the records, but only for seconds',
+  shape: { controllers: 1, brokers: 1, tiering: BUCKET },
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client } = rig
+    client.createTopic('data')
+    const deleteDuringBackup = (delayMs: number, before: number): void => {
+      client.produce('data', ['read', 'unread'])
+      world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: rig.keysOf('data'), delayMs })
+      rig.backUpSoon()
+      world.runUntil(() => rig.leader('data').partition.remote!.uploader!.isBackingUp, CHANGE_MS, 'the cut')
+      client.deleteBeforeSoon('data', before)
+    }
+    deleteDuringBackup(1000, 1)
+    world.runUntil(() => rig.head('data')?.endOffset === 2, CHANGE_MS, 'the upload')
+    assert(rig.head('data')!.startOffset === 0, 'the backup lacks a record that was there at its cut')
+    world.runFor(5000)
+    assert(client.beginning('data') === 1, 'the record is not deleted after the backup')
+
+    deleteDuringBackup(20_000, 3)
+    world.runFor(11_000)
+    assert(client.beginning('data') === 3, 'the deletion waits for a slow bucket')
+  },
+}
+
+export const fullBucketScenarios: readonly ScriptedScenario[] = [fullBucket, overtakenBackup, deletedDuringBackup]

@@ -25,6 +25,8 @@ type TopicResponse = ResponseInputOf<'DeleteRecords'>['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
 const HIGH_WATERMARK = -1
+/** A slow bucket must not keep anybody from freeing a disk. */
+const BACKUP_WAIT_MS_MAX = 10_000
 
 export function deleteRecordsHandler({
   topics,
@@ -80,10 +82,14 @@ async function deleteWhenReadable(
 ): Promise<PartitionResponse> {
   const wait = known.whenReadable()
   if (wait !== null) await wait
-  const partition = wait === null ? known : findPartition()
+  // A running backup has the groups' offsets from before this request, so it needs the records behind those offsets. Stateful
+  // applications delete what they have read from their repartition topics all the time.
+  const backup = known.remote?.whenBackedUp(Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX)) ?? null
+  const waitedMs = backup === null ? 0 : await backup
+  const partition = wait === null && backup === null ? known : findPartition()
   return typeof partition === 'number'
     ? errorResponse(requested, partition)
-    : deleteInPartition(partition, requested, timeoutMs)
+    : deleteInPartition(partition, requested, Math.max(0, timeoutMs - waitedMs))
 }
 
 async function deleteInPartition(

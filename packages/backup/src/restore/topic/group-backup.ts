@@ -2,7 +2,7 @@
 import { storeOfTopic } from '@millrace/base'
 import { isInternalTopic, type TopicImage } from '@millrace/metadata'
 import { BackupError } from '../../core/backup-error.ts'
-import { lineageOf } from '../../core/restore-rules.ts'
+import { headOf, lineageOf } from '../../core/restore-rules.ts'
 import type { Checkpoint } from '../../store/checkpoint.ts'
 import { type RestoreDependencies, type RestoreRequest, validateRequest } from './restore-plan.ts'
 import { chooseTopicBackup, type GroupCommit, readGroupCommits } from './topic-backups.ts'
@@ -35,6 +35,15 @@ export async function readGroupBackup(
   if (backup.name.storeId !== cluster.image.remoteStore!.storeId)
     throw new BackupError(`The backup ${backup.name.id} is of an earlier cluster. Choose a later one.`, true)
   const commits = await readGroupCommits(dependencies.remote.catalog, backup, group)
+  const trimmed = commits.find(
+    ({ topic, partition, offset }) =>
+      isStore(topic) && offset < headOf(backup.image.topics.byName(topic)!, partition).startOffset,
+  )
+  if (trimmed !== undefined)
+    throw new BackupError(
+      `The backup ${backup.name.id} lacks records of ${trimmed.topic}-${trimmed.partition} that its state does not include, because they were deleted while it was made. Choose another one.`,
+      true,
+    )
   return {
     backup,
     topics: [...backup.image.topics.values()].filter(({ name }) => isStore(name)),
