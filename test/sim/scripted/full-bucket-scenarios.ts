@@ -111,6 +111,7 @@ const deletedDuringBackup: ScriptedScenario = {
       world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: rig.keysOf('data'), delayMs })
       rig.backUpSoon()
       world.runUntil(() => rig.leader('data').partition.remote!.uploader!.isBackingUp, CHANGE_MS, 'the cut')
+      rig.ledger.log({ topic: 'data', partition: 0 })!.deletableEnd = before
       client.deleteBeforeSoon('data', before)
     }
     deleteDuringBackup(1000, 1)
@@ -125,4 +126,8 @@ const deletedDuringBackup: ScriptedScenario = {
   },
 }
 
-export const fullBucketScenarios: readonly ScriptedScenario[] = [fullBucket, overtakenBackup, deletedDuringBackup]
+export const fullBucketScenarios: readonly ScriptedScenario[] = [
+  fullBucket,
+  overtakenBackup,
+  deletedDuringBackup,
+]

@@ -7,7 +7,8 @@ const ALL = 'connections'
 /** @returns undefined unless `max.connections.scope` is `broker` */
 export function brokerClientCounter(context: ShardContext): ClientCounter | undefined {
   const { config, counts } = context
-  if (config.connectionsScope === 'shard') return void maybeWarnOfScope(context)
+  maybeWarnOfScope(context)
+  if (config.connectionsScope === 'shard') return undefined
   const { connectionsMax = Infinity, connectionsPerIpMax = Infinity } = config.limits
   return {
     tryAdd(ip) {

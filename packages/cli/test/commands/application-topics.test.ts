@@ -224,7 +224,6 @@ test("a script can't delete a running application's changelog topic, but can rem
 test.each([
   ['grown', 'topic alter grown-in --partitions 4'],
   ['widened', 'kafka-tool kafka-topics --alter --topic widened-in --partitions 4'],
-  ['purged', 'topic alter store.purged.counts --set cleanup.policy=delete --set retention.ms=1'],
 ])('a script may change the application %s and then reset it, but not while it runs', async (group, line) => {
   await rig.send(group, 'a')
   {
@@ -235,6 +234,16 @@ test.each([
   await rig.follow((await rig.succeeds(line)).stderr, 'group reset')
   expect(await rig.topics(`store.${group}.`)).toEqual([])
 })
+
+test.each(['--set cleanup.policy=delete', '--partitions 9'])(
+  "a script can't break a stopped application's changelog topic with %s",
+  async (change) => {
+    await rig.count('transform', `idle${change.length}`, 'a', { a: 1 })
+    expect(await rig.cli(`topic alter store.idle${change.length}.counts ${change}`)).toMatchObject({
+      code: 1,
+    })
+  },
+)
 
 test('all state topics can be deleted together, and leftovers one by one', async () => {
   expect((await rig.succeeds('kafka-tool kafka-topics --delete --topic store.flow.*')).stderr).toContain(

@@ -67,7 +67,7 @@ test.each([
     await rig.producer.send(`store.${sort}.notes`, { value: 'mine' })
     const alone = `topic restore store.${sort}.${store} ${backup}`
     await rig.succeeds(`${alone} --dry-run`)
-    const { code, stderr } = await inTerminal(() => rig.cli(alone))
+    const { code, stderr } = await rig.cli(alone)
     expect(code).toBe(1)
     await rig.follow(stderr, 'group restore')
     expect(

@@ -1,5 +1,6 @@
 /** Deletes the committed and pending offsets of deleted topics, so that a new topic of the same name starts without any. */
-import { type Uuid, ZERO_UUID } from '@millrace/base'
+import { ZERO_UUID } from '@millrace/base'
+import type { UnfinishedDeletion } from '../carried-groups.ts'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset, OffsetKey } from '../stored-group.ts'
@@ -8,13 +9,6 @@ import { matchesTopicId } from './offset-fetch.ts'
 import { Tombstones } from './tombstones.ts'
 
 const DELETION_INTERVAL_MS = 10
-
-/** A deleted topic with more offsets than one write can delete. */
-export interface UnfinishedDeletion {
-  readonly topic: string
-  readonly topicId: Uuid
-  readonly atWallMs: number
-}
 
 /**
  * Deletes a topic's offsets only when it sees the metadata change that deletes or replaces the topic. A topic that is

@@ -98,7 +98,13 @@ class ChangeCheck {
     if (action === 'add-partitions' && change.count <= this.#existing.get(topic)!) return []
     const harms: Harm[] = []
     for (const claim of claims)
-      harms.push(...(await this.#attempt(claim.group, () => this.#judgeOwnTopic(change, claim))))
+      harms.push(
+        ...(await this.#attempt(
+          claim.group,
+          () => this.#judgeOwnTopic(change, claim),
+          isNeverAStep(change, claim),
+        )),
+      )
     if (action === 'add-partitions') harms.push(...(await this.#judgeReaders(topic)))
     if (action === 'delete') harms.push(...this.#warnOfLeftSchedule(topic))
     return harms
@@ -215,10 +221,10 @@ class ChangeCheck {
     return application.memberCount > 0 || ((await this.#queueOf(application))?.memberCount ?? 0) > 0
   }
 
-  async #attempt(group: string, judge: () => Promise<Harm[]>): Promise<Harm[]> {
+  async #attempt(group: string, judge: () => Promise<Harm[]>, protectsStopped = false): Promise<Harm[]> {
     try {
       const harms = await judge()
-      return (await this.#isProtected(group))
+      return (protectsStopped && this.#protection !== 'none') || (await this.#isProtected(group))
         ? harms
         : harms.map(({ problem, remedy }) => warning(problem, remedy))
     } catch (error) {
@@ -227,4 +233,10 @@ class ChangeCheck {
       return [warning(`can't tell if this harms an application with the group ${group}: ${error.message}`)]
     }
   }
+}
+
+/** Whether no later command makes this change useful. A reset deletes these topics, and only a scheduler's can be restored in turn. */
+function isNeverAStep({ action }: TopicChange, { kind, topic }: TopicClaim): boolean {
+  const holdsState = kind === 'changelog' || kind === 'checkpoint'
+  return holdsState && action !== 'delete' && !(action === 'restore' && belongsToScheduler(topic))
 }
