@@ -183,6 +183,25 @@ test.each<[string, (log: string) => void]>([
   expect(await verify(node)).toMatchObject({ ...DAMAGED, losses: [{ directory: '__cluster_metadata-0' }] })
 })
 
+test('fails if meta.properties and its copy are missing, but not for a partition alone', async () => {
+  const node = copyOf(stopped)
+  rmSync(join(node, 'meta.properties'))
+  expect(await verify(node)).toMatchObject(INTACT)
+  rmSync(join(node, 'meta.properties.copy'))
+  expect(await verify(node)).toMatchObject({ ...DAMAGED, losses: [{ directory: '.' }] })
+  for (const name of ['orders-0', '__cluster_metadata-0'])
+    expect(await verify(join(node, name)), name).toMatchObject(INTACT)
+})
+
+test("notices a missing last segment without the node's checkpoints", async () => {
+  const node = copyOf(stopped)
+  for (const name of readdirSync(node)) if (name.includes('-checkpoint')) rmSync(join(node, name))
+  expect(await verify(node)).toMatchObject(INTACT)
+  const log = join(node, 'orders-0')
+  removeSegment(log, 4)
+  for (const path of [node, log]) expect(await verify(path), path).toMatchObject(DAMAGED)
+})
+
 test.each([
   ['offset', 6],
   ['leader epoch', 15],

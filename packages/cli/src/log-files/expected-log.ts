@@ -16,6 +16,7 @@ import {
 } from '@millrace/storage'
 
 export const METADATA_LOG_DIR = '__cluster_metadata-0'
+const RECOVERY_POINTS = 'recovery-point-offset-checkpoint'
 
 export class ExpectedLogs {
   readonly #disk: Disk
@@ -28,7 +29,7 @@ export class ExpectedLogs {
 
   /** @throws DiskError */
   recoveryInputOf(directory: string): RecoveryInput {
-    const checkpointed = this.#checkpointed(directory, 'recovery-point-offset-checkpoint')
+    const checkpointed = this.#checkpointed(directory, RECOVERY_POINTS)
     const names = this.#disk.list(directory).map(({ name }) => name)
     const files = names
       .flatMap((name) => parseSegmentFileName(name) ?? [])
@@ -55,6 +56,15 @@ export class ExpectedLogs {
     }
   }
 
+  /** A dry run expects no records of a node that lacks its checkpoints, so the log's own files must tell its end. @throws DiskError */
+  withKnownEnd(input: RecoveryInput): RecoveryInput {
+    const { directory } = input
+    if (this.#disk.exists(resolve(checkpointDirOf(directory), RECOVERY_POINTS))) return input
+    // The directory may exist only in the dry run.
+    if (!this.#disk.exists(directory)) return input
+    return { ...input, recoveryPoint: this.recoveryInputOf(directory).recoveryPoint }
+  }
+
   /** Call this if a running node may have saved newer checkpoints. */
   forgetCheckpoints(): void {
     this.#checkpoints.clear()
@@ -63,8 +73,7 @@ export class ExpectedLogs {
   #checkpointed(directory: string, name: string): Offset | undefined {
     const partition = parsePartitionDirName(basename(directory))
     if (partition === null) return undefined
-    // The metadata log keeps its checkpoints in its own directory.
-    const holder = basename(directory) === METADATA_LOG_DIR ? directory : dirname(directory)
+    const holder = checkpointDirOf(directory)
     return getOrInsert(this.#checkpoints, resolve(holder, name), () => this.#open(holder, name))?.get(
       partition,
     )
@@ -79,4 +88,9 @@ export class ExpectedLogs {
       throw error
     }
   }
+}
+
+/** The metadata log keeps its checkpoints in its own directory. */
+function checkpointDirOf(directory: string): string {
+  return basename(directory) === METADATA_LOG_DIR ? directory : dirname(directory)
 }

@@ -32,6 +32,8 @@ export interface LogVerificationOptions {
 
 /** A running node appends, deletes and compacts during the check, so damage counts only if it is found this often. */
 const RUNNING_NODE_ATTEMPTS = 3
+/** Any of these shows that a directory is a node's, even if a copy lacks the others. */
+const NODE_ENTRIES = [...IDENTITY_FILES, METADATA_LOG_DIR]
 
 export class LogVerification {
   readonly losses: Loss[] = []
@@ -68,7 +70,7 @@ export class LogVerification {
     for (const [parent, logs] of byParent) {
       // If the root is itself a log's directory, its node is asked only about that log.
       const only = logs[0] === resolve(root) ? parsePartitionDirName(basename(logs[0])) : undefined
-      const isNode = IDENTITY_FILES.some((name) => this.#disk.exists(join(parent, name)))
+      const isNode = NODE_ENTRIES.some((name) => this.#disk.exists(join(parent, name)))
       if (isNode && only !== null) await this.#findLosses(parent, logs, only)
       const attempts = this.runningNodes.includes(parent) ? RUNNING_NODE_ATTEMPTS : 1
       for (const log of logs) if (!this.#segments.has(log)) await this.#verifyAsItIs(log, attempts)
@@ -80,7 +82,7 @@ export class LogVerification {
     try {
       const repair = await verifyDataDirectory(node, {
         only,
-        verifyLog: (disk, input) => this.#verifyLog(disk, input),
+        verifyLog: (disk, input) => this.#verifyLog(disk, this.#expected.withKnownEnd(input)),
         onCommitAhead: (directory, group) => void this.commitsAhead.push({ directory, group }),
       })
       for (const { lost, reason, ...partition } of repair.partitions)
