@@ -17,6 +17,7 @@ const ORDER: Readonly<Record<string, readonly string[]>> = {
     'examples',
   ],
   integration: [
+    'oracle',
     'install',
     'released',
     'bucket',
@@ -24,6 +25,7 @@ const ORDER: Readonly<Record<string, readonly string[]>> = {
     'groups',
     'testkit',
     'compaction',
+    'cluster-oracle',
     'packed',
     'chaos',
     'update',

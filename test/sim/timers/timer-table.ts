@@ -336,7 +336,7 @@ const logTimers: readonly Timer[] = [
   },
   {
     name: 'delete.retention.ms',
-    firesMs: [TIMEOUT_MS, TIMEOUT_MS + 2 * ISR_STABLE_MS],
+    firesMs: [TIMEOUT_MS, TIMEOUT_MS + ISR_STABLE_MS + 2 * CHECK_MS],
     topicConfig: { ...COMPACTED, 'max.compaction.lag.ms': '1000', 'delete.retention.ms': String(TIMEOUT_MS) },
     start: (client) => writeAndWatchFirst(client, [null]),
   },
