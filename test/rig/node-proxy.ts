@@ -19,6 +19,8 @@ const PREAMBLE_BYTES = 4
 const HOST = '127.0.0.1'
 const SECOND_HOST = '127.0.0.2'
 const SHARD_PORTS_INTERVAL_MS = 250
+/** The search blocks the thread that carries all proxied traffic, and takes longer with every socket on the machine. */
+const SHARD_PORTS_TIME_SHARE = 0.05
 
 export type Direction = 'to-node' | 'from-node'
 
@@ -71,9 +73,13 @@ export class NodeProxy implements AsyncDisposable {
   followShards(pid: number): void {
     if (!this.#coversShards) return
     clearInterval(this.#shardPortsTimer)
+    let nextMs = 0
     this.#shardPortsTimer = setInterval(() => {
+      const startMs = performance.now()
+      if (startMs < nextMs) return
       for (const port of listeningPorts(pid))
         if (port !== this.#targetPort) void this.#listen(SECOND_HOST, port, port)
+      nextMs = startMs + (performance.now() - startMs) / SHARD_PORTS_TIME_SHARE
     }, SHARD_PORTS_INTERVAL_MS).unref()
   }
 

@@ -92,7 +92,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'stable-at-uncommitted-marker',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 3',
     title: 'The last stable offset passes a transaction before its marker is committed',
     edits: [
       {
