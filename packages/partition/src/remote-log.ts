@@ -73,8 +73,6 @@ const STALE_BACKUP =
   'a lost object was replaced, but the newest backup may still need it: run `millrace backup now`'
 const NO_LAG = { lagBytes: 0, lagMs: 0, unsavedBytes: 0 }
 
-const BACKUP_POLL_MS = 20
-
 export class RemoteLog implements PartitionObserver {
   readonly recovery: RemoteLogRecovery
   readonly #partition: RemotePartition
@@ -242,18 +240,6 @@ export class RemoteLog implements PartitionObserver {
   /** Whether the backup has records below `offset`, or may get them from a running upload. */
   hasRecordsBelow(offset: Offset): boolean {
     return this.#isBackedUp && remoteHeadOf(this.#partition).startOffset < offset
-  }
-
-  /** @returns null unless a backup is uploading this partition; otherwise a promise of the time waited, at most about `timeoutMs` */
-  whenBackedUp(timeoutMs: number): Promise<number> | null {
-    if (this.uploader?.isBackingUp !== true) return null
-    const wait = async (): Promise<number> => {
-      let waitedMs = 0
-      for (; waitedMs < timeoutMs && this.uploader?.isBackingUp === true; waitedMs += BACKUP_POLL_MS)
-        await pause(this.#dependencies, BACKUP_POLL_MS)
-      return waitedMs
-    }
-    return wait()
   }
 
   /** Advances the remote log's start offset in the metadata, even if remote storage is down. @returns an error code */

@@ -44,6 +44,22 @@ export const backupMutants: readonly Mutant[] = [
     '0',
   ),
   bug(
+    'delete-records-precedes-cut',
+    'bucket-trim-at-cut',
+    "DeleteRecords does not wait between the cut of the groups' offsets and that of the topics",
+    'packages/backup/src/take/cut-backup.ts',
+    'isEarly: EARLY_STEPS.includes(step)',
+    'isEarly: false',
+  ),
+  bug(
+    'delete-records-finds-end-late',
+    'bucket-deletion-keeps-later-records',
+    'DeleteRecords up to the end also removes the records that arrive while it waits for a backup',
+    'packages/broker/src/handlers/delete-records.ts',
+    'deleteInPartition(present, requested, target,',
+    'deleteInPartition(present, requested, requested.offset < 0 ? present.highWatermark : target,',
+  ),
+  bug(
     'deletion-leaves-checkpoints',
     'bucket-full',
     'A deletion of backups removes their objects while the bucket still lists them',

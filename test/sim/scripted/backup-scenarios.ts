@@ -2,9 +2,11 @@
 import { assert, type Env } from '@millrace/base'
 import { Producer } from '@millrace/producer-client'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
+import { endsIn, startsIn } from '../tiering/backup-judge.ts'
 import { transactionName } from '../tiering/batch-list.ts'
 import { EAGER_COMPACTION } from '../tiering/topics.ts'
 import { CHANGE_MS } from './replicated-topic.ts'
+import { ScriptedClient } from './scripted-client.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { BUCKET, TIERED_AT_ONCE, WatchedBucket } from './watched-bucket.ts'
 
@@ -96,6 +98,37 @@ const groupAtCut: ScriptedScenario = {
   },
 }
 
+const trimAtCut: ScriptedScenario = {
+  id: 'bucket-trim-at-cut',
+  title: 'a group that keeps deleting what it has committed finds its next record in a backup',
+  shape: TWO_BROKERS,
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client, ledger } = rig
+    const trimmer = new ScriptedClient(cluster, 'trimmer')
+    const step = (): void => {
+      for (const topic of TOPICS) {
+        const before = client.commit('group', topic, client.produce(topic, ['value'])[0]! + 1)
+        ledger.log({ topic, partition: 0 })!.deletableEnd = before
+        trimmer.deleteBeforeSoon(topic, before)
+      }
+      world.runFor(50)
+    }
+    slowCuts(rig)
+    step()
+    const awaitBackup = rig.backUpSoon()
+    for (const endMs = world.nowMs + 3000; world.nowMs < endMs;) step()
+    awaitBackup()
+    const { image } = rig.newestBackup
+    const positions = [...ledger.positions(endsIn(image))]
+    for (const topic of TOPICS) {
+      const { offset } = positions.findLast((position) => position.topic === topic)!
+      const startOffset = startsIn(image)(ledger.log({ topic, partition: 0 })!)
+      assert(startOffset <= offset, `the backup lacks ${topic} from ${offset} to ${startOffset}`)
+    }
+  },
+}
+
 const lateTombstone: ScriptedScenario = {
   id: 'bucket-late-tombstone',
   title: 'a key that is deleted during an outage of the bucket is deleted in the next backup',
@@ -170,6 +203,7 @@ const topicAfterCut: ScriptedScenario = {
 export const backupScenarios: readonly ScriptedScenario[] = [
   commitAtCut,
   groupAtCut,
+  trimAtCut,
   lateTombstone,
   compactionAtCut,
   topicAfterCut,

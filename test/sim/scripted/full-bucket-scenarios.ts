@@ -98,31 +98,83 @@ const overtakenBackup: ScriptedScenario = {
   },
 }
 
+/** Adds two records to `data`, and runs until a backup has cut it. @returns a function that waits for the backup */
+function cutNewRecords(rig: WatchedBucket): () => void {
+  rig.client.produce('data', ['read', 'unread'])
+  const log = rig.ledger.log({ topic: 'data', partition: 0 })!
+  log.deletableEnd = log.endOffset
+  const awaitBackup = rig.backUpSoon()
+  rig.world.runUntil(() => rig.leader('data').partition.remote!.pausesCompaction, CHANGE_MS, 'the cut')
+  return awaitBackup
+}
+
+function slowUploads(rig: WatchedBucket, delayMs: number): void {
+  rig.world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: rig.keysOf('data'), delayMs })
+}
+
 const deletedDuringBackup: ScriptedScenario = {
   id: 'bucket-backup-keeps-deleted-records',
-  title: 'DeleteRecords waits for a running backup to upload the records, but only for seconds',
+  title: 'DeleteRecords waits for a running backup to upload the records, even after a failed upload',
   shape: { controllers: 1, brokers: 1, tiering: BUCKET },
   script(cluster) {
     using rig = new WatchedBucket(cluster)
     const { world, client } = rig
     client.createTopic('data')
-    const deleteDuringBackup = (delayMs: number, before: number): void => {
-      client.produce('data', ['read', 'unread'])
-      world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: rig.keysOf('data'), delayMs })
-      rig.backUpSoon()
-      world.runUntil(() => rig.leader('data').partition.remote!.uploader!.isBackingUp, CHANGE_MS, 'the cut')
-      rig.ledger.log({ topic: 'data', partition: 0 })!.deletableEnd = before
-      client.deleteBeforeSoon('data', before)
-    }
-    deleteDuringBackup(1000, 1)
-    world.runUntil(() => rig.head('data')?.endOffset === 2, CHANGE_MS, 'the upload')
-    assert(rig.head('data')!.startOffset === 0, 'the backup lacks a record that was there at its cut')
-    world.runFor(5000)
+    rig.backUpSoon()()
+    const heal = world.bucket.injectFault({ kind: 'failing', operation: 'put', keys: rig.keysOf('data') })
+    const awaitBackup = cutNewRecords(rig)
+    const awaitDeletion = client.deleteBeforeSoon('data', 1)
+    world.runFor(2000)
+    heal()
+    awaitBackup()
+    const { startOffset } = rig.newestBackup.image.partition('data', 0)!.head!
+    assert(startOffset === 0, 'the backup lacks a record that was there at its cut')
+    awaitDeletion()
     assert(client.beginning('data') === 1, 'the record is not deleted after the backup')
+  },
+}
 
-    deleteDuringBackup(20_000, 3)
-    world.runFor(11_000)
-    assert(client.beginning('data') === 3, 'the deletion waits for a slow bucket')
+const deletedToEnd: ScriptedScenario = {
+  id: 'bucket-deletion-keeps-later-records',
+  title: 'DeleteRecords up to the end keeps the records that arrive while it waits for a backup',
+  shape: { controllers: 1, brokers: 1, tiering: BUCKET },
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client, raw } = rig
+    client.createTopic('data')
+    slowUploads(rig, 1000)
+    cutNewRecords(rig)
+    const awaitDeletion = raw.begin(({ admin }) =>
+      admin.deleteRecords([{ topic: 'data', partition: 0, before: 'end' }]),
+    )
+    world.runFor(200)
+    client.produce('data', ['later'])
+    assert(client.beginning('data') === 0, 'the deletion has not waited')
+    awaitDeletion()
+    assert(client.beginning('data') === 2, 'the deletion does not end where the log ended at its arrival')
+  },
+}
+
+const deletedDuringSlowBackup: ScriptedScenario = {
+  id: 'bucket-slow-backup-lets-deletions-pass',
+  title: 'a slow backup delays the deletions in a partition only once, and is complete',
+  shape: { controllers: 1, brokers: 1, tiering: BUCKET },
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client } = rig
+    const timeDeletion = (before: number): number => {
+      const startMs = world.nowMs
+      client.deleteBefore('data', before)
+      return world.nowMs - startMs
+    }
+    client.createTopic('data')
+    slowUploads(rig, 12_000)
+    cutNewRecords(rig)
+    assert(timeDeletion(0) < 1000, 'a request waits although it deletes nothing')
+    assert(timeDeletion(1) < 11_000, 'the deletion waits for a slow bucket')
+    assert(timeDeletion(2) < 1000, 'each deletion waits again')
+    const isBackedUp = (): boolean => storeOf(rig).backupKey !== ''
+    world.runUntil(isBackedUp, CHANGE_MS, 'a complete backup')
   },
 }
 
@@ -130,4 +182,6 @@ export const fullBucketScenarios: readonly ScriptedScenario[] = [
   fullBucket,
   overtakenBackup,
   deletedDuringBackup,
+  deletedToEnd,
+  deletedDuringSlowBackup,
 ]

@@ -6,7 +6,7 @@ import { setTrueTime } from '../cluster/cluster-target.ts'
 import { PORTS } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { BucketConfig } from '../tiering/bucket-settings.ts'
-import { BucketWatch } from '../tiering/bucket-watch.ts'
+import { BucketWatch, type StoredBackup } from '../tiering/bucket-watch.ts'
 import { Ledger } from '../tiering/ledger.ts'
 import { LogWatch, type Replica } from '../tiering/log-watch.ts'
 import { Operator, type OperatorOptions } from '../tiering/operator.ts'
@@ -56,6 +56,10 @@ export class WatchedBucket implements Disposable {
 
   head(topic: string): RemoteHead | undefined {
     return this.ledger.image!.partition(topic, 0)!.head
+  }
+
+  get newestBackup(): StoredBackup {
+    return this.#operatorOptions.bucket.backupsOf(this.ledger).at(-1)!
   }
 
   /** Waits for a leader. */

@@ -14,6 +14,7 @@ import { commitRestore } from './restore-commit.ts'
 import { RestoreSafeguards } from './restore-safeguards.ts'
 import { infiniteRetentionRecord, restoredRetentions } from './restored-retention.ts'
 import { reserveSchemaIds } from './restored-schema-ids.ts'
+import { describeSkippedRecords } from './skipped-records.ts'
 
 type Request = RequestOf<'Backup'>
 
@@ -49,14 +50,16 @@ export async function restoreCluster(
   if (takesOver && !request.isForced) await requireStoppedSource(dependencies, backup)
   const retentions = restoredRetentions(backup.image, image, context.config)
   if (validateOnly) {
-    if (isRetentionOff || request.copyRecords.length > 0) return { backup, retentions }
+    if (request.copyRecords.length > 0) return { backup, retentions }
+    const warnings = await describeSkippedRecords(store, context.env.clock, backup)
+    if (isRetentionOff) return { backup, retentions, warnings }
     const expired = await countExpiredOffsets(store, backup, {
       retentions,
       nowWallMs: context.env.clock.wallMs(),
       onLost: (topic, error) =>
         context.env.log.warn({ topic, error }, 'the expired records of a backup could not be counted'),
     })
-    return { backup, retentions, expired }
+    return { backup, retentions, expired, warnings }
   }
   const overrides = isRetentionOff ? [...retentions.keys()].map(infiniteRetentionRecord) : []
   const safeguards = new RestoreSafeguards(dependencies)
@@ -71,7 +74,8 @@ export async function restoreCluster(
   const pinStore = safeguards.storeForPin(backup.name.id)
   await commitRestore({ ...dependencies, store: pinStore }, backup, { ancestors, takenOver }, records)
   context.env.log.info({ backup: backup.name.id, takenOver, isRetentionOff }, 'a backup is being restored')
-  return { backup, retentions, warnings: safeguards.warnings }
+  const skipped = await describeSkippedRecords(store, context.env.clock, backup)
+  return { backup, retentions, warnings: [...safeguards.warnings, ...skipped] }
 }
 
 async function findBackup({ store }: BackupDependencies, request: Request): Promise<Checkpoint> {

@@ -1,5 +1,6 @@
 /** The parts of a shard that make and restore backups. */
 import type { RequestContext } from '@millrace/net'
+import type { Partition } from '@millrace/partition'
 import { BackupAction, ErrorCode, type HandlersOf, withDefaults } from '@millrace/protocol'
 import type { BackupContext, BackupHost } from '../backup-host.ts'
 import { BackupError } from '../core/backup-error.ts'
@@ -44,6 +45,11 @@ export class ShardBackups {
   /** Whether a backup or a restore relies on this shard's partitions. */
   get isBusy(): boolean {
     return this.#cuts.isBusy || this.restoreJobs.isBusy
+  }
+
+  /** See `ShardCuts.whenUploaded`. */
+  whenUploaded(partition: Partition, timeoutMs: number): Promise<void> | null {
+    return this.#cuts.whenUploaded(partition, timeoutMs)
   }
 
   onImage(): void {

@@ -77,11 +77,11 @@ export class BackupCut {
     this.#stale.giveUpOrRetry(
       findBlockers(before, ({ leader }) => (leader === NO_NODE ? 'it has no leader' : null)),
     )
-    // Check that all leaders are reachable, by sending them a harmless `cancel` step. The backup is about to pause transaction
-    // markers, and waiting for an unreachable broker would prolong that pause.
-    await this.#sendToLeaders(CutStep.cancel)
-    const reached = this.#leaders
+    const asked = this.#leaders
     try {
+      // Every leader must delay deletions before any offset is cut. This step also checks that all are reachable. The backup is
+      // about to pause transaction markers, and waiting for an unreachable broker would prolong that pause.
+      await this.#sendToLeaders(CutStep.prepare)
       const image = await this.#takeConsistentCut()
       const reports = [...(await this.#awaitUploads(image))]
       return {
@@ -90,7 +90,7 @@ export class BackupCut {
       }
     } finally {
       // Failures are ignored. A broker that misses the cancellation resumes its transaction markers after a timeout.
-      void Promise.allSettled(reached.map((broker) => this.#send(broker, CutStep.cancel, {})))
+      void Promise.allSettled(asked.map((broker) => this.#send(broker, CutStep.cancel, {})))
     }
   }
 

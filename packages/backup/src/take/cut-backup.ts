@@ -7,7 +7,7 @@ import { mapConcurrent, ObjectStoreError, type Uuid } from '@millrace/base'
 import { GROUPS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { BackupPoint, Deadline, Partition, Uploader } from '@millrace/partition'
 import { CutStep, RepairOutcome, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { remoteHeadOf } from '@millrace/tiering'
+import { pause, remoteHeadOf } from '@millrace/tiering'
 import type { BackupContext, BackupHost } from '../backup-host.ts'
 import { objectExists } from '../store/bucket-checks.ts'
 import { idOf } from './backup-cut.ts'
@@ -18,10 +18,16 @@ type UploadBlocker = NonNullable<Response['obstacles']>[number]
 
 interface ShardCut {
   readonly cuts: Map<Uploader, BackupPoint>
-  expiry: Deadline
+  /** The partitions in which a deletion has stopped waiting for this backup. */
+  readonly overtaken: Set<Partition>
+  /** Whether the step `topics` is still to come. */
+  readonly isEarly: boolean
+  readonly expiry: Deadline
 }
 
 const EXPIRY_MS = 15_000
+const UPLOAD_POLL_MS = 20
+const EARLY_STEPS: readonly number[] = [CutStep.prepare, CutStep.hold, CutStep.offsets]
 /** An open transaction counts as hanging once it has blocked backups for this much longer than any transaction may last. */
 const HANGING_PADDING_MS = 60_000
 const OBSTACLES_MAX = 1000
@@ -50,6 +56,9 @@ export class ShardCuts {
   }
 
   handle({ cutId, step, isFull, listsUnmarked, omitted, lost }: Request): Response | Promise<Response> {
+    // A requester of 0.5.0 or earlier sends no `prepare`.
+    if (step === CutStep.prepare || step === CutStep.hold) this.#createOrRenewCut(cutId, step)
+    if (step === CutStep.prepare) return {}
     if (step === CutStep.hold)
       return this.#markerHold
         .begin(cutId, listsUnmarked)
@@ -63,8 +72,34 @@ export class ShardCuts {
     return {}
   }
 
+  /**
+   * Call it before records are deleted. A running backup may have a group's offset from before the group read them. Stateful
+   * applications delete what they have read from their repartition topics all the time.
+   * @returns null if no backup has yet to upload the partition. Otherwise it resolves after the upload, or after `timeoutMs`. Then
+   * later deletions don't wait for the same backup again.
+   */
+  whenUploaded(partition: Partition, timeoutMs: number): Promise<void> | null {
+    return this.#cutsThatNeed(partition).length === 0 ? null : this.#awaitUpload(partition, timeoutMs)
+  }
+
+  async #awaitUpload(partition: Partition, timeoutMs: number): Promise<void> {
+    const { clock } = this.#context.env
+    const endMs = clock.monoMs() + timeoutMs
+    while (clock.monoMs() < endMs && this.#cutsThatNeed(partition).length > 0)
+      await pause(this.#context, UPLOAD_POLL_MS)
+    for (const { overtaken } of this.#cutsThatNeed(partition)) overtaken.add(partition)
+  }
+
+  #cutsThatNeed(partition: Partition): ShardCut[] {
+    return [...this.#cutsById.values()].filter(({ cuts, overtaken, isEarly }) => {
+      const uploader = partition.remote?.uploader ?? null
+      if (uploader === null || overtaken.has(partition)) return false
+      return isEarly || cuts.get(uploader)?.isPending === true
+    })
+  }
+
   #recordEndOffsets(cutId: Uuid, step: number, isFull: boolean): Response {
-    const { cuts } = this.#createOrRenewCut(cutId)
+    const { cuts } = this.#createOrRenewCut(cutId, step)
     const uploaders = [...this.#remoteStorage.uploaders()].filter(
       ({ partition, isUploadEnabled: isCopying }) => isCopying && cutStepForTopic(partition.topic) === step,
     )
@@ -75,7 +110,7 @@ export class ShardCuts {
   }
 
   #reportUploadProgress(cutId: Uuid, omitted: ReadonlySet<string>): Response {
-    const all = [...this.#createOrRenewCut(cutId).cuts]
+    const all = [...this.#createOrRenewCut(cutId, CutStep.collect).cuts]
     for (const [uploader, cut] of all) if (omitted.has(idOf(partitionOf(uploader)))) cut.isVoid = true
     const cuts = all.filter(([, { isVoid }]) => !isVoid)
     this.#remoteStorage.uploads.startDueSteps(
@@ -140,12 +175,14 @@ export class ShardCuts {
     return { repairs }
   }
 
-  #createOrRenewCut(cutId: Uuid): ShardCut {
+  #createOrRenewCut(cutId: Uuid, step: number): ShardCut {
     const { deadlines } = this.#context
     const known = this.#cutsById.get(cutId)
     if (known !== undefined) deadlines.cancel(known.expiry)
     const renewed = {
       cuts: known?.cuts ?? new Map(),
+      overtaken: known?.overtaken ?? new Set(),
+      isEarly: EARLY_STEPS.includes(step),
       expiry: deadlines.after(EXPIRY_MS, () => this.#discardCut(cutId)),
     }
     this.#cutsById.set(cutId, renewed)

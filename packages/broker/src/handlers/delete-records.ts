@@ -3,6 +3,7 @@
  *
  * - −1 stands for the high watermark; nothing beyond it can be deleted. The request first waits until the high watermark
  *   covers all records that were acknowledged before it arrived.
+ * - It then waits a while for a running backup to upload the records. Records that arrive meanwhile stay.
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
  * - Answered once the new start is durable, here and in every in-sync replica's log. For a tiered topic, the metadata
@@ -10,7 +11,8 @@
  * - If a partition is named several times, the last offset wins, as in Kafka. The earlier entries are skipped, because
  *   each deletion writes a checkpoint and a request could hold hundreds of thousands of entries.
  */
-import { NO_OFFSET } from '@millrace/base'
+import type { ShardBackups } from '@millrace/backup/shard'
+import { type Env, NO_OFFSET, type Offset } from '@millrace/base'
 import { isInternalTopic } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -24,15 +26,18 @@ type PartitionRequest = TopicRequest['partitions'][number]
 type TopicResponse = ResponseInputOf<'DeleteRecords'>['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
+interface Dependencies {
+  readonly topics: TopicTable
+  readonly env: Pick<Env, 'clock'>
+  readonly backups: Pick<ShardBackups, 'whenUploaded'>
+}
+
 const HIGH_WATERMARK = -1
 /** A slow bucket must not keep anybody from freeing a disk. */
 const BACKUP_WAIT_MS_MAX = 10_000
 
-export function deleteRecordsHandler({
-  topics,
-}: {
-  readonly topics: TopicTable
-}): Handler<'DeleteRecords', RequestContext> {
+export function deleteRecordsHandler(dependencies: Dependencies): Handler<'DeleteRecords', RequestContext> {
+  const { topics } = dependencies
   return async (request) => {
     // To save memory, only partitions that this shard leads get a promise. A request may list tens of thousands of partitions.
     const deletions: Promise<unknown>[] = []
@@ -43,7 +48,7 @@ export function deleteRecordsHandler({
           leaderPartitionOrError(topics.byName(name), requested.partitionIndex)
         const known = findPartition()
         if (typeof known === 'number') return errorResponse(requested, known)
-        const deletion = deleteWhenReadable(known, findPartition, requested, request.timeoutMs)
+        const deletion = deleteAfterWaits(dependencies, known, findPartition, requested, request.timeoutMs)
         deletions.push(deletion.then((result) => (partitions[at] = result)))
         // A placeholder until the deletion finishes.
         return errorResponse(requested, ErrorCode.REQUEST_TIMED_OUT)
@@ -73,8 +78,9 @@ function dedupePartitions(partitions: PartitionRequest[]): PartitionRequest[] {
   return [...byIndex.values()]
 }
 
-/** @param findPartition looks the partition up again, because its leader may change during the wait */
-async function deleteWhenReadable(
+/** @param findPartition looks the partition up again, because its leader may change during a wait */
+async function deleteAfterWaits(
+  { backups, env: { clock } }: Dependencies,
   known: Partition,
   findPartition: () => Partition | number,
   requested: PartitionRequest,
@@ -82,28 +88,41 @@ async function deleteWhenReadable(
 ): Promise<PartitionResponse> {
   const wait = known.whenReadable()
   if (wait !== null) await wait
-  // A running backup has the groups' offsets from before this request, so it needs the records behind those offsets. Stateful
-  // applications delete what they have read from their repartition topics all the time.
-  const backup = known.remote?.whenBackedUp(Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX)) ?? null
-  const waitedMs = backup === null ? 0 : await backup
-  const partition = wait === null && backup === null ? known : findPartition()
-  return typeof partition === 'number'
-    ? errorResponse(requested, partition)
-    : deleteInPartition(partition, requested, Math.max(0, timeoutMs - waitedMs))
+  const partition = wait === null ? known : findPartition()
+  if (typeof partition === 'number') return errorResponse(requested, partition)
+  const target = requested.offset === HIGH_WATERMARK ? partition.highWatermark : requested.offset
+  const removesRecords = target > partition.logStartOffset && validate(partition, target) === ErrorCode.NONE
+  const upload = removesRecords
+    ? backups.whenUploaded(partition, Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX))
+    : null
+  if (upload === null) return deleteInPartition(partition, requested, target, timeoutMs)
+  const endMs = clock.monoMs() + timeoutMs
+  await upload
+  const present = findPartition()
+  if (typeof present === 'number') return errorResponse(requested, present)
+  // If the topic was created again meanwhile, the target is the offset of other records.
+  if (present.topicId !== partition.topicId)
+    return errorResponse(requested, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  return deleteInPartition(present, requested, target, Math.max(0, endMs - clock.monoMs()))
+}
+
+/** @returns an error code */
+function validate({ log, topic, highWatermark }: Partition, target: Offset): number {
+  const { cleanupPolicy } = log.config
+  const isOnlyCompacted = cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')
+  if (isOnlyCompacted || isInternalTopic(topic)) return ErrorCode.POLICY_VIOLATION
+  return target < 0 || target > highWatermark ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE
 }
 
 async function deleteInPartition(
   partition: Partition,
   requested: PartitionRequest,
+  target: Offset,
   timeoutMs: number,
 ): Promise<PartitionResponse> {
-  const { log, highWatermark, logStartOffset } = partition
-  const { cleanupPolicy } = log.config
-  const isOnlyCompacted = cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')
-  if (isOnlyCompacted || isInternalTopic(partition.topic))
-    return errorResponse(requested, ErrorCode.POLICY_VIOLATION)
-  const target = requested.offset === HIGH_WATERMARK ? highWatermark : requested.offset
-  if (target < 0 || target > highWatermark) return errorResponse(requested, ErrorCode.OFFSET_OUT_OF_RANGE)
+  const rejection = validate(partition, target)
+  if (rejection !== ErrorCode.NONE) return errorResponse(requested, rejection)
+  const { logStartOffset } = partition
   // Wait even if our log start is already past the target: the other replicas may not have moved theirs yet.
   const lowWatermark = target > logStartOffset ? target : logStartOffset
   const errorCode = await partition.deleteRecords(lowWatermark, timeoutMs)

@@ -3,6 +3,7 @@
  * that run on the shard itself are listed here, and omitting one is a compile error. All other APIs are routed to a coordinator
  * or to the controller.
  */
+import type { ShardBackups } from '@millrace/backup/shard'
 import { type GroupApiName, normalizeListFilters } from '@millrace/coordinator'
 import { unexpectedSaslHandlers } from '@millrace/login'
 import { describeAcls, describeClientQuotas, describeCredentials } from '@millrace/metadata'
@@ -65,14 +66,12 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof scrubHandler>[0] &
   Parameters<typeof describeSharePartitionsHandler>[0] &
   Parameters<typeof listOffsetsHandler>[0] &
+  Parameters<typeof deleteRecordsHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
     /** The whole configuration, so that a handler can read any key. */
     readonly config: ShardConfig
     readonly shareHandlers: HandlersOf<'ShareFetch' | 'ShareAcknowledge', RequestContext>
-    readonly backupHandlers: HandlersOf<
-      'Backup' | 'CutBackup' | 'RestoreTopic' | 'RestorePartitions',
-      RequestContext
-    >
+    readonly backups: Pick<ShardBackups, 'handlers'>
   }
 
 export type LocalHandlers = HandlersOf<
@@ -106,7 +105,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
     SchemaRegistry: schemaRegistryHandler(dependencies),
     Scrub: scrubHandler(dependencies),
-    ...dependencies.backupHandlers,
+    ...dependencies.backups.handlers,
     ...dependencies.shareHandlers,
     DescribeSharePartitions: describeSharePartitionsHandler(dependencies),
     DescribeLogDirs: describeLogDirsHandler(dependencies),

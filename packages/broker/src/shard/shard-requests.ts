@@ -257,7 +257,7 @@ export class ShardRequests {
       peers: () => this.peers,
       shareHandlers: this.shareGroups.handlers,
       sharePartitions: this.shareGroups.partitions,
-      backupHandlers: this.backups.handlers,
+      backups: this.backups,
       verifier: this.#verifier,
       writeMarker: (partition, marker) =>
         this.coordinators.writeMarker(partition, marker) ?? appendMarker(partition, marker),

@@ -4,6 +4,7 @@ import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { DirectoryStore } from '../../../tiering/src/node/directory-store.ts'
@@ -252,4 +253,26 @@ test('a restore warns if its source ignores pins, unless it copies the backup or
   })
   const current = await startProduction()
   expect((await (await startOn(current.bucket)).cli('cluster restore --dry-run')).stderr).toBe('')
+})
+
+test('a restore names the groups whose next records the backup lacks', async () => {
+  const { bucket, server, backUp } = await startProduction()
+  {
+    await using admin = new Admin({ bootstrap: server.bootstrap })
+    const at = (topic: string, offset: number) => ({ topic, partition: 0, offset })
+    await admin.alterGroupOffsets('behind', [at('orders', 0), at('clicks', 0)])
+    await admin.alterGroupOffsets('level', [at('orders', 0)])
+    await admin.alterGroupOffsets('level', [at('orders', 1)])
+    await admin.deleteRecords([{ topic: 'orders', partition: 0, before: 1 }])
+  }
+  const backupId = await backUp()
+  await server.close()
+  const { cli } = await startOn(bucket)
+  for (const option of [' --dry-run', '']) {
+    const { code, stderr } = await cli(`cluster restore --backup=${backupId}${option}`)
+    expect([code, stderr.match(/group .*/g)]).toEqual([
+      0,
+      [expect.stringMatching(/behind .*orders-0 \(offset 0, start 1\)\./)],
+    ])
+  }
 })

@@ -128,6 +128,17 @@ test('nothing is restored while an input lacks records that the state needs', as
   await rig.count('transform', 'short', 'a', { a: 3 })
 })
 
+test('a backup is rejected if a repartition topic starts above its offsets', async () => {
+  await rig.count('pipeline', 'trimmed', 'ab', { a: 1, b: 1 })
+  const commits = await rig.admin.listGroupOffsets('trimmed')
+  const { topic, partition, offset } = commits.find((one) => one.topic !== 'trimmed-in' && one.offset > 0)!
+  await rig.admin.deleteRecords([{ topic, partition, before: offset }])
+  await rig.succeeds(`group restore trimmed ${await backUp()} --dry-run`)
+  await rig.admin.alterGroupOffsets('trimmed', [{ topic, partition, offset: offset - 1 }])
+  const { code, stderr } = await rig.cli(`group restore trimmed ${await backUp()}`)
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`lacks records of ${topic}-${partition}`)])
+})
+
 test('input that expires during a restore stops the application, and is not skipped', async () => {
   await rig.count('transform', 'late', 'a', { a: 1 })
   const backup = await backUp()

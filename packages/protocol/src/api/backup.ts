@@ -148,7 +148,8 @@ export const backup = defineApi({
     /** With `restore`: the backup's cluster was at a feature level whose brokers ignore pins. */
     sourceIgnoresPins: bool({ tag: 24, default: false }),
     /**
-     * With `restore`: the protections that the cluster lacks, because the bucket has rejected their writes.
+     * With `restore`: the protections that the cluster lacks, because the bucket has rejected their writes, and the groups
+     * whose offsets are below the backup's start.
      * With `delete`: why something was not deleted.
      */
     warnings: array(string(), { tag: 25, default: [] }),

@@ -36,6 +36,11 @@ export const CutStep = {
   cancel: 6,
   /** Asks the leaders to upload the partitions in `lost` again. */
   repair: 7,
+  /**
+   * The first step. From now on, DeleteRecords waits for the backup. Releases up to 0.5.0 take it for a step that cuts no
+   * partition, and send `cancel` in its place.
+   */
+  prepare: 8,
 } as const
 
 export const RepairOutcome = {

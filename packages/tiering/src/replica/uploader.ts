@@ -41,11 +41,6 @@ export class Uploader {
     return this.#machine.pausesCompaction(this.#nowMs)
   }
 
-  /** Whether a backup waits for uploads that have not failed. */
-  get isBackingUp(): boolean {
-    return this.#machine.backupPoints.nextEndOffset !== null && this.failure === null
-  }
-
   /** @throws DiskError */
   get lag(): { readonly lagBytes: number; readonly lagMs: number } {
     return this.#machine.sampleLag(this.#nowMs)

@@ -2,10 +2,15 @@
 import { storeOfTopic } from '@millrace/base'
 import { isInternalTopic, type TopicImage } from '@millrace/metadata'
 import { BackupError } from '../../core/backup-error.ts'
-import { headOf, lineageOf } from '../../core/restore-rules.ts'
+import { lineageOf } from '../../core/restore-rules.ts'
 import type { Checkpoint } from '../../store/checkpoint.ts'
 import { type RestoreDependencies, type RestoreRequest, validateRequest } from './restore-plan.ts'
-import { chooseTopicBackup, type GroupCommit, readGroupCommits } from './topic-backups.ts'
+import {
+  chooseTopicBackup,
+  findCommitsBelowStart,
+  type GroupCommit,
+  readGroupCommits,
+} from './topic-backups.ts'
 
 export interface GroupBackup {
   readonly backup: Checkpoint
@@ -35,10 +40,7 @@ export async function readGroupBackup(
   if (backup.name.storeId !== cluster.image.remoteStore!.storeId)
     throw new BackupError(`The backup ${backup.name.id} is of an earlier cluster. Choose a later one.`, true)
   const commits = await readGroupCommits(dependencies.remote.catalog, backup, group)
-  const trimmed = commits.find(
-    ({ topic, partition, offset }) =>
-      isStore(topic) && offset < headOf(backup.image.topics.byName(topic)!, partition).startOffset,
-  )
+  const trimmed = findCommitsBelowStart(backup, commits).find(({ topic }) => isStore(topic))
   if (trimmed !== undefined)
     throw new BackupError(
       `The backup ${backup.name.id} lacks records of ${trimmed.topic}-${trimmed.partition} that its state does not include, because they were deleted while it was made. Choose another one.`,

@@ -17,7 +17,7 @@ import {
 } from '@millrace/protocol'
 import type { Catalog, CheckpointName } from '@millrace/tiering'
 import { BackupError } from '../../core/backup-error.ts'
-import type { GroupOffsets, GroupPosition } from '../../core/restore-rules.ts'
+import { type GroupOffsets, type GroupPosition, headOf } from '../../core/restore-rules.ts'
 import type { BackupDependencies } from '../../store/backup-dependencies.ts'
 import { type Checkpoint, listCheckpoints, readCheckpoint } from '../../store/checkpoint.ts'
 import { recordsOf, remoteChunks } from './committed-records.ts'
@@ -115,24 +115,42 @@ export async function readGroupOffsets(
   return groups
 }
 
-/** A consumer group's offsets in all topics of the backup, sorted. */
+/**
+ * The offsets of one consumer group, or of all, in all topics of the backup, sorted.
+ * @param throwIfCancelled called before each block is decoded
+ */
 export async function readGroupCommits(
   catalog: Catalog,
   backup: Checkpoint,
-  group: string,
-): Promise<GroupCommit[]> {
-  const commits = new Map<string, GroupCommit>()
-  await scanGroupLogs(catalog, listGroupLogs(backup, undefined), [Buffer.from(group)], (record) => {
-    if (record.type !== 'OffsetCommit' || record.key.group !== group) return
+  onlyGroup: string | null,
+  throwIfCancelled?: () => void,
+): Promise<(GroupCommit & { readonly group: string })[]> {
+  const commits = new Map<string, GroupCommit & { readonly group: string }>()
+  const onRecord = (record: CoordinatorRecord): void => {
+    if (record.type !== 'OffsetCommit' || (onlyGroup !== null && record.key.group !== onlyGroup)) return
     const topic = backup.image.topics.byName(record.key.topic)
     const position = topic && positionIn(record, topic.name, topic.id)?.position
-    const place = { topic: record.key.topic, partition: record.key.partition }
-    if (position) commits.set(partitionName(place), { ...place, ...position })
-    else commits.delete(partitionName(place))
-  })
+    const place = { group: record.key.group, topic: record.key.topic, partition: record.key.partition }
+    const key = `${partitionName(place)} ${place.group}`
+    if (position) commits.set(key, { ...place, ...position })
+    else commits.delete(key)
+  }
+  const logs = listGroupLogs(backup, undefined)
+  await scanGroupLogs(catalog, logs, [Buffer.from(onlyGroup ?? '')], onRecord, throwIfCancelled)
   return [...commits.values()]
     .filter(({ offset }) => offset >= 0)
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+}
+
+/** The commits whose next record the backup lacks, each with the offset at which the backup starts instead. */
+export function findCommitsBelowStart<Commit extends GroupCommit>(
+  { image }: Checkpoint,
+  commits: readonly Commit[],
+): (Commit & { readonly startOffset: Offset })[] {
+  return commits.flatMap((commit) => {
+    const { startOffset } = headOf(image.topics.byName(commit.topic)!, commit.partition)
+    return commit.offset < startOffset ? [{ ...commit, startOffset }] : []
+  })
 }
 
 /** Decodes only the records whose keys contain one of `keyParts`. Those of one group arrive in order. */
@@ -141,9 +159,11 @@ async function scanGroupLogs(
   heads: readonly RemoteHead[],
   keyParts: readonly Buffer[],
   onRecord: (record: CoordinatorRecord) => void,
+  throwIfCancelled?: () => void,
 ): Promise<void> {
   await mapConcurrent(heads, READS_AT_ONCE, async (head) => {
     for await (const chunk of remoteChunks(catalog, [head])) {
+      throwIfCancelled?.()
       for (const { key, value } of recordsOf(chunk)) {
         const keyBytes = key && asBuffer(key)
         if (keyBytes === null || !keyParts.some((part) => keyBytes.includes(part))) continue
