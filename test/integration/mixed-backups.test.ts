@@ -1,8 +1,10 @@
-/** Nodes of 0.5.0 ignore the fields that `group restore` and `backup delete` add to their requests and to the metadata. */
+/** Nodes of 0.5.0 ignore what later releases add to the requests and the metadata of backups. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { Cluster as Client } from '@millrace/client'
+import { BackupAction } from '@millrace/protocol'
 import { expect, it, onTestFinished } from 'vitest'
 import { ApplicationRig } from '../../packages/cli/test/application-rig.ts'
 import { awaitFirstBackup } from '../../packages/cli/test/first-backup.ts'
@@ -50,4 +52,29 @@ it('during an upgrade from 0.5.0, group restore and backup delete do all of thei
   await expectNoChange('backup delete --all --yes')
   await rig.succeeds(`group restore bank ${backup}`)
   await rig.count('transform', 'bank', 'ab', { a: 4, b: 3 })
+})
+
+it('a broker of 0.5.0 and a newer one each make a complete backup of the other', async () => {
+  const bucket = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
+  onTestFinished(() => rmSync(bucket, { recursive: true, force: true }))
+  const settings = { ...PATIENT, 'remote.storage.url': pathToFileURL(bucket).href }
+  await using cluster = await Cluster.start({ main: OLD, controllers: 1, brokers: 2, settings })
+  const broker = cluster.node(2)
+  expect(await broker.stop(), broker.output).toBe(0)
+  broker.main = NEW
+  await cluster.startAll()
+  const rig = new ApplicationRig(cluster.bootstrap)
+  onTestFinished(() => rig.close())
+  await rig.admin.createTopics([{ name: 'data', assignments: [[1], [2]] }])
+  const client = new Client({ bootstrap: cluster.bootstrap })
+  onTestFinished(() => client.close())
+  await client.refresh(['data'])
+  for (const [round, requester] of client.metadata.brokers.entries()) {
+    for (const partition of [0, 1]) await rig.producer.send('data', { value: 'a', partition })
+    const request = { action: BackupAction.create, timeoutMs: 30_000 }
+    const { errorMessage, topics } = await client.request(requester, 'Backup', request)
+    const ends = topics.find(({ name }) => name === 'data')?.partitions.map(({ endOffset }) => endOffset)
+    expect(ends, errorMessage ?? '').toEqual([round + 1, round + 1])
+  }
+  expect(client.metadata.brokers).toHaveLength(2)
 })
