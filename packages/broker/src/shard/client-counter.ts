@@ -25,12 +25,14 @@ export function brokerClientCounter(context: ShardContext): ClientCounter | unde
 }
 
 /** An operator who sets one of Kafka's keys may expect Kafka's meaning. */
-function maybeWarnOfScope({ config: { staticEntries, shards }, env, start }: ShardContext): void {
+function maybeWarnOfScope({ config: { staticEntries, shards, limits }, env, start }: ShardContext): void {
   const keys = ['max.connections', 'max.connections.per.ip'].filter((key) => staticEntries.has(key))
-  if (keys.length === 0 || shards === 1 || staticEntries.has('max.connections.scope')) return
+  if (keys.length === 0 || shards <= 1 || staticEntries.has('max.connections.scope')) return
   if (start.shard === 0 && !start.isRestart)
     env.log.warn(
       { keys, shards },
-      'the connection limits apply to each shard. Set max.connections.scope to broker for one total, as in Kafka, or to shard to keep this',
+      'the connection limits apply to each shard. Set max.connections.scope to shard to keep this, or to broker for one total, as in Kafka. ' +
+        `With broker, all shards together accept at most ${limits.connectionsMax} connections (max.connections), ` +
+        `and ${limits.connectionsPerIpMax} from one address (max.connections.per.ip)`,
     )
 }

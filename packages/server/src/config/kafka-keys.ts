@@ -92,10 +92,10 @@ const GUARDED_KEYS: ReadonlyMap<string, KeyGuard> = new Map(
       String(INT_MAX),
       'new connections would not be slowed down. Limit them with max.connections.per.ip or in a proxy, and remove the key',
     ),
-    // This guard applies only to the per-listener form. Millrace supports the node-wide `max.connections`.
+    // This guard applies only to the per-listener form. Millrace supports `max.connections` without a listener's prefix.
     'max.connections': singleValueGuard(
       String(INT_MAX),
-      'a listener has no limit of its own. Set max.connections for the whole node, and remove the key',
+      'a listener has no limit of its own. Limit all listeners with max.connections and max.connections.scope=broker, and remove the key',
     ),
     'max.connections.per.ip.overrides': ipOverridesProblem,
     'quota.consumer.default': defaultQuotaGuard(),
