@@ -17,6 +17,7 @@ import type { ClusterChecks } from './cluster-checks.ts'
 import { WALL_START_MS } from './cluster-target.ts'
 import { FLUSH_KEYS } from '../workload/operation.ts'
 import { DATA_FOLDER, type NodePlan } from './node-plan.ts'
+import { StallMeter } from './stall-meter.ts'
 
 export interface ClusterNodeOptions {
   readonly world: World
@@ -25,6 +26,13 @@ export interface ClusterNodeOptions {
   /** One configuration per start, used in rotation. */
   readonly loaded: readonly LoadedConfig[]
   readonly checks: ClusterChecks
+}
+
+/** A batch of partitions that has moved between two shards. */
+export interface ShardMove {
+  readonly source: number
+  readonly target: number
+  readonly startMs: number
 }
 
 const RESTART_MS = 1000
@@ -37,6 +45,8 @@ export class ClusterNode {
   view: NodeView | null = null
   readonly plan: NodePlan
   readonly machine: SimNode
+  /** The moves of all its processes, oldest first. */
+  readonly moves: ShardMove[] = []
   readonly #options: ClusterNodeOptions
   readonly #shardRng: Rng
   #files: MetadataFiles
@@ -49,6 +59,8 @@ export class ClusterNode {
   #stoppedLife = 0
   /** Set if the process was asked to stop while it was starting. */
   #onStarted: ((running: RunningNode) => void) | null = null
+  /** Measures from the stop of a serving process, or else from its start, because a failed start shuts down too. */
+  #stalls: StallMeter | null = null
   #haltsSeen = 0
   /** Counts the starts. Callbacks of an earlier start are ignored. */
   #life = 0
@@ -162,6 +174,7 @@ export class ClusterNode {
     const life = this.#life
     this.#abort = new AbortController()
     this.#onStarted = null
+    this.#restartStallMeter()
     this.machine.start((env) => this.#main(env, life))
   }
 
@@ -249,6 +262,7 @@ export class ClusterNode {
     const { world, checks } = this.#options
     if (!this.machine.isAlive) return
     this.#mustRun = false
+    if (this.#running !== null && !this.isStopping) this.#restartStallMeter()
     const life = this.#life
     this.#stoppedLife = life
     const isOver = (): boolean => this.#life !== life || !this.machine.isAlive
@@ -265,7 +279,7 @@ export class ClusterNode {
       const close = (node: RunningNode): void =>
         void node.close().then(later, (error: unknown) => {
           // With a failing or hanging disk the node can't shut down cleanly. It reports that and exits.
-          if (!(error instanceof ShutdownHangError) && !this.#isForgiven(error)) throw error
+          if (!this.#isForgiven(error)) throw error
           later()
         })
       // If the start completes despite the abort, close the node afterwards, as a real process does.
@@ -285,11 +299,11 @@ export class ClusterNode {
   async #main(env: Env, life: number): Promise<void> {
     const disk = new ObservedDisk(env.disk, this.#files, this.machine.disk)
     try {
-      const { loaded } = this.#options
-      const running = await startNode({ ...env, disk }, loaded[(life - 1) % loaded.length]!, {
+      const running = await startNode({ ...env, disk }, this.#configOf(life), {
         signal: this.#abort.signal,
         shardHeapBytes: this.plan.shardHeapBytes,
         onQuorum: (quorum) => this.#onQuorum(quorum),
+        onHung: () => this.#onHung(),
         onParts: (view) => {
           this.view = view
           this.#syncObstacle = () => (this.#life === life ? view.syncObstacle() : 'stopped')
@@ -311,6 +325,24 @@ export class ClusterNode {
     }
   }
 
+  #configOf(life: number): LoadedConfig {
+    const { loaded } = this.#options
+    return loaded[(life - 1) % loaded.length]!
+  }
+
+  #restartStallMeter(): void {
+    const timeoutMs = this.#configOf(this.#life).values['shutdown.stall.timeout.ms']
+    this.#stalls = new StallMeter(this.machine, timeoutMs, this.#options.world.nowMs)
+  }
+
+  /** The node reports each hang here, whereas an earlier error or a failed start hides its `ShutdownHangError`. */
+  #onHung(): void {
+    this.hasEndedUncleanly = true
+    if (this.#stalls!.explainsHang) return
+    const details = `node ${this.id} gave up a step of its shutdown, although no fault stalled its threads or its disk`
+    this.#options.checks.violate('stops', details)
+  }
+
   #onExit(env: Env, error: StartupError, life: number): void {
     env.log.warn({ error }, 'the process ends')
     const wasTold = this.#stoppedLife === life
@@ -327,6 +359,7 @@ export class ClusterNode {
   /** Call periodically: restarts a process that has exited by itself. */
   supervise(): void {
     const { checks, world } = this.#options
+    this.#stalls?.sample(world.nowMs)
     const halts = this.machine.halts.slice(this.#haltsSeen)
     this.#haltsSeen += halts.length
     const unforeseen = halts.find((reason) => !this.#isForeseen(reason))
@@ -339,10 +372,11 @@ export class ClusterNode {
     })
   }
 
-  /** Whether a failed shutdown is explained by one or more disk faults. */
+  /** Whether a failed shutdown is explained by one or more faults. */
   #isForgiven(error: unknown): boolean {
     if (error instanceof SuppressedError)
       return this.#isForgiven(error.error) && this.#isForgiven(error.suppressed)
+    if (error instanceof ShutdownHangError) return this.#stalls!.explainsHang
     return error instanceof DiskError && this.#isForeseen(error.message)
   }
 

@@ -4,7 +4,7 @@
  * - `[invisible-move]`: no request fails and no connection closes. Each record gets the offset after the one that was sent before
  *   it, whatever their `acks`. No leader and no ISR changes.
  */
-import type { Env } from '@millrace/base'
+import { assert, type Env } from '@millrace/base'
 import { Admin } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { type ClientConnection, connect, ConnectionError } from '../../../packages/net/src/index.ts'
@@ -17,10 +17,14 @@ const TOPIC = 'moved'
 const WRITERS = 4
 const PARTITIONS_PER_WRITER = 2
 const TIMEOUT_MS = 30_000
+const WRITE_MS_MAX = 120_000
 const REQUEST = { timeoutMs: TIMEOUT_MS, version: 9 }
 
-/** @throws Violation */
-export function probeMoves(cluster: SimCluster, durationMs: number): void {
+/**
+ * Writes for at least `durationMsMin`, and until the leader has moved partitions both to a higher shard and to a lower one.
+ * @throws Violation, Error
+ */
+export function probeMoves(cluster: SimCluster, durationMsMin: number): void {
   const { world, bootstrap, brokers } = cluster
   const machine = world.addNode('move-probe')
   machine.start(() => {})
@@ -40,11 +44,23 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
     )
   }
   const before = states()
-  const movesBefore = cluster.moves
+  const startMs = world.nowMs
+  const hasMovedBothWays = (): boolean => {
+    const moves = brokers[0]!.moves.filter((move) => move.startMs > startMs)
+    return (
+      moves.some(({ source, target }) => target > source) &&
+      moves.some(({ source, target }) => target < source)
+    )
+  }
+  const mustWrite = (): boolean => {
+    const writtenMs = world.nowMs - startMs
+    if (hasMovedBothWays()) return writtenMs < durationMsMin
+    assert(writtenMs < WRITE_MS_MAX, 'the leader has not moved partitions in both directions')
+    return true
+  }
   const write = async (env: Env, writer: number): Promise<void> => {
-    const endMs = env.clock.monoMs() + durationMs
     const ends = Array.from({ length: PARTITIONS_PER_WRITER }, () => 0)
-    while (env.clock.monoMs() < endMs) {
+    while (mustWrite()) {
       // A new connection may reach a new shard.
       const connection = await connectToLeader(cluster, env)
       const responses: Promise<void>[] = []
@@ -62,11 +78,9 @@ export function probeMoves(cluster: SimCluster, durationMs: number): void {
   }
   const writeAll = (env: Env) =>
     Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(env, writer)))
-  world.perform(machine, writeAll, durationMs + TIMEOUT_MS)
+  world.perform(machine, writeAll, WRITE_MS_MAX + TIMEOUT_MS)
   if (states() !== before)
     cluster.checks.violate('invisible-move', `the epochs went from ${before} to ${states()}`)
-  if (brokers[0]!.machine.threads.length < 2) throw new Error('the leader never added a shard')
-  if (cluster.moves === movesBefore) throw new Error('no partition moved')
   machine.kill()
 }
 

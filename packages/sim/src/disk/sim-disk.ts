@@ -129,6 +129,11 @@ export class SimDisk implements Disk {
     if (!isHung) for (const run of waiting) this.#scheduleCompletion(run)
   }
 
+  /** The most that faults now add to the time of a sync; Infinity while the disk hangs. */
+  get extraLatencyMsMax(): number {
+    return this.#hungCompletions === null ? this.#slowMsMax : Infinity
+  }
+
   /** Removes all injected faults. */
   heal(): void {
     this.#faults.clear()
