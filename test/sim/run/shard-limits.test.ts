@@ -25,7 +25,6 @@ const INDEXES = Array.from({ length: 14 }, (_, index) => index)
 const BATCH = batchOf(['x'.repeat(10_000)])
 const CALL = { timeoutMs: 120_000 }
 const BY_NAME = { ...CALL, version: 12 }
-const LAYOUTS = Object.keys(SHARD_LAYOUTS) as ShardLayout[]
 const RATE = 2 * BATCH.length
 const TIERED = { shape: { tiering: BUCKET, retentionCheckMs: 100 }, topicConfig: TIERED_AT_ONCE }
 const TIERED_BATCHES = 10
@@ -461,8 +460,8 @@ function observeIn(layout: ShardLayout, options: Omit<LimitCase, 'limit' | 'expe
 beforeAll(preloadInlineShard)
 
 describe.each(CASES)('$limit', (limit) => {
-  it.each(LAYOUTS)('holds %s', async (layout) =>
-    expect(await observeIn(layout, limit)).toEqual(limit.expected),
+  it.each(SHARD_LAYOUTS)('holds $when', async ({ id }) =>
+    expect(await observeIn(id, limit)).toEqual(limit.expected),
   )
 })
 
@@ -485,7 +484,7 @@ it("a dead shard's connections free their places before it has restarted", async
     await sleep(broker.env, 1000)
     return [lost, await countSuccesses(broker, 20, async () => (await tryConnect(broker)) !== null)]
   }
-  const [lost, accepted] = (await observeIn('with seven shards', { settings, observe })) as number[]
+  const [lost, accepted] = (await observeIn('seven-shards', { settings, observe })) as number[]
   expect(lost).toBeGreaterThan(0)
   expect(accepted).toBe(lost)
 })
@@ -493,5 +492,25 @@ it("a dead shard's connections free their places before it has restarted", async
 it('without a scope, each shard accepts max.connections, as in earlier releases', async () => {
   const observe = (broker: LayoutBroker): Promise<number> =>
     countSuccesses(broker, 100, async () => (await tryConnect(broker)) !== null)
-  expect(await observeIn('with seven shards', { settings: { 'max.connections': 5 }, observe })).toBe(35)
+  expect(await observeIn('seven-shards', { settings: { 'max.connections': 5 }, observe })).toBe(35)
 })
+
+it.each([
+  { shards: 0, scope: undefined, warnings: 0 },
+  { shards: 1, scope: undefined, warnings: 0 },
+  { shards: 2, scope: 'shard', warnings: 0 },
+  { shards: 2, scope: undefined, warnings: 1 },
+])(
+  'a connection limit causes $warnings warnings with shards=$shards and the scope $scope',
+  async ({ shards, scope, warnings }) => {
+    const settings = { 'max.connections.per.ip': 5, ...(scope && { 'max.connections.scope': scope }) }
+    const lines = await runInLayout(
+      'one-shard',
+      { settings, shape: { shards: [shards] } },
+      async ({ cluster }) =>
+        cluster.world.log.lines().filter(({ message }) => message.includes('max.connections.scope')),
+    )
+    const bothLimits = expect.stringMatching(/10000 connections \(max.connections\), and 5 from one address/)
+    expect(lines.map(({ message }) => message)).toEqual(Array.from({ length: warnings }, () => bothLimits))
+  },
+)

@@ -7,8 +7,13 @@ import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { sleep } from '../rude/stage.ts'
 import { runScripted } from './scripted-cluster.ts'
 
-export const SHARD_LAYOUTS = { 'with one shard': 1, 'with seven shards': 7, 'across a move': -7 } as const
-export type ShardLayout = keyof typeof SHARD_LAYOUTS
+/** Limits and timers must behave the same in all of these. */
+export const SHARD_LAYOUTS = [
+  { id: 'one-shard', when: 'with one shard', shards: 1 },
+  { id: 'seven-shards', when: 'with seven shards', shards: 7 },
+  { id: 'moves', when: 'while partitions move between shards', shards: -7 },
+] as const
+export type ShardLayout = (typeof SHARD_LAYOUTS)[number]['id']
 
 export interface LayoutOptions {
   readonly settings?: NodePlan['settings'] | undefined
@@ -56,11 +61,11 @@ export async function runInLayout<T>(
   { settings = {}, shape }: LayoutOptions,
   program: (broker: LayoutBroker) => Promise<T>,
 ): Promise<T> {
-  const shards = SHARD_LAYOUTS[layout]
+  const { when, shards } = SHARD_LAYOUTS.find(({ id }) => id === layout)!
   let result: T
   await runScripted({
     id: layout,
-    title: layout,
+    title: when,
     shape: { controllers: 1, shards: [shards], ownSettings: new Map([[BROKER, settings]]), ...shape },
     script(cluster) {
       const machine = cluster.world.addNode('client')

@@ -11,6 +11,7 @@ import { sleep } from '../rude/stage.ts'
 import { TimerClient } from '../timers/timer-client.ts'
 import { REPLICA_LAG_TIMER, SINGLE_BROKER_TIMERS, type Timer, TIMER_SETTINGS } from '../timers/timer-table.ts'
 import { type ScriptedScenario, WITHOUT_DEMOTION } from './scripted-cluster.ts'
+import { SHARD_LAYOUTS } from './shard-layouts.ts'
 
 /** Each timer runs for this many partitions or keys, because those that belong on shard 0 never move. */
 const RUNS = 3
@@ -88,25 +89,21 @@ function runTimers(cluster: SimCluster, timers: readonly Timer[], beforeStart: (
   }
   const clients = world.perform(machine, prepare, RUN_MS_MAX)
   beforeStart()
-  const movesBefore = cluster.moves
+  const leader = cluster.brokers[0]!
+  const movesBefore = leader.moves.length
   const measureAll = () =>
     Promise.all(timers.flatMap((timer, at) => clients[at]!.map((client) => measure(cluster, timer, client))))
   world.perform(machine, measureAll, RUN_MS_MAX)
-  const moves = cluster.moves - movesBefore
-  assert(
-    cluster.brokers[0]!.plan.shards[0]! >= 0 || moves >= MOVES_MIN,
-    `partitions moved only ${moves} times`,
-  )
+  const moves = leader.moves.length - movesBefore
+  assert(leader.plan.shards[0]! >= 0 || moves >= MOVES_MIN, `the leader moved partitions only ${moves} times`)
 }
 
-const MODES = [
-  { id: 'one-shard', when: 'with one shard', shards: [0] },
-  { id: 'seven-shards', when: 'with seven shards', shards: [7] },
-  { id: 'moves', when: 'while partitions move between shards', shards: [-7] },
-]
-
-export const timerScenarios: readonly ScriptedScenario[] = MODES.flatMap(({ id, when, shards }) => {
-  const shape = { controllers: 1, shards, ownSettings: new Map([1, 2, 101].map((node) => [node, SETTINGS])) }
+export const timerScenarios: readonly ScriptedScenario[] = SHARD_LAYOUTS.flatMap(({ id, when, shards }) => {
+  const shape = {
+    controllers: 1,
+    shards: [shards],
+    ownSettings: new Map([1, 2, 101].map((node) => [node, SETTINGS])),
+  }
   return [
     {
       id: `timers-${id}`,

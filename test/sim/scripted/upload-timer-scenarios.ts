@@ -1,6 +1,7 @@
 /** `[timer-on-time]` for the upload interval: with one shard, with seven, and while partitions move. */
 import { assert } from '@millrace/base'
 import type { ScriptedScenario } from './scripted-cluster.ts'
+import { SHARD_LAYOUTS } from './shard-layouts.ts'
 import { BUCKET, WatchedBucket } from './watched-bucket.ts'
 
 /** Long enough for several moves. */
@@ -10,27 +11,24 @@ const RARE_UPLOADS = { ...BUCKET, isBackedUp: false, uploadIntervalMs: INTERVAL_
 /** Those that belong on shard 0 never move. */
 const TOPICS = ['a', 'b', 'c']
 
-const MODES = [
-  { id: 'one-shard', when: 'with one shard', shards: [0] },
-  { id: 'seven-shards', when: 'with seven shards', shards: [7] },
-  { id: 'moves', when: 'while partitions move between shards', shards: [-7] },
-]
-
-export const uploadTimerScenarios: readonly ScriptedScenario[] = MODES.map(({ id, when, shards }) => ({
-  id: `timers-upload-${id}`,
-  title: `records are uploaded after the upload interval ${when}`,
-  shape: { controllers: 1, brokers: 1, shards, tiering: RARE_UPLOADS },
-  script(cluster) {
-    using rig = new WatchedBucket(cluster, RARE_UPLOADS)
-    const { world, client } = rig
-    for (const topic of TOPICS) client.createTopic(topic, 1, 1, { 'remote.storage.enable': 'true' })
-    for (const topic of TOPICS) client.produce(topic, ['record'])
-    const movesBefore = cluster.moves
-    const countUploaded = (): number => TOPICS.filter((topic) => (rig.head(topic)?.endOffset ?? 0) > 0).length
-    world.runFor(INTERVAL_MS - SLACK_MS)
-    if (countUploaded() > 0) cluster.checks.violate('timer-on-time', 'an upload came early')
-    world.runFor(2 * SLACK_MS)
-    if (countUploaded() < TOPICS.length) cluster.checks.violate('timer-on-time', 'an upload is late')
-    assert(shards[0]! >= 0 || cluster.moves > movesBefore, 'no partition has moved')
-  },
-}))
+export const uploadTimerScenarios: readonly ScriptedScenario[] = SHARD_LAYOUTS.map(
+  ({ id, when, shards }) => ({
+    id: `timers-upload-${id}`,
+    title: `records are uploaded after the upload interval ${when}`,
+    shape: { controllers: 1, brokers: 1, shards: [shards], tiering: RARE_UPLOADS },
+    script(cluster) {
+      using rig = new WatchedBucket(cluster, RARE_UPLOADS)
+      const { world, client } = rig
+      for (const topic of TOPICS) client.createTopic(topic, 1, 1, { 'remote.storage.enable': 'true' })
+      for (const topic of TOPICS) client.produce(topic, ['record'])
+      const movesBefore = cluster.moves
+      const countUploaded = (): number =>
+        TOPICS.filter((topic) => (rig.head(topic)?.endOffset ?? 0) > 0).length
+      world.runFor(INTERVAL_MS - SLACK_MS)
+      if (countUploaded() > 0) cluster.checks.violate('timer-on-time', 'an upload came early')
+      world.runFor(2 * SLACK_MS)
+      if (countUploaded() < TOPICS.length) cluster.checks.violate('timer-on-time', 'an upload is late')
+      assert(shards >= 0 || cluster.moves > movesBefore, 'no partition has moved')
+    },
+  }),
+)
