@@ -13,6 +13,7 @@ import { BackupError } from '../core/backup-error.ts'
 import type { BackupDependencies } from '../store/backup-dependencies.ts'
 import type { Checkpoint } from '../store/checkpoint.ts'
 import { listPins, pinBackup } from '../store/pins.ts'
+import { NO_BACKUPS } from '../store/remote-state.ts'
 
 type Lineage = Pick<RemoteStore, 'ancestors' | 'takenOver'>
 
@@ -96,14 +97,6 @@ function restoredStore(store: RemoteStore, nowWallMs: number): RemoteStore {
   return {
     ...store,
     backedUpSinceMs: store.backedUpSinceMs < 0 ? -1 : Math.floor(nowWallMs),
-    checkpointNumber: 0,
-    deletionNumber: 0,
-    backupKey: '',
-    problem: null,
-    taskProblems: [],
-    verifiedKey: '',
-    partial: null,
-    verification: null,
-    pendingStoreIds: [],
+    ...NO_BACKUPS,
   }
 }

@@ -16,6 +16,7 @@ import { cleanupIntervalMs } from '../core/backup-retention.ts'
 import { BackupAttempts } from '../core/stale-partitions.ts'
 import type { BackupDependencies } from '../store/backup-dependencies.ts'
 import { listBackups } from '../store/checkpoint.ts'
+import { NO_BACKUPS } from '../store/remote-state.ts'
 import { isOfAbsentBroker, withoutProblems } from '../store/request-problems.ts'
 import { BackupRound } from '../take/backup-round.ts'
 import { SeenObjects } from '../take/seen-objects.ts'
@@ -213,14 +214,6 @@ const NEW_STORE: Omit<RemoteStore, 'storeId'> = {
   backedUpSinceMs: -1,
   ancestors: [],
   takenOver: [],
-  pendingStoreIds: [],
-  checkpointNumber: 0,
-  deletionNumber: 0,
-  backupKey: '',
-  problem: null,
-  taskProblems: [],
-  verifiedKey: '',
-  partial: null,
-  verification: null,
+  ...NO_BACKUPS,
   topicRestores: [],
 }

@@ -13,6 +13,19 @@ export interface AlterStateResult {
   readonly errorMessage: string | null
 }
 
+/** The fields that a store starts with, in a new cluster and after a restore. */
+export const NO_BACKUPS = {
+  pendingStoreIds: [],
+  checkpointNumber: 0,
+  deletionNumber: 0,
+  backupKey: '',
+  problem: null,
+  taskProblems: [],
+  verifiedKey: '',
+  partial: null,
+  verification: null,
+} satisfies Partial<RemoteStore>
+
 const APPLY_TIMEOUT_MS = 5000
 const TRIES_MAX = 5
 const RETRY_MS = 200

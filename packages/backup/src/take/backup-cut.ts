@@ -8,20 +8,14 @@
  *
  * Invariant: a partition for which any of this is in doubt is listed as stale.
  */
-import { messageOf, NO_NODE, NO_OFFSET, type NodeId, type Uuid } from '@millrace/base'
+import { NO_NODE, NO_OFFSET, type NodeId, type Uuid } from '@millrace/base'
 import { type MetadataImage, type PartitionImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
-import {
-  CutStep,
-  ErrorCode,
-  errorInfo,
-  type RemoteHead,
-  type RequestOf,
-  type ResponseInputOf,
-} from '@millrace/protocol'
+import { CutStep, type RemoteHead, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { pause } from '@millrace/tiering'
 import type { BackupContext, BackupHost } from '../backup-host.ts'
 import { BackupError } from '../core/backup-error.ts'
 import { type Blocker, nameOf, type StalePartitions } from '../core/stale-partitions.ts'
+import { callBroker } from '../store/broker-call.ts'
 import type { RemoteState } from '../store/remote-state.ts'
 
 type Request = RequestOf<'CutBackup'>
@@ -50,7 +44,6 @@ export interface UploadedCut {
   readonly heads: ReadonlyMap<string, RemoteHead>
 }
 
-const REQUEST_MS = 5000
 const POLL_MS = { first: 5, max: 500 }
 
 export class BackupCut {
@@ -180,7 +173,7 @@ export class BackupCut {
     }
   }
 
-  async #send(broker: NodeId, step: number, fields: Partial<Request>): Promise<ResponseInputOf<'CutBackup'>> {
+  #send(broker: NodeId, step: number, fields: Partial<Request>): Promise<ResponseInputOf<'CutBackup'>> {
     const { isFull } = this.#options
     const request = {
       cutId: this.#cutId,
@@ -191,15 +184,7 @@ export class BackupCut {
       lost: [],
       ...fields,
     }
-    const response = await this.#dependencies.brokers
-      .send(broker, 'CutBackup', request, REQUEST_MS)
-      .catch((error: unknown) => {
-        throw new BackupError(`broker ${broker} does not respond (${messageOf(error)})`)
-      })
-    const { errorCode = ErrorCode.NONE } = response
-    if (errorCode !== ErrorCode.NONE)
-      throw new BackupError(`broker ${broker} responds with ${errorInfo(errorCode).name}`)
-    return response
+    return callBroker(this.#dependencies, broker, 'CutBackup', request)
   }
 }
 

@@ -1,17 +1,12 @@
 /** Sends RestorePartitions requests to the brokers, and collects their results. All functions throw `BackupError`. */
-import { messageOf, NO_NODE, type NodeId, randomUuid, type Uuid, ZERO_UUID } from '@millrace/base'
+import { NO_NODE, randomUuid, type Uuid, ZERO_UUID } from '@millrace/base'
 import { isAvailable, type TopicImage } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
-import {
-  ErrorCode,
-  errorInfo,
-  PartitionRestoreAction,
-  type RequestOf,
-  type ResponseInputOf,
-} from '@millrace/protocol'
+import { PartitionRestoreAction, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { BackupError } from '../../core/backup-error.ts'
 import type { DeletedLog } from '../../core/restore-rules.ts'
 import type { BackupDependencies } from '../../store/backup-dependencies.ts'
+import { callBroker } from '../../store/broker-call.ts'
 import type { PartitionOutcome } from './partition-jobs.ts'
 
 type Request = RequestOf<'RestorePartitions'>
@@ -23,7 +18,6 @@ export interface LeaderJob {
   readonly oldestMs?: number
 }
 
-const REQUEST_MS = 5000
 const POLL_MS = { first: 2, max: 250 }
 const NO_FIELDS = { jobId: ZERO_UUID, topicId: ZERO_UUID, newTopicId: ZERO_UUID, oldestMs: -1 }
 
@@ -42,7 +36,10 @@ export async function runOnLeaders(
     const open = job.partitions.filter(({ partitionIndex }) => !done.has(partitionIndex))
     const byLeader = Map.groupBy(open, ({ partitionIndex }) => present.partitions[partitionIndex]!.leader)
     const polls = [...byLeader].map(async ([leader, partitions]) => {
-      const response = leader === NO_NODE ? {} : await send(dependencies, leader, { ...request, partitions })
+      const response: ResponseInputOf<'RestorePartitions'> =
+        leader === NO_NODE
+          ? {}
+          : await callBroker(dependencies, leader, 'RestorePartitions', { ...request, partitions })
       const outcomes = new Map(response.partitions?.map((outcome) => [outcome.partitionIndex, outcome]))
       for (const { partitionIndex } of partitions) {
         const outcome = outcomes.get(partitionIndex)
@@ -69,22 +66,8 @@ export async function describeDeletedLogs(
 ): Promise<DeletedLog[]> {
   const brokers = [...dependencies.context.cluster.image.brokers.values()].filter(isAvailable)
   const request = { ...NO_FIELDS, action: PartitionRestoreAction.describeDeleted, topic, partitions: [] }
-  const responses = await Promise.all(brokers.map(({ id }) => send(dependencies, id, request)))
+  const responses = await Promise.all(
+    brokers.map(({ id }) => callBroker(dependencies, id, 'RestorePartitions', request)),
+  )
   return responses.flatMap(({ deleted = [] }) => deleted)
-}
-
-async function send(
-  { brokers }: BackupDependencies,
-  broker: NodeId,
-  request: Request,
-): Promise<ResponseInputOf<'RestorePartitions'>> {
-  const response = await brokers
-    .send(broker, 'RestorePartitions', request, REQUEST_MS)
-    .catch((error: unknown) => {
-      throw new BackupError(`broker ${broker} does not respond (${messageOf(error)})`)
-    })
-  const { errorCode = ErrorCode.NONE } = response
-  if (errorCode !== ErrorCode.NONE)
-    throw new BackupError(`broker ${broker} responds with ${errorInfo(errorCode).name}`)
-  return response
 }
