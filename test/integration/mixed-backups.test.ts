@@ -77,4 +77,6 @@ it('a broker of 0.5.0 and a newer one each make a complete backup of the other',
     expect(ends, errorMessage ?? '').toEqual([round + 1, round + 1])
   }
   expect(client.metadata.brokers).toHaveLength(2)
+  const trims = [0, 1].map((partition) => ({ topic: 'data', partition, before: 1, yieldsToBackups: true }))
+  expect(await rig.admin.deleteRecords(trims)).toMatchObject([{ logStartOffset: 1 }, { logStartOffset: 1 }])
 })

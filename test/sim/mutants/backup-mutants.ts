@@ -56,8 +56,16 @@ export const backupMutants: readonly Mutant[] = [
     'bucket-deletion-keeps-later-records',
     'DeleteRecords up to the end also removes the records that arrive while it waits for a backup',
     'packages/broker/src/handlers/delete-records.ts',
-    'deleteInPartition(present, requested, target,',
-    'deleteInPartition(present, requested, requested.offset < 0 ? present.highWatermark : target,',
+    'mayDelete ? target :',
+    'mayDelete ? (requested.offset < 0 ? present.highWatermark : target) :',
+  ),
+  bug(
+    'trim-overtakes-backup',
+    'bucket-slow-backup-keeps-trimmed-records',
+    "a pipeline's deletion removes records that a slow backup has yet to upload",
+    'packages/backup/src/take/cut-backup.ts',
+    'return unfinished.length === 0',
+    'return true',
   ),
   bug(
     'deletion-leaves-checkpoints',

@@ -178,10 +178,30 @@ const deletedDuringSlowBackup: ScriptedScenario = {
   },
 }
 
+const trimmedDuringSlowBackup: ScriptedScenario = {
+  id: 'bucket-slow-backup-keeps-trimmed-records',
+  title: 'a deletion that yields to backups removes nothing until a slow backup has the records',
+  shape: { controllers: 1, brokers: 1, tiering: BUCKET },
+  script(cluster) {
+    using rig = new WatchedBucket(cluster)
+    const { world, client, raw } = rig
+    const target = { topic: 'data', partition: 0, before: 1, yieldsToBackups: true }
+    const trim = (): number => raw.begin(({ admin }) => admin.deleteRecords([target]))()[0]!.logStartOffset
+    client.createTopic('data')
+    slowUploads(rig, 12_000)
+    cutNewRecords(rig)
+    assert(trim() === 0 && client.beginning('data') === 0, 'the deletion overtakes the backup')
+    world.runUntil(() => storeOf(rig).backupKey !== '', CHANGE_MS, 'a complete backup')
+    assert(rig.newestBackup.image.partition('data', 0)!.head!.startOffset === 0, 'the backup lacks a record')
+    assert(trim() === 1, 'the record is not deleted after the backup')
+  },
+}
+
 export const fullBucketScenarios: readonly ScriptedScenario[] = [
   fullBucket,
   overtakenBackup,
   deletedDuringBackup,
   deletedToEnd,
   deletedDuringSlowBackup,
+  trimmedDuringSlowBackup,
 ]

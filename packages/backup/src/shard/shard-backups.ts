@@ -8,7 +8,7 @@ import { PartitionJobs } from '../restore/topic/partition-jobs.ts'
 import { handleRestoreTopic } from '../restore/topic/restore-topic-handler.ts'
 import { UnfinishedRestores } from '../restore/topic/unfinished-restores.ts'
 import { RemoteState } from '../store/remote-state.ts'
-import { ShardCuts } from '../take/cut-backup.ts'
+import { type DeletionWait, ShardCuts } from '../take/cut-backup.ts'
 import { BackupHandler } from './backup-handler.ts'
 import { RemoteStoreMaintenance } from './remote-store-maintenance.ts'
 
@@ -47,9 +47,9 @@ export class ShardBackups {
     return this.#cuts.isBusy || this.restoreJobs.isBusy
   }
 
-  /** See `ShardCuts.whenUploaded`. */
-  whenUploaded(partition: Partition, timeoutMs: number): Promise<void> | null {
-    return this.#cuts.whenUploaded(partition, timeoutMs)
+  /** See `ShardCuts.whenDeletable`. */
+  whenDeletable(partition: Partition, wait: DeletionWait): Promise<boolean> | null {
+    return this.#cuts.whenDeletable(partition, wait)
   }
 
   onImage(): void {

@@ -25,6 +25,12 @@ interface ShardCut {
   readonly expiry: Deadline
 }
 
+export interface DeletionWait {
+  readonly timeoutMs: number
+  /** Whether the deletion is given up after the timeout. Otherwise it overtakes the backup. */
+  readonly yieldsToBackups: boolean
+}
+
 const EXPIRY_MS = 15_000
 const UPLOAD_POLL_MS = 20
 const EARLY_STEPS: readonly number[] = [CutStep.prepare, CutStep.hold, CutStep.offsets]
@@ -75,25 +81,28 @@ export class ShardCuts {
   /**
    * Call it before records are deleted. A running backup may have a group's offset from before the group read them. Stateful
    * applications delete what they have read from their repartition topics all the time.
-   * @returns null if no backup has yet to upload the partition. Otherwise it resolves after the upload, or after `timeoutMs`. Then
-   * later deletions don't wait for the same backup again.
+   * @returns null if no backup has yet to upload the partition. Otherwise it resolves after the upload or after `timeoutMs`, to
+   * whether the records may be deleted. Once a deletion has overtaken a backup, only those that yield wait for it again.
    */
-  whenUploaded(partition: Partition, timeoutMs: number): Promise<void> | null {
-    return this.#cutsThatNeed(partition).length === 0 ? null : this.#awaitUpload(partition, timeoutMs)
+  whenDeletable(partition: Partition, wait: DeletionWait): Promise<boolean> | null {
+    return this.#cutsThatNeed(partition, wait).length === 0 ? null : this.#awaitUpload(partition, wait)
   }
 
-  async #awaitUpload(partition: Partition, timeoutMs: number): Promise<void> {
+  async #awaitUpload(partition: Partition, wait: DeletionWait): Promise<boolean> {
     const { clock } = this.#context.env
-    const endMs = clock.monoMs() + timeoutMs
-    while (clock.monoMs() < endMs && this.#cutsThatNeed(partition).length > 0)
+    const endMs = clock.monoMs() + wait.timeoutMs
+    while (clock.monoMs() < endMs && this.#cutsThatNeed(partition, wait).length > 0)
       await pause(this.#context, UPLOAD_POLL_MS)
-    for (const { overtaken } of this.#cutsThatNeed(partition)) overtaken.add(partition)
+    const unfinished = this.#cutsThatNeed(partition, wait)
+    if (wait.yieldsToBackups) return unfinished.length === 0
+    for (const { overtaken } of unfinished) overtaken.add(partition)
+    return true
   }
 
-  #cutsThatNeed(partition: Partition): ShardCut[] {
+  #cutsThatNeed(partition: Partition, { yieldsToBackups }: DeletionWait): ShardCut[] {
     return [...this.#cutsById.values()].filter(({ cuts, overtaken, isEarly }) => {
       const uploader = partition.remote?.uploader ?? null
-      if (uploader === null || overtaken.has(partition)) return false
+      if (uploader === null || (overtaken.has(partition) && !yieldsToBackups)) return false
       return isEarly || cuts.get(uploader)?.isPending === true
     })
   }

@@ -3,7 +3,8 @@
  *
  * - −1 stands for the high watermark; nothing beyond it can be deleted. The request first waits until the high watermark
  *   covers all records that were acknowledged before it arrived.
- * - It then waits a while for a running backup to upload the records. Records that arrive meanwhile stay.
+ * - It then waits a while for a running backup to upload the records. Records that arrive meanwhile stay. If the wait
+ *   runs out, a deletion with `yieldsToBackups` changes nothing, and reports the present start.
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
  * - Answered once the new start is durable, here and in every in-sync replica's log. For a tiered topic, the metadata
@@ -29,7 +30,7 @@ type PartitionResponse = TopicResponse['partitions'][number]
 interface Dependencies {
   readonly topics: TopicTable
   readonly env: Pick<Env, 'clock'>
-  readonly backups: Pick<ShardBackups, 'whenUploaded'>
+  readonly backups: Pick<ShardBackups, 'whenDeletable'>
 }
 
 const HIGH_WATERMARK = -1
@@ -93,17 +94,21 @@ async function deleteAfterWaits(
   const target = requested.offset === HIGH_WATERMARK ? partition.highWatermark : requested.offset
   const removesRecords = target > partition.logStartOffset && validate(partition, target) === ErrorCode.NONE
   const upload = removesRecords
-    ? backups.whenUploaded(partition, Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX))
+    ? backups.whenDeletable(partition, {
+        timeoutMs: Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX),
+        yieldsToBackups: requested.yieldsToBackups,
+      })
     : null
   if (upload === null) return deleteInPartition(partition, requested, target, timeoutMs)
   const endMs = clock.monoMs() + timeoutMs
-  await upload
+  const mayDelete = await upload
   const present = findPartition()
   if (typeof present === 'number') return errorResponse(requested, present)
   // If the topic was created again meanwhile, the target is the offset of other records.
   if (present.topicId !== partition.topicId)
     return errorResponse(requested, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  return deleteInPartition(present, requested, target, Math.max(0, endMs - clock.monoMs()))
+  const leftMs = Math.max(0, endMs - clock.monoMs())
+  return deleteInPartition(present, requested, mayDelete ? target : present.logStartOffset, leftMs)
 }
 
 /** @returns an error code */

@@ -14,6 +14,8 @@ export interface DeleteRecordsTarget extends TopicPartition {
   readonly before: number | 'end'
   /** If the name now belongs to a topic with another id, nothing is deleted. @unpublished */
   readonly topicId?: string | null | undefined
+  /** If a running backup needs the records for longer than the broker waits, nothing is deleted. @unpublished */
+  readonly yieldsToBackups?: boolean | undefined
 }
 
 export interface DeletedRecords extends TopicPartition {
@@ -38,9 +40,10 @@ export async function deleteRecords(
     const request = {
       topics: [...Map.groupBy(current, (target) => target.topic)].map(([name, partitions]) => ({
         name,
-        partitions: partitions.map(({ partition, before }) => ({
+        partitions: partitions.map(({ partition, before, yieldsToBackups = false }) => ({
           partitionIndex: partition,
           offset: offset(before === 'end' ? HIGH_WATERMARK : before),
+          yieldsToBackups,
         })),
       })),
       timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs),

@@ -1,7 +1,7 @@
 /** DeleteRecords: advances the log start offsets of partitions (KIP-107). */
 import { NO_OFFSET } from '@millrace/base'
 import { defineApi } from '../schema/define-api.ts'
-import { array, int16, int32, offset, string, struct } from '../schema/field.ts'
+import { array, bool, int16, int32, offset, string, struct } from '../schema/field.ts'
 import { topicActions } from '../schema/resource.ts'
 import { mergeTopics } from '../schema/route.ts'
 
@@ -19,8 +19,15 @@ export const deleteRecords = defineApi({
     topics: array(
       struct({
         name: string(),
-        /** −1 stands for the high watermark. */
-        partitions: array(struct({ partitionIndex: int32(), offset: offset() })),
+        partitions: array(
+          struct({
+            partitionIndex: int32(),
+            /** −1 stands for the high watermark. */
+            offset: offset(),
+            /** Millrace only: nothing is deleted if a running backup still needs the records when the wait for it ends. */
+            yieldsToBackups: bool({ versions: '2+', tag: 10_000, default: false, ignorable: true }),
+          }),
+        ),
       }),
     ),
     timeoutMs: int32(),

@@ -1,3 +1,4 @@
+import { Admin } from '@millrace/client'
 import { Consumer, json, string, topic } from '@millrace/consumer-client'
 import { hashPartition, Producer } from '@millrace/producer-client'
 import { firstDueMs } from '@millrace/producer-client/scheduling'
@@ -295,6 +296,7 @@ it('bad records and rejected messages become dead letters that can be redriven, 
 
 it('messages survive expired offsets and added partitions, and the calls that were read are deleted', () =>
   withSchedules(async ({ sim, admin, producer, schedule, startScheduler, scheduled, values }) => {
+    using trims = vi.spyOn(Admin.prototype, 'deleteRecords')
     const first = await startScheduler()
     await schedule('sent', { delayMs: 0 })
     await sim.sleep(1000)
@@ -311,6 +313,8 @@ it('messages survive expired offsets and added partitions, and the calls that we
     await sim.sleep(12_000)
     expect((await values()).slice(9)).toEqual(['d'])
     expect(await sim.records(SCHEDULE_TOPIC)).toEqual([])
+    const yields = trims.mock.calls.flatMap(([targets]) => targets.map((target) => target.yieldsToBackups))
+    expect(new Set(yields)).toEqual(new Set([true]))
   }))
 
 it('stored messages are sent after their schedule topic was deleted and created again', () =>
