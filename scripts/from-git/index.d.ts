@@ -1562,12 +1562,14 @@ declare const apis: {
       partitions: {
         partitionIndex: number;
         offset: Offset;
+        yieldsToBackups: boolean;
       }[];
     }[], readonly {
       readonly name: string;
       readonly partitions: readonly {
         readonly offset: Offset;
         readonly partitionIndex: number;
+        readonly yieldsToBackups?: boolean | undefined;
       }[];
     }[], false>;
     timeoutMs: Field$1<number, number, false>;
