@@ -10020,10 +10020,10 @@ interface ScheduledMessage {
   readonly cron: string | null;
   readonly timeZone: string | null;
   readonly everyMs: number | null;
-  /** The principal that has last registered a recurring schedule, such as `User:shop`. Null for a single message, and if it is unknown. */
+  /** The principal that has last scheduled this id, such as `User:shop`. Null if it is unknown. */
   readonly owner: string | null;
-  /** Why the due occurrence waits: its owner's schedules exceed their quota, or the owner was deleted or has lost its ACLs. */
-  readonly heldBy: 'quota' | 'user-deleted' | 'not-authorized' | null;
+  /** Why the due occurrence waits: its owner's schedules exceed their quota, the owner was deleted or has lost its ACLs, or the scheduler is behind. */
+  readonly heldBy: 'quota' | 'user-deleted' | 'not-authorized' | 'backlog' | null;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly MessageHeader[];
@@ -10036,8 +10036,15 @@ interface ListScheduledOptions extends CallOptions {
   readonly id?: string | undefined;
   /** Lists only the messages whose id begins like this. */
   readonly idPrefix?: string | undefined;
-  /** Lists only the recurring schedules of this user, such as `shop` or `User:shop`. */
+  /** Lists only the messages of this user, such as `shop` or `User:shop`. */
   readonly owner?: string | undefined;
+  /** True lists only recurring schedules, and false only single messages. */
+  readonly recurring?: boolean | undefined;
+}
+/** Options of `ScheduledMessages.cancelByOwner`. */
+interface CancelByOwnerOptions extends CallOptions {
+  /** Also cancels the user's single messages. Default: false. */
+  readonly includeSingle?: boolean | undefined;
 }
 /** A topic's scheduled messages, to count, list, cancel and send early. Get it from `consumer.scheduled`. */
 export declare class ScheduledMessages {
@@ -10047,7 +10054,7 @@ export declare class ScheduledMessages {
   /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
   status(options?: CallOptions): Promise<ScheduleStatus>;
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
-  list({ limit, id, idPrefix, owner, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
+  list({ limit, id, idPrefix, owner, recurring, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
   /**
    * Makes a message due now, or adds one occurrence to a recurring schedule. It has no effect on a message that is sent, replaced or
    * cancelled meanwhile. Resolves when the request is stored; a scheduler then sends the message.
@@ -10067,7 +10074,7 @@ export declare class ScheduledMessages {
    *
    * @returns their ids @throws ConfigError; the errors of `producer.send`
    */
-  cancelByOwner(owner: string, options?: CallOptions): Promise<string[]>;
+  cancelByOwner(owner: string, { includeSingle, ...options }?: CancelByOwnerOptions): Promise<string[]>;
 }
 /**
  * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may
@@ -11252,4 +11259,4 @@ export declare function startEmbeddedServer(options: ServerOptions & {
   readonly schemaRegistryUrl: string;
 }>;
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };

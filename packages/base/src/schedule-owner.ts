@@ -1,4 +1,4 @@
-/** The header that says who has registered a recurring schedule. A Millrace broker sets it; with other brokers it is the producer's claim. */
+/** The header that says who has scheduled a message. A Millrace broker sets it; with other brokers it is the producer's claim. */
 
 export const SCHEDULE_OWNER_HEADER = 'millrace.schedule.owner'
 
@@ -39,6 +39,7 @@ const HOLD_TEXTS = {
   quota: 'waits for its quota',
   'user-deleted': 'paused: the user was deleted',
   'not-authorized': 'paused: no ACL allows it',
+  backlog: 'behind: other messages go first',
 } as const
 
 /** The owner for people, with the reason if its schedule waits. */
@@ -47,5 +48,5 @@ export function formatScheduleOwner(schedule: {
   readonly heldBy: keyof typeof HOLD_TEXTS | null
 }): string | null {
   const { owner, heldBy } = schedule
-  return owner === null || heldBy === null ? owner : `${owner} (${HOLD_TEXTS[heldBy]})`
+  return heldBy === null ? owner : `${owner ?? '-'} (${HOLD_TEXTS[heldBy]})`
 }

@@ -101,6 +101,7 @@ export type {
   KeyState,
   KeyTimers,
   LateRecord,
+  CancelByOwnerOptions,
   ListScheduledOptions,
   PipelineOptions,
   ProcessContext,

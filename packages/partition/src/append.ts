@@ -57,7 +57,7 @@ export class Append {
   sequence: ClaimedSequence | null = null
   /** The caller must set this if the batch is transactional. */
   transaction: ClaimedTransaction | null = null
-  /** Set for a schedule topic: the owner header that the batch's recurring schedules get. */
+  /** Set for a schedule topic: the owner header of the batch's sender. */
   scheduleOwner: string | null = null
   /** Set when the batch is staged; stays −1 when it is rejected. */
   baseOffset: Offset = NO_OFFSET

@@ -17,7 +17,12 @@ export { requireTarget } from '@millrace/producer-client/scheduling'
 export { waitForFirstNeed } from './schedule/first-need.ts'
 export { planScheduler, requireSchedulerAcls } from './schedule/plan-scheduler.ts'
 export { ScheduledMessages } from './schedule/scheduled-messages.ts'
-export type { ListScheduledOptions, ScheduledMessage, ScheduleStatus } from './schedule/scheduled-messages.ts'
+export type {
+  CancelByOwnerOptions,
+  ListScheduledOptions,
+  ScheduledMessage,
+  ScheduleStatus,
+} from './schedule/scheduled-messages.ts'
 export { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
 export { store } from './steps/store.ts'
 export { stream, type Stream } from './stream.ts'

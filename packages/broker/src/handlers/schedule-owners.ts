@@ -1,4 +1,4 @@
-/** Names the owner of a recurring schedule when it is registered, and tells a scheduler what that owner may write now. */
+/** Names the owner of a scheduled message, and tells a scheduler what the owner of a recurring one may write now. */
 import { parseScheduleOwner, type ScheduleOwner, scheduleTopicOf } from '@millrace/base'
 import { SCRAM_TYPES } from '@millrace/login'
 import { credentialKey, type SecurityImage } from '@millrace/metadata'

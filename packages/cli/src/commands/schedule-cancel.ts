@@ -6,10 +6,15 @@ import { toPrincipal } from '../security/acl-options.ts'
 
 interface Options extends ConnectionOptions {
   readonly owner?: string
+  readonly includeSingle?: true
 }
 
 export default defineCommand<Options>({
-  examples: ['millrace schedule cancel mails reminder-42', 'millrace schedule cancel --owner shop'],
+  examples: [
+    'millrace schedule cancel mails reminder-42',
+    'millrace schedule cancel --owner shop',
+    'millrace schedule cancel mails --owner shop --include-single',
+  ],
 
   configure(command) {
     command
@@ -22,19 +27,29 @@ export default defineCommand<Options>({
         '--owner <user>',
         'cancel all recurring schedules that this user has registered, instead of ids',
       )
+      .option('--include-single', "with a topic and --owner, also cancel the user's single messages")
     addConnectionOptions(command)
   },
 
   async run({ args: [topic, ...ids], options, output, signal }) {
+    const { includeSingle } = options
+    if (includeSingle && (topic === undefined || options.owner === undefined))
+      throw usageError(
+        '--include-single needs a topic and --owner',
+        "In other topics, a user's single messages can be jobs that its workers retry. See `millrace schedule list --owner USER`.",
+      )
     if (options.owner !== undefined && ids.length === 0) {
       const { cancelSchedulesOf, formatCancelled } = await import('../schedules/owned-schedules.ts')
       const owner = toPrincipal(options.owner)
-      const { results, rethrow } = await cancelSchedulesOf({ options, output, signal }, [owner], topic)
+      const { results, rethrow } = await cancelSchedulesOf({ options, output, signal }, [owner], {
+        topic,
+        includeSingle,
+      })
       if (results.length === 0) rethrow()
       output.printResult({ cancelledSchedules: results }, () =>
         results.length > 0
           ? formatCancelled(results).join('\n')
-          : `found no recurring schedule of ${escapeControls(owner)}`,
+          : `found no ${includeSingle ? 'scheduled message' : 'recurring schedule'} of ${escapeControls(owner)}`,
       )
       return rethrow()
     }

@@ -23,6 +23,7 @@ import { formatTable } from '../terminal/table.ts'
 interface Options extends RecordSchemaOptions {
   readonly id?: string
   readonly owner?: string
+  readonly recurring?: true
   readonly max: number
 }
 
@@ -46,7 +47,8 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('[topic]', 'topic to which the messages will be sent (default: all topics)')
-      .option('--owner <user>', 'only the recurring schedules that this user has registered')
+      .option('--owner <user>', 'only the messages that this user has scheduled')
+      .option('--recurring', 'only recurring schedules')
       .option('--id <id>', 'only the message with this id')
       .option(
         '--max <count>',
@@ -70,7 +72,7 @@ export default defineCommand<Options>({
       topic,
       async (scheduled, call) => {
         const [messages, status] = await Promise.all([
-          scheduled.list({ ...call, id, owner, limit: max }),
+          scheduled.list({ ...call, id, owner, recurring: options.recurring, limit: max }),
           scheduled.status(call),
         ])
         return [{ topic: scheduled.topic, messages, overdueMs: status.overdueMs }]
@@ -97,7 +99,8 @@ export default defineCommand<Options>({
       )
     const filters =
       (id === undefined ? '' : ` with the id ${id}`) + (owner === undefined ? '' : ` of ${owner}`)
-    if (listed.length === 0) output.info(`no message${filters} is scheduled for ${topic ?? 'any topic'}`)
+    const kind = options.recurring ? 'recurring message' : 'message'
+    if (listed.length === 0) output.info(`no ${kind}${filters} is scheduled for ${topic ?? 'any topic'}`)
     else if (listed.length === max && id === undefined)
       output.info(`these are the first ${plural(max, 'message')}: \`millrace queue list\` counts all`)
     for (const each of results) warnIfOverdue(each.topic, overdueMsOf(each.overdueMs), output)

@@ -51,6 +51,7 @@ export default defineCommand<Options>({
         ].join('\n'),
     )
     output.info('ACLs and quotas stay, and apply to a new user of the same name: see `millrace acl delete`')
+    output.info('single scheduled messages are still sent: see `millrace schedule list --owner USER`')
     cancellation?.rethrow()
   },
 })

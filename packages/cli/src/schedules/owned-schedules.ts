@@ -65,16 +65,19 @@ export async function visitSchedules<Result>(
   }
 }
 
-/** Cancels the recurring schedules of these principals. */
+/** Cancels the recurring schedules of these principals. Their single messages may be others' jobs that a worker retries. */
 export function cancelSchedulesOf(
   context: ScheduleContext,
   owners: readonly string[],
-  topic?: string,
+  {
+    topic,
+    includeSingle,
+  }: { readonly topic?: string | undefined; readonly includeSingle?: boolean | undefined } = {},
 ): ReturnType<typeof visitSchedules<OwnedSchedule>> {
   return visitSchedules(context, topic, async (scheduled, call) => {
     const cancelled: OwnedSchedule[] = []
     for (const owner of owners)
-      for (const id of await scheduled.cancelByOwner(owner, call))
+      for (const id of await scheduled.cancelByOwner(owner, { ...call, includeSingle }))
         cancelled.push({ owner, topic: scheduled.topic, id })
     return cancelled
   })
@@ -100,7 +103,7 @@ export async function pointToSchedules(
     const { results, rethrow } = await visitSchedules(context, undefined, async (scheduled, call) => {
       const owned: OwnedSchedule[] = []
       for (const owner of owners)
-        for (const { id } of await scheduled.list({ ...call, owner, limit: MESSAGES_MAX }))
+        for (const { id } of await scheduled.list({ ...call, owner, recurring: true, limit: MESSAGES_MAX }))
           owned.push({ owner, topic: scheduled.topic, id })
       return owned
     })
@@ -117,7 +120,7 @@ export async function pointToSchedules(
     output.info([
       `${owner} has ${plural(owned.length, 'recurring schedule')}. ${consequence}:`,
       ...owned.slice(0, NAMED_SCHEDULES_MAX).map(({ topic, id }) => `  ${topic}  ${id}`),
-      `To see them: millrace schedule list --owner ${shellWord(owner)}`,
+      `To see them: millrace schedule list --owner ${shellWord(owner)} --recurring`,
       `To cancel them: millrace schedule cancel --owner ${shellWord(owner)}`,
     ])
   return found

@@ -90,7 +90,7 @@ function scheduleWarnings(revocation: Revocation, topics: readonly string[]): st
     )
     .map(
       (topic) =>
-        `single messages that ${principal} has already scheduled for ${topic} are still sent, and so are recurring schedules without an owner or on Apache Kafka: see \`millrace schedule list ${topic}\`, and \`millrace schedule cancel ${topic} --owner ${shellWord(principal)}\` for the recurring ones`,
+        `single messages that ${principal} has already scheduled for ${topic} are still sent, and so are recurring schedules without an owner or on Apache Kafka: see \`millrace schedule list ${topic}\`, and cancel the user's with \`millrace schedule cancel ${topic} --owner ${shellWord(principal)} --include-single\``,
     )
 }
 

@@ -105,8 +105,25 @@ test("a user's recurring schedules are listed and cancelled across topics, and u
   expect(await succeeds('schedule list cron.a --owner User:tocker')).toMatch(
     /OWNER\nof-tocker .* User:tocker\n$/,
   )
-  for (const line of ['schedule cancel', 'schedule cancel cron.a', 'schedule cancel cron.a x --owner ticker'])
-    expect((await cli(line)).code).toBe(2)
+  for (const words of [
+    '',
+    'cron.a',
+    'cron.a x --owner ticker',
+    '--owner ticker --include-single',
+    'cron.a x --include-single',
+  ])
+    expect((await cli(`schedule cancel ${words}`.trim())).code).toBe(2)
+  await using single = new Producer(await newUser('single'))
+  await succeeds('acl add single --producer --schedule --topic cron.a')
+  await single.schedule('cron.a', { value: 'x' }, { delayMs: 3_600_000, id: 'later' })
+  expect([await list('--owner single'), await list('--owner single --recurring')]).toEqual([
+    ['cron.a User:single'],
+    [],
+  ])
+  const remedy = /millrace (schedule cancel cron.a .*--include-single)/.exec(
+    (await cli('acl delete single --execute')).stderr,
+  )![1]!
+  expect(await succeeds(remedy)).toBe('cancelled later for cron.a, of User:single\n')
   const revoked = await cli('acl delete tucker --execute')
   expect(revoked.stderr).toContain('millrace schedule cancel --owner User:tucker')
 

@@ -103,7 +103,7 @@ const FIELD_CHECKS: ReadonlyMap<string, (value: unknown) => boolean> = new Map([
 
 /**
  * Drops the scheduler's own headers from the message, which has them if a handler passes its headers on.
- * @param user is claimed as the owner of a recurring schedule, for brokers that don't set one
+ * @param user is claimed as the owner, for brokers that don't set one
  */
 export function encodeCall(
   timing: ScheduleTiming,
@@ -121,8 +121,7 @@ export function encodeCall(
     const extension: Extension = { at: fields.at, cron: fields.cron, everyMs, deduplicateBy }
     headers.push({ key: EXTENSION_HEADER, value: JSON.stringify(extension) })
   }
-  if (user !== null && 'cron' in timing)
-    headers.push({ key: OWNER_HEADER, value: JSON.stringify({ principal: `User:${user}` }) })
+  if (user !== null) headers.push({ key: OWNER_HEADER, value: JSON.stringify({ principal: `User:${user}` }) })
   return { value, headers }
 }
 
@@ -143,7 +142,7 @@ export function decodeCall({ key: id, value, headers }: ScheduledRecord<Buffer |
   if (sendNow !== undefined) return { sendNow }
   if (cron !== undefined) CronSchedule.parse(cron, timeZone)
   // The owner is stored among the message's headers, where a 0.5.0 scheduler leaves it too.
-  const owner = cron === undefined ? null : lastOf(headers, OWNER_HEADER)
+  const owner = lastOf(headers, OWNER_HEADER)
   const own = withoutScheduleHeaders(headers)
   if (owner !== null) own.push({ key: OWNER_HEADER, value: owner })
   return {

@@ -9,6 +9,8 @@
 export const MISSED_AFTER_MS = 60_000
 /** A high watermark that is not reached for this long is looked up again, because the log may have been truncated. */
 const LOOKUP_AGAIN_MS = 5000
+/** What is still unsent this long after it was cleared is a backlog. A jump of the wall clocks alone therefore makes none. */
+const BACKLOG_AFTER_MS = 1000
 
 export interface GateTick {
   /** The wall time that both the worker's and the broker's clock have reached. */
@@ -38,6 +40,10 @@ export class DueGate {
    * stands still while a machine is suspended.
    */
   outageEndMs = -Infinity
+  /** An earlier cleared time. If something that is due by then is unsent, the scheduler has a backlog. */
+  backlogMs = -Infinity
+  /** What `backlogMs` becomes next, and when it was cleared. */
+  #nextBacklog = { timeMs: -Infinity, clearedAtMs: -Infinity }
   #barrier: Barrier | null = null
   #isLookingUp = false
   /** The last monotonic time at which nothing was waiting to be sent. */
@@ -53,6 +59,8 @@ export class DueGate {
     // After the clocks were set back, calls for the times in between can be acknowledged again.
     this.clearedMs = Math.min(this.clearedMs, nowMs)
     this.outageEndMs = Math.min(this.outageEndMs, nowMs)
+    this.backlogMs = Math.min(this.backlogMs, nowMs)
+    this.#nextBacklog.timeMs = Math.min(this.#nextBacklog.timeMs, nowMs)
     if (barrier !== null) barrier.timeMs = Math.min(barrier.timeMs, nowMs)
     this.#hasJumped ||= !isFastForwarded && nowMs - monoMs - this.#offsetMs > MISSED_AFTER_MS
     this.#offsetMs = nowMs - monoMs
@@ -90,6 +98,10 @@ export class DueGate {
     if (barrier === null || offset < barrier.endOffset) return false
     this.#barrier = null
     this.clearedMs = barrier.timeMs
+    if (monoMs - this.#nextBacklog.clearedAtMs >= BACKLOG_AFTER_MS) {
+      this.backlogMs = this.#nextBacklog.timeMs
+      this.#nextBacklog = { timeMs: barrier.timeMs, clearedAtMs: monoMs }
+    }
     if (barrier.followsJump || monoMs - this.#onTimeAtMs > MISSED_AFTER_MS) this.outageEndMs = barrier.timeMs
     this.#onTimeAtMs = Math.max(this.#onTimeAtMs, barrier.startedAtMs)
     return true

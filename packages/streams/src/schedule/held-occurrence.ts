@@ -1,14 +1,14 @@
 /**
- * Decides whether a due occurrence must wait because of its owner. Pure.
+ * Decides whether a due occurrence must wait, because of its owner or for other messages. Pure.
  *
  * A held occurrence keeps its due time, and only its stored timer moves. So it blocks no other schedule, and is never dropped here.
  */
 
-export type HoldReason = 'quota' | 'user-deleted' | 'not-authorized'
+export type HoldReason = 'quota' | 'user-deleted' | 'not-authorized' | 'backlog'
 
 /** What an owner may write. */
 export interface Allowance {
-  readonly pause: Exclude<HoldReason, 'quota'> | null
+  readonly pause: Exclude<HoldReason, 'quota' | 'backlog'> | null
   /** The owner's quota in bytes per second; null if it has none, or is paused. */
   readonly byteRate: number | null
   /** When the reserved bytes may be written. */
@@ -28,6 +28,15 @@ export interface Hold {
 
 /** A held occurrence is checked again after as long as it has waited, within these limits. */
 const RECHECK_MS = { min: 5000, max: 60_000 }
+
+/**
+ * A schedule that has fallen behind queues after all that is due now. Otherwise frequent schedules could keep a later message waiting
+ * for up to `CATCH_UP_MAX` occurrences of each.
+ * @param occurrenceMs the schedule's next occurrence @param backlogMs see `DueGate.backlogMs`
+ */
+export function decideBacklogHold(occurrenceMs: number, backlogMs: number, nowMs: number): Hold | null {
+  return occurrenceMs <= backlogMs ? { reason: 'backlog', occurrenceMs, wakeMs: nowMs } : null
+}
 
 /** Whether the occurrence need not reserve its bytes again. */
 export function isReserved(held: Hold | undefined, bytes: number, { byteRate }: Allowance): boolean {

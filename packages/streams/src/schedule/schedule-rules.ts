@@ -29,7 +29,7 @@ export interface Pending {
   readonly lastMs?: number | undefined
   /** How many occurrences in a row were sent when the next one was already due. */
   readonly catchUpCount?: number | undefined
-  /** Set while the due occurrence waits because of its owner. */
+  /** Set while the due occurrence waits because of its owner, or for other messages. */
   readonly held?: Hold | undefined
 }
 
@@ -144,7 +144,7 @@ export function fire(pending: Pending, nowMs: number, outageEndMs: number): Firi
       sent: null,
     }
   const { held } = pending
-  const delayEndMs = held === undefined ? outageEndMs : nowMs
+  const delayEndMs = held === undefined || held.reason === 'backlog' ? outageEndMs : nowMs
   const missedUntilMs = delayEndMs - MISSED_AFTER_MS
   // If each wait for the quota takes over a minute, `skip` would never send anything.
   const isThrottled = held?.reason === 'quota' && dueMs > outageEndMs - MISSED_AFTER_MS

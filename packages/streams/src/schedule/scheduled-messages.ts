@@ -53,10 +53,10 @@ export interface ScheduledMessage {
   readonly cron: string | null
   readonly timeZone: string | null
   readonly everyMs: number | null
-  /** The principal that has last registered a recurring schedule, such as `User:shop`. Null for a single message, and if it is unknown. */
+  /** The principal that has last scheduled this id, such as `User:shop`. Null if it is unknown. */
   readonly owner: string | null
-  /** Why the due occurrence waits: its owner's schedules exceed their quota, or the owner was deleted or has lost its ACLs. */
-  readonly heldBy: 'quota' | 'user-deleted' | 'not-authorized' | null
+  /** Why the due occurrence waits: its owner's schedules exceed their quota, the owner was deleted or has lost its ACLs, or the scheduler is behind. */
+  readonly heldBy: 'quota' | 'user-deleted' | 'not-authorized' | 'backlog' | null
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly MessageHeader[]
@@ -70,8 +70,22 @@ export interface ListScheduledOptions extends CallOptions {
   readonly id?: string | undefined
   /** Lists only the messages whose id begins like this. */
   readonly idPrefix?: string | undefined
-  /** Lists only the recurring schedules of this user, such as `shop` or `User:shop`. */
+  /** Lists only the messages of this user, such as `shop` or `User:shop`. */
   readonly owner?: string | undefined
+  /** True lists only recurring schedules, and false only single messages. */
+  readonly recurring?: boolean | undefined
+}
+
+/** Options of `ScheduledMessages.cancelByOwner`. */
+export interface CancelByOwnerOptions extends CallOptions {
+  /** Also cancels the user's single messages. Default: false. */
+  readonly includeSingle?: boolean | undefined
+}
+
+interface Filter {
+  readonly isWanted: (id: string) => boolean
+  readonly principal?: string | undefined
+  readonly recurring?: boolean | undefined
 }
 
 interface Listed extends Pending {
@@ -135,11 +149,12 @@ export class ScheduledMessages {
     id,
     idPrefix = '',
     owner,
+    recurring,
     ...options
   }: ListScheduledOptions = {}): Promise<ScheduledMessage[]> {
     requireBetween('limit', limit, 1, LIMIT_MAX)
     if (id !== undefined) requireId(id)
-    const principal = owner === undefined ? null : toPrincipal(owner)
+    const principal = owner === undefined ? undefined : toPrincipal(owner)
     return await this.#withReader(options, async (reader, topic) => {
       if (topic === undefined) return []
       const [onlyId, prefix] = [id === undefined ? null : toStored(id), toStored(idPrefix)]
@@ -152,7 +167,7 @@ export class ScheduledMessages {
         partition++
       ) {
         if (id !== undefined && partition !== hashPartition(id, SCHEDULE_PARTITIONS)) continue
-        const found = await listPartition(reader, topic, partition, isWanted, nowMs, principal)
+        const found = await listPartition(reader, topic, partition, nowMs, { isWanted, principal, recurring })
         earliest = [...earliest, ...found].sort((one, other) => one.dueMs - other.dueMs).slice(0, limit)
       }
       const messages = new Map<string, StoredMessage>()
@@ -187,14 +202,18 @@ export class ScheduledMessages {
    *
    * @returns their ids @throws ConfigError; the errors of `producer.send`
    */
-  async cancelByOwner(owner: string, options: CallOptions = {}): Promise<string[]> {
-    const principal = toPrincipal(owner)
+  async cancelByOwner(
+    owner: string,
+    { includeSingle, ...options }: CancelByOwnerOptions = {},
+  ): Promise<string[]> {
+    const recurring = includeSingle === true ? undefined : true
+    const filter = { isWanted: () => true, principal: toPrincipal(owner), recurring }
     return await this.#withReader(options, async (reader, topic, signal) => {
       if (topic === undefined) return []
       const nowMs = this.#host.cluster.env.clock.wallMs()
       let found: Listed[] = []
       for (let partition = 0; partition < Math.min(SCHEDULE_PARTITIONS, topic.partitions.length); partition++)
-        found = found.concat(await listPartition(reader, topic, partition, () => true, nowMs, principal))
+        found = found.concat(await listPartition(reader, topic, partition, nowMs, filter))
       // Another client may have chosen the partition, and an id that is not valid UTF-8.
       const calls = found.map(({ id, partition }) => ({
         key: toRecordBytes(id),
@@ -214,7 +233,8 @@ export class ScheduledMessages {
     // An auto-created topic would lack the configs of a schedule topic.
     const producer = new Producer({ ...pickClientOptions(this.#host.options), allowAutoTopicCreation: false })
     try {
-      await Promise.all(calls.map((call) => producer.send(name, call, { signal })))
+      for (let start = 0; start < calls.length; start += LIMIT_MAX)
+        await producer.sendMany(name, calls.slice(start, start + LIMIT_MAX), { signal })
     } finally {
       await producer.close({ signal })
     }
@@ -230,7 +250,9 @@ export class ScheduledMessages {
     return await this.#withReader(options, async (reader, topic, signal) => {
       if (topic === undefined || partition >= topic.partitions.length) return false
       const nowMs = this.#host.cluster.env.clock.wallMs()
-      const [found] = await listPartition(reader, topic, partition, (each) => each === storedId, nowMs)
+      const [found] = await listPartition(reader, topic, partition, nowMs, {
+        isWanted: (each) => each === storedId,
+      })
       if (found === undefined) return false
       await this.#sendCalls(reader.name, [{ key: id, partition, ...encode(found) }], signal)
       return true
@@ -310,17 +332,13 @@ async function statusOf(
   }
 }
 
-/**
- * Reads the calls before the state, because the scheduler deletes calls as soon as the state has them.
- * @param principal lists only the recurring schedules of this owner
- */
+/** Reads the calls before the state, because the scheduler deletes calls as soon as the state has them. */
 async function listPartition(
   reader: ScheduleReader,
   topic: TopicMetadata,
   partition: number,
-  isWanted: (id: string) => boolean,
   nowMs: number,
-  principal: string | null = null,
+  { isWanted, principal, recurring }: Filter,
 ): Promise<Listed[]> {
   const calls = new Map<string, Call[]>()
   const ownedOffsets = new Set<number>()
@@ -328,7 +346,12 @@ async function listPartition(
     const id = Message.keyBytes(message)!
     if (call === null || !isWanted(id)) return
     getOrInsert(calls, id, () => []).push(summarizeCall(call, message.offset, message.timestamp))
-    if (principal !== null && call !== 'cancel' && 'record' in call && principalOf(call.record) === principal)
+    if (
+      principal !== undefined &&
+      call !== 'cancel' &&
+      'record' in call &&
+      principalOf(call.record) === principal
+    )
       ownedOffsets.add(message.offset)
   })
   const unreadOffset = unreadOffsetOf((await reader.checkpoints()).get(partition), topic)
@@ -344,13 +367,12 @@ async function listPartition(
       if (after !== 'duplicate') state = after
     }
     const { pending } = state
-    return pending === null
+    return pending === null || recurring === (pending.repeats === undefined)
       ? []
       : { ...pending, id, partition, isUnread: pending.offset >= unreadOffset && pending !== stored }
   })
-  if (principal === null) return listed
-  const recurring = listed.filter(({ repeats }) => repeats !== undefined)
-  const keys = new Set(recurring.flatMap((each) => (each.isUnread ? [] : messageKeyOf(each.id, each))))
+  if (principal === undefined) return listed
+  const keys = new Set(listed.flatMap((each) => (each.isUnread ? [] : messageKeyOf(each.id, each))))
   const owners =
     keys.size === 0
       ? null
@@ -360,7 +382,7 @@ async function listPartition(
           (key) => keys.has(key),
           (value) => principalOf(parseMessage(value)) ?? '',
         )
-  return recurring.filter((each) =>
+  return listed.filter((each) =>
     each.isUnread
       ? ownedOffsets.has(each.offset)
       : owners?.get(messageKeyOf(each.id, each))?.value === principal,
@@ -402,6 +424,6 @@ function toScheduledMessage(
   const everyMs = timing?.everyMs ?? null
   const { cron = null, timeZone = null } = (everyMs === null ? timing : undefined) ?? {}
   const headers = withoutScheduleHeaders(message.headers)
-  const [owner, heldBy] = [repeats === undefined ? null : principalOf(message), held?.reason ?? null]
+  const [owner, heldBy] = [principalOf(message), held?.reason ?? null]
   return [{ id: toText(id), dueAt: dueMs, cron, timeZone, everyMs, owner, heldBy, key, value, headers }]
 }

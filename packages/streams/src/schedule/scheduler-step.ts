@@ -21,6 +21,7 @@ import {
   withoutScheduleHeaders,
 } from '@millrace/producer-client/scheduling'
 import type { CallFields, ScheduledRecord } from '@millrace/producer-client/scheduling'
+import { MISSED_AFTER_MS } from '../core/due-gate.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { SCHEDULER_SHAPE } from '../core/stored-shape.ts'
 import type { Envelope } from '../steps/envelope.ts'
@@ -29,7 +30,7 @@ import type { MaybeAsync } from '../steps/maybe-async.ts'
 import { Step } from '../steps/step.ts'
 import type { StepContext, StoreSpec } from '../steps/step.ts'
 import { toRecordBytes, toText } from '../steps/stored-form.ts'
-import { decideHold, isReserved } from './held-occurrence.ts'
+import { decideBacklogHold, decideHold, isReserved } from './held-occurrence.ts'
 import type { Allowance, HoldReason } from './held-occurrence.ts'
 import { OwnerAccounts } from './owner-accounts.ts'
 import { applyCall, fire, isExtraOccurrence, summarizeCall } from './schedule-rules.ts'
@@ -61,6 +62,8 @@ const HOLD_TEXTS: Readonly<Record<HoldReason, string>> = {
     'are paused, because that user was deleted. Register them again as another user, or cancel them',
   'not-authorized':
     'are paused, because its ACLs no longer allow them. Register them again as another user, or cancel them',
+  backlog:
+    'are over a minute behind, so other messages go first. If that lasts, cancel some or make them less frequent',
 }
 
 export class SchedulerStep extends Step {
@@ -181,8 +184,18 @@ export class SchedulerStep extends Step {
         id,
         `has missed occurrences since ${new Date(pending.dueMs).toJSON()}, which are not all sent`,
       )
-    this.#setTimer(context, id, pending, firing.pending)
+    this.#setTimer(context, id, pending, firing.pending && this.#requeue(context, pending, firing.pending))
     if (firing.sent !== null) context.draft.set(sent, id, formatEntry(firing.sent), firing.sent.dueMs)
+  }
+
+  #requeue(context: StepContext, { held: earlier }: Pending, next: Pending): Pending {
+    const { backlogMs, wallMs, outageEndMs } = context.task
+    const held = decideBacklogHold(next.dueMs, backlogMs, wallMs)
+    if (held === null) return next
+    // The alert for overdue messages sees only the stored timer.
+    if (earlier?.reason === 'backlog' && wallMs - Math.max(next.dueMs, outageEndMs) > MISSED_AFTER_MS)
+      this.#warnOfHold(null, held.reason)
+    return { ...next, held }
   }
 
   /** Moves a schedule that this runtime can't evaluate to the dead letters, from where a redrive registers it again. */
@@ -225,9 +238,11 @@ export class SchedulerStep extends Step {
     )
   }
 
-  #warnOfHold(owner: string, reason: HoldReason): void {
+  #warnOfHold(owner: string | null, reason: HoldReason): void {
     const principal = parseScheduleOwner(owner)?.principal ?? ''
-    const text = `the recurring schedules of ${principal} for topic ${this.#target} ${HOLD_TEXTS[reason]}: millrace schedule list ${this.#target} --owner ${shellWord(principal)}`
+    const [whose, filter] =
+      owner === null ? ['', ''] : [` of ${principal}`, ` --owner ${shellWord(principal)}`]
+    const text = `the recurring schedules${whose} for topic ${this.#target} ${HOLD_TEXTS[reason]}: millrace schedule list ${this.#target}${filter} --recurring`
     this.#warnings.warn(`schedule:${reason}:${this.#target}:${principal}`, text)
   }
 

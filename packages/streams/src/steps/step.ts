@@ -38,6 +38,8 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly wallMs: number
   /** `DueGate.outageEndMs` in a scheduler; otherwise −Infinity. */
   readonly outageEndMs: number
+  /** `DueGate.backlogMs` in a scheduler; otherwise −Infinity. */
+  readonly backlogMs: number
   /** Whether the task has lost its partitions, and its stores with them. */
   readonly isClosed: boolean
   /** Whether the run looks for what crashes the process. The application's code must then run only within its own job. */

@@ -120,6 +120,10 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
     return this.#gate?.core.outageEndMs ?? -Infinity
   }
 
+  get backlogMs(): number {
+    return this.#gate?.core.backlogMs ?? -Infinity
+  }
+
   /** Whether the partition is beyond those that the policy uses. Such a task never starts. */
   get isUnused(): boolean {
     return this.partition >= (this.plan.policy.partitionCount ?? Infinity)

@@ -47,6 +47,19 @@ it('withdraws what it has cleared when the clocks are set back', () => {
   expect(gate.clearedMs).toBe(2000)
 })
 
+it('sees a backlog only in what has been cleared for a second, however the wall clocks jump', () => {
+  const gate = new DueGate()
+  clear(gate, 1000, 0)
+  clear(gate, 500_000, 100)
+  expect(gate.backlogMs).toBe(-Infinity)
+  clear(gate, 501_000, 1100)
+  expect(gate.backlogMs).toBe(1000)
+  gate.onTick(due(400, 1200))
+  gate.onLookup(0)
+  gate.onProcessed(0, 2200)
+  expect(gate.backlogMs).toBe(400)
+})
+
 it('counts a jump of the clocks as an outage, which a lookup from before the jump does not end', () => {
   const gate = new DueGate()
   clear(gate, 1000, 0)

@@ -76,7 +76,7 @@ const gapsOf = (times) => times.slice(1).map((time, index) => time - times[index
 it('the broker names the owner, whatever the call claims, and schedules are listed and cancelled by it', () =>
   withOwners(async ({ as, shop, blog, consumer, scheduled, read, wait }) => {
     await shop.schedule('mails', { value: 'x' }, { cron: YEARLY, id: 'own' })
-    await shop.schedule('mails', { value: 'x' }, { delayMs: 3_600_000, id: 'once' })
+    await blog.schedule('mails', { value: 'x' }, { delayMs: 3_600_000, id: 'once' })
     await blog.schedule('mails', { value: 'x' }, { everyMs: 1000, id: 'other' })
     const forged = { key: 'millrace.schedule.owner', value: '{"principal":"User:blog"}' }
     for (const [id, compression, field, claims, bytes] of [
@@ -95,11 +95,37 @@ it('the broker names the owner, whatever the call claims, and schedules are list
     expect(ownersOf(await scheduled.list({ owner: 'shop' }))).toEqual(owned)
     await consumer.runScheduler('mails').ready
     await wait(5000)
-    expect(ownersOf(await scheduled.list())).toEqual({ ...owned, once: null, other: 'User:blog' })
+    expect(ownersOf(await scheduled.list())).toEqual({ ...owned, once: 'User:blog', other: 'User:blog' })
     expect(await scheduled.cancelByOwner('User:shop')).toEqual(ids)
-    expect(ownersOf(await scheduled.list())).toEqual({ once: null, other: 'User:blog' })
+    expect(ownersOf(await scheduled.list())).toEqual({ once: 'User:blog', other: 'User:blog' })
     const [{ headers }] = await read('mails')
     expect(headers.map(({ key }) => key)).toEqual(['millrace.schedule.id', 'millrace.schedule.due'])
+  }))
+
+it("a revoked user's single messages are still sent, unless they are cancelled by owner", () =>
+  withOwners(async ({ as, admin, shop, blog, consumer, scheduled, read, wait }) => {
+    await shop.schedule('mails', { value: 'soon' }, { delayMs: 20_000, id: 'soon' })
+    await shop.schedule('mails', { value: 'x' }, { cron: YEARLY, id: 'yearly' })
+    await blog.schedule('mails', { value: 'other' }, { delayMs: 60_000, id: 'other' })
+    await using raw = new Producer({ ...as('shop'), wire: 'kafka' })
+    const call = { 'millrace.schedule': JSON.stringify({ at: Date.now() + 50_000 }) }
+    const forged = { ...call, 'millrace.schedule.owner': '{"principal":"User:blog"}' }
+    for (const [key, headers] of Object.entries({ omitted: call, forged }))
+      await raw.send(SCHEDULE_TOPIC, { key, value: key, headers, partition: 0 })
+    const idsOf = async (filter) => (await scheduled.list(filter)).map(({ id }) => id).sort()
+    expect(await idsOf({ owner: 'shop' })).toEqual(['forged', 'omitted', 'soon', 'yearly'])
+    await admin.deleteAcls([{ principal: 'User:shop' }])
+    await consumer.runScheduler('mails').ready
+    await wait(25_000)
+    expect(await idsOf({ owner: 'shop', recurring: false })).toEqual(['forged', 'omitted'])
+    expect(await idsOf({ recurring: true })).toEqual(['yearly'])
+    expect(await scheduled.cancelByOwner('shop')).toEqual(['yearly'])
+    expect(await scheduled.cancelByOwner('shop', { includeSingle: true })).toEqual(['forged', 'omitted'])
+    await wait(45_000)
+    expect((await read('mails')).map(({ value, headers }) => [String(value), headers.length])).toEqual([
+      ['soon', 2],
+      ['other', 2],
+    ])
   }))
 
 it('a schedule that alone exceeds the quota causes a warning at the call, and a short burst each day does not', () =>
