@@ -98,7 +98,8 @@ export function findResumedState(before: readonly Acl[], adding: readonly Acl[])
   return groups.flatMap((group) => {
     const preset = aclPresets.state(group).rights.map((right): Acl => ({ ...group, ...right }))
     const isSuspended = preset.every((acl) => existing.has(aclText(acl)) === isStateRemnant(acl))
-    return isSuspended ? preset : []
+    // A scheduler's stores leave no remnant, so having none of their ACLs shows nothing.
+    return isSuspended && preset.some(isStateRemnant) ? preset : []
   })
 }
 

@@ -269,6 +269,14 @@ describe('deleting a preset', () => {
     expect(await allowed('read', ['store.g._by'])).toEqual([])
   })
 
+  test.each(['--group millrace-schedule.mails', '--group-prefix millrace-schedule.'])(
+    'is not assumed for a new consumer with %s, which therefore gets no stores',
+    async (group) => {
+      await run(`add u --consumer --topic t ${group}`)
+      expect(await allowed('write', ['store.millrace-schedule.mails.a'])).toEqual([])
+    },
+  )
+
   test.each(['--schedule', '--worker', '--scheduler', '--retries'])(
     'with %s alone is not taken for all ACLs of the user',
     async (flag) => expect((await cli(`acl delete u ${flag} --execute`)).code).toBe(2),
