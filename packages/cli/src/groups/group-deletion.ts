@@ -83,6 +83,11 @@ async function removeConfig({ admin, output }: Deletion, group: string): Promise
       .filter(({ source }) => source === 'dynamic-group')
       .map(({ name, value }) => [name, value ?? ''])
     if (entries.length === 0) return false
+    // A share group fixes its start when a member joins, so restoring the config afterwards may be too late.
+    if (await isInUse(admin, group)) {
+      output.warn(`group ${group} is in use again, so it keeps its config`)
+      return false
+    }
     await admin.alterConfigs([{ ...resource, remove: entries.map(([name]) => name) }])
   } catch (error) {
     // The group is deleted all the same, and scripts rely on the exit code.
@@ -97,13 +102,28 @@ async function removeConfig({ admin, output }: Deletion, group: string): Promise
     `removed the config of group ${group}. If the group comes back, first run \`${groupAlterCommand(group, entries)}\``,
   )
   // A member that has joined meanwhile has seen the config, and relies on it.
-  const isBack = await groupExists(admin, group).catch((error: unknown) => {
-    if (!(error instanceof MillraceError)) throw error
-    output.warn(`can't tell if group ${group} is in use again, and needs its config: ${error.message}`)
-    return false
-  })
+  const isBack = await isInUse(admin, group, ({ message }) =>
+    output.warn(`can't tell if group ${group} is in use again, and needs its config: ${message}`),
+  )
   if (!isBack) return true
   await admin.alterConfigs([{ ...resource, set: Object.fromEntries(entries) }])
-  output.warn(`group ${group} is in use again, so it has got its config back`)
+  output.warn(
+    `group ${group} is in use again, so it has got its config back. A share group may have skipped records meanwhile: check its start offsets`,
+  )
   return false
+}
+
+/** @returns false also if the lookup fails, because deleting a group needs no permission to describe it */
+async function isInUse(
+  admin: Admin,
+  group: string,
+  onFailure?: (error: MillraceError) => void,
+): Promise<boolean> {
+  try {
+    return await groupExists(admin, group)
+  } catch (error) {
+    if (!(error instanceof MillraceError)) throw error
+    onFailure?.(error)
+    return false
+  }
 }

@@ -55,15 +55,28 @@ test('a user who may not alter the config deletes the group, with a warning', as
   expect((await rig.cli('group delete guarded')).code).toBe(1)
 })
 
-test('a group that comes back during the command keeps its config', async () => {
+test('a group that is back before its config is removed is never without it', async () => {
   await createGroup('back')
   await configure('back')
   vi.spyOn(Admin.prototype, 'describeConfigs').mockImplementationOnce(async (resources) => {
     await createGroup('back')
     return await rig.admin.describeConfigs(resources)
   })
+  const alterConfigs = vi.spyOn(Admin.prototype, 'alterConfigs')
   expect((await rig.succeeds('group delete back')).stderr).toContain('in use again')
+  expect(alterConfigs).not.toHaveBeenCalled()
   expect(await hasConfig('back')).toBe(true)
+})
+
+test('a group that comes back while its config is removed gets it back, with a warning', async () => {
+  await createGroup('late')
+  await configure('late')
+  vi.spyOn(Admin.prototype, 'alterConfigs').mockImplementationOnce(async (changes) => {
+    await rig.admin.alterConfigs(changes)
+    await createGroup('late')
+  })
+  expect((await rig.succeeds('group delete late')).stderr).toContain('may have skipped records')
+  expect(await hasConfig('late')).toBe(true)
 })
 
 test("only the flag deletes a script's retry topics, and never a neighbor's or dead letters", async () => {
