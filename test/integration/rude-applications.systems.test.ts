@@ -34,6 +34,8 @@ it.runIf(javaWorks()).each([
       'auto.create.topics.enable': false,
       // When a changing group turns classic again, Kafka takes partitions away (docs/build/group-protocols.md).
       'group.consumer.migration.policy': 'upgrade',
+      // With that policy, Kafka 4.4 never makes up for a postponed assignment if only classic members are left.
+      'group.consumer.assignment.interval.ms': 0,
     }
     await using kafka = await KafkaCluster.start({ name: 'kafka-rude', nodes: 1, settings })
     const env = nodeEnv()

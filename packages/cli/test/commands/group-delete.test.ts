@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { Admin, BrokerError } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
 import { ErrorCode } from '@millrace/protocol'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, afterEach, expect, test, vi } from 'vitest'
@@ -77,6 +78,27 @@ test('a group that comes back while its config is removed gets it back, with a w
   })
   expect((await rig.succeeds('group delete late')).stderr).toContain('may have skipped records')
   expect(await hasConfig('late')).toBe(true)
+})
+
+test('a worker that was about to join sets the config again, and its warning brings the skipped jobs back', async () => {
+  await rig.create('raced')
+  await rig.producer.send('raced', { value: 'waiting' })
+  // A worker lists the topics between checking the config and joining.
+  vi.spyOn(Admin.prototype, 'listTopics').mockImplementationOnce(async () => {
+    await rig.succeeds('group delete racer')
+    return await rig.admin.listTopics()
+  })
+  const [warnings, seen] = [[], []]
+  const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
+  await using consumer = new Consumer({ bootstrap: server.bootstrap, group: 'racer', log })
+  const work = () => consumer.work('raced', ({ value }) => void seen.push(String(value)))
+  const first = work()
+  await first.ready
+  await first.close()
+  expect((await rig.succeeds('group describe racer --configs')).stdout).toContain('read_committed')
+  await rig.succeeds(/`millrace (group reset-offsets .*)`/.exec(warnings.join())[1])
+  await using _ = work()
+  await expect.poll(() => seen).toEqual(['waiting'])
 })
 
 test("only the flag deletes a script's retry topics, and never a neighbor's or dead letters", async () => {

@@ -110,6 +110,21 @@ it('classic members that may not go back still get new partitions', () => {
   expect(settle(classic)[0].owned).toHaveLength(6)
 })
 
+it('classic members that may not go back get an assignment that had to wait for its interval', () => {
+  const driver = new GroupDriver({ consumerMigrationPolicy: 'upgrade', consumerAssignmentIntervalMs: 1000 })
+  const [classic, modern] = [new ClassicMember(driver), new Member(driver, 'modern')]
+  modern.beat()
+  driver.advance(1000)
+  settle(classic, modern)
+  modern.beat({ memberEpoch: -1 })
+  settle(classic)
+  const late = new ClassicMember(driver)
+  const counts = () => settle(classic, late).map(({ owned }) => owned.length)
+  expect(counts()).toEqual([4, 0])
+  driver.advance(1000)
+  expect(counts()).toEqual([2, 2])
+})
+
 it("a displaced static member's commit is fenced", () => {
   const driver = new GroupDriver()
   const { memberId } = join(driver, { groupInstanceId: 'i' }).response

@@ -1,5 +1,5 @@
 /** Prepares a share group before a worker joins it: checks the brokers, sets the group's configs, and finds its delivery limit. */
-import { jobRetryTopic, messageOf } from '@millrace/base'
+import { jobRetryTopic, messageOf, shellWord } from '@millrace/base'
 import { BrokerError, delay, findCoordinator, isRetriable, MillraceError, versionOf } from '@millrace/client'
 import type { Admin, Cluster, ConfigEntry, IsolationLevel, OffsetTarget } from '@millrace/client'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
@@ -9,12 +9,12 @@ export interface ShareGroupSetup {
   readonly admin: Admin
   readonly group: string
   readonly topics: readonly string[]
+  readonly from: 'beginning' | 'end'
   readonly isolationLevel: IsolationLevel
   readonly signal: AbortSignal
 }
 
 export interface ShareGroupStart extends ShareGroupSetup {
-  readonly from: 'beginning' | 'end'
   /** Whether to start the topics that the group has never read at their end. */
   readonly setsOffsets: boolean
 }
@@ -24,6 +24,8 @@ export interface ShareGroupConfigs {
   readonly deliveryLimit: number
   readonly startsAtBeginning: boolean
 }
+
+type ConfigLookup = (name: string) => string | undefined
 
 const OFFSET_RESET = 'share.auto.offset.reset'
 const ISOLATION_LEVEL = 'share.isolation.level'
@@ -95,6 +97,31 @@ export async function configureShareGroup(
   setup: ShareGroupStart,
   isNew: boolean,
 ): Promise<ShareGroupConfigs> {
+  const { valueOf } = await setMissingConfigs(setup)
+  await waitForAllBrokers(setup, valueOf)
+  const startsAtBeginning = valueOf(OFFSET_RESET) === 'earliest'
+  if (isNew && startsAtBeginning) await skipLeftRetries(setup)
+  if (setup.setsOffsets && startsAtBeginning) await startAtEnd(setup, isNew)
+  const deliveryLimit = Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
+  return { deliveryLimit, startsAtBeginning }
+}
+
+/**
+ * Checks the configs again between the join and the first fetch, because a group without members can be deleted with them. Apache
+ * Kafka fixes a start offset at the first fetch, but Millrace may have done so at the join.
+ */
+export async function confirmShareGroup(setup: ShareGroupSetup): Promise<void> {
+  const { cluster, group } = setup
+  const { wasMissing, valueOf } = await setMissingConfigs(setup)
+  if (!wasMissing) return
+  const text = `the config of group ${group} was removed while a worker was joining, and is set again. The group may have skipped the jobs that were waiting. To handle them, stop its workers and run \`millrace group reset-offsets ${shellWord(group)} --to earliest --execute\``
+  cluster.warnings.warn(`work:removed:${group}`, text)
+  await waitForAllBrokers(setup, valueOf)
+}
+
+async function setMissingConfigs(
+  setup: ShareGroupSetup,
+): Promise<{ wasMissing: boolean; valueOf: ConfigLookup }> {
   const { cluster, admin, group, from, isolationLevel, signal } = setup
   const resource = { type: 'group', name: group } as const
   const wanted = { [OFFSET_RESET]: 'earliest', [ISOLATION_LEVEL]: isolationLevel }
@@ -123,26 +150,24 @@ export async function configureShareGroup(
     const text = `work can't make sure that group ${group} skips no records: ${messageOf(error)}. Grant the ACLs of \`millrace acl add --consumer --worker\`. Or set ${values.join(' and ')} on the group, and allow only describe-configs`
     throw new MillraceError('GROUP_AUTHORIZATION_FAILED', text, false, error)
   }
-  const valueOf = (name: string): string | undefined =>
-    set[name] ?? configs.find((each) => each.name === name)?.value ?? undefined
-  await Promise.all(
-    cluster.metadata.brokers.map((broker) => waitForConfigs(setup, broker, Object.keys(wanted), valueOf)),
-  )
-  const startsAtBeginning = valueOf(OFFSET_RESET) === 'earliest'
-  if (isNew && startsAtBeginning) await skipLeftRetries(setup)
-  if (setup.setsOffsets && startsAtBeginning) await startAtEnd(setup, isNew)
-  const deliveryLimit = Number(valueOf(DELIVERY_LIMIT) ?? (await findBrokerDeliveryLimit(setup)))
-  return { deliveryLimit, startsAtBeginning }
+  return {
+    wasMissing: Object.keys(set).length > 0,
+    valueOf: (name) => set[name] ?? configs.find((each) => each.name === name)?.value ?? undefined,
+  }
+}
+
+async function waitForAllBrokers(setup: ShareGroupSetup, valueOf: ConfigLookup): Promise<void> {
+  await Promise.all(setup.cluster.metadata.brokers.map((broker) => waitForConfigs(setup, broker, valueOf)))
 }
 
 /** Kafka's brokers learn of a new config a moment later. A fetch before then would fix the start offset at the end of the log. */
 async function waitForConfigs(
   setup: ShareGroupSetup,
   broker: Cluster['metadata']['brokers'][number],
-  names: string[],
-  valueOf: (name: string) => string | undefined,
+  valueOf: ConfigLookup,
 ): Promise<void> {
   const { cluster, group, signal } = setup
+  const names = [OFFSET_RESET, ISOLATION_LEVEL]
   const request = {
     resources: [{ resourceType: GROUP_RESOURCE_TYPE, resourceName: group, configurationKeys: names }],
   }

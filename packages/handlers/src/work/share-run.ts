@@ -21,11 +21,16 @@ import type { QueueLagOptions } from './queue-lag.ts'
 import { QueueTopics } from './queue-topics.ts'
 import { planForwarder } from './retry-forwarder.ts'
 import { ShareFeed } from './share-feed.ts'
-import { configureShareGroup, requireShareGroups } from './share-group-setup.ts'
+import {
+  configureShareGroup,
+  confirmShareGroup,
+  type ShareGroupSetup,
+  requireShareGroups,
+} from './share-group-setup.ts'
 
 export interface SharePlan
   extends
-    Omit<ShareConsumerOptions, 'topics' | 'prepare'>,
+    Omit<ShareConsumerOptions, 'topics' | 'prepare' | 'confirm'>,
     Pick<QueueControlOptions, 'read'>,
     Pick<JobStoreOptions, 'onScheduled'>,
     Pick<QueueLagOptions, 'countScheduled'> {
@@ -72,7 +77,12 @@ export class ShareRun implements RunInput {
     this.#lag = new QueueLag({ ...plan, admin: () => topics.admin, topics: this.#topics })
     this.source = new ShareFeed({
       ...host,
-      consumer: { ...plan, topics: this.#topics, prepare: (signal) => this.#prepare(signal) },
+      consumer: {
+        ...plan,
+        topics: this.#topics,
+        prepare: (signal) => this.#prepare(signal),
+        confirm: (signal) => this.#confirm(signal),
+      },
       topics: this.#topics,
       runTopics: topics,
       process: plan.process,
@@ -119,13 +129,11 @@ export class ShareRun implements RunInput {
 
   /** Runs again whenever the member must join again, because the group may have been deleted, or the cluster replaced. */
   async #prepare(signal: AbortSignal): Promise<void> {
-    const { cluster, group, fetch, topics } = this.#plan
-    const { route } = this.#host.handling
-    const { isolationLevel } = fetch
-    const setup = { cluster, admin: topics.admin, group, topics: route.topics, isolationLevel, signal }
+    const { cluster, group, topics } = this.#plan
+    const setup = this.#describeSetup(signal)
     const isNew = await topics.withRetries('find its coordinator', signal, () => requireShareGroups(setup))
     const configs = await topics.withRetries("set its group's configs", signal, () =>
-      configureShareGroup({ ...setup, from: this.#plan.from, setsOffsets: this.#from === 'end' }, isNew),
+      configureShareGroup({ ...setup, setsOffsets: this.#from === 'end' }, isNew),
     )
     // A topic that appears while the worker runs starts at its beginning.
     this.#from = 'beginning'
@@ -141,6 +149,26 @@ export class ShareRun implements RunInput {
     // No job of a paused topic may start.
     await topics.withRetries('find its control topic', signal, () => cluster.refresh(this.#topics.watched))
     await abortable(this.#control.sync(), signal)
+  }
+
+  #confirm(signal: AbortSignal): Promise<void> {
+    return this.#plan.topics.withRetries("check its group's configs", signal, () =>
+      confirmShareGroup(this.#describeSetup(signal)),
+    )
+  }
+
+  #describeSetup(signal: AbortSignal): ShareGroupSetup {
+    const { cluster, group, from, fetch, topics } = this.#plan
+    const sources = this.#host.handling.route.topics
+    return {
+      cluster,
+      admin: topics.admin,
+      group,
+      topics: sources,
+      from,
+      isolationLevel: fetch.isolationLevel,
+      signal,
+    }
   }
 
   /** @returns the topics for a member of `GROUP.retry`; null if the worker can store jobs */

@@ -39,6 +39,8 @@ export interface ShareConsumerOptions {
   readonly topics: ShareTopics
   /** Makes the group ready for this member. Called before each attempt to join. */
   readonly prepare: (signal: AbortSignal) => Promise<void>
+  /** Called after each join, before anything is fetched. */
+  readonly confirm: (signal: AbortSignal) => Promise<void>
   readonly fetch: ResolvedConsumerOptions
   readonly lane: string
   /** How long a broker or the coordinator may keep failing. See `WaitTimeout`. */

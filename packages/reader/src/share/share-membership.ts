@@ -14,6 +14,8 @@ export interface ShareMembershipOptions {
   readonly group: string
   /** Called before each attempt to join, because the group or the whole cluster may be new. */
   readonly prepare: (signal: AbortSignal) => Promise<void>
+  /** Called after each join, before anything is fetched. */
+  readonly confirm: (signal: AbortSignal) => Promise<void>
   readonly topics: () => readonly string[]
   readonly rack: string
   readonly lane: string
@@ -92,7 +94,7 @@ export class ShareMembership {
 
   /** @returns the heartbeat interval; null if the member must join again */
   async #heartbeat(signal: AbortSignal): Promise<number | null> {
-    const { cluster, group, prepare, rack, lane, onHeartbeat } = this.#options
+    const { cluster, group, prepare, confirm, rack, lane, onHeartbeat } = this.#options
     const { memberId } = this
     const memberEpoch = this.#memberEpoch
     const isJoining = memberEpoch === JOIN_EPOCH
@@ -109,7 +111,7 @@ export class ShareMembership {
       { lane, trafficClass: 'group', signal, timeoutMs: HEARTBEAT_TIMEOUT_MS },
     )
     const { errorCode } = response
-    this.isJoined = errorCode === ErrorCode.NONE
+    this.isJoined &&= errorCode === ErrorCode.NONE
     const wasRemoved =
       errorCode === ErrorCode.UNKNOWN_MEMBER_ID ||
       errorCode === ErrorCode.FENCED_MEMBER_EPOCH ||
@@ -128,6 +130,8 @@ export class ShareMembership {
         needs,
       )
     }
+    if (isJoining) await confirm(signal)
+    this.isJoined = true
     this.#memberEpoch = response.memberEpoch
     this.#subscription = topics.join()
     this.wasAssigned ||= (response.assignment?.topicPartitions.length ?? 0) > 0
