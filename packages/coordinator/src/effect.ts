@@ -3,7 +3,22 @@ import type { Offset, Uuid } from '@millrace/base'
 import type { CoordinatorRecord } from '@millrace/protocol'
 import type { GroupResponse, TransactionalProducer, TransactionMarker } from './message.ts'
 
-export type CoordinatorEffect = CoreEffect<GroupResponse, CoordinatorRecord> | EndOffsetsTask
+export type CoordinatorEffect =
+  | CoreEffect<GroupResponse, CoordinatorRecord>
+  | EndOffsetsTask
+  | DroppedDeadLettersTask
+
+/** Warn that these numbers of records were waiting for their dead letters, and will get none. No event follows. */
+export interface DroppedDeadLettersTask {
+  readonly kind: 'task'
+  readonly committedOffset: Offset
+  readonly dropped: readonly {
+    readonly groupId: string
+    readonly topicId: Uuid
+    readonly partition: number
+    readonly count: number
+  }[]
+}
 
 /** Ask the partitions' leaders for their end offsets, and then send one `end-offsets` event, even if they fail. */
 export interface EndOffsetsTask {

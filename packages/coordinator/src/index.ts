@@ -1,5 +1,5 @@
 export type { CarriedGroups } from './carried-groups.ts'
-export type { CoordinatorEffect, CoreEffect, EndOffsetsTask } from './effect.ts'
+export type { CoordinatorEffect, CoreEffect, DroppedDeadLettersTask, EndOffsetsTask } from './effect.ts'
 export { GroupCoordinator } from './group-coordinator.ts'
 export type {
   CoordinatorEvent,

@@ -206,7 +206,7 @@ export class GroupDriver {
           this.timerAtMonoMs = effect.atMonoMs
           break
         case 'task':
-          this.tasks.push(effect)
+          if ('partitions' in effect) this.tasks.push(effect)
           break
         case 'reload':
           this.hasAskedForReload = true

@@ -1,8 +1,9 @@
 /** The `CoordinatorKind` for consumer and share groups: `__consumer_offsets`, its records, and the core in `@millrace/coordinator`. */
-import type { Entropy } from '@millrace/base'
+import type { Entropy, Logger } from '@millrace/base'
 import { toCoordinatorError, GroupCoordinator, groupErrorResponse } from '@millrace/coordinator'
 import type {
   CarriedGroups,
+  DroppedDeadLettersTask,
   EndOffsetsListed,
   EndOffsetsTask,
   IncomingGroupRequest,
@@ -57,13 +58,14 @@ export interface GroupCoordinatorTypes {
   readonly response: GroupResponse
   readonly record: CoordinatorRecord
   readonly view: Pick<GroupCoordinator, 'groups' | 'hasGroup' | 'live'>
-  readonly task: EndOffsetsTask
+  readonly task: EndOffsetsTask | DroppedDeadLettersTask
   readonly outcome: EndOffsetsListed
   readonly carried: CarriedGroups
 }
 
 interface GroupDependencies extends EndOffsetDependencies {
   readonly entropy: Entropy
+  readonly logger: Pick<Logger, 'debug' | 'warn'>
   readonly permissions: Pick<Permissions, 'authorizerFor' | 'cacheKey'>
   readonly verify: TransactionalCalls<IncomingGroupRequest>['verify']
   /** Told of each request that may create a group. Returns false if the client must retry. */
@@ -157,13 +159,29 @@ export function createGroupKind(
     proofFor: (api) => (api === 'Heartbeat' || setsHeartbeatInterval(api) ? 'min-isr' : 'followers'),
     errorResponse: groupErrorResponse,
     mapCommitError: toCoordinatorError,
-    runTask: ({ groupId, partitions }, owner) => {
+    runTask: (task, owner) => {
+      if ('dropped' in task) return warnOfDropped(task, dependencies)
+      const { groupId, partitions } = task
       const isReadCommitted = cluster.shareSettings(groupId).isolationLevel === 'read_committed'
       void listEndOffsets(dependencies, partitions, isReadCommitted).then((listed) =>
         owner.report({ kind: 'end-offsets', groupId, partitions: listed }),
       )
     },
   }
+}
+
+/** No line is suppressed, because nothing else tells of this loss. */
+function warnOfDropped({ dropped }: DroppedDeadLettersTask, { image, logger }: GroupDependencies): void {
+  for (const { groupId, topicId, partition, count: records } of dropped)
+    logger.warn(
+      {
+        group: groupId.slice(0, 200),
+        topic: image().topics.byId(topicId)?.name ?? topicId,
+        partition,
+        records,
+      },
+      "records that were waiting for their dead letters get none, because their share group's offsets were reset or deleted",
+    )
 }
 
 /** @returns the group that the request creates if it does not exist yet; null if it creates none */

@@ -5,6 +5,7 @@
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { LiveGroups } from '../live-groups.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
+import { planDropWarnings } from '../share/dropped-dead-letters.ts'
 import { toCoordinatorError } from '../error-responses.ts'
 import { NO_COMMIT_WAIT, type CoordinatorStep } from '../coordinator-step.ts'
 
@@ -24,11 +25,13 @@ export function handleDeleteGroups(
   })
   const { records } = tombstones
   if (records.length === 0) return turn.respond(requestId, { results }, NO_COMMIT_WAIT)
+  const dropWarnings = planDropWarnings(live, records)
   turn.write({
     records,
     onAppended: (nextTurn, endOffset) => {
       for (const { groupId, errorCode } of results)
         if (errorCode === ErrorCode.NONE) live.idle.remove(groupId)
+      nextTurn.effects.push(...dropWarnings(endOffset))
       nextTurn.respond(requestId, { results }, endOffset)
     },
     onRefused: (nextTurn, error) => {

@@ -9,6 +9,7 @@ import type { LiveGroups } from '../live-groups.ts'
 import type { GroupResponse } from '../message.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import { groupBytes } from '../state-bytes.ts'
+import { planDropWarnings } from './dropped-dead-letters.ts'
 import { newGroupRecord, newStateRecord, topicRecord } from './new-partitions.ts'
 import { checkGroupId, checkWriteSize, NO_MEMORY, notShareGroup, writeRejection } from './share-rejections.ts'
 import { countRecords, listUnfinished, type PartitionState } from './state-batches.ts'
@@ -171,16 +172,20 @@ function checkEmptyShareGroup(live: LiveGroups, groupId: string): Rejection | nu
 }
 
 function write(
-  { turn }: GroupContext,
+  { live, turn }: GroupContext,
   requestId: number,
   api: ChangingApi,
   records: readonly CoordinatorRecord[],
   response: GroupResponse,
 ): void {
   if (records.length === 0) return turn.respond(requestId, response, NO_COMMIT_WAIT)
+  const dropWarnings = planDropWarnings(live, records)
   turn.write({
     records,
-    onAppended: (nextTurn, endOffset) => nextTurn.respond(requestId, response, endOffset),
+    onAppended: (nextTurn, endOffset) => {
+      nextTurn.effects.push(...dropWarnings(endOffset))
+      nextTurn.respond(requestId, response, endOffset)
+    },
     onRefused: (nextTurn, error) => nextTurn.respond(requestId, writeRejection(api, error)),
   })
 }

@@ -28,14 +28,22 @@ export class DeadLetterRig {
   readonly sim: Simulation
   /** The brokers' warnings. */
   readonly warnings: readonly string[]
+  /** The fields of each of them. */
+  readonly warningFields: readonly object[]
   readonly admin: Admin
   readonly producer: Producer
   readonly consumer: Consumer
   readonly #isSecured: boolean
 
-  constructor(sim: Simulation, warnings: readonly string[], isSecured: boolean) {
+  constructor(
+    sim: Simulation,
+    warnings: readonly string[],
+    warningFields: readonly object[],
+    isSecured: boolean,
+  ) {
     this.sim = sim
     this.warnings = warnings
+    this.warningFields = warningFields
     this.#isSecured = isSecured
     this.admin = new Admin(this.optionsOf('admin'))
     this.producer = new Producer(this.optionsOf('admin'))
@@ -108,12 +116,16 @@ export function withRig(
   body: (rig: DeadLetterRig) => Promise<void>,
 ): Promise<void> {
   const warnings: string[] = []
-  const warn = (_fields: object, message: string): void => void warnings.push(message)
+  const warningFields: object[] = []
+  const warn = (fields: object, message: string): void => {
+    warnings.push(message)
+    warningFields.push(fields)
+  }
   const log: Logger = { debug() {}, info() {}, warn, error: warn, child: () => log }
   return simulate(
     { seed: 1, brokers, log, config: { ...(isSecured && SECURED), ...config } },
     async (sim) => {
-      const rig = new DeadLetterRig(sim, warnings, isSecured)
+      const rig = new DeadLetterRig(sim, warnings, warningFields, isSecured)
       await rig.admin.createTopics([{ name: 'jobs', partitions: 3 }])
       await rig.configure({ 'share.auto.offset.reset': 'earliest', 'share.delivery.count.limit': '2' })
       await body(rig)

@@ -1,5 +1,6 @@
 /** The dead letters that brokers write for share groups (KIP-1191). `test/sim` has the crashes and leader changes. */
 import { randomBytes } from 'node:crypto'
+import type { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
 import { COPY_KEY, ENABLED, RETRY_MS, TOPIC_KEY, withRig } from './dead-letter-rig.ts'
@@ -120,6 +121,38 @@ describe('with a broken dead-letter topic', () => {
       expect(rig.warnings).toContainEqual(containing('archived without their dead letters'))
     }))
 })
+
+it.for<[string, (admin: Admin) => Promise<unknown>]>([
+  [
+    'a reset',
+    (admin) => admin.alterGroupOffsets('g', [{ topic: 'jobs', partition: 0, offset: 6 }], { type: 'share' }),
+  ],
+  [
+    'deleting offsets',
+    (admin) =>
+      admin.deleteGroupOffsets(
+        'g',
+        [0, 1, 2].map((partition) => ({ topic: 'jobs', partition })),
+        { type: 'share' },
+      ),
+  ],
+  ['deleting the group', (admin) => admin.deleteGroups(['g'])],
+])('%s warns of the waiting records that it drops', ([, drop]) =>
+  withRig({}, async (rig) => {
+    await rig.configure(COPYING)
+    await rig.produce(6)
+    const member = await rig.join()
+    await member.drain(rejectEven)
+    const dropped = (): object[] =>
+      rig.warningFields.filter((_, at) => rig.warnings[at]!.includes('reset or deleted'))
+    await expect(drop(rig.admin)).rejects.toThrow()
+    expect(dropped()).toEqual([])
+    member.close()
+    await rig.sim.sleep(3 * RETRY_MS)
+    await drop(rig.admin)
+    expect(dropped()).toMatchObject([{ group: 'g', topic: 'jobs', partition: 0, records: 3 }])
+  }),
+)
 
 describe('with ACLs', () => {
   const secured = { isSecured: true, config: { 'errors.deadletterqueue.auto.create.topics.enable': true } }
