@@ -1,9 +1,17 @@
 /** Finds and sets up the topic to which brokers write a share group's dead letters (KIP-1191). */
-import { type Admin, BrokerError, findConfiguredDeadLetterTopic, listOffsetsOfGroup } from '@millrace/client'
+import {
+  type Admin,
+  BrokerError,
+  findConfiguredDeadLetterTopic,
+  listOffsetsOfGroup,
+  MillraceError,
+} from '@millrace/client'
 import { DEAD_LETTER_COPY_KEY, DEAD_LETTER_ENABLE_KEY, DEAD_LETTER_TOPIC_KEY } from '@millrace/protocol'
 import { CopyWriter } from './copy-writer.ts'
 import { createFailureTopics } from './create-topics.ts'
 import type { DeadLetterOperation } from './dead-letter-operation.ts'
+
+const LOOKUP_TIMEOUT_MS = 3000
 
 /**
  * Workers and runs write to `dlq.GROUP` whatever the group's config says, so that topic comes first.
@@ -13,12 +21,29 @@ import type { DeadLetterOperation } from './dead-letter-operation.ts'
 export async function findDefaultTopic(call: DeadLetterOperation): Promise<string | null> {
   try {
     const found = await call.fetchOffsetRanges(call.topic)
-    if (found?.ranges.some(([start, end]) => start < end) === true) return call.topic
+    if (found?.ranges.some(([start, end]) => start < end) === true) {
+      await maybeWarnOfSecondTopic(call)
+      return call.topic
+    }
   } catch (error) {
     // A client may be allowed to see only the topic that the group names. If that names none, the call itself reports the denial.
     if (!(error instanceof BrokerError && error.code === 'TOPIC_AUTHORIZATION_FAILED')) throw error
   }
   return await findConfiguredTopic(call)
+}
+
+async function maybeWarnOfSecondTopic(call: DeadLetterOperation): Promise<void> {
+  const { group, topic, signal, host } = call
+  const otherTopic = await withAdmin(call, (admin) =>
+    findConfiguredDeadLetterTopic(admin, group, { signal, timeoutMs: LOOKUP_TIMEOUT_MS }),
+  ).catch((error: unknown) => {
+    // The call doesn't depend on this lookup, and notices an abort by itself.
+    if (error instanceof MillraceError || signal.aborted) return null
+    throw error
+  })
+  if (otherTopic === null || otherTopic === topic) return
+  const text = `the dead letters of group ${group} are read from ${topic}, but the brokers write theirs to ${otherTopic}. To read those, use deadLetters({ topic: '${otherTopic}' }), or --topic in \`millrace dead-letters\``
+  host.cluster.warnings.warn(`dead-letters:second-topic:${group}`, text, { group, topic, otherTopic })
 }
 
 export function findConfiguredTopic(call: DeadLetterOperation): Promise<string | null> {

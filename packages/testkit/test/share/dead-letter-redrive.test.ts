@@ -1,4 +1,5 @@
 /** The dead-letter API on the dead letters that brokers write. */
+import { Consumer } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { ENABLED, TOPIC_KEY, withRig } from './dead-letter-rig.ts'
 import { ACCEPT, REJECT } from './foreign-member.ts'
@@ -55,6 +56,34 @@ it.for(['deleted', 'recreated'])(
       expect(await letters.discard()).toEqual({ discarded: 1 })
     }),
 )
+
+it('warns once if dlq.GROUP hides the topic that the group names, and needs no ACL for that', () =>
+  withRig({ isSecured: true }, async (rig) => {
+    const warningsOf = async (user: string, topic?: string): Promise<string[]> => {
+      const warnings: string[] = []
+      const log = {
+        debug() {},
+        info() {},
+        error() {},
+        warn: (_: object, text: string) => void warnings.push(text),
+      }
+      await using consumer = new Consumer({ ...rig.optionsOf(user), group: 'g', log })
+      for (let call = 0; call < 2; call++)
+        expect(await consumer.deadLetters({ topic }).count()).toMatchObject({ total: 1 })
+      return warnings
+    }
+    await rig.consumer.deadLetters().enable()
+    await rig.produce(1)
+    await (await rig.join()).drain(() => REJECT)
+    expect(await warningsOf('admin')).toEqual([])
+    await rig.consumer.deadLetters({ topic: 'dlq.other' }).enable()
+    expect(await warningsOf('admin')).toEqual([
+      expect.stringContaining("deadLetters({ topic: 'dlq.other' })"),
+    ])
+    expect(await warningsOf('admin', 'dlq.g')).toEqual([])
+    await rig.grant('ops', 'read topic dlq.g', 'read topic retry.g.redriven')
+    expect(await warningsOf('ops')).toEqual([])
+  }))
 
 it('finds the record of a producer whose clock is ahead', () =>
   withRig({}, async (rig) => {
