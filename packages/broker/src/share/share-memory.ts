@@ -68,6 +68,8 @@ export class ShareMemoryAccount {
    * so they stop growing well before other groups would notice.
    */
   hasTooManyArchiving({ archivingRangeCount }: InFlightRecords): boolean {
+    if (archivingRangeCount === 0) return false
+    if (this.isShort) return true
     return archivingRangeCount >= (this.#isBeyond(ARCHIVING_LIMIT) ? RANGES_MIN / 2 : ARCHIVING_RANGES_MAX)
   }
 
@@ -97,7 +99,9 @@ export class ShareMemoryAccount {
   #isBeyond(fraction: number): boolean {
     const { usedBytes, bytesMax, usage } = this.#memory
     if (usedBytes < fraction * bytesMax) return false
-    const excessBytes = Math.max(0, usedBytes - GROWTH_LIMIT * bytesMax)
+    // Every share-partition may keep a few ranges, so one principal can go far beyond the limit. That must not use up the reserve.
+    const growthBytes = GROWTH_LIMIT * bytesMax
+    const excessBytes = usedBytes > growthBytes ? usedBytes - Math.max(growthBytes, usage.largest()!.held) : 0
     return usage.heldBy(this.principal) > RESERVE * bytesMax - excessBytes
   }
 }

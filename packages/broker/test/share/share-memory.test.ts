@@ -1,4 +1,4 @@
-import { AcknowledgeType } from '@millrace/protocol'
+import { AcknowledgeType, DeliveryState } from '@millrace/protocol'
 import { expect, it } from 'vitest'
 import { InFlightRecords } from '../../src/share/core/in-flight-records.ts'
 import { ShareMemory, ShareMemoryAccount } from '../../src/share/share-memory.ts'
@@ -38,4 +38,17 @@ it('as memory fills, members are rejected first, then large states, and last the
   ])
   other.add('sharePartitions', 6)
   expect([shard.admitsMembers('User:b'), other.isShort]).toEqual([false, true])
+})
+
+it("a principal far beyond the limit takes no more waiting dead letters, and leaves another's reserve", () => {
+  const shard = new ShareMemory(120_000)
+  const [memory, other] = ['User:a', 'User:b'].map((principal) => new ShareMemoryAccount(shard, principal))
+  const stateBatches = [
+    { firstOffset: 0, lastOffset: 0, deliveryState: DeliveryState.ARCHIVING, deliveryCount: 1 },
+  ]
+  const records = InFlightRecords.fromStored({ startOffset: 0, stateBatches, discardedCount: 0 }, Infinity)
+  memory.add('ranges', 3000)
+  other.add('sharePartitions', 1)
+  expect([memory.hasTooManyArchiving(records), other.hasTooManyArchiving(records)]).toEqual([true, false])
+  expect([memory.admitsRanges(100), other.admitsRanges(100)]).toEqual([false, true])
 })

@@ -11,10 +11,12 @@ import { CONTROLLER_TABLES } from './controller-tables.ts'
 import { BROKER_TABLES } from './broker-tables.ts'
 import { CONNECTION_TABLES } from './connection-tables.ts'
 import { COORDINATOR_TABLES } from './coordinator-tables.ts'
+import { DEAD_LETTER_TABLES } from './dead-letter-tables.ts'
 import { range, REQUEST, type SharedTable, type Tenant } from './shared-table.ts'
 
 const TABLES: readonly SharedTable[] = [
   // One line for each file of rows.
+  DEAD_LETTER_TABLES,
   BROKER_TABLES,
   CONTROLLER_TABLES,
   COORDINATOR_TABLES,
