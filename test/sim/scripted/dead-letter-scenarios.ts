@@ -7,9 +7,10 @@ import {
 } from '@millrace/protocol'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { ClusterShape } from '../cluster/node-plan.ts'
+import { flip } from '../corruption/corrupted-topic.ts'
 import { GROUP, ScriptedMember, type ScriptedQueue } from '../queues/scripted-queue.ts'
 import { onQueue } from './queue-scenarios.ts'
-import { restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
+import { requireServing, restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
 
 const TOPIC = 'dlq.takers'
 const REPLICATED = { brokers: 3 }
@@ -135,10 +136,62 @@ const moves = withDeadLetters(
   },
 )
 
+const YEAR_MS = 365 * 86_400_000
+
+/** Each fault lasts while records fail, and ends in a power failure of the dead-letter topic's first leader. */
+const FAULTS: Readonly<Record<string, (queue: ScriptedQueue, target: ClusterNode) => void>> = {
+  'full-disk': (_, { machine: { disk } }) => disk.setCapacity(disk.usedBytes()),
+  'hung-disk': (_, { machine: { disk } }) => disk.setHung(true),
+  'failed-write': (_, { machine: { disk } }) =>
+    disk.injectFault({ operation: 'pwritev', path: /dlq/, code: 'EIO' }),
+  'failed-flush': (_, { machine: { disk } }) =>
+    disk.injectFault({ operation: 'sync', path: /dlq|journal/, code: 'EIO' }),
+  'clock-ahead': ({ leader }) => leader.jumpWall(YEAR_MS),
+  'clock-behind': ({ leader }) => leader.jumpWall(-YEAR_MS),
+}
+
+const faulty = Object.entries(FAULTS).map(([fault, begin]) =>
+  withDeadLetters(
+    fault,
+    `no dead letter is lost with the fault ${fault}`,
+    { ...REPLICATED, reserveBytes: 256 * 1024 },
+    (queue, target) => {
+      const { cluster } = queue
+      const member = new ScriptedMember(queue, 'first')
+      failTwo(queue, member)
+      queue.produce(3)
+      const offsets = member.fetch(3)
+      begin(queue, target)
+      member.acknowledge(offsets, REJECT)
+      cluster.world.runFor(30_000)
+      target.powerCut('all')
+      target.machine.disk.heal()
+      target.machine.disk.setCapacity(null)
+      target.start()
+      requireServing(cluster)
+    },
+  ),
+)
+
+const corrupt = withDeadLetters(
+  'corrupt-source',
+  "a dead letter has its record although the leader's copy became corrupt while it waited",
+  REPLICATED,
+  (queue) => {
+    setEnabled(queue, false)
+    failTwo(queue, new ScriptedMember(queue, 'first'))
+    queue.cluster.world.runFor(10_000)
+    flip(queue.leader, 0, 'records', `${queue.topic}-0`)
+    setEnabled(queue, true)
+  },
+)
+
 export const deadLetterScenarios: readonly ScriptedScenario[] = [
   unreachable,
   uncommitted,
   unstored,
   restarted,
   moves,
+  ...faulty,
+  corrupt,
 ]
