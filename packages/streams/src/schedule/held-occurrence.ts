@@ -30,6 +30,17 @@ export interface Hold {
 const RECHECK_MS = { min: 5000, max: 60_000 }
 
 /**
+ * The hold of a schedule that is registered again. The owner may have changed, so it is checked at once. It keeps its place in the
+ * owner's queue, unless a clock that was ahead has computed that.
+ * @param storedMs the call's time @param readMs the reader's own wall time
+ */
+export function renewHold(held: Hold, storedMs: number, readMs: number): Hold {
+  const wasAhead = held.wakeMs > Math.max(storedMs, readMs) + RECHECK_MS.max
+  const reservation = wasAhead ? undefined : held.reservation
+  return { ...held, wakeMs: Math.max(held.occurrenceMs, storedMs), reservation }
+}
+
+/**
  * A schedule that has fallen behind queues after all that is due now. Otherwise frequent schedules could keep a later message waiting
  * for up to `CATCH_UP_MAX` occurrences of each.
  * @param occurrenceMs the schedule's next occurrence @param backlogMs see `DueGate.backlogMs`

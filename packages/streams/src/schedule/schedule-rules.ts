@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { firstDueMs, IntervalSchedule, occurrencesOf } from '@millrace/producer-client/scheduling'
 import type { RecurringTiming, ScheduleCall, ScheduleTiming } from '@millrace/producer-client/scheduling'
 import { MISSED_AFTER_MS } from '../core/due-gate.ts'
-import type { Hold } from './held-occurrence.ts'
+import { type Hold, renewHold } from './held-occurrence.ts'
 
 /** A call without its message. */
 export interface Call {
@@ -88,11 +88,7 @@ export function applyCall({ pending, sent }: IdState, call: Call, readMs: number
     }
   if ('cron' in timing) {
     const dueMs = firstOccurrenceMs(timing, pending, Math.max(storedMs, lastMs ?? -Infinity), readMs)
-    // The owner may have changed, so a held occurrence is checked again at once.
-    const held =
-      pending?.held?.occurrenceMs === dueMs
-        ? { ...pending.held, wakeMs: Math.max(dueMs, storedMs) }
-        : undefined
+    const held = pending?.held?.occurrenceMs === dueMs ? renewHold(pending.held, storedMs, readMs) : undefined
     return { pending: dueMs === Infinity ? null : { dueMs, offset, repeats: timing, lastMs, held }, sent }
   }
   const wasSent = fingerprint !== undefined && sent?.fingerprint !== undefined && storedMs < sent.dueMs

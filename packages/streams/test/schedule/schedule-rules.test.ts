@@ -20,6 +20,17 @@ it('sends a bounded number of occurrences after years, and ends with the latest'
   expect([sent.length, sent[0], sent.at(-1)]).toEqual([CATCH_UP_MAX + 1, NINE, nowMs])
 })
 
+it('registering again keeps the place in the quota, unless a clock that was ahead has computed it', () => {
+  const { pending } = register(NONE, '0 9 * * *', NINE - 1)
+  const renew = (wakeMs) => {
+    const reservation = { readyMs: wakeMs + MINUTE, bytes: 1, byteRate: 1 }
+    const held = { reason: 'quota', occurrenceMs: NINE, wakeMs, reservation }
+    return register({ pending: { ...pending, held }, sent: null }, '0 9 * * *', NINE + MINUTE).pending.held
+  }
+  expect(renew(NINE + 2 * MINUTE)).toMatchObject({ wakeMs: NINE + MINUTE, reservation: { bytes: 1 } })
+  expect(renew(NINE + 60 * MINUTE)).toMatchObject({ wakeMs: NINE + MINUTE, reservation: undefined })
+})
+
 it('a changed expression keeps an unsent occurrence only if it matches that too', () => {
   const overdue = register(NONE, '0 9 * * *', NINE - 1)
   expect(register(overdue, '0 9 * * MON', NINE + MINUTE).pending.dueMs).toBe(NINE)
