@@ -6,7 +6,14 @@
  * Invariants: at most `WRITES_MAX` batches are in memory, and one of them at most is of any one group. So a group whose topic is broken
  * or whose quota is used up delays no other. Nothing is retried here.
  */
-import { type Clock, getOrInsert, messageOf, type Offset, Semaphore } from '@millrace/base'
+import {
+  type Clock,
+  getOrInsert,
+  messageOf,
+  type Offset,
+  PrincipalSemaphore,
+  Semaphore,
+} from '@millrace/base'
 import { brokerConfigSources, type ConfigSetter, deadLetterSettings } from '@millrace/metadata'
 import type { DeadLetterSettings, MetadataImage } from '@millrace/metadata'
 import { localRequester, type Permissions, type Requester } from '@millrace/net'
@@ -56,6 +63,8 @@ interface Write {
 }
 
 const WRITES_MAX = 8
+/** Of the principal that has named the topics. Writes to a broker that hangs would otherwise take all slots. */
+const PRINCIPAL_WRITES_MAX = 6
 const READ_BYTES = 1024 * 1024
 /** How long a read waits for a download from tiered storage. */
 const READ_WAIT_MS = 2000
@@ -83,6 +92,7 @@ export class DeadLetterWriter {
   readonly counts = new Map<string, DeadLetterCounts>()
   readonly #options: DeadLetterWriterOptions
   readonly #slots = new Semaphore(WRITES_MAX)
+  readonly #shares = new PrincipalSemaphore(PRINCIPAL_WRITES_MAX)
   /** The last write of each group that has one under way. The next one waits for it. */
   readonly #lastWrites = new Map<string, Promise<RoundOutcome>>()
 
@@ -93,7 +103,10 @@ export class DeadLetterWriter {
   async write(source: Source, runs: readonly ArchivingRun[]): Promise<RoundOutcome> {
     const { groupId } = source
     const earlier = this.#lastWrites.get(groupId) ?? Promise.resolve()
-    const write = earlier.then(() => this.#slots.run(() => this.#write(source, runs)))
+    const principal = deadLetterSettings(this.#options.image(), groupId)?.topicSetter.principal ?? ''
+    const write = earlier.then(() =>
+      this.#shares.run(principal, () => this.#slots.run(() => this.#write(source, runs))),
+    )
     this.#lastWrites.set(groupId, write)
     const outcome = await write
     if (this.#lastWrites.get(groupId) === write) this.#lastWrites.delete(groupId)
