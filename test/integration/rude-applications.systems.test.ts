@@ -10,34 +10,34 @@ import type { Stage } from '../sim/rude/stage.ts'
 import { PROTOCOL_SEEDS_FROM } from '../sim/run/seed-ranges.ts'
 import { expect, it } from 'vitest'
 import { javaWorks } from '../oracle/comparison.ts'
+import { NEWEST_KAFKA } from '../rig/java.ts'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'
 import { QUICK_CONSUMER_GROUPS, QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
 const CANDIDATES = Array.from({ length: 500 }, (_, at) => PROTOCOL_SEEDS_FROM + at)
-const PROTOCOL_SEEDS = ['consumer', 'rolling', 'random'].flatMap((mix) =>
-  CANDIDATES.filter((seed) => drawProtocols(seed).protocols?.mix === mix).slice(0, 3),
-)
+const seedsOf = (mix: string) =>
+  CANDIDATES.filter((seed) => drawProtocols(seed).protocols?.mix === mix).slice(0, 3)
 /** All applications share this thread, so one that computes stops the others, too. */
 const COMPUTE_MS_MAX = 50
 
 it.runIf(javaWorks()).each([
-  ['classic groups', SEEDS],
-  ['the consumer protocol and mixed groups', PROTOCOL_SEEDS],
-])(
+  ['classic groups', SEEDS, NEWEST_KAFKA],
+  ['the consumer protocol', seedsOf('consumer'), NEWEST_KAFKA],
+  // Kafka 4.4 leaves partitions without an owner if only classic members are left (docs/build/group-protocols.md).
+  ['mixed groups', ['rolling', 'random'].flatMap(seedsOf), '4.2'],
+] as const)(
   'the consumer keeps its promises to applications that misbehave, on Apache Kafka, with %s',
-  async (_, seeds) => {
-    expect(seeds.length).toBeGreaterThanOrEqual(SEEDS.length)
+  async (_, seeds, version) => {
+    expect(seeds.length).toBeGreaterThanOrEqual(3)
     const settings = {
       ...QUICK_COORDINATORS,
       ...QUICK_CONSUMER_GROUPS,
       'auto.create.topics.enable': false,
       // When a changing group turns classic again, Kafka takes partitions away (docs/build/group-protocols.md).
       'group.consumer.migration.policy': 'upgrade',
-      // With that policy, Kafka 4.4 never makes up for a postponed assignment if only classic members are left.
-      'group.consumer.assignment.interval.ms': 0,
     }
-    await using kafka = await KafkaCluster.start({ name: 'kafka-rude', nodes: 1, settings })
+    await using kafka = await KafkaCluster.start({ name: 'kafka-rude', nodes: 1, settings, version })
     const env = nodeEnv()
     const bootstrap = `127.0.0.1:${kafka.port(1)}`
     await using admin = new Admin({ bootstrap })

@@ -117,7 +117,7 @@ it('classic members that may not go back get an assignment that had to wait for 
   driver.advance(1000)
   settle(classic, modern)
   modern.beat({ memberEpoch: -1 })
-  settle(classic)
+  expect(settle(classic)[0].owned).toHaveLength(4)
   const late = new ClassicMember(driver)
   const counts = () => settle(classic, late).map(({ owned }) => owned.length)
   expect(counts()).toEqual([4, 0])
