@@ -24,6 +24,7 @@ import type { CallFields, ScheduledRecord } from '@millrace/producer-client/sche
 import { MISSED_AFTER_MS } from '../core/due-gate.ts'
 import type { StateTable } from '../core/state-table.ts'
 import { SCHEDULER_SHAPE } from '../core/stored-shape.ts'
+import type { StoredEntry } from '../core/write-buffer.ts'
 import type { Envelope } from '../steps/envelope.ts'
 import { andThen } from '../steps/maybe-async.ts'
 import type { MaybeAsync } from '../steps/maybe-async.ts'
@@ -143,6 +144,12 @@ export class SchedulerStep extends Step {
     })
   }
 
+  /** A schedule that waits for other messages is overdue, unlike one that waits because of its owner. */
+  override findDueMs(entry: StoredEntry): number {
+    const timer = parseTimer(entry)
+    return timer?.held?.reason === 'backlog' ? timer.dueMs : entry.dueMs
+  }
+
   #reserve(owner: string, { held }: Pending, bytes: number): MaybeAsync<Allowance> {
     if (held?.reservation === undefined) return this.#owners.reserve(owner, bytes)
     return andThen(this.#owners.reserve(owner, 0), (allowance) =>
@@ -192,7 +199,6 @@ export class SchedulerStep extends Step {
     const { backlogMs, wallMs, outageEndMs } = context.task
     const held = decideBacklogHold(next.dueMs, backlogMs, wallMs)
     if (held === null) return next
-    // The alert for overdue messages sees only the stored timer.
     if (earlier?.reason === 'backlog' && wallMs - Math.max(next.dueMs, outageEndMs) > MISSED_AFTER_MS)
       this.#warnOfHold(null, held.reason)
     return { ...next, held }

@@ -10,7 +10,7 @@ import type { StateTable } from '../core/state-table.ts'
 import type { StoredShape } from '../core/stored-shape.ts'
 import { recordKeyOfEntry } from '../core/windows.ts'
 import type { KeyView } from '../core/windows.ts'
-import type { WriteBuffer } from '../core/write-buffer.ts'
+import type { StoredEntry, WriteBuffer } from '../core/write-buffer.ts'
 import type { LateRecord } from '../pipeline-options.ts'
 import type { Envelope } from './envelope.ts'
 import type { MaybeAsync } from './maybe-async.ts'
@@ -141,6 +141,9 @@ export abstract class Step {
 
   /** Handles an entry of one of the step's stores, once the step's watermark has reached its due time. */
   onDue?(context: StepContext, entryKey: string, tableIndex: number): unknown
+
+  /** Since when an entry of the first store is due, if that can be before its stored due time. */
+  findDueMs?(entry: StoredEntry): number
 
   /** Whether the task should rather take a record, or an earlier step's entry, than this one. */
   mayPostpone?(task: TaskView, entryKey: string, timeoutMs: number): boolean

@@ -13,7 +13,7 @@ import type { CommittedWatermark, StateStatistics } from '@millrace/protocol'
 import type { AssignedPartitionInit } from '@millrace/reader'
 import { checkpointedClock } from '../core/checkpoint.ts'
 import type { StateTable, TableSlot } from '../core/state-table.ts'
-import { WriteBuffer } from '../core/write-buffer.ts'
+import { type StoredEntry, WriteBuffer } from '../core/write-buffer.ts'
 import { keepsOffsetOrder } from '../steps/stage.ts'
 import { statisticsOf } from '../steps/stage.ts'
 import type { Stage } from '../steps/stage.ts'
@@ -203,14 +203,17 @@ export class StreamTask implements JobSource, BatchTask, PartitionOwner, StateHo
   /** The earliest due time in the first store, as of the jobs in the output buffer. Undefined without a gate. */
   describeNextDue(): number | undefined {
     if (this.#gate === null || this.isClosed) return undefined
+    const { step } = this.stage.stores[0]!
+    const dueMsOf = (entry: StoredEntry): number => step.findDueMs?.(entry) ?? entry.dueMs
     let dueMs = Infinity
     try {
-      dueMs = this.tables[0]!.firstDue(Number.MAX_VALUE)?.dueMs ?? Infinity
+      const first = this.tables[0]!.firstDue(Number.MAX_VALUE)
+      if (first !== undefined) dueMs = dueMsOf(first)
     } catch (error) {
       this.#onStoreError(error)
     }
     for (let job = this.#output.firstUnloggedJob; job !== null; job = job.following)
-      if (job.due?.tableIndex === 0) dueMs = Math.min(dueMs, job.due.slot.dueMs)
+      if (job.due?.tableIndex === 0) dueMs = Math.min(dueMs, dueMsOf(job.due.slot))
     return dueMs
   }
 

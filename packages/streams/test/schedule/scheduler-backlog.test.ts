@@ -14,6 +14,7 @@ it('schedules that it falls behind with delay no other message by much, and lose
     await startScheduler({ clientId: 'slow' })
     await sim.sleep(80_000)
     expect((await scheduled.list()).map(({ heldBy }) => heldBy)).toEqual(Array(4).fill('backlog'))
+    expect((await scheduled.status()).overdueMs).toBeGreaterThan(60_000)
     expect(warnings).toEqual([expect.stringContaining('other messages go first')])
     // Catching up with large messages would only take time.
     for (const id of range(4)) await schedule('x', { everyMs: 100, id: `${id}`, missed: 'all' })
