@@ -97,7 +97,7 @@ export async function configureShareGroup(
   setup: ShareGroupStart,
   isNew: boolean,
 ): Promise<ShareGroupConfigs> {
-  const { valueOf } = await setMissingConfigs(setup)
+  const valueOf = await setMissingConfigs(setup)
   await waitForAllBrokers(setup, valueOf)
   const startsAtBeginning = valueOf(OFFSET_RESET) === 'earliest'
   if (isNew && startsAtBeginning) await skipLeftRetries(setup)
@@ -110,18 +110,27 @@ export async function configureShareGroup(
  * Checks the configs again between the join and the first fetch, because a group without members can be deleted with them. Apache
  * Kafka fixes a start offset at the first fetch, but Millrace may have done so at the join.
  */
-export async function confirmShareGroup(setup: ShareGroupSetup): Promise<void> {
-  const { cluster, group } = setup
-  const { wasMissing, valueOf } = await setMissingConfigs(setup)
-  if (!wasMissing) return
-  const text = `the config of group ${group} was removed while a worker was joining, and is set again. The group may have skipped the jobs that were waiting. To handle them, stop its workers and run \`millrace group reset-offsets ${shellWord(group)} --to earliest --execute\``
-  cluster.warnings.warn(`work:removed:${group}`, text)
-  await waitForAllBrokers(setup, valueOf)
+export async function confirmShareGroup(setup: ShareGroupSetup, isRetry: boolean): Promise<void> {
+  const { cluster, group, from } = setup
+  let wasMissing = false
+  const valueOf = await setMissingConfigs(setup, (names) => {
+    wasMissing = true
+    const remedy =
+      from === 'beginning' && names.includes(OFFSET_RESET)
+        ? `. The group may have skipped the jobs that were waiting. To handle them, stop its workers and run \`millrace group reset-offsets ${shellWord(group)} --to earliest --execute\``
+        : ''
+    const text = `the config of group ${group} was removed while a worker was joining, and is set again${remedy}`
+    cluster.warnings.warn(`work:removed:${group}`, text)
+  })
+  // An earlier attempt may have set them.
+  if (wasMissing || isRetry) await waitForAllBrokers(setup, valueOf)
 }
 
+/** @param onMissing is called before the configs are set, because that can succeed without a response */
 async function setMissingConfigs(
   setup: ShareGroupSetup,
-): Promise<{ wasMissing: boolean; valueOf: ConfigLookup }> {
+  onMissing?: (names: string[]) => void,
+): Promise<ConfigLookup> {
   const { cluster, admin, group, from, isolationLevel, signal } = setup
   const resource = { type: 'group', name: group } as const
   const wanted = { [OFFSET_RESET]: 'earliest', [ISOLATION_LEVEL]: isolationLevel }
@@ -143,17 +152,17 @@ async function setMissingConfigs(
         cluster.warnings.warn(`work:config:${group}:${name}`, text)
       }
     }
-    if (Object.keys(set).length > 0) await admin.alterConfigs([{ ...resource, set }], { signal })
+    if (Object.keys(set).length > 0) {
+      onMissing?.(Object.keys(set))
+      await admin.alterConfigs([{ ...resource, set }], { signal })
+    }
   } catch (error) {
     if (!(error instanceof BrokerError && error.code === 'GROUP_AUTHORIZATION_FAILED')) throw error
     const values = Object.entries(wanted).map((entry) => entry.join('='))
     const text = `work can't make sure that group ${group} skips no records: ${messageOf(error)}. Grant the ACLs of \`millrace acl add --consumer --worker\`. Or set ${values.join(' and ')} on the group, and allow only describe-configs`
     throw new MillraceError('GROUP_AUTHORIZATION_FAILED', text, false, error)
   }
-  return {
-    wasMissing: Object.keys(set).length > 0,
-    valueOf: (name) => set[name] ?? configs.find((each) => each.name === name)?.value ?? undefined,
-  }
+  return (name) => set[name] ?? configs.find((each) => each.name === name)?.value ?? undefined
 }
 
 async function waitForAllBrokers(setup: ShareGroupSetup, valueOf: ConfigLookup): Promise<void> {

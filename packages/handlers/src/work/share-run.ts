@@ -152,8 +152,9 @@ export class ShareRun implements RunInput {
   }
 
   #confirm(signal: AbortSignal): Promise<void> {
+    let attempts = 0
     return this.#plan.topics.withRetries("check its group's configs", signal, () =>
-      confirmShareGroup(this.#describeSetup(signal)),
+      confirmShareGroup(this.#describeSetup(signal), attempts++ > 0),
     )
   }
 
