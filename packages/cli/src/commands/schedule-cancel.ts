@@ -1,4 +1,4 @@
-import { escapeControls } from '@millrace/base'
+import { escapeControls, belongsToWorkers } from '@millrace/base'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
@@ -33,10 +33,10 @@ export default defineCommand<Options>({
 
   async run({ args: [topic, ...ids], options, output, signal }) {
     const { includeSingle } = options
-    if (includeSingle && (topic === undefined || options.owner === undefined))
+    if (includeSingle && (topic === undefined || belongsToWorkers(topic) || options.owner === undefined))
       throw usageError(
-        '--include-single needs a topic and --owner',
-        "In other topics, a user's single messages can be jobs that its workers retry. See `millrace schedule list --owner USER`.",
+        '--include-single needs --owner, and a topic that is no retry topic',
+        "A user's single messages for a retry topic are other people's jobs. See `millrace schedule list --owner USER`.",
       )
     if (options.owner !== undefined && ids.length === 0) {
       const { cancelSchedulesOf, formatCancelled } = await import('../schedules/owned-schedules.ts')

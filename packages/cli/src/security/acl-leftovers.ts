@@ -2,7 +2,7 @@
  * Warns of two surprises when rights are revoked: a principal keeps access through other ACLs, or a resource becomes open to
  * everyone because its last ACL is gone.
  */
-import { shellWord, targetOfScheduleTopic } from '@millrace/base'
+import { belongsToWorkers, shellWord, targetOfScheduleTopic } from '@millrace/base'
 import { type Acl, type AclOperation, aclText, type Admin } from '@millrace/client'
 import { aclPresets } from '@millrace/consumer-client'
 import { fetchAccessPolicy } from './access-policy.ts'
@@ -85,6 +85,7 @@ function scheduleWarnings(revocation: Revocation, topics: readonly string[]): st
   const lost = findLost(revocation, 'write').filter((acl) => !before.isCopy(acl))
   return topics
     .flatMap((name) => targetOfScheduleTopic(name) ?? [])
+    .filter((name) => !belongsToWorkers(name))
     .filter((resourceName) =>
       covers(lost, 'write', { resourceType: 'topic', resourceName, patternType: 'literal' }),
     )

@@ -111,6 +111,7 @@ test("a user's recurring schedules are listed and cancelled across topics, and u
     'cron.a x --owner ticker',
     '--owner ticker --include-single',
     'cron.a x --include-single',
+    'retry.g.jobs.cron.a --owner ticker --include-single',
   ])
     expect((await cli(`schedule cancel ${words}`.trim())).code).toBe(2)
   await using single = new Producer(await newUser('single'))
@@ -120,6 +121,10 @@ test("a user's recurring schedules are listed and cancelled across topics, and u
     ['cron.a User:single'],
     [],
   ])
+  await succeeds('topic create millrace-schedule.retry.g.jobs.cron.a')
+  await succeeds('acl add wide --operation write --topic *')
+  expect((await cli('acl delete wide --execute')).stderr).not.toContain('cancel retry.')
+  await succeeds('topic delete millrace-schedule.retry.g.jobs.cron.a --yes --force')
   const remedy = /millrace (schedule cancel cron.a .*--include-single)/.exec(
     (await cli('acl delete single --execute')).stderr,
   )![1]!
