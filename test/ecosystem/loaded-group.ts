@@ -93,10 +93,13 @@ export class LoadedGroup implements AsyncDisposable {
   /** Waits until the group has committed as many records as were sent before the call. */
   async commits(): Promise<void> {
     const count = this.sent.length
-    await vi.waitFor(async () => {
-      const offsets = await this.#place.admin.listGroupOffsets(this.name)
-      expect(offsets.reduce((sum, { offset }) => sum + offset, 0)).toBeGreaterThanOrEqual(count)
-    }, PATIENCE)
+    await this.#until(async () => {
+      const offsets = (await this.#place.admin.listGroupOffsets(this.name)).map(({ offset }) => offset)
+      expect(
+        offsets.reduce((sum, offset) => sum + offset, 0),
+        offsets.join(),
+      ).toBeGreaterThanOrEqual(count)
+    })
   }
 
   /** How many records were read again. */
@@ -124,11 +127,11 @@ export class LoadedGroup implements AsyncDisposable {
   /** Ends the load, and waits until every record is read and committed. */
   async skipsNothing(): Promise<void> {
     await this.stopSending()
-    await this.commits()
-    await vi.waitFor(() => {
+    await this.#until(() => {
       const read = new Set(this.#members.flatMap(recordsOf))
       expect(this.sent.filter((record) => !read.has(record))).toEqual([])
-    }, PATIENCE)
+    })
+    await this.commits()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -136,7 +139,7 @@ export class LoadedGroup implements AsyncDisposable {
   }
 
   /** A failure shows the group and the logs. */
-  async #until(check: () => void): Promise<void> {
+  async #until(check: () => void | Promise<void>): Promise<void> {
     try {
       await vi.waitFor(check, PATIENCE)
     } catch (cause) {

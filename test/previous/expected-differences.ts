@@ -54,6 +54,11 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
     SHARED_CONNECTIONS,
     RETRY_DELAY,
     {
+      sentence: "An ACL's host can be an [address range]",
+      // It expects the client to reject a range.
+      tests: of('admin/security-operations', 'is not sent: one IP address'),
+    },
+    {
       sentence: "`removedSteps` deletes a step's open windows, timers and join records",
       tests: of('task/pipeline-deploys', 'and keeps them for a rollback'),
     },
