@@ -48,6 +48,8 @@ export class LoadedGroup implements AsyncDisposable {
   readonly #sending: Promise<void>
   #round = 0
   #isSending = true
+  /** After a classic rebalance, @platformatic/kafka can commit an older offset for a partition that it has lost. */
+  #mayRewind = false
 
   private constructor(place: Place, name: string) {
     this.name = name
@@ -72,6 +74,7 @@ export class LoadedGroup implements AsyncDisposable {
     const args = [cluster.bootstrap, this.name, protocol, subscription, instanceId]
     const member = new GroupMember([...commands[client], ...args, ...(output === undefined ? [] : [output])])
     this.#members.push(member)
+    this.#mayRewind ||= client === 'platformatic' && protocol === 'classic'
     return member
   }
 
@@ -126,12 +129,14 @@ export class LoadedGroup implements AsyncDisposable {
 
   /** Ends the load, and waits until every record is read and committed. */
   async skipsNothing(): Promise<void> {
+    // Only a later record makes the new owner commit again.
+    if (this.#mayRewind) await this.commits()
     await this.stopSending()
     await this.#until(() => {
       const read = new Set(this.#members.flatMap(recordsOf))
       expect(this.sent.filter((record) => !read.has(record))).toEqual([])
     })
-    await this.commits()
+    if (!this.#mayRewind) await this.commits()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
