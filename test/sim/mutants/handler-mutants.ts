@@ -29,7 +29,7 @@ export const handlerMutants: readonly Mutant[] = [
   {
     id: 'commit-before-copy',
     trap: 57,
-    foundBy: 'handlers seed 13',
+    foundBy: 'handlers seed 1',
     title: 'H1: A failed message counts as finished before its copy is acknowledged',
     edits: [
       {
