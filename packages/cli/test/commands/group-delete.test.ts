@@ -97,7 +97,7 @@ test('a worker that was about to join sets the config again, and its warning bri
   await first.close()
   expect((await rig.succeeds('group describe racer --configs')).stdout).toContain('read_committed')
   await rig.succeeds(/`millrace (group reset-offsets .*)`/.exec(warnings.join())[1])
-  await using _ = work()
+  await work().ready
   await expect.poll(() => seen).toEqual(['waiting'])
 })
 
