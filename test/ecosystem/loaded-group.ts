@@ -64,7 +64,9 @@ export class LoadedGroup implements AsyncDisposable {
   }
 
   async addTopic(name: string): Promise<void> {
-    await this.#place.admin.createTopics([{ name, partitions: PARTITIONS.length }])
+    // A broker's partitions must all fail over to the same broker, or @platformatic/kafka ends (docs/build/ecosystem.md).
+    const assignments = PARTITIONS.map((partition) => [0, 1, 2].map((rank) => 1 + ((partition + rank) % 3)))
+    await this.#place.admin.createTopics([{ name, assignments }])
     this.#topics.push(name)
   }
 
