@@ -3,7 +3,8 @@ import { parseScheduleOwner, type ScheduleOwner, scheduleTopicOf } from '@millra
 import { SCRAM_TYPES } from '@millrace/login'
 import { credentialKey, type SecurityImage } from '@millrace/metadata'
 import { ANONYMOUS, type Permissions, type RequestContext, type Requester } from '@millrace/net'
-import { AclPermissionCode, coversHost, ErrorCode, type Handler } from '@millrace/protocol'
+import { ErrorCode, type Handler } from '@millrace/protocol'
+import { listOtherHosts } from '../context/on-behalf.ts'
 import type { ClientQuotas } from '../quotas/client-quotas.ts'
 import type { ScheduleHolds } from '../quotas/schedule-holds.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
@@ -44,17 +45,19 @@ export function reserveScheduleBytesHandler({
     const { principal, clientId = null, host, isStored, clusterId } = owner
     const { apiVersion, listener, wire, local } = requester
     const { security } = cluster.image
+    const topics = [topic, scheduleTopicOf(topic)]
     const mayWriteFrom = (address: string): boolean => {
       const remote = { host: address, port: 0 }
       // With its own client id, the owner could pass for a node on the scheduler's listener.
       const asOwner: Requester = { apiVersion, listener, wire, local, remote, principal, clientId: null }
       const authorizer = permissions.authorizerFor(asOwner)
-      return [topic, scheduleTopicOf(topic)].every((name) =>
-        authorizer.allows({ operation: 'Write', type: 'topic', name }),
-      )
+      return topics.every((name) => authorizer.allows({ operation: 'Write', type: 'topic', name }))
     }
     if (host !== undefined && clusterId === cluster.image.clusterId) {
-      if (!mayWriteFrom(host) && !listOtherHosts(principal, host, security).some(mayWriteFrom)) {
+      if (
+        !mayWriteFrom(host) &&
+        !listOtherHosts(security, { principal, host }, 'Write', topics).some(mayWriteFrom)
+      ) {
         scheduleHolds.add(topic, 'not-authorized')
         return { isRevoked: true }
       }
@@ -69,16 +72,6 @@ export function reserveScheduleBytesHandler({
     if ((reservation.waitMs ?? 0) >= COUNTED_WAIT_MS_MIN) scheduleHolds.add(topic, 'quota')
     return reservation
   }
-}
-
-/** The addresses and ranges to which the owner's application may have moved. A range that contains `host` is no move. */
-function listOtherHosts(principal: string, host: string, { acls }: SecurityImage): string[] {
-  const hosts = new Set<string>()
-  for (const acl of acls.values()) {
-    const isOwn = acl.principal === principal || acl.principal === 'User:*'
-    if (isOwn && acl.permissionType === AclPermissionCode.Allow) hosts.add(acl.host)
-  }
-  return [...hosts].filter((other) => !coversHost(other, host))
 }
 
 function isStoredUser(principal: string, { credentials }: SecurityImage): boolean {

@@ -14,13 +14,14 @@ import {
   PrincipalSemaphore,
   Semaphore,
 } from '@millrace/base'
-import { brokerConfigSources, type ConfigSetter, deadLetterSettings } from '@millrace/metadata'
+import { brokerConfigSources, deadLetterSettings } from '@millrace/metadata'
 import type { DeadLetterSettings, MetadataImage } from '@millrace/metadata'
-import { localRequester, type Permissions, type Requester } from '@millrace/net'
+import type { Permissions, Requester } from '@millrace/net'
 import type { Partition } from '@millrace/partition'
 import { DEAD_LETTER_ENABLE_KEY, ErrorCode, errorInfo, topicAction, withDefaults } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { BrokerRequests } from '../context/broker-requests.ts'
+import { listOtherHosts, onBehalfOf } from '../context/on-behalf.ts'
 import type { ClientQuotas } from '../quotas/client-quotas.ts'
 import type { RoundOutcome } from './core/dead-letter-rounds.ts'
 import { type DeadLetterTarget, decideTarget } from './core/dead-letter-target.ts'
@@ -118,14 +119,20 @@ export class DeadLetterWriter {
     const image = this.#options.image()
     const settings = deadLetterSettings(image, source.groupId)
     if (settings === null || source.isClosed) return FAILED
+    // Such a record is in the dead-letter topic already, and its dead letter would be delivered and fail in turn, without end.
+    if (source.partition.topic === settings.topic)
+      return { kind: 'written', endOffset: runs.at(-1)!.endOffset }
     const counts = getOrInsert(this.counts, source.groupId, () => ({ records: 0, requests: 0, failures: 0 }))
     const decision = decideTarget({
       image,
       settings,
       sources: brokerConfigSources(image, config.nodeId, config.staticEntries),
       source: source.partition,
-      may: (setter, operation, name) =>
-        permissions.authorizerFor(onBehalfOf(setter)).allows(topicAction(operation, { name })),
+      may: (setter, operation, name) => {
+        const mayFrom = (host: string): boolean =>
+          permissions.authorizerFor(onBehalfOf({ ...setter, host })).allows(topicAction(operation, { name }))
+        return mayFrom(setter.host) || listOtherHosts(image.security, setter, operation, [name]).some(mayFrom)
+      },
     })
     const result =
       decision.kind === 'blocked'
@@ -207,20 +214,5 @@ export class DeadLetterWriter {
       // The leader may be down. The round is repeated, and by then the metadata names its successor.
       return `broker ${leader}, which leads the dead-letter topic, does not respond: ${messageOf(error)}`
     }
-  }
-}
-
-/** A requester with the rights and quotas of a client, and none of this node's. */
-function onBehalfOf({ principal, host, clientId = '' }: ConfigSetter & { clientId?: string }): Requester {
-  const { apiVersion, listener, wire, local } = localRequester(null, 0)
-  return {
-    apiVersion,
-    listener,
-    wire,
-    local,
-    clientId,
-    principal,
-    remote: { host, port: 0 },
-    isForwarded: true,
   }
 }

@@ -90,26 +90,26 @@ export class ShareNotices {
   /** @param problem with its remedy */
   onDeadLettersFailed(sharePartition: NamedSharePartition, deadLetterTopic: string, problem: string): void {
     const text = `records wait for their dead letters, because ${problem}`
-    this.#warnOfDeadLetters('failed', sharePartition, { deadLetterTopic }, text)
+    this.#warnOfDeadLetters(sharePartition, { deadLetterTopic }, text)
   }
 
   /** @param reason with its remedy, if there is one */
   onCopyOmitted(sharePartition: NamedSharePartition, offset: number, reason: string): void {
     const text = `a dead letter names its record, but has no copy of it, because ${reason}`
-    this.#warnOfDeadLetters('omitted', sharePartition, { offset }, text)
+    this.#warnOfDeadLetters(sharePartition, { offset }, text)
   }
 
   onDeadLettersDropped(sharePartition: NamedSharePartition, records: number): void {
     const text =
       'records were archived without their dead letters, because their share group no longer has a dead-letter topic'
-    if (records > 0) this.#warnOfDeadLetters('dropped', sharePartition, { records }, text)
+    if (records > 0) this.#warnOfDeadLetters(sharePartition, { records }, text)
   }
 
   onStalled(sharePartition: NamedSharePartition): void {
     const text =
       'this partition delivers no more records to its share group, because too many wait for their dead letters. ' +
       "Fix the dead-letter topic, or unset the group's errors.deadletterqueue.topic.name to drop them"
-    this.#warnOfDeadLetters('stalled', sharePartition, {}, text)
+    this.#warnOfDeadLetters(sharePartition, {}, text)
   }
 
   /** Members with Kafka's clients can't notice this, unlike those of a consumer group. */
@@ -136,9 +136,9 @@ export class ShareNotices {
     this.#warn(problem, { principal }, usage)
   }
 
-  #warnOfDeadLetters(kind: string, sharePartition: NamedSharePartition, more: object, text: string): void {
+  #warnOfDeadLetters(sharePartition: NamedSharePartition, more: object, text: string): void {
     const fields = logFieldsOf(sharePartition)
-    if (this.#deadLetterLimiter.shouldLog(this.#clock.monoMs(), `${kind} ${fields.group}`))
+    if (this.#deadLetterLimiter.shouldLog(this.#clock.monoMs(), `${fields.group} ${text}`))
       this.#logger.warn({ ...fields, ...more }, text)
   }
 

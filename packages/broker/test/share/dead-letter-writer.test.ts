@@ -26,7 +26,8 @@ it("one principal's writes that hang leave room for another's, and all of them t
     createTopic: (_, { principal }) => new Promise(() => started.push(principal)),
   })
   for (const user of ['blog', 'shop'])
-    for (let index = 0; index < 20; index++) void writer.write({ groupId: `${user}-${index}` }, [])
+    for (let index = 0; index < 20; index++)
+      void writer.write({ groupId: `${user}-${index}`, partition: { topic: 'jobs' } }, [])
   await new Promise(setImmediate)
   expect(started).toEqual([...Array(6).fill('User:blog'), ...Array(2).fill('User:shop')])
 })

@@ -4,7 +4,7 @@ import type { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
 import { COPY_KEY, ENABLED, RETRY_MS, TOPIC_KEY, withRig } from './dead-letter-rig.ts'
-import { ACCEPT, REJECT, RELEASE } from './foreign-member.ts'
+import { ACCEPT, ForeignMember, REJECT, RELEASE } from './foreign-member.ts'
 
 const COPYING = { [TOPIC_KEY]: 'dlq.g', [COPY_KEY]: 'true' }
 const rejectEven = (offset: number): number => (offset % 2 === 0 ? REJECT : ACCEPT)
@@ -154,6 +154,28 @@ it.for<[string, (admin: Admin) => Promise<unknown>]>([
   }),
 )
 
+it('a record that fails in the dead-letter topic itself stays there, and gets no second dead letter', () =>
+  withRig({}, async (rig) => {
+    await rig.admin.createTopics([{ name: 'dlq.g', partitions: 1, configs: ENABLED }])
+    await rig.configure(COPYING)
+    await rig.producer.send('dlq.g', { value: 'bad' })
+    const member = await ForeignMember.join(rig.sim, rig.optionsOf('admin'), 'g', 'dlq.g', 0)
+    let deliveries = 0
+    await member.drain(() => (deliveries++ < 5 ? REJECT : ACCEPT))
+    expect(await rig.storedValues()).toEqual(['bad'])
+    expect(await rig.progress()).toMatchObject({ offset: 1, lag: 0 })
+  }))
+
+it('the log names a new reason for waiting at once', () =>
+  withRig({}, async (rig) => {
+    await rig.configure(COPYING)
+    await rig.produce(1)
+    await (await rig.join()).drain(() => REJECT)
+    await rig.admin.createTopics([{ name: 'dlq.g' }])
+    await rig.sim.sleep(RETRY_MS)
+    expect(rig.warnings.slice(-2)).toEqual([containing('does not exist'), containing('does not accept them')])
+  }))
+
 describe('with ACLs', () => {
   const secured = { isSecured: true, config: { 'errors.deadletterqueue.auto.create.topics.enable': true } }
   const MEMBER = ['read topic jobs', 'read group g']
@@ -184,6 +206,18 @@ describe('with ACLs', () => {
       )
       await rig.configure({ [TOPIC_KEY]: 'dlq.g' })
       expect(await rejectOne()).toBe(3)
+    }))
+
+  it("go on with their records when the setter's ACLs move to other addresses", () =>
+    withRig(secured, async (rig) => {
+      await rig.admin.createTopics([{ name: 'dlq.g', configs: ENABLED }])
+      await rig.grant('ops', 'alter-configs group g', 'write topic dlq.g', 'read topic jobs')
+      await rig.configure(COPYING, 'ops')
+      const acls = await rig.admin.deleteAcls([{ principal: 'User:ops' }])
+      await rig.admin.createAcls(acls.map((acl) => ({ ...acl, host: '192.0.2.0/24' })))
+      await rig.produce(1)
+      await (await rig.join()).drain(() => REJECT)
+      expect(await rig.storedValues()).toEqual(['0'])
     }))
 
   it.for([TOPIC_KEY, COPY_KEY])('whoever sets %s gets no copy of a record that they may not read', (key) =>

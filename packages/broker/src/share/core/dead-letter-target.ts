@@ -49,7 +49,7 @@ export function decideTarget({ image, sources, settings, source, may }: TargetQu
     return blocked(`the dead-letter topic's name does not begin with ${prefix}. ${rename}`)
   if (!may(topicSetter, 'Write', name))
     return blocked(
-      `${topicSetter.principal}, who has named the dead-letter topic, may not write to it. Allow that, or set the group's ${DEAD_LETTER_TOPIC_KEY} again as a user who may`,
+      `${topicSetter.principal}, who has named the dead-letter topic, may not write to it from ${topicSetter.host || 'any address'}. Allow that, or set the group's ${DEAD_LETTER_TOPIC_KEY} again as a user who may`,
     )
   const topic = image.topics.byName(name)
   if (topic === undefined)
