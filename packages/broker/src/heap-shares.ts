@@ -92,6 +92,11 @@ export function shareBytesMax(heapBytes: number): {
   }
 }
 
+/** How many closed segments the shard's logs may have. Each takes about 3 KB. */
+export function closedSegmentsMax(heapBytes: number): number {
+  return clamp((heapBytes * 0.1) / 3000, 1000, Infinity)
+}
+
 /** The memory for indexes of aborted transactions. Their entries lie outside the heap. */
 export function txnIndexBytesMax(heapBytes: number): number {
   return Math.min(heapBytes * 0.1, 256 * 2 ** 20)

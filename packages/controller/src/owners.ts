@@ -5,13 +5,12 @@
  * Owners are entries of the resource's config history, which every release keeps in its snapshots and removes with the topic.
  */
 import type { PrincipalUsage } from '@millrace/base'
-import { ConfigHistoryType, type MetadataImage, type MetadataRecord } from '@millrace/metadata'
+import { ConfigHistoryType, type MetadataImage, type MetadataRecord, OWNER_KEY } from '@millrace/metadata'
 import { metadataRecord } from '@millrace/protocol'
 import type { FullTable } from './decision.ts'
 
 /** Owns whatever has no stored owner: everything in a cluster without authentication, and what earlier releases created. */
 export const DEFAULT_OWNER = 'User:ANONYMOUS'
-const OWNER_KEY = 'owner'
 
 /** Where an owner is stored. */
 export interface OwnerEntry {

@@ -56,6 +56,7 @@ export {
   ALL_BROKERS,
   type ConfigEntries,
   ConfigHistoryType,
+  OWNER_KEY,
   ConfigResourceType,
 } from './image/configs-image.ts'
 export { isTopicDeleted } from './image/deleted-topics.ts'

@@ -38,6 +38,7 @@ import type { CheckpointedReplica, ReplicaCheckpoint } from '@millrace/partition
 import type { ShardConfig } from '../config.ts'
 import { txnIndexBytesMax } from '../heap-shares.ts'
 import { closedLogCheckpoint } from './log-checkpoints.ts'
+import type { SegmentBudget } from '../context/segment-budget.ts'
 import type { PartitionCheckpoint } from '../context/supervisor-calls.ts'
 import type { RecoveryCheckpoint } from '../context/shard-start.ts'
 
@@ -51,6 +52,7 @@ export interface LogOpenerOptions {
   readonly journal?: Journal | undefined
   readonly evictorMemory?: SharedArrayBuffer
   readonly endedProducers?: EndedProducers
+  readonly segments?: Pick<SegmentBudget, 'admit'>
   readonly saveCheckpoint: (checkpoint: PartitionCheckpoint) => Promise<void>
   readonly onFailed: (error: DiskError) => void
 }
@@ -209,6 +211,7 @@ export class LogOpener {
       followerPages: this.#followerPages,
       recentWrites: this.#recentWrites,
       endedProducers: this.#options.endedProducers,
+      admitSegment: () => this.#options.segments?.admit(identity.topic) ?? true,
       txnIndexCache: this.#txnIndexCache,
       producerIdExpirationMs: this.#options.config.producerIdExpirationMs,
       logger: env.log,

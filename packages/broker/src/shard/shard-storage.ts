@@ -1,6 +1,6 @@
 /**
  * The partitions of one shard, and what their logs share: staged writes, the journal, the cleaner, remote storage and
- * memory for producers.
+ * memory for producers and segments.
  *
  * Must not know: requests, connections.
  */
@@ -15,6 +15,7 @@ import { LogOpener } from './log-opener.ts'
 import { PartitionHost } from './partition-host.ts'
 import { verificationsMax } from '../heap-shares.ts'
 import { ProducerBudget } from '../context/producer-budget.ts'
+import { SegmentBudget } from '../context/segment-budget.ts'
 import { ReplicaReader } from './replica-reader.ts'
 import type { ShardCloseResult } from './shard-control.ts'
 import type { ShardContext } from '../context/shard-context.ts'
@@ -69,6 +70,18 @@ export class ShardStorage {
     })
   }
 
+  #newSegmentBudget(): SegmentBudget {
+    const { env, config, permissions, cluster } = this.#context
+    return new SegmentBudget({
+      permissions,
+      clock: env.clock,
+      logger: env.log,
+      heapBytes: config.shardHeapBytes ?? Infinity,
+      image: () => cluster.image,
+      partitions: () => this.host.partitions(),
+    })
+  }
+
   #newJournal(): Journal | undefined {
     const { config, supervisor, env, start } = this.#context
     const { dataDirectory, journal } = config
@@ -93,6 +106,7 @@ export class ShardStorage {
         journal: this.#journal,
         evictorMemory: start.evictorMemory,
         endedProducers: this.producerBudget.ended,
+        segments: this.#newSegmentBudget(),
         config,
         saveCheckpoint: (checkpoint) => supervisor.saveCheckpoint(checkpoint),
         onFailed: ({ path, message }) => void supervisor.logFailed({ path, message }),

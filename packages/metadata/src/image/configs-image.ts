@@ -12,6 +12,9 @@ export type ConfigResourceType = (typeof ConfigResourceType)[keyof typeof Config
  */
 export const ConfigHistoryType = { TOPIC: 102, BROKER: 104, GROUP: 106 } as const
 
+/** The entry of a topic's or a group's history that names the principal against whose share of a table it counts. */
+export const OWNER_KEY = 'owner'
+
 /** The resource name of the cluster-wide default broker configuration. */
 export const ALL_BROKERS = ''
 

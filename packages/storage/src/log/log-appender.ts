@@ -11,7 +11,7 @@ import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { catchDiskError } from '../files/disk-step.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
-import type { LogConfig } from './log-config.ts'
+import { DEFAULT_LOG_CONFIG, type LogConfig } from './log-config.ts'
 import type { LogProducers } from '../producer/log-producers.ts'
 import type { RecentBatches } from './recent-batches.ts'
 import type { SegmentList } from './segment-list.ts'
@@ -36,6 +36,7 @@ export interface LogAppenderOptions {
   readonly epochs: LeaderEpochCache
   readonly recentBatches: RecentBatches
   readonly recentWrites: RecentWrites | undefined
+  readonly admitSegment: (() => boolean) | undefined
   readonly flusher: Flusher
   readonly producers: LogProducers
   config(): LogConfig
@@ -48,6 +49,8 @@ const INT32_MAX = 0x7fffffff
 /** A segment rolls at this share of the disk's free space, but not below `SPACE_CHECK_BYTES_MIN`. */
 const FREE_SPACE_SHARE_MAX = 1 / 4
 const SPACE_CHECK_BYTES_MIN = 2 ** 20
+/** The least size of a segment that is closed although memory is short. */
+const SHORT_MEMORY_SEGMENT_BYTES_MIN = 2 ** 20
 const NO_BYTES = Buffer.alloc(0)
 
 export class LogAppender {
@@ -195,6 +198,22 @@ export class LogAppender {
     return this.rollUnlessDiskFull()
   }
 
+  /** Like `rollUnlessDiskFull`, but also returns false if there is no memory for another segment. */
+  rollIfAdmitted(): boolean {
+    return this.#admitSegment() && this.rollUnlessDiskFull()
+  }
+
+  /**
+   * Whether the active segment may be closed. If memory is short, it must be the log's only segment, or hold half of the log. So the
+   * number of segments grows with the logarithm of the log's size, and retention still goes on.
+   */
+  #admitSegment(): boolean {
+    const segments = this.#segments
+    if (this.#options.admitSegment?.() !== false || segments.all.length === 1) return true
+    const { sizeBytes } = segments.active
+    return sizeBytes >= SHORT_MEMORY_SEGMENT_BYTES_MIN && 2 * sizeBytes >= segments.sizeBytes
+  }
+
   /** Writes the old segment's indexes first, because recovery trusts the indexes of a closed segment. */
   #startSegment(previous: Segment): Segment {
     const { disk, directory, producers, onWriteError } = this.#options
@@ -255,15 +274,20 @@ export class LogAppender {
   #maybeRoll(bytes: number, settings: LogConfig): void {
     const { active } = this.#segments
     if (active.sizeBytes === 0) return
-    const isFull =
-      active.sizeBytes + bytes > Math.min(settings.segmentBytes, INT32_MAX) ||
+    const isDue = this.#isFull(bytes, settings) || this.#segmentAgeMs(active) > settings.segmentMs
+    const rolls = isDue && (this.#admitSegment() || this.#isFull(bytes, DEFAULT_LOG_CONFIG))
+    if (rolls || this.#outgrowsFreeSpace(active)) this.roll()
+  }
+
+  #isFull(bytes: number, { segmentBytes, segmentIndexBytes }: LogConfig): boolean {
+    const { active } = this.#segments
+    return (
+      active.sizeBytes + bytes > Math.min(segmentBytes, INT32_MAX) ||
       active.endOffset - active.baseOffset + this.#offsetSpan - 1 > INT32_MAX ||
-      active.offsetIndex.isFull(settings.segmentIndexBytes) ||
-      active.timeIndex.isFull(settings.segmentIndexBytes) ||
-      this.#options.producers.transactions.aborted.activeIndexBytes(active.baseOffset) >
-        settings.segmentIndexBytes ||
-      this.#segmentAgeMs(active) > settings.segmentMs
-    if (isFull || this.#outgrowsFreeSpace(active)) this.roll()
+      active.offsetIndex.isFull(segmentIndexBytes) ||
+      active.timeIndex.isFull(segmentIndexBytes) ||
+      this.#options.producers.transactions.aborted.activeIndexBytes(active.baseOffset) > segmentIndexBytes
+    )
   }
 
   /**

@@ -42,6 +42,8 @@ export interface LogOptions {
   readonly endedProducers?: EndedProducers | undefined
   /** Limits the indexes of aborted transactions that a shard's logs keep in memory. Default: a limit for this log alone. */
   readonly txnIndexCache?: TxnIndexCache | undefined
+  /** Whether there is memory for one more closed segment. Default: no limit. */
+  readonly admitSegment?: (() => boolean) | undefined
   readonly logger: Logger
   /** Called when a disk error stops all appends. `error.path` is in the log's directory, or is the data directory. */
   readonly onFailed?: (error: DiskError) => void

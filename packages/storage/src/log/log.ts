@@ -129,6 +129,7 @@ export class Log {
       epochs: this.#epochs,
       recentBatches: this.#reader.recentBatches,
       recentWrites: options.recentWrites,
+      admitSegment: options.admitSegment,
       flusher: this.#flusher,
       producers: this.#producers,
       config: () => this.#config,
@@ -340,11 +341,11 @@ export class Log {
     this.#flusher.requestFlush(done)
   }
 
-  /** Rolls if the active segment's first timestamp is older than `segment.ms`, unless the disk is full. @throws DiskError */
+  /** Rolls if the active segment's first timestamp is older than `segment.ms`, unless memory or space is short. @throws DiskError */
   maybeRoll(nowWallMs: number): boolean {
     const { active } = this.#segments
     if (!this.#isHealthy || this.#flusher.isPaused || active.sizeBytes === 0) return false
-    return active.ageMs(nowWallMs) > this.#config.segmentMs && this.#appender.rollUnlessDiskFull()
+    return active.ageMs(nowWallMs) > this.#config.segmentMs && this.#appender.rollIfAdmitted()
   }
 
   /**

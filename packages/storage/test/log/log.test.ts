@@ -151,6 +151,22 @@ describe('rolling', () => {
     expect(log.maybeRoll(9999)).toBe(false)
   })
 
+  test.for([{ segmentMs: 1 }, { segmentBytes: 100 }, { segmentIndexBytes: 12, indexIntervalBytes: 0 }])(
+    'without memory for segments, %o closes only the first, and those that hold half of the log',
+    (config) => {
+      const log = openLog(simDisk(), {
+        config: { segmentBytes: 2 ** 30, ...config },
+        admitSegment: () => false,
+      })
+      const counts = Array.from({ length: 45 }, (_, index) => {
+        write(log, batch({ timestamp: 1000 * (index + 1), valueBytes: 100_000 }))
+        return log.segmentCount
+      })
+      expect([2, 3, 4, 5].map((count) => counts.indexOf(count))).toEqual([1, 12, 24, -1])
+      expect(log.maybeRoll(10 ** 12)).toBe(false)
+    },
+  )
+
   test('starts a segment when an index is full', () => {
     const log = openLog(simDisk(), {
       config: { segmentBytes: 2 ** 20, segmentIndexBytes: 36, indexIntervalBytes: 0 },

@@ -1,8 +1,9 @@
 /** The tables of a broker's shards. */
 import { randomUuid, type Uuid } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import type { Link } from '@millrace/client'
+import { Admin, type Link } from '@millrace/client'
 import { expect } from 'vitest'
+import { Producer } from '../../../producer-client/src/index.ts'
 import { ErrorCode, type RequestInputOf } from '../../../protocol/src/index.ts'
 import { RecordBatchBuilder } from '../../../record/src/index.ts'
 import { expectWarning, range, REQUEST, type SharedTable, type Tenant } from './shared-table.ts'
@@ -46,6 +47,21 @@ function openShareSession(link: Link, groupId: string, topicId: Uuid, indexes: r
 }
 
 export const BROKER_TABLES: readonly SharedTable[] = [
+  {
+    name: 'closed segments',
+    async fill(tenant) {
+      const configs = { 'segment.ms': '1', 'retention.ms': '-1' }
+      await using admin = new Admin(tenant.options)
+      await admin.createTopics([{ name: 'blog-days', partitions: 100, configs }])
+      await using producer = new Producer(tenant.options)
+      for (const timestamp of range(25).map((at) => 1000 * (at + 1)))
+        await producer.sendMany(
+          'blog-days',
+          range(100).map((partition) => ({ partition, timestamp, value: 'post' })),
+        )
+      expectWarning(tenant, 'too many segments')
+    },
+  },
   {
     name: 'idempotent producers',
     async fill(tenant) {
