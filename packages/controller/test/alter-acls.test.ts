@@ -114,6 +114,10 @@ describe('CreateAcls', () => {
     expect(storedAclWarnings(cluster.image)).toMatchObject([{ fields: { count: 1 } }])
   })
 
+  it.for(['0.0.0.0/32', '::/128'])('rejects the range %s, in which no client is', (host) => {
+    expect(create([{ host, permissionType: 2 }])).toEqual([ErrorCode.INVALID_REQUEST])
+  })
+
   it('stores an address range only once every node enforces it', () => {
     const ranges = [{ host: '10.0.0.0/8', permissionType: 2 }, { host: 'fd00::/8' }]
     setLevel(4)

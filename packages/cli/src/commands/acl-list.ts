@@ -1,10 +1,9 @@
 import { escapeControls } from '@millrace/base'
-import { neverMatches } from '@millrace/client'
 import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { findStoredOverlaps, listTopicNames } from '../security/acl-guards.ts'
-import { findIgnoredRanges, formatIgnoredRange } from '../security/acl-mistakes.ts'
+import { findIgnoredRanges, findStoredMistake, formatIgnoredRange } from '../security/acl-mistakes.ts'
 import { addResourceOptions, resourcesOverlap, toPrincipal } from '../security/acl-options.ts'
 import { type ResourceOptions, parseResources } from '../security/acl-options.ts'
 import { formatAclTable } from '../security/acl-table.ts'
@@ -42,7 +41,7 @@ export default defineCommand<ResourceOptions & ConnectionOptions>({
     for (const { principal, text } of overlaps)
       if (acls.some((acl) => acl.principal === principal)) output.info(`note: ${text}`)
     // Point out ACLs that can never match. Other tools and earlier releases store them without a warning.
-    for (const problem of acls.map(neverMatches))
+    for (const problem of acls.map(findStoredMistake))
       if (problem !== null) output.info(`note: ${escapeControls(problem)}`)
   },
 })

@@ -1,11 +1,21 @@
 /** Keeps a change of ACLs from letting a user into a neighbour's names, or write to a topic through its scheduler. */
-import { shellWord } from '@millrace/base'
+import { scheduleTopicOf, shellWord } from '@millrace/base'
 import { type Acl, aclText, type Admin } from '@millrace/client'
 import { aclPresets } from '@millrace/consumer-client'
 import { CliError } from '../program/cli-error.ts'
 import { findImpliedDenials, includes } from './acl-dependents.ts'
 
 type Overlap = ReturnType<typeof aclPresets.overlaps>[number]
+
+/** The beginnings of the names that are derived from any group's or topic's. */
+const SHARED_PREFIXES = [
+  ['topic', 'retry.', "all groups' retry topics"],
+  ['topic', 'dlq.', "all groups' dead-letter topics"],
+  ['topic', 'store.', "all groups' state stores"],
+  ['topic', scheduleTopicOf(''), "all topics' scheduled messages"],
+  ['group', scheduleTopicOf(''), "all schedulers' groups"],
+  ['transactional-id', scheduleTopicOf(''), "all schedulers' transactional ids"],
+] as const
 
 export async function listTopicNames(admin: Admin): Promise<string[]> {
   return (await admin.listTopics()).map(({ name }) => name)
@@ -29,10 +39,32 @@ export function findStoredOverlaps(
   acls: readonly Acl[],
   topics: readonly string[],
 ): { principal: string; text: string }[] {
-  return aclPresets.overlaps(acls, { acls: [], topics }).map((overlap) => ({
+  const overlaps = aclPresets.overlaps(acls, { acls: [], topics }).map((overlap) => ({
     principal: overlap.principal,
     text: `${overlap.text}. ${overlap.deny === null ? '' : 'To prevent that: '}${formatOverlapRemedy(overlap)}`,
   }))
+  return [...overlaps, ...findSharedPrefixes(acls)]
+}
+
+/** Finds prefixes such as `store.` for a team of that name. They may be meant for an auditor, so they are no error. */
+function findSharedPrefixes(acls: readonly Acl[]): { principal: string; text: string }[] {
+  const allowed = acls.filter(({ permission }) => permission === 'allow')
+  return [...Map.groupBy(allowed, ({ principal }) => principal)].flatMap(([principal, own]) => {
+    // The presets for all groups or all topics contain these prefixes on purpose.
+    const hasAll = own.some((acl) => acl.resourceName === '*' && acl.resourceType !== 'transactional-id')
+    return SHARED_PREFIXES.flatMap(([type, shared, names]) => {
+      const found = own.find(
+        ({ resourceType, patternType, resourceName }) =>
+          resourceType === type &&
+          patternType === 'prefixed' &&
+          shared.startsWith(resourceName) &&
+          !(hasAll && resourceName === shared),
+      )
+      if (found === undefined) return []
+      const text = `${principal} reaches ${names} through its ${type} prefix ${found.resourceName}, because their names begin with ${shared} too. If that is not intended, choose another prefix`
+      return { principal, text }
+    })
+  })
 }
 
 /** The overlaps that the change opens, by adding an allow ACL or by deleting a deny ACL. */

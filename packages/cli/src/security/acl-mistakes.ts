@@ -7,7 +7,7 @@ import type { Command } from 'commander'
 import { usageError } from '../program/cli-error.ts'
 import { fetchAccessPolicy } from './access-policy.ts'
 import { includes } from './acl-dependents.ts'
-import { coversResource } from './acl-options.ts'
+import { coversResource, OPERATIONS_BY_RESOURCE } from './acl-options.ts'
 
 /** The checks can be overridden, because a SASL user, a group or a mapped certificate principal can have any name. */
 const ALLOW_UNMATCHABLE_HINT = 'If it is right as it is, add --allow-unmatchable.'
@@ -39,6 +39,16 @@ export function requireMatchableAcls(acls: readonly Acl[], { allowUnmatchable }:
     const problem = neverMatches(acl)
     if (problem !== null) throw usageError(problem, ALLOW_UNMATCHABLE_HINT)
   }
+}
+
+/** Finds what `acl add` rejects, and other tools store. @returns null if the ACL is likely to have its intended effect */
+export function findStoredMistake(acl: Acl): string | null {
+  const { permission, operation, resourceType, resourceName } = acl
+  const operations = OPERATIONS_BY_RESOURCE[resourceType]
+  if (permission === 'deny' && operation !== 'all' && operations?.includes(operation) === false)
+    return `${aclText(acl)}: this ACL denies nothing, because a ${resourceType} has only the operations ${operations.join(', ')}`
+  const hasWildcard = resourceName !== '*' && resourceName.includes('*')
+  return neverMatches(acl) ?? (hasWildcard ? `${aclText(acl)}: the * in this name is no wildcard` : null)
 }
 
 /** @throws MillraceError if the cluster would ignore an address range among the ACLs */

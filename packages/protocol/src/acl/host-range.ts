@@ -52,9 +52,8 @@ export function coversHost(wide: string, narrow: string): boolean {
 export function findHostProblem(host: string): string | null {
   const bits = hostBits(host)
   if (bits === null) return 'give one IP address as the host, a range such as 10.0.0.0/8, or "*"'
-  if (!isHostRange(host))
-    return /^[46]0+$/.test(bits) ? `no client has the address ${host}. For any host, give "*"` : null
-  if (!(bits.startsWith('4') && host.includes(':'))) return null
+  if (/^(?:40{32}|60{128})$/.test(bits)) return `no client has the address ${host}. For any host, give "*"`
+  if (!(isHostRange(host) && bits.startsWith('4') && host.includes(':'))) return null
   return `write a range of IPv4 addresses as ${canonicalHost(host.split('/')[0]!)}/${bits.length - 1}`
 }
 
