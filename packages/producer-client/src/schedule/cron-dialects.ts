@@ -21,6 +21,8 @@ const [DAY, WEEKDAY] = [3, 5]
 const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
 /** A number in the day-of-week field that is neither a step nor the count after `#`. */
 const WEEKDAY_NUMBER = /(?<![#/\d])(\d)(?!\d)(L?)/gi
+const EVERY_DAY = /^(?:1-31|\*)(?:\/1)?$/
+const EVERY_WEEKDAY = /^(?:0-[67]|1-7|SUN-SAT|MON-SUN|\*)(?:\/1)?$/i
 const JENKINS_HASH = /(?<![A-Z])H(?:\((\d+)-(\d+)\))?(\/\d+)?(?![A-Z])/g
 
 /** @param warn gets the text about an expression that has two meanings @throws ConfigError with the equivalent expression */
@@ -56,7 +58,45 @@ export function normalizeCron(expression: string, warn: (text: string) => void):
     if (fields.length === 7 || isExpanded) throw new ConfigError(text)
     warn(text)
   }
+  const weekdayAt = fields.length === 5 ? WEEKDAY - 1 : WEEKDAY
+  const listed = fields[weekdayAt]!.split(',').map(listStepToSunday).join()
+  if (listed !== fields[weekdayAt])
+    throw reject(
+      'has a step of weekdays that includes Sunday in some schedulers only, so list the days',
+      fields.with(weekdayAt, listed),
+    )
+  checkDayFields(expanded, weekdayAt, reject, (problem) => warn(`${name} ${problem}`))
   return isExpanded ? expanded.join(' ') : expression
+}
+
+/** Other schedulers take a day field for unrestricted if it has every value, or begins with `*`. @throws ConfigError */
+function checkDayFields(
+  fields: readonly string[],
+  weekdayAt: number,
+  reject: (problem: string, equivalent: readonly string[]) => ConfigError,
+  warn: (problem: string) => void,
+): void {
+  const dayAt = weekdayAt - (WEEKDAY - DAY)
+  const [day, weekday] = [fields[dayAt]!, fields[weekdayAt]!]
+  const isRestricted = (field: string): boolean => field !== '*' && field !== '?'
+  // With a plus sign, a day must match both fields.
+  if (!isRestricted(day) || !isRestricted(weekday) || weekday.startsWith('+')) return
+  const isAll = [EVERY_DAY.test(day), EVERY_WEEKDAY.test(weekday)]
+  if (isAll[0] === true && isAll[1] === true) return
+  const problem = 'restricts both day fields, so a day must match either, unlike in other schedulers'
+  const stepAt = [dayAt, weekdayAt].find((at) => fields[at] === '*/1')
+  if (stepAt !== undefined) throw reject(`${problem}, which read */1 as *`, fields.with(stepAt, '*'))
+  if (isAll.includes(true) || day.startsWith('*') || weekday.startsWith('*'))
+    warn(`${problem}. To match both, begin the weekday with +`)
+}
+
+/** @returns the days of `N/M`, if they reach 7; otherwise the part itself */
+function listStepToSunday(part: string): string {
+  const [, start = '', step = ''] = /^([1-6]|[a-z]{3})\/([1-6])$/i.exec(part) ?? []
+  const first = /\d/.test(start) ? Number(start) : WEEKDAYS.indexOf(start.toUpperCase())
+  const steps = (7 - first) / Number(step)
+  if (first < 1 || !Number.isInteger(steps)) return part
+  return Array.from({ length: steps + 1 }, (_, at) => WEEKDAYS[(first + at * Number(step)) % 7]).join()
 }
 
 /** Quartz requires the `?`, and has no weekday 0. */

@@ -31,6 +31,11 @@ it.each([
   ['0 15 10 ? * 6L 2027-2030', '0 15 10 ? * FRI#L 2027-2030', '2027-01-29T10:15'],
   ['0 0 9 ? * 1,7 *', '0 0 9 ? * SUN,SAT *', '2027-01-02T09:00'],
   ['0 0/30 9 ? * 2-5', '0 0/30 9 ? * MON-THU', '2027-01-04T09:00'],
+  // Vixie cron, Kubernetes and BullMQ
+  ['0 9 */1 * MON', '0 9 * * MON', '2027-01-04T09:00'],
+  ['0 0 9 15 * */1', '0 0 9 15 * *', '2027-01-15T09:00'],
+  ['0 9 * * 1/2', '0 9 * * MON,WED,FRI,SUN', '2027-01-01T09:00'],
+  ['0 9 * * 2,thu/3', '0 9 * * 2,THU,SUN', '2027-01-03T09:00'],
   // Jenkins
   ['H/15 * * * *', '*/15 * * * *', '2027-01-01T00:15'],
   ['H(0-29)/10 * * * *', '0-29/10 * * * *', '2027-01-01T00:10'],
@@ -66,12 +71,23 @@ it.each([
   ['0 0 9 ? * 0-3', '2027-01-03T09:00'],
   ['0 0 9 ? * 1-7 *', '2027-01-01T09:00'],
   ['0 9 ? * 1', '2027-01-04T09:00'],
+  ['0 9 15 * MON', '2027-01-04T09:00'],
+  ['0 9 */1 * *', '2027-01-01T09:00'],
+  ['0 9 */1 * 0-6', '2027-01-01T09:00'],
+  ['0 9 */2 * +MON', '2027-01-11T09:00'],
   [' 0  9 * * THU', '2027-01-07T09:00'],
   ['@daily', '2027-01-02T00:00'],
 ])('%s is stored unchanged, without a warning', (cron, first) => {
   expect(register(cron)).toEqual({ stored: cron, warnings: [] })
   expect(firstOf(cron)).toBe(first)
 })
+
+it.each(['0 9 1-31 * MON', '0 9 15 * SUN-SAT', '0 9 */2 * MON', '0 0 9 1 * */2'])(
+  '%s matches either day field, as in croner, and causes a warning',
+  (cron) => {
+    expect(register(cron)).toEqual({ stored: cron, warnings: [expect.stringContaining('must match either')] })
+  },
+)
 
 it('? in place of a time means every value, as in croner, and causes a warning', () => {
   expect(register('0 ? * * *')).toEqual({
@@ -92,10 +108,10 @@ it.each([
   ['10 3/20 * * * ?', '10 3-59/20 * * * ?'],
   ['0 0/30 8-9 5,20 * ?', '0 */30 8-9 5,20 * ?'],
   ['1,5/20,7-9/2 1/6 2/10 FEB/3 *', '1,5-59/20,7-9/2 1-23/6 2-31/10 FEB-12/3 *'],
-  ['0 9 * * MON/2', '0 9 * * MON-6/2'],
+  ['0 9 * * TUE/2', '0 9 * * TUE-6/2'],
   ['0 0 12 1/1 * MON', '0 0 12 * * MON'],
   ['0 0 0 1 1 ? 2028/4', '0 0 0 1 1 ? 2028-9999/4'],
 ])('%s is stored as %s, which a 0.5.0 scheduler reads', (cron, stored) => {
-  expect(register(cron).stored).toBe(stored)
+  expect(register(cron)).toEqual({ stored, warnings: [] })
   expect(new croner.Cron(stored, { utcOffset: 0 }).nextRun(new Date(NOW))).not.toBeNull()
 })
