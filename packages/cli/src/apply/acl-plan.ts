@@ -1,7 +1,8 @@
 /** Plans ACL changes so that each user in the cluster file has exactly the ACLs listed there. Other users keep theirs. */
-import { type Acl, aclText, type Admin, BrokerError } from '@millrace/client'
+import { type Acl, aclText, type Admin, BrokerError, type Cluster } from '@millrace/client'
 import { canonicalHost } from '@millrace/protocol'
 import { CliError, ExitCode } from '../program/cli-error.ts'
+import { deadLetterWarnings } from '../security/acl-dead-letters.ts'
 import { findImpliedDenials } from '../security/acl-dependents.ts'
 import { leftoverAclWarnings, openAccessWarnings } from '../security/acl-leftovers.ts'
 import {
@@ -17,7 +18,7 @@ import { requireEnforcedHosts, withoutIgnoredRanges } from '../security/acl-mist
 import type { UserSpec } from './cluster-file.ts'
 import type { Plan, PlanStep } from './plan.ts'
 
-export async function planAcls(admin: Admin, users: readonly UserSpec[]): Promise<Plan> {
+export async function planAcls(admin: Admin, cluster: Cluster, users: readonly UserSpec[]): Promise<Plan> {
   const listed = users.flatMap(({ acls }) => acls)
   const principals = new Set(users.map(({ principal }) => principal))
   const all = await admin.describeAcls().catch((error: unknown) => {
@@ -72,6 +73,7 @@ export async function planAcls(admin: Admin, users: readonly UserSpec[]): Promis
       ...advice,
       ...overlaps.filter(({ principal }) => principals.has(principal)).map(({ text }) => text),
       ...leftoverAclWarnings(change),
+      ...(await deadLetterWarnings(admin, cluster, change)),
       ...(await openAccessWarnings(admin, obsolete)),
     ],
   }

@@ -1,6 +1,6 @@
 import { plural } from '@millrace/base'
 import { type Acl, aclText, type Admin } from '@millrace/client'
-import { withAdmin } from '../connection/client-session.ts'
+import { withCluster } from '../connection/client-session.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import {
@@ -9,6 +9,7 @@ import {
   buildAcls,
   parsePermission,
 } from '../security/acl-change.ts'
+import { deadLetterWarnings } from '../security/acl-dead-letters.ts'
 import { findNewDenials, findResumedState } from '../security/acl-dependents.ts'
 import { formatResources, leftoverAclWarnings } from '../security/acl-leftovers.ts'
 import {
@@ -68,11 +69,12 @@ export default defineCommand<Options>({
     const subject = { principal: toPrincipal(user), permission: parsePermission(options) }
     const { acls: named, warnings: aclWarnings } = buildAcls(user, options)
     const executed = options.dryRun === undefined
-    const { added, warnings, knownCount } = await withAdmin(options, async (admin) => {
+    const { added, warnings, knownCount } = await withCluster(options, async (cluster, admin) => {
       const { derived, change, notes } = await planAddition(admin, named, options)
       const userWarnings = [
         ...(await unknownUserWarnings(admin, subject.principal)),
         ...(await superUserWarnings(admin, subject)),
+        ...(await deadLetterWarnings(admin, cluster, change)),
       ]
       if (executed && derived.length > 0) await admin.createAcls(derived, { allowUnmatchable: true })
       // Create all ACLs, even those that seem to exist already. The broker that listed them may not know yet that one was just

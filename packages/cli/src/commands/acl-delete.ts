@@ -1,10 +1,11 @@
 import { escapeControls, plural } from '@millrace/base'
 import { aclText } from '@millrace/client'
-import { withAdmin } from '../connection/client-session.ts'
+import { withCluster } from '../connection/client-session.ts'
 import { addConnectionOptions, collectValues, type ConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { pointToRevokedSchedules } from '../schedules/owned-schedules.ts'
 import { type AclChangeOptions, parsePermission } from '../security/acl-change.ts'
+import { deadLetterWarnings } from '../security/acl-dead-letters.ts'
 import { createAclFilter, planAclDeletion } from '../security/acl-deletion.ts'
 import {
   findClosingAcls,
@@ -51,7 +52,7 @@ export default defineCommand<Options>({
     const subject = { principal: toPrincipal(user), permission: parsePermission(options) }
     const isChosen = createAclFilter(options)
     const executed = options.execute === true
-    const { deleted, warnings } = await withAdmin(options, async (admin) => {
+    const { deleted, warnings } = await withCluster(options, async (cluster, admin) => {
       const [before, topics] = await Promise.all([admin.describeAcls(), listTopicNames(admin)])
       const own = before.filter(
         (acl) => acl.principal === subject.principal && acl.permission === subject.permission,
@@ -67,6 +68,7 @@ export default defineCommand<Options>({
       const notes = [
         ...plan.warnings,
         ...leftoverAclWarnings(change),
+        ...(await deadLetterWarnings(admin, cluster, change)),
         ...(escalation?.remedies ?? []).map(
           (remedy) =>
             `${escalation!.text}. Apache Kafka and brokers of 0.5.0 would allow that, so run: ${remedy}`,

@@ -1,12 +1,12 @@
 import { escapeControls, plural } from '@millrace/base'
-import type { Admin } from '@millrace/client'
+import type { Admin, Cluster } from '@millrace/client'
 import { planAcls } from '../apply/acl-plan.ts'
 import { readClusterFile } from '../apply/cluster-file.ts'
 import { planPasswords } from '../apply/password-plan.ts'
 import type { Change } from '../apply/plan.ts'
 import { planTopics } from '../apply/topic-plan.ts'
 import { addWaitOption, awaitBrokers, type WaitOptions } from '../cluster/broker-wait.ts'
-import { withAdmin } from '../connection/client-session.ts'
+import { withCluster } from '../connection/client-session.ts'
 import { guardApplications } from '../groups/application-guard.ts'
 import { addConnectionOptions, type ForceOption, forceOption, integerParser } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
@@ -39,7 +39,7 @@ export default defineCommand<Options>({
     const { topics, users } = await readClusterFile(args[0]!)
     const needed = options.waitForBrokers
     const retry = { waitMs: options.waitTimeout, output }
-    const apply = async (admin: Admin): Promise<void> => {
+    const apply = async (cluster: Cluster, admin: Admin): Promise<void> => {
       if (needed !== undefined)
         await awaitBrokers(admin, retry, ({ length }) =>
           length < needed ? `${length} of ${needed} brokers are up` : null,
@@ -47,7 +47,7 @@ export default defineCommand<Options>({
       const plans = await planTopics(admin, topics)
       // Change passwords last, because this command's own password may be one of them.
       if (users.length > 0)
-        plans.push(await planAcls(admin, users), await planPasswords(admin, users, options))
+        plans.push(await planAcls(admin, cluster, users), await planPasswords(admin, users, options))
       const steps = plans.flatMap((plan) => plan.steps).filter(({ changes }) => changes.length > 0)
       await guardApplications(
         admin,
@@ -70,7 +70,7 @@ export default defineCommand<Options>({
           : `${executed ? 'made' : 'nothing was changed: this would make'} ${plural(changes.length, 'change')}`,
       )
     }
-    await withAdmin(options, apply, needed === undefined ? undefined : retry)
+    await withCluster(options, apply, needed === undefined ? undefined : retry)
   },
 })
 

@@ -77,15 +77,20 @@ export async function withAdmin<Result>(
 export function withCluster<Result>(
   options: ConnectionOptions,
   work: (cluster: Cluster, admin: Admin) => Promise<Result>,
+  retry?: RetryOptions,
 ): Promise<Result> {
-  return withAdmin(options, async (admin) => {
-    const cluster = new Cluster({ ...clientOptions(options), allowAutoTopicCreation: false })
-    try {
-      return await work(cluster, admin)
-    } finally {
-      cluster.close()
-    }
-  })
+  return withAdmin(
+    options,
+    async (admin) => {
+      const cluster = new Cluster({ ...clientOptions(options), allowAutoTopicCreation: false })
+      try {
+        return await work(cluster, admin)
+      } finally {
+        cluster.close()
+      }
+    },
+    retry,
+  )
 }
 
 /**

@@ -1,5 +1,12 @@
 /** The configuration of a group. It can be set before the group exists. */
-import { type Admin, BrokerError, type Cluster, type ConfigEntry, MillraceError } from '@millrace/client'
+import {
+  type Admin,
+  BrokerError,
+  type CallOptions,
+  type Cluster,
+  type ConfigEntry,
+  MillraceError,
+} from '@millrace/client'
 import { formatTable } from '../terminal/table.ts'
 import { CliError } from '../program/cli-error.ts'
 
@@ -18,10 +25,14 @@ export async function describeGroupConfigs(admin: Admin, group: string): Promise
 }
 
 /** The groups that exist, and those that only have configs, if the brokers tell this client of them. */
-export async function listConfigurableGroups(admin: Admin, cluster: Cluster): Promise<string[]> {
+export async function listConfigurableGroups(
+  admin: Admin,
+  cluster: Cluster,
+  options: CallOptions = {},
+): Promise<string[]> {
   const request = { resourceTypes: [GROUP_RESOURCE_TYPE] }
   const { configResources } = await cluster
-    .retrying('list the groups with configs', cluster.scope({}), (signal) =>
+    .retrying('list the groups with configs', cluster.scope(options), (signal) =>
       cluster.requestAny('ListConfigResources', request, { signal }),
     )
     .catch((error: unknown) => {
@@ -31,7 +42,7 @@ export async function listConfigurableGroups(admin: Admin, cluster: Cluster): Pr
       throw error
     })
   const configured = configResources.filter(({ resourceType }) => resourceType === GROUP_RESOURCE_TYPE)
-  const existing = (await admin.listGroups()).map(({ group }) => group)
+  const existing = (await admin.listGroups(options)).map(({ group }) => group)
   return [...new Set([...existing, ...configured.map(({ resourceName }) => resourceName)])]
 }
 

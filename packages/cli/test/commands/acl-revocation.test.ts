@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Acl, Admin, encodeAcl } from '@millrace/client'
+import { type Acl, Admin, encodeAcl, MillraceError } from '@millrace/client'
 import { AclIndex, decideAccess } from '@millrace/protocol'
 import { startEmbeddedServer } from '@millrace/server'
-import { afterAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { callCli } from '../run-cli.ts'
 
 const server = await startEmbeddedServer({
@@ -290,4 +290,47 @@ test("acl list points out an overlap that another tool has stored, and it stops 
   const remedy = 'millrace acl add User:u --deny --operation all --topic-prefix store.pay.eu.'
   expect(await run('list u')).toContain(remedy)
   expect(await run('add u --consumer --state --topic more --group pay')).toContain(remedy)
+})
+
+describe("Write on a share group's dead-letter topic", () => {
+  const WORKER = '--consumer --worker --topic mails --group'
+  const WRITE = '--operation write --topic dlq.sender'
+  const REMEDY = '`millrace dead-letters enable sender`'
+  beforeAll(async () => void (await cli('dead-letters enable sender')))
+
+  test.each([
+    [`add u ${WORKER} sender`, 'delete u'],
+    [`add u ${WORKER} sender`, 'delete u --consumer --topic mails --group sender'],
+    [`add u ${WORKER} sender`, `add u --deny ${WRITE}`],
+    [`add u ${WORKER} sender`, `add * --deny ${WRITE}`],
+    ['add u --operation all --topic-prefix dlq.', 'delete u'],
+    [`add u ${WRITE} --host 10.0.0.1 --host 10.0.0.2`, 'delete u --host 10.0.0.1'],
+  ])('is not revoked without a warning: %s, then %s', async (...lines) =>
+    expect(await run(...lines)).toContain(REMEDY),
+  )
+
+  test('is not revoked without a warning by cluster apply', async () => {
+    await run(`add u ${WRITE}`)
+    const { stdout, stderr } = await apply({ operations: ['read'], topics: ['mails'] })
+    expect(stdout + stderr).toContain(REMEDY)
+  })
+
+  test.each([
+    [[`add u ${WORKER} unconfigured`, 'delete u']],
+    [[`add u ${WRITE}`, 'add u --operation write --topic-prefix dlq.', 'delete u --topic-prefix dlq.']],
+    [[`add u ${WRITE}`, `add u ${WRITE} --host 10.0.0.1`, 'delete u --host 10.0.0.1']],
+    [['add u --operation read --topic dlq.sender', 'delete u']],
+    [[`add u --deny ${WRITE}`]],
+  ])('causes no warning unless the user loses it: %j', async (lines) =>
+    expect(await run(...lines)).not.toContain('dead-letters enable'),
+  )
+
+  test("is revoked even if the groups' configs can't be read", async () => {
+    await run(`add u ${WRITE}`)
+    using lookup = vi.spyOn(Admin.prototype, 'listGroups')
+    lookup.mockRejectedValue(new MillraceError('TIMEOUT', 'no response'))
+    await run('delete u')
+    expect(lookup).toHaveBeenCalled()
+    expect(await allowed('write', ['dlq.sender'])).toEqual([])
+  })
 })
