@@ -29,6 +29,7 @@ const HELD = WATERMARK.replace('}', ',writer="enrich"}')
 const WAITING = 'millrace_queue_waiting_messages{consumergroup="billing",topic="orders"}'
 const HOLDS = 'millrace_scheduled_holds_total{topic="mails",reason="user-deleted"}'
 const DISCARDED = 'millrace_queue_discarded_messages_total{consumergroup="billing",topic="orders"}'
+const UNWRITTEN = 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{group="billing"}'
 const OVERDUE = 'millrace_scheduled_overdue_seconds{topic="orders"}'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
@@ -55,6 +56,8 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['a queue falls behind', { [WAITING]: '2000+100x40' }, ['QueueFallsBehind']],
   ['a queue discards a message', { [DISCARDED]: '0+0x25 1+0x15' }, ['QueueDiscardsMessages']],
   ['it did so long ago', { [ACTIVE]: '1+0x200', [DISCARDED]: '1+0x200' }, [], '3h'],
+  ["a queue's dead letters can't be written", { [UNWRITTEN]: '1+12x40' }, ['DeadLettersNotWritten']],
+  ['they failed during a leader change', { [UNWRITTEN]: '0+0x25 5+0x15' }, []],
   ['scheduled messages are sent a little late', { [OVERDUE]: '2+0x40' }, []],
   ['scheduled messages are overdue', { [OVERDUE]: '0+60x40' }, ['ScheduledMessagesOverdue']],
   [

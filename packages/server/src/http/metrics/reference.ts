@@ -123,7 +123,14 @@ export const alerts: readonly Alert[] = [
     expression:
       'sum by (consumergroup, topic) (millrace_queue_waiting_messages) > 1000 and sum by (consumergroup, topic) (deriv(millrace_queue_waiting_messages[15m])) > 0',
     lasts: '15m',
-    text: 'A share group works more slowly than others write. Add workers, or raise their concurrency.',
+    text: 'A share group works more slowly than others write. Add workers, or raise their concurrency. If DeadLettersNotWritten fires too, fix that first.',
+  },
+  {
+    name: 'DeadLettersNotWritten',
+    expression:
+      'sum by (group) (increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[2m])) > 0',
+    lasts: '5m',
+    text: 'A broker fails to write the dead letters of a share group. Their records wait, and too many of them stop the deliveries of a partition. The log of the broker has the cause and the remedy.',
   },
   {
     name: 'QueueDiscardsMessages',
