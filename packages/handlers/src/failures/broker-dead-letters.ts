@@ -2,16 +2,18 @@
 import {
   type Admin,
   BrokerError,
+  ConfigError,
   findConfiguredDeadLetterTopic,
   listOffsetsOfGroup,
   MillraceError,
 } from '@millrace/client'
 import { DEAD_LETTER_COPY_KEY, DEAD_LETTER_ENABLE_KEY, DEAD_LETTER_TOPIC_KEY } from '@millrace/protocol'
 import { CopyWriter } from './copy-writer.ts'
-import { createFailureTopics } from './create-topics.ts'
+import { createFailureTopics, tryDescribeConfigs } from './create-topics.ts'
 import type { DeadLetterOperation } from './dead-letter-operation.ts'
 
 const LOOKUP_TIMEOUT_MS = 3000
+const VALIDATION_KEYS = ['confluent.key.schema.validation', 'confluent.value.schema.validation']
 
 /**
  * Workers and runs write to `dlq.GROUP` whatever the group's config says, so that topic comes first.
@@ -66,9 +68,36 @@ export function enableBrokerDeadLetters(call: DeadLetterOperation, copyRecords: 
       })
       const sources = [...new Set(offsets.map((each) => each.topic))]
       await createFailureTopics(admin, sources, [{ name: topic, delayMs: null, configs }], { signal })
-    } else await admin.alterConfigs([{ type: 'topic', name: topic, set: configs }], { signal })
+    } else {
+      await requireSuitableTopic(admin, call, copyRecords)
+      await admin.alterConfigs([{ type: 'topic', name: topic, set: configs }], { signal })
+    }
     await admin.alterConfigs([{ type: 'group', name: group, set }], { signal })
   })
+}
+
+/** @throws ConfigError if the topic would reject dead letters, so that their records would wait forever */
+async function requireSuitableTopic(
+  admin: Admin,
+  { topic, signal }: DeadLetterOperation,
+  copyRecords: boolean,
+): Promise<void> {
+  const names = ['cleanup.policy', ...VALIDATION_KEYS]
+  const [described] = await tryDescribeConfigs(admin, [topic], names, { signal })
+  const reject = (problem: string, setting: string): never => {
+    throw new ConfigError(
+      `${topic} can't be a dead-letter topic, because ${problem}. Choose another topic, or run \`millrace topic alter ${topic} --set ${setting}\``,
+    )
+  }
+  for (const { name, value } of described?.configs ?? []) {
+    if (name === 'cleanup.policy' && value?.includes('compact') === true)
+      reject(
+        'it is compacted: it would reject dead letters without a key, and delete others',
+        `${name}=delete`,
+      )
+    if (copyRecords && VALIDATION_KEYS.includes(name) && value === 'true')
+      reject('its schema validation would reject copies of records', `${name}=false`)
+  }
 }
 
 export async function withAdmin<Result>(

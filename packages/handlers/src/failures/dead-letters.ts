@@ -173,6 +173,7 @@ export class DeadLetters {
    * Has the brokers write a dead letter to this topic for each record that a member of the share group rejects, or that reaches the
    * delivery limit (KIP-1191). It creates the topic if it is missing, and sets the configs of the topic and the group. It needs
    * Millrace 0.6 or Apache Kafka 4.4. Without the option `topic`, a group that names a topic already keeps it.
+   * @throws ConfigError if the topic is compacted, or would validate the schemas of copied records
    */
   async enable(options: EnableDeadLettersOptions = {}): Promise<{ readonly topic: string }> {
     this.#checkOptionNames('enable', options, ['copyRecords', 'timeoutMs', 'signal'])
