@@ -45,8 +45,20 @@ export default defineCommand<Options>({
     addRegistryOptions(addDecodingOptions(command))
   },
 
-  async run({ args: [group], options, output }) {
-    if (group === undefined) return await listGroups(options, output)
+  async run({ args: [group], options, output, signal }) {
+    const warnOfUnwritten = async (groups?: readonly string[]): Promise<void> => {
+      const [{ withAdmin }, { warnOfUnwrittenDeadLetters }] = await Promise.all([
+        import('../connection/client-session.ts'),
+        import('../dead-letters/unwritten-dead-letters.ts'),
+      ])
+      await withAdmin(options, (admin) =>
+        warnOfUnwrittenDeadLetters(admin, { options, output, signal }, groups),
+      )
+    }
+    if (group === undefined) {
+      await listGroups(options, output)
+      return await warnOfUnwritten()
+    }
     if (output.format === 'text' && (options.max ?? 0) > ROWS_MAX)
       throw usageError(
         `a table has at most ${formatCount(ROWS_MAX)} dead letters`,
@@ -55,11 +67,13 @@ export default defineCommand<Options>({
     const selection = { ...buildSelection(options), includeDiscarded: options.includeDiscarded }
     const { withDeadLetters } = await import('../dead-letters/dead-letter-session.ts')
     using decoding = new RecordDecoding(options, output)
-    await withDeadLetters(group, options, output, (deadLetters) => {
+    await withDeadLetters(group, options, output, async (deadLetters) => {
+      // Warn first, because the listing fails if the dead-letter topic is missing.
+      await warnOfUnwritten([group])
       const listing = decodeEach(deadLetters.list(selection), decoding)
-      return output.format === 'json'
+      await (output.format === 'json'
         ? printJsonLines(listing, options.max ?? Infinity, output)
-        : printTable(deadLetters, listing, options, output)
+        : printTable(deadLetters, listing, options, output))
     })
   },
 })

@@ -71,6 +71,8 @@ export default defineCommand<Options>({
         ])
         if (progress.type === 'share') {
           await printShareGroup({ admin, consumer }, { ...progress, deadLetters }, earlier, options, output)
+          const { warnOfUnwrittenDeadLetters } = await import('../dead-letters/unwritten-dead-letters.ts')
+          await warnOfUnwrittenDeadLetters(admin, { options, output, signal }, [group])
           return progress
         }
         output.printResult({ ...progress, deadLetters }, () => {

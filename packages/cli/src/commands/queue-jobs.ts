@@ -57,10 +57,13 @@ export default defineCommand<Options>({
 
   async run({ args: [group = '', topic = ''], options, output, signal }) {
     const { state, id, max } = options
-    const [{ withConsumer }, { requireQueue }] = await Promise.all([
-      import('../connection/consumer-session.ts'),
-      import('../groups/named-queue.ts'),
-    ])
+    const [{ withAdmin }, { withConsumer }, { requireQueue }, { warnOfUnwrittenDeadLetters }] =
+      await Promise.all([
+        import('../connection/client-session.ts'),
+        import('../connection/consumer-session.ts'),
+        import('../groups/named-queue.ts'),
+        import('../dead-letters/unwritten-dead-letters.ts'),
+      ])
     await requireQueue(options, { group, topic }, output)
     const call = { signal, timeoutMs: options.timeout }
     const jobs = await withConsumer(options, async (consumer) => {
@@ -86,6 +89,10 @@ export default defineCommand<Options>({
       output.info(`these are the first ${plural(max, 'job')}: \`millrace queue list\` counts all`)
     if (jobs.some((job) => job.state === 'unknown'))
       output.warn('a broker does not report the states of jobs, so some of these may be active or finished')
+    if (state === 'waiting' && id === undefined)
+      await withAdmin(options, (admin) =>
+        warnOfUnwrittenDeadLetters(admin, { options, output, signal }, [group]),
+      )
   },
 })
 

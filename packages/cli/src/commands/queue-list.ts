@@ -18,7 +18,8 @@ export default defineCommand<ConnectionOptions>({
         import('@millrace/operations/queues'),
         import('../groups/queue-text.ts'),
       ])
-    const report = await withAdmin(options, async (admin) => {
+    const { warnOfUnwrittenDeadLetters } = await import('../dead-letters/unwritten-dead-letters.ts')
+    await withAdmin(options, async (admin) => {
       const groups = args.length === 0 ? undefined : await admin.describeGroups([...new Set(args)])
       const other = groups?.find(({ type }) => type !== 'share')
       if (other !== undefined)
@@ -29,11 +30,13 @@ export default defineCommand<ConnectionOptions>({
         )
       await using consumer = new Consumer(clientOptions(options))
       const query = { groups, omitOtherSchedules: groups !== undefined, timeoutMs: options.timeout, signal }
-      return await fetchQueues({ admin, consumer }, query)
+      const report = await fetchQueues({ admin, consumer }, query)
+      const isEmpty = report.queues.length + report.schedules.length === 0
+      if (!isEmpty || output.format === 'json') output.printResult(report, () => formatQueues(report))
+      else if (report.problems.length === 0) output.info('no share groups and no scheduled messages yet')
+      warnOfQueues(report, output)
+      const names = report.queues.map(({ group }) => group)
+      await warnOfUnwrittenDeadLetters(admin, { options, output, signal }, names)
     })
-    const isEmpty = report.queues.length + report.schedules.length === 0
-    if (!isEmpty || output.format === 'json') output.printResult(report, () => formatQueues(report))
-    else if (report.problems.length === 0) output.info('no share groups and no scheduled messages yet')
-    warnOfQueues(report, output)
   },
 })

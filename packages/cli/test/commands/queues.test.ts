@@ -350,3 +350,53 @@ test("dead-letters enables, counts, shows and redrives the broker's dead letters
     kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total: 0,
   })
 })
+
+test('the commands warn of records whose dead letters the broker cannot write, until it can', async () => {
+  await createTopic('parcels', ['one', 'two'])
+  await cli('dead-letters', 'enable', 'courier')
+  await admin.deleteTopics(['dlq.courier'])
+  await using consumer = new Consumer({ bootstrap, group: 'courier' })
+  consumer.work('parcels', () => Promise.reject(new Error('busy')), {
+    onFailure: 'skip',
+    retry: { attempts: 1 },
+  })
+  await expect
+    .poll(() => admin.listGroupOffsets('courier'))
+    .toContainEqual(expect.objectContaining({ share: expect.objectContaining({ archivingCount: 2 }) }))
+  const lines = [
+    'group describe courier',
+    'queue list',
+    'queue jobs courier parcels',
+    'dead-letters list',
+    'dead-letters list courier',
+  ]
+  const run = () => Array.fromAsync(lines, (line) => cli(...line.split(' ')))
+  const results = await run()
+  for (const { stderr } of results)
+    expect(stderr).toMatch(
+      /group courier has 2 records .* parcels-0.*`millrace dead-letters enable courier`/s,
+    )
+  expect(results.map(({ code }) => code)).toEqual([0, 0, 0, 0, 1])
+
+  await cli('dead-letters', 'enable', 'courier')
+  await expect
+    .poll(() => json('queue', 'list', 'courier'))
+    .toMatchObject({ queues: [{ deadLetters: 2, topics: [{ waiting: 0 }] }] })
+  for (const { stderr } of await run()) expect(stderr).not.toContain('dead-letters enable')
+})
+
+test.each([
+  ['cleanup.policy', 'compact', 'delete'],
+  ['cleanup.policy', 'compact,delete', 'delete'],
+  ['confluent.value.schema.validation', 'true', 'false'],
+])('dead-letters enable rejects a topic with %s=%s, and changes nothing', async (key, value, remedy) => {
+  const group = `packer-${value.length}`
+  const topic = `dlq.${group}`
+  await admin.createTopics([{ name: topic, partitions: 1, configs: { [key]: value } }])
+  const { code, stderr } = await cli('dead-letters', 'enable', group)
+  expect(code).not.toBe(0)
+  expect(stderr).toContain(`millrace topic alter ${topic} --set ${key}=${remedy}`)
+  expect((await cli('group', 'describe', group, '--configs')).stdout).not.toContain(topic)
+  await cli('topic', 'alter', topic, '--set', `${key}=${remedy}`)
+  expect((await cli('dead-letters', 'enable', group)).code).toBe(0)
+})

@@ -46,6 +46,8 @@ export interface CommittedOffset extends TopicPartition {
     readonly acquiredCount: number | null
     /** The records that were rejected, or reached the delivery limit, since the last reset. Only Millrace reports this. */
     readonly discardedCount: number | null
+    /** The records of the lag that wait for the broker to write their dead letters; absent if none does. Only Millrace reports this. */
+    readonly archivingCount?: number
   }
 }
 

@@ -56,6 +56,7 @@ export async function listShareOffsets(
           lag: knownCount(lag),
           acquiredCount: knownCount(acquiredCount),
           discardedCount: knownCount(discardedCount),
+          ...(isReadable && found.archivingCount > 0 && { archivingCount: found.archivingCount }),
         }
         return { topic, partition: found.partitionIndex, offset, metadata: '', share }
       }),
