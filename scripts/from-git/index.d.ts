@@ -6676,6 +6676,8 @@ interface CommittedOffset extends TopicPartition {
     readonly acquiredCount: number | null;
     /** The records that were rejected, or reached the delivery limit, since the last reset. Only Millrace reports this. */
     readonly discardedCount: number | null;
+    /** The records of the lag that wait for the broker to write their dead letters; absent if none does. Only Millrace reports this. */
+    readonly archivingCount?: number;
   };
 }
 /**
@@ -9001,6 +9003,7 @@ export declare class DeadLetters {
    * Has the brokers write a dead letter to this topic for each record that a member of the share group rejects, or that reaches the
    * delivery limit (KIP-1191). It creates the topic if it is missing, and sets the configs of the topic and the group. It needs
    * Millrace 0.6 or Apache Kafka 4.4. Without the option `topic`, a group that names a topic already keeps it.
+   * @throws ConfigError if the topic is compacted, or would validate the schemas of copied records
    */
   enable(options?: EnableDeadLettersOptions): Promise<{
     readonly topic: string;
