@@ -95,15 +95,14 @@ export class LoadedGroup implements AsyncDisposable {
     })
   }
 
-  /** Waits until the group has committed as many records as were sent before the call. */
+  /** Waits until the group has committed, in each partition, as many records as were sent before the call. */
   async commits(): Promise<void> {
-    const count = this.sent.length
+    const sent = Map.groupBy(this.sent, (record) => record.split(' ')[0]!)
     await this.#until(async () => {
-      const offsets = (await this.#place.admin.listGroupOffsets(this.name)).map(({ offset }) => offset)
-      expect(
-        offsets.reduce((sum, offset) => sum + offset, 0),
-        offsets.join(),
-      ).toBeGreaterThanOrEqual(count)
+      const offsets = await this.#place.admin.listGroupOffsets(this.name)
+      const committed = new Map(offsets.map((each) => [`${each.topic}/${each.partition}`, each.offset]))
+      for (const [partition, { length }] of sent)
+        expect(committed.get(partition) ?? 0, partition).toBeGreaterThanOrEqual(length)
     })
   }
 

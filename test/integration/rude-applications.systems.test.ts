@@ -16,8 +16,11 @@ import { QUICK_CONSUMER_GROUPS, QUICK_COORDINATORS } from '../rig/quick-coordina
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
 const CANDIDATES = Array.from({ length: 500 }, (_, at) => PROTOCOL_SEEDS_FROM + at)
-const seedsOf = (mix: string) =>
-  CANDIDATES.filter((seed) => drawProtocols(seed).protocols?.mix === mix).slice(0, 3)
+function seedsOf(mix: string): number[] {
+  const seeds = CANDIDATES.filter((seed) => drawProtocols(seed).protocols?.mix === mix).slice(0, 3)
+  expect(seeds).toHaveLength(3)
+  return seeds
+}
 /** All applications share this thread, so one that computes stops the others, too. */
 const COMPUTE_MS_MAX = 50
 
@@ -29,7 +32,6 @@ it.runIf(javaWorks()).each([
 ] as const)(
   'the consumer keeps its promises to applications that misbehave, on Apache Kafka, with %s',
   async (_, seeds, version) => {
-    expect(seeds.length).toBeGreaterThanOrEqual(3)
     const settings = {
       ...QUICK_COORDINATORS,
       ...QUICK_CONSUMER_GROUPS,
