@@ -2,7 +2,7 @@
 import type { SecurityImage } from '@millrace/metadata'
 import { localRequester, type Requester } from '@millrace/net'
 import { AclIndex, AclOperationCode, AclPermissionCode, AclResourceCode } from '@millrace/protocol'
-import { coversHost, EVERY_PRINCIPAL } from '@millrace/protocol'
+import { coversHost } from '@millrace/protocol'
 
 interface Delegator {
   readonly principal: string
@@ -22,21 +22,19 @@ export function onBehalfOf({
 }
 
 /**
- * The addresses and ranges to which the principal may have moved: those of its allow ACLs for this operation on one of these topics.
+ * The addresses and ranges to which a writer may have moved: those of its own ACLs that allow writing to one of these topics.
  * A range that contains its former address is no move.
  */
 export function listOtherHosts(
   { acls }: SecurityImage,
   { principal, host }: Delegator,
-  operation: 'Read' | 'Write',
   topics: readonly string[],
 ): string[] {
   const index = new AclIndex()
   for (const acl of acls.values()) {
-    const isOwn = acl.principal === principal || acl.principal === EVERY_PRINCIPAL
-    const hasOperation =
-      acl.operation === AclOperationCode[operation] || acl.operation === AclOperationCode.All
-    if (isOwn && hasOperation && acl.permissionType === AclPermissionCode.Allow) index.add(acl)
+    const isForWrites = acl.operation === AclOperationCode.Write || acl.operation === AclOperationCode.All
+    if (acl.principal === principal && isForWrites && acl.permissionType === AclPermissionCode.Allow)
+      index.add(acl)
   }
   const hosts = topics
     .flatMap((topic) => index.matchingPatterns(AclResourceCode.topic, topic))

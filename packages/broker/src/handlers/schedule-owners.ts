@@ -54,10 +54,7 @@ export function reserveScheduleBytesHandler({
       return topics.every((name) => authorizer.allows({ operation: 'Write', type: 'topic', name }))
     }
     if (host !== undefined && clusterId === cluster.image.clusterId) {
-      if (
-        !mayWriteFrom(host) &&
-        !listOtherHosts(security, { principal, host }, 'Write', topics).some(mayWriteFrom)
-      ) {
+      if (!mayWriteFrom(host) && !listOtherHosts(security, { principal, host }, topics).some(mayWriteFrom)) {
         scheduleHolds.add(topic, 'not-authorized')
         return { isRevoked: true }
       }

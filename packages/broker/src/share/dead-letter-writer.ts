@@ -14,7 +14,7 @@ import {
   PrincipalSemaphore,
   Semaphore,
 } from '@millrace/base'
-import { brokerConfigSources, deadLetterSettings } from '@millrace/metadata'
+import { brokerConfigSources, type ConfigSetter, deadLetterSettings } from '@millrace/metadata'
 import type { DeadLetterSettings, MetadataImage } from '@millrace/metadata'
 import type { Permissions, Requester } from '@millrace/net'
 import type { Partition } from '@millrace/partition'
@@ -24,7 +24,7 @@ import type { BrokerRequests } from '../context/broker-requests.ts'
 import { listOtherHosts, onBehalfOf } from '../context/on-behalf.ts'
 import type { ClientQuotas } from '../quotas/client-quotas.ts'
 import type { RoundOutcome } from './core/dead-letter-rounds.ts'
-import { type DeadLetterTarget, decideTarget } from './core/dead-letter-target.ts'
+import { type DeadLetterTarget, decideTarget, type TargetQuestion } from './core/dead-letter-target.ts'
 import type { ArchivingRun } from './core/in-flight-records.ts'
 import {
   buildDeadLetters,
@@ -123,22 +123,22 @@ export class DeadLetterWriter {
     if (source.partition.topic === settings.topic)
       return { kind: 'written', endOffset: runs.at(-1)!.endOffset }
     const counts = getOrInsert(this.counts, source.groupId, () => ({ records: 0, requests: 0, failures: 0 }))
+    const may: TargetQuestion['may'] = (setter, operation, name) =>
+      permissions.authorizerFor(onBehalfOf(setter)).allows(topicAction(operation, { name }))
+    const writer = locateWriter(image, settings, may)
     const decision = decideTarget({
       image,
       settings,
+      writer,
       sources: brokerConfigSources(image, config.nodeId, config.staticEntries),
       source: source.partition,
-      may: (setter, operation, name) => {
-        const mayFrom = (host: string): boolean =>
-          permissions.authorizerFor(onBehalfOf({ ...setter, host })).allows(topicAction(operation, { name }))
-        return mayFrom(setter.host) || listOtherHosts(image.security, setter, operation, [name]).some(mayFrom)
-      },
+      may,
     })
     const result =
       decision.kind === 'blocked'
         ? decision.problem
         : await (decision.kind === 'create'
-            ? this.#createTopic(settings)
+            ? this.#createTopic(settings.topic, writer)
             : this.#produce({ source, runs, settings, counts }, decision))
     if (typeof result !== 'string') return result
     counts.failures++
@@ -147,7 +147,7 @@ export class DeadLetterWriter {
   }
 
   /** The round is repeated afterwards. @returns the outcome, or the problem */
-  async #createTopic({ topic, topicSetter }: DeadLetterSettings): Promise<RoundOutcome | string> {
+  async #createTopic(topic: string, topicSetter: ConfigSetter): Promise<RoundOutcome | string> {
     const errorCode = await this.#options.createTopic(topic, onBehalfOf(topicSetter), NEW_TOPIC_CONFIGS)
     if (errorCode === ErrorCode.LEADER_NOT_AVAILABLE) return FAILED
     return `the dead-letter topic can't be created for ${topicSetter.principal}, who has named it: ${errorInfo(errorCode).name}. Create it with ${DEAD_LETTER_ENABLE_KEY}=true`
@@ -215,4 +215,15 @@ export class DeadLetterWriter {
       return `broker ${leader}, which leads the dead-letter topic, does not respond: ${messageOf(error)}`
     }
   }
+}
+
+/** The topic's setter, at the address from which it may write now. Its right to read is never taken from another address. */
+function locateWriter(
+  { security }: MetadataImage,
+  { topic, topicSetter }: DeadLetterSettings,
+  may: TargetQuestion['may'],
+): ConfigSetter {
+  if (may(topicSetter, 'Write', topic)) return topicSetter
+  const moved = listOtherHosts(security, topicSetter, [topic]).map((host) => ({ ...topicSetter, host }))
+  return moved.find((setter) => may(setter, 'Write', topic)) ?? topicSetter
 }

@@ -12,16 +12,12 @@ const MOVED = {
   resourceName: 'mails',
 }
 const hostsWith = (change) =>
-  listOtherHosts(
-    { acls: [{ ...MOVED, ...change }] },
-    { principal: 'User:shop', host: '127.0.0.1' },
-    'Write',
-    ['mails'],
-  )
+  listOtherHosts({ acls: [{ ...MOVED, ...change }] }, { principal: 'User:shop', host: '127.0.0.1' }, [
+    'mails',
+  ])
 
 it.for([
   {},
-  { principal: 'User:*' },
   { operation: AclOperationCode.All },
   { resourceName: '*' },
   { resourceName: 'mail', patternType: AclPatternCode.Prefixed },
@@ -31,6 +27,7 @@ it.for([
 
 it.for([
   { principal: 'User:blog' },
+  { principal: 'User:*' },
   { operation: AclOperationCode.Describe },
   { resourceName: 'unrelated' },
   { resourceType: AclResourceCode.group },

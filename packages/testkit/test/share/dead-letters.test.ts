@@ -208,16 +208,22 @@ describe('with ACLs', () => {
       expect(await rejectOne()).toBe(3)
     }))
 
-  it("go on with their records when the setter's ACLs move to other addresses", () =>
+  it("go on when the setter's ACLs move to other addresses, but get no copies by a right to read from there", () =>
     withRig(secured, async (rig) => {
-      await rig.admin.createTopics([{ name: 'dlq.g', configs: ENABLED }])
-      await rig.grant('ops', 'alter-configs group g', 'write topic dlq.g', 'read topic jobs')
+      await rig.grant(
+        'ops',
+        'alter-configs group g',
+        'create topic dlq.g',
+        'write topic dlq.g',
+        'read topic jobs',
+      )
       await rig.configure(COPYING, 'ops')
       const acls = await rig.admin.deleteAcls([{ principal: 'User:ops' }])
       await rig.admin.createAcls(acls.map((acl) => ({ ...acl, host: '192.0.2.0/24' })))
       await rig.produce(1)
       await (await rig.join()).drain(() => REJECT)
-      expect(await rig.storedValues()).toEqual(['0'])
+      await rig.sim.sleep(RETRY_MS)
+      expect(await rig.storedValues()).toEqual([null])
     }))
 
   it.for([TOPIC_KEY, COPY_KEY])('whoever sets %s gets no copy of a record that they may not read', (key) =>

@@ -36,18 +36,27 @@ export interface TargetQuestion {
   readonly image: MetadataImage
   readonly sources: BrokerConfigSources
   readonly settings: DeadLetterSettings
+  /** The topic's setter, whose address may have changed. */
+  readonly writer: ConfigSetter
   readonly source: { readonly topic: string; readonly index: number }
-  may(setter: ConfigSetter, operation: 'Read' | 'Write', topic: string): boolean
+  readonly may: (setter: ConfigSetter, operation: 'Read' | 'Write', topic: string) => boolean
 }
 
-export function decideTarget({ image, sources, settings, source, may }: TargetQuestion): TargetDecision {
+export function decideTarget({
+  image,
+  sources,
+  settings,
+  writer,
+  source,
+  may,
+}: TargetQuestion): TargetDecision {
   const { topic: name, topicSetter, copySetter } = settings
   const { prefix, createsTopics } = deadLetterPolicy(sources)
   const rename = `Change the group's ${DEAD_LETTER_TOPIC_KEY}`
   if (validateTopicName(name) !== null) return blocked(`the dead-letter topic's name is not valid. ${rename}`)
   if (!name.startsWith(prefix))
     return blocked(`the dead-letter topic's name does not begin with ${prefix}. ${rename}`)
-  if (!may(topicSetter, 'Write', name))
+  if (!may(writer, 'Write', name))
     return blocked(
       `${topicSetter.principal}, who has named the dead-letter topic, may not write to it from ${topicSetter.host || 'any address'}. Allow that, or set the group's ${DEAD_LETTER_TOPIC_KEY} again as a user who may`,
     )
