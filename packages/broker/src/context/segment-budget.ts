@@ -3,12 +3,12 @@
  * segments larger (`LogAppender`).
  *
  * Followers start segments too, and don't know who writes. So a topic counts against the user who has created it. If that user may
- * write all topics or not this one, as an administrator, the topic counts alone.
+ * create any topic, as an administrator does for others, the topic counts alone.
  */
 import { type Clock, type Logger, LogLimiter, PrincipalUsage } from '@millrace/base'
 import { ConfigHistoryType, type MetadataImage, OWNER_KEY } from '@millrace/metadata'
 import type { Permissions } from '@millrace/net'
-import { topicAction, WILDCARD } from '@millrace/protocol'
+import { CLUSTER_NAME, topicAction, WILDCARD } from '@millrace/protocol'
 import { closedSegmentsMax } from '../heap-shares.ts'
 import { onBehalfOf } from './on-behalf.ts'
 
@@ -28,6 +28,11 @@ interface SegmentBudgetOptions {
   }>
 }
 
+interface Holders {
+  readonly usage: PrincipalUsage
+  readonly largest: ReturnType<PrincipalUsage['largest']>
+}
+
 export class SegmentBudget {
   readonly #options: SegmentBudgetOptions
   readonly #limit: number
@@ -35,8 +40,8 @@ export class SegmentBudget {
   /** Topics without room since the last count. They ask again with each append. */
   readonly #rejected = new Set<string>()
   #total = 0
-  /** By holder. Computed only while the budget is used up. */
-  #usage: PrincipalUsage | null = null
+  /** Computed only while the budget is used up. */
+  #holders: Holders | null = null
   #countedAtMs = -Infinity
 
   constructor(options: SegmentBudgetOptions) {
@@ -52,16 +57,18 @@ export class SegmentBudget {
       return true
     }
     if (this.#rejected.has(topic)) return false
-    const usage = (this.#usage ??= this.#countByHolder())
+    const { usage, largest } = (this.#holders ??= this.#countByHolder())
     const holder = this.#findHolder(topic)
-    if (usage.reserveFor(holder, { limit: this.#limit }) > 0) {
+    // A holder that was far beyond the limit at startup must not use up the reserve.
+    const limit = { limit: Math.max(this.#limit, largest?.held ?? 0), reserve: this.#limit / 4 }
+    if (usage.admits(holder, 1, limit)) {
       usage.add(holder, 1)
       return true
     }
     this.#rejected.add(topic)
     if (this.#logLimiter.shouldLog(this.#options.clock.monoMs()))
       this.#options.logger.warn(
-        { topic, segments: usage.total, segmentsMax: this.#limit, largestHolder: usage.largest()?.principal },
+        { topic, segments: usage.total, segmentsMax: this.#limit, largestHolder: largest?.principal },
         'too many segments, so new ones exceed segment.ms and segment.bytes, which delays retention and compaction: raise those keys, or shard.heap.max.bytes',
       )
     return false
@@ -71,17 +78,17 @@ export class SegmentBudget {
     const nowMs = this.#options.clock.monoMs()
     if (nowMs - this.#countedAtMs < RECOUNT_INTERVAL_MS) return
     this.#countedAtMs = nowMs
-    this.#usage = null
+    this.#holders = null
     this.#rejected.clear()
     this.#total = 0
     for (const { log } of this.#options.partitions()) this.#total += log.segmentCount - 1
   }
 
-  #countByHolder(): PrincipalUsage {
+  #countByHolder(): Holders {
     const usage = new PrincipalUsage()
     for (const { topic, log } of this.#options.partitions())
       if (log.segmentCount > 1) usage.add(this.#findHolder(topic), log.segmentCount - 1)
-    return usage
+    return { usage, largest: usage.largest() }
   }
 
   #findHolder(topic: string): string {
@@ -89,8 +96,10 @@ export class SegmentBudget {
     const principal = image().configs.forResource(ConfigHistoryType.TOPIC, topic).get(OWNER_KEY)
     if (principal !== undefined) {
       const authorizer = permissions.authorizerFor(onBehalfOf({ principal, host: WILDCARD }))
-      const mayWrite = (name: string): boolean => authorizer.allows(topicAction('Write', { name }))
-      if (mayWrite(topic) && !mayWrite(WILDCARD)) return principal
+      const createsAny =
+        authorizer.allows(topicAction('Create', { name: WILDCARD })) ||
+        authorizer.allows({ operation: 'Create', type: 'cluster', name: CLUSTER_NAME })
+      if (!createsAny) return principal
     }
     return `the topic ${topic}`
   }

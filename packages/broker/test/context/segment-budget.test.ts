@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { SegmentBudget } from '../../src/context/segment-budget.ts'
 
-/** A shard with room for 1,000 closed segments. Users may write the topics that begin with their name, and `admin` all. */
+/** A shard with room for 1,000 closed segments. `admin` may create topics by an ACL for `*`, and `deployer` by one for the cluster. */
 function shard(creators: Record<string, string>) {
   const [warnings, clock] = [[], { nowMs: 0, monoMs: () => clock.nowMs }]
   const logs = new Map(Object.keys(creators).map((topic) => [topic, { topic, log: { segmentCount: 1 } }]))
@@ -11,7 +11,7 @@ function shard(creators: Record<string, string>) {
     logger: { warn: (fields) => warnings.push(fields) },
     permissions: {
       authorizerFor: ({ principal }) => ({
-        allows: ({ name }) => principal === 'User:admin' || `User:${name}`.startsWith(principal),
+        allows: ({ type }) => principal === (type === 'cluster' ? 'User:deployer' : 'User:admin'),
       }),
     },
     image: () => ({

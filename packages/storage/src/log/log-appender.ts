@@ -204,14 +204,16 @@ export class LogAppender {
   }
 
   /**
-   * Whether the active segment may be closed. If memory is short, it must be the log's only segment, or hold half of the log. So the
-   * number of segments grows with the logarithm of the log's size, and retention still goes on.
+   * Whether the active segment may be closed. If memory is short, a log may still have two closed segments, so that retention and
+   * compaction go on. A further one must hold half of the log, so their number grows with the logarithm of the log's size.
    */
   #admitSegment(): boolean {
-    const segments = this.#segments
-    if (this.#options.admitSegment?.() !== false || segments.all.length === 1) return true
-    const { sizeBytes } = segments.active
-    return sizeBytes >= SHORT_MEMORY_SEGMENT_BYTES_MIN && 2 * sizeBytes >= segments.sizeBytes
+    const { all, active } = this.#segments
+    if (this.#options.admitSegment?.() !== false || all.length <= 2) return true
+    if (active.sizeBytes < SHORT_MEMORY_SEGMENT_BYTES_MIN) return false
+    // This runs for each append, so stop adding as soon as the result is known.
+    let logBytes = 0
+    return all.every(({ sizeBytes }) => (logBytes += sizeBytes) <= 2 * active.sizeBytes)
   }
 
   /** Writes the old segment's indexes first, because recovery trusts the indexes of a closed segment. */

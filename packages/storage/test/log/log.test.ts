@@ -152,7 +152,7 @@ describe('rolling', () => {
   })
 
   test.for([{ segmentMs: 1 }, { segmentBytes: 100 }, { segmentIndexBytes: 12, indexIntervalBytes: 0 }])(
-    'without memory for segments, %o closes only the first, and those that hold half of the log',
+    'without memory for segments, %o closes only the first two, and those that hold half of the log',
     (config) => {
       const log = openLog(simDisk(), {
         config: { segmentBytes: 2 ** 30, ...config },
@@ -162,7 +162,7 @@ describe('rolling', () => {
         write(log, batch({ timestamp: 1000 * (index + 1), valueBytes: 100_000 }))
         return log.segmentCount
       })
-      expect([2, 3, 4, 5].map((count) => counts.indexOf(count))).toEqual([1, 12, 24, -1])
+      expect([2, 3, 4, 5, 6].map((count) => counts.indexOf(count))).toEqual([1, 2, 13, 26, -1])
       expect(log.maybeRoll(10 ** 12)).toBe(false)
     },
   )
