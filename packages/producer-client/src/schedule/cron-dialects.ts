@@ -22,7 +22,7 @@ const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
 /** A number in the day-of-week field that is neither a step nor the count after `#`. */
 const WEEKDAY_NUMBER = /(?<![#/\d])(\d)(?!\d)(L?)/gi
 const EVERY_DAY = /^(?:1-31|\*)(?:\/1)?$/
-const EVERY_WEEKDAY = /^(?:0-[67]|1-7|SUN-SAT|MON-SUN|\*)(?:\/1)?$/i
+const EVERY_WEEKDAY = /^(?:0-[67]|1-7|SUN-SAT|MON-SUN|\*|\w+(?:,\w+){6,})(?:\/1)?$/i
 const JENKINS_HASH = /(?<![A-Z])H(?:\((\d+)-(\d+)\))?(\/\d+)?(?![A-Z])/g
 
 /** @param warn gets the text about an expression that has two meanings @throws ConfigError with the equivalent expression */
@@ -62,7 +62,7 @@ export function normalizeCron(expression: string, warn: (text: string) => void):
   const listed = fields[weekdayAt]!.split(',').map(listStepToSunday).join()
   if (listed !== fields[weekdayAt])
     throw reject(
-      'has a step of weekdays that includes Sunday in some schedulers only, so list the days',
+      'has a step of weekdays that includes Sunday in some schedulers only, so list the days, with or without SUN',
       fields.with(weekdayAt, listed),
     )
   checkDayFields(expanded, weekdayAt, reject, (problem) => warn(`${name} ${problem}`))
