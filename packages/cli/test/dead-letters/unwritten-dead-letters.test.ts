@@ -1,5 +1,6 @@
 import { MillraceError } from '@millrace/client'
 import { expect, test, vi } from 'vitest'
+import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import { warnOfUnwrittenDeadLetters } from '../../src/dead-letters/unwritten-dead-letters.ts'
 
 const at = (offset: number, share: object) => [{ topic: 'jobs', partition: 0, offset, share }]
@@ -15,7 +16,7 @@ test.concurrent.for([
     .fn(() => (second instanceof Error ? Promise.reject(second) : Promise.resolve(second)))
     .mockResolvedValueOnce(at(5, WAITING))
   const warn = vi.fn()
-  const context = { options: { timeout: 1000 }, output: { warn } }
+  const context = { options: { timeout: WAIT_MS }, output: { warn } }
   await warnOfUnwrittenDeadLetters({ listGroupOffsets } as never, context as never, ['g'])
   expect(warn).toHaveBeenCalledTimes(warnings)
 })

@@ -35,8 +35,8 @@ export interface LogAppenderOptions {
   readonly segments: SegmentList
   readonly epochs: LeaderEpochCache
   readonly recentBatches: RecentBatches
-  readonly recentWrites: RecentWrites | undefined
-  readonly admitSegment: (() => boolean) | undefined
+  readonly recentWrites?: RecentWrites
+  readonly admitSegment?: (() => boolean) | undefined
   readonly flusher: Flusher
   readonly producers: LogProducers
   config(): LogConfig

@@ -78,7 +78,7 @@ export class Log {
   #isAbandoned = false
 
   private constructor(options: LogOptions, recovery: RecoveryReport) {
-    const { disk, directory, clock, cleanShutdown } = options
+    const { disk, directory, cleanShutdown } = options
     this.#options = options
     this.#disk = disk
     this.directory = directory
@@ -122,14 +122,10 @@ export class Log {
       recovery.producers,
     )
     this.#appender = new LogAppender({
-      disk,
-      clock,
-      directory,
+      ...options,
       segments: this.#segments,
       epochs: this.#epochs,
       recentBatches: this.#reader.recentBatches,
-      recentWrites: options.recentWrites,
-      admitSegment: options.admitSegment,
       flusher: this.#flusher,
       producers: this.#producers,
       config: () => this.#config,
