@@ -82,6 +82,8 @@ export class ShareSession {
   /** Every fetch response replaces this default of Kafka. */
   lockTimeoutMs = 30_000
   readonly #onLockEnded: OnLockEnded
+  /** The leader of each partition that the member fetches from, by key. */
+  #leaders: ReadonlyMap<string, number> = new Map()
   #epoch: number = ShareSessionEpoch.OPEN
   #sent: SentRequest | null = null
   /** The partitions to fetch from, and those that the broker's side of the session has; by key. */
@@ -191,6 +193,11 @@ export class ShareSession {
     if (partitions.length === 0) this.hasBacklog = false
   }
 
+  setLeaders(leaders: ReadonlyMap<string, number>): void {
+    this.#leaders = leaders
+    this.#loseMovedLocks()
+  }
+
   acknowledge(lock: AcquisitionLock, nowMs: number): void {
     this.#unsent.add(lock)
     // The process may be about to crash again. A record that stayed unacknowledged through several crashes would be suspected.
@@ -276,6 +283,8 @@ export class ShareSession {
       lock.renewedAtMs = sent.sentAtMs
       this.#locks.add(lock)
     }
+    // The leader may have changed while the response was on its way.
+    if (acquired.length > 0) this.#loseMovedLocks()
   }
 
   /** Called if the broker has failed to fetch from a partition. */
@@ -291,6 +300,11 @@ export class ShareSession {
     this.hasBacklog = false
     this.retryAtMs = retryAtMs
     this.loseLocks(() => true, 'session-ended')
+  }
+
+  /** Locks are not replicated, so a new leader delivers these records again. */
+  #loseMovedLocks(): void {
+    this.loseLocks((key) => (this.#leaders.get(key) ?? this.nodeId) !== this.nodeId, 'leader-changed')
   }
 
   get #oldestRenewalMs(): number {

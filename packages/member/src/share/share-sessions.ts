@@ -63,8 +63,7 @@ export class ShareSessions {
     for (const session of this.#sessions) {
       const { nodeId, level } = session
       session.setPartitions(byLeader.get(nodeId)?.filter((each) => each.level === level) ?? [])
-      // Locks are not replicated, so the new leader delivers these records again.
-      session.loseLocks((key) => (leaders.get(key) ?? nodeId) !== nodeId, 'leader-changed')
+      session.setLeaders(leaders)
     }
   }
 

@@ -206,4 +206,12 @@ describe('a lock', () => {
     state.sessions.acknowledge(lock, ACCEPT, 0)
     expect(state.sessions.poll(1000, 0)).toEqual([])
   })
+
+  it('is lost at once if it comes from a former leader, whose successor may have delivered its record already', () => {
+    const { sessions, ended, respond } = rig()
+    sessions.poll(0, 1)
+    sessions.setPartitions(new Map([[2, [partitionOf(1)]]]))
+    respond(8000, { offsets: [7] })
+    expect(ended).toEqual([[7, 'leader-changed']])
+  })
 })
