@@ -53,7 +53,7 @@ import { planRun, planScheduler, ScheduledMessages } from '@millrace/streams'
 import { Schedulers } from './schedulers.ts'
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
-type CommonRunPlan = Omit<RunPlan, 'findRoute' | 'createInput' | 'onClosed'>
+type CommonRunPlan = Omit<RunPlan, 'findRoute' | 'createInput' | 'onClosing' | 'onClosed'>
 
 const FORWARDER = { sessionTimeoutMs: 10_000, commitIntervalMs: 200 }
 const STATE_RESTORE_OPTIONS = {
@@ -73,6 +73,8 @@ export class ConsumerCore {
   /** Members of groups, which leave when the consumer is closed. */
   readonly members = new Map<{ close(): Promise<void> }, LoopWork>()
   readonly #runs = new Map<Run, Route>()
+  /** The routes of the workers that are closing. */
+  readonly #draining = new WeakSet<Route>()
   /** The options for the internal producer and admin client that `run` creates. */
   readonly #clientOptions: ClientOptions
   readonly #group: ResolvedGroupOptions | null
@@ -189,10 +191,11 @@ export class ConsumerCore {
       ...plan,
       findRoute,
       createInput: route.isShared ? (host) => new ShareRun(this.#planShare(plan, options), host) : null,
+      onClosing: () => this.#onRunClosing(route),
       onClosed: () => this.#onRunClosed(run),
     })
     this.#runs.set(run, route)
-    this.schedulers.onRunsChanged([...this.#runs.values()])
+    this.#updateSchedulers()
     return run
   }
 
@@ -237,6 +240,7 @@ export class ConsumerCore {
           topicNameProblem(jobRetryTopic(group.group, topic)) === null ? route : undefined,
         spans: null,
         createInput: null,
+        onClosing: () => undefined,
         onClosed: () => undefined,
       })
     return {
@@ -258,10 +262,21 @@ export class ConsumerCore {
     }
   }
 
+  /** A supervisor may kill a worker that waits for its jobs. Its schedulers' groups would then stall until their sessions end. */
+  #onRunClosing(route: Route): void {
+    if (route.isShared !== true || this.#draining.has(route)) return
+    this.#draining.add(route)
+    this.#updateSchedulers()
+  }
+
+  #updateSchedulers(): void {
+    this.schedulers.onRunsChanged([...this.#runs.values()].filter((route) => !this.#draining.has(route)))
+  }
+
   /** Disconnects once no run or reader is left, so that open connections don't keep the process from exiting. */
   #onRunClosed(run: Run): void {
     this.#runs.delete(run)
-    this.schedulers.onRunsChanged([...this.#runs.values()])
+    this.#updateSchedulers()
     if (this.#runs.size === 0 && this.#readers.size === 0) this.cluster.disconnect()
   }
 

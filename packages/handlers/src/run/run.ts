@@ -53,6 +53,8 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
   readonly signal: AbortSignal | undefined
   /** Creates the group member, which leaves the group when `closing` aborts. */
   readonly join: (work: RunWork, subscription: RunSubscription, closing: AbortSignal) => GroupMember
+  /** Called when the run begins to close, possibly more than once. */
+  readonly onClosing: () => void
   readonly onClosed: () => void
 }
 
@@ -224,6 +226,7 @@ export class Run implements AsyncDisposable {
     this.#work.runOutsideScheduler(() => {
       void this.#work.input?.close()
       this.#closing.abort(new ClosedError('reader'))
+      this.#plan.onClosing()
     })
   }
 
