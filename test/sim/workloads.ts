@@ -163,7 +163,8 @@ const TABLE = {
   },
   pipelines: {
     about: 'random pipelines and chains of runs, with deploys',
-    known: [],
+    // Blocked shard ports delay a replay until its newest record no longer proves the worker's clock slow.
+    known: [1048408511],
     // A backfill with objects as keys and a replay, added partitions, and deploys with branches and a slow worker clock.
     checked: [57868, 35058, 56032],
     load: async () => ({

@@ -151,12 +151,10 @@ class PipelineDirector {
     const first = await this.#finish(watch)
     if (hasReplay && !this.#isDecided) {
       this.#prefix = 'replay-'
-      const slowMs = Math.max(0, -(workerClock?.aheadMs ?? 0))
-      const provingMs = this.#env.clock.wallMs() - slowMs + SLOW_CLOCK_PROOF_MS
-      if (this.#newestTimestampMs <= provingMs) this.#slowClockMs = slowMs
       const replayWatch = await this.#watchOutputs()
       await this.#startRuns()
-      const finding = judgeReplay(this.#plan, first, await this.#finish(replayWatch))
+      const [replay] = await Promise.all([this.#finish(replayWatch), this.#noteUnprovenSlowClock()])
+      const finding = judgeReplay(this.#plan, first, replay)
       if (finding !== null && !mayReplayCountMore(this.#plan, this.#input)) this.#violate(...finding)
     }
     await Promise.all([this.#consumer.close(), this.#admin.close()])
@@ -227,6 +225,19 @@ class PipelineDirector {
       startMs: -Infinity,
       endMs: this.#env.clock.wallMs() + (this.#prefix === '' ? 0 : IDLE_MS),
     })
+  }
+
+  /**
+   * A worker compares a record's timestamp with its clock when it reaches that record, which may be seconds after the replay has begun.
+   * So this waits until the run has handled its input, but no longer than the allowance for a backfill.
+   */
+  async #noteUnprovenSlowClock(): Promise<void> {
+    const { workerClock } = this.#plan
+    if (workerClock === null || workerClock.aheadMs > 0) return
+    const slots = this.#slots[workerClock.run]!
+    await within(this.#env, IDLE_MS, () => slots.every(({ member }) => member?.run?.status().lag === 0))
+    const provingMs = this.#env.clock.wallMs() + workerClock.aheadMs + SLOW_CLOCK_PROOF_MS
+    if (this.#newestTimestampMs <= provingMs) this.#slowClockMs = -workerClock.aheadMs
   }
 
   async #write(): Promise<void> {
