@@ -5,10 +5,13 @@ const MARGIN = 1.1
 /** Fewer rounds don't show how large the noise is. */
 export const JUDGED_ROUNDS_MIN = 3
 
+/** What one round has measured, by column. */
+export type Figures = Readonly<Record<string, number>>
+
 export class Samples {
   readonly #cells = new Map<string, Map<string, number[]>>()
 
-  add(row: string, figures: Readonly<Record<string, number>>): void {
+  add(row: string, figures: Figures): void {
     const cells = this.#cells.get(row) ?? new Map<string, number[]>()
     this.#cells.set(row, cells)
     for (const [column, value] of Object.entries(figures))

@@ -14,33 +14,31 @@
  * `kafka` and `millrace` leave the flush to the system, as Kafka does; `millrace-commit` acknowledges what is on the
  * disks of all in-sync replicas, and `millrace-linger` adds `replica.linger.ms=8` to that.
  * `millrace@COMMIT` and `millrace-commit@COMMIT` are older commits. `bare-node` does only the system
- * calls that a paced load needs (bare-node/). A cluster first repeats each load until its rounds stop improving, but starts
- * no round after `--warm-up-seconds`: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
- * turns. Prints medians with their range, then ratios. Exits with 1 if a system clearly takes more CPU than
+ * calls that a paced load needs (bare-node/). A cluster first repeats each load with each partition count until its rounds stop
+ * improving, but starts no round after `--warm-up-seconds`: Kafka's code is slow until it is compiled, and so is ours. All stay
+ * up and take turns, and all dirty pages are written between turns. Prints medians with their range, then ratios between the
+ * systems, and between the largest and the smallest partition count. Exits with 1 if a system clearly takes more CPU than
  * its older commit in the same run, or has a clearly lower rate or higher median latency.
  *
  * `--save` stores the results, from which `pnpm docs:generate` makes the manual's table and chart.
  */
 import { cpus } from 'node:os'
-import { setTimeout as delay } from 'node:timers/promises'
-import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf } from '../rig/system.ts'
+import { requireLinux, syncDisks } from '../rig/system.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { BareCluster } from './bare-node/bare-cluster.ts'
-import { coreMeter, newTopic, settled, startTarget, type Target, usedSince } from './cluster-target.ts'
-import type { PacedResult } from './paced-load.ts'
+import { type ClusterLoad, measureOnNewTopic, paced, unpaced } from './cluster-loads.ts'
+import { startTarget, type Target } from './cluster-target.ts'
 import { REPLICATED } from './results/comparisons.ts'
 import { requireStoredArguments, saveResults } from './results/stored-results.ts'
 import { Samples, short } from './samples.ts'
 import { warmUp } from './warm-up.ts'
 import { check } from './verdict.ts'
 
-const CLIENTS = { librdkafka: 'load', light: 'light' } as const
 const SIZES = [
   { bytes: 1024, records: 400_000 },
   { bytes: 100, records: 2_000_000 },
 ]
 const RATES = [1000, 10_000]
-const LATENCIES = ['acknowledged p50 ms', 'acknowledged p99 ms', 'read p50 ms', 'read p99 ms']
 
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
@@ -55,113 +53,10 @@ const { values: flags } = scriptArguments(import.meta.filename, {
   },
 })
 
-interface LoadResult {
-  readonly records: number
-  readonly seconds: number
-}
-
-/** A topic that exists for one measurement. */
-interface Place {
-  readonly target: Target
-  readonly topic: string
-  readonly partitions: number
-}
-
-type Figures = Readonly<Record<string, number>>
-
-interface Load {
-  readonly name: string
-  /** The figures that are compared between systems. */
-  readonly compared: readonly string[]
-  /** The figures that fall while a cluster warms up, and that must not rise since an older commit. */
-  readonly costs: readonly string[]
-  measure(place: Place): Promise<Figures>
-  measureBare?(bare: BareCluster, partitions: number): Promise<Figures>
-}
-
 interface Row {
   readonly name: string
-  readonly load: Load
+  readonly load: ClusterLoad
   readonly partitions: number
-}
-
-function unpaced(client: keyof typeof CLIENTS, bytes: number, records: number): Load {
-  return {
-    name: `${client} ${bytes} B`,
-    compared: ['records/s', 'nodes CPU s/GB', 'of it user'],
-    costs: ['nodes CPU s/GB'],
-    async measure({ target, topic, partitions }) {
-      const produce = (program: 'load' | 'light', count: number, size: number): Promise<LoadResult> => {
-        const numbers = [count, size, partitions].map(String)
-        return jsonOf([
-          compiled(program),
-          'produce',
-          target.client.bootstrap,
-          topic,
-          ...numbers,
-          'acks',
-          'all',
-        ])
-      }
-      // The light client tries nothing twice: all replicas have to be at work before it begins.
-      await produce('load', partitions, 1)
-      await touchFreeMemory(3 * records * bytes)
-      const before = target.pids.map(usageOf)
-      const result = await produce(CLIENTS[client], records, bytes)
-      const { userSeconds, cpuSeconds, rssMb } = usedSince(before, target.pids)
-      const gigabytes = (result.records * bytes) / 1e9
-      return {
-        'records/s': result.records / result.seconds,
-        'MB/s': (gigabytes * 1000) / result.seconds,
-        'nodes CPU s/GB': cpuSeconds / gigabytes,
-        'of it user': userSeconds / gigabytes,
-        'largest RSS MB': rssMb,
-      }
-    },
-  }
-}
-
-/** Sends and reads records of 1 KB. */
-function paced(rate: number, seconds: number): Load {
-  const records = rate * seconds
-  async function figuresOf(nodes: Pick<Target, 'pids'>, running: Promise<PacedResult>): Promise<Figures> {
-    // Like the latencies, the CPU leaves out the first tenth, in which the clients connect.
-    const [result, cores] = await Promise.all([running, delay(seconds * 100).then(() => coreMeter(nodes))])
-    return pacedFigures(result, cores())
-  }
-  return {
-    name: `paced ${rate}/s`,
-    compared: [...LATENCIES, 'nodes cores'],
-    // An overloaded cluster uses all cores in every round, and only its latency shows that it improves.
-    costs: ['nodes cores', 'acknowledged p50 ms'],
-    measure({ target, topic, partitions }) {
-      const numbers = [records, 1024, partitions, rate].map(String)
-      return figuresOf(target, jsonOf([compiled('paced'), target.client.bootstrap, topic, ...numbers]))
-    },
-    measureBare: (bare, partitions) =>
-      figuresOf(bare, bare.paced({ records, bytes: 1024, partitions, rate })),
-  }
-}
-
-function pacedFigures(result: PacedResult, cores: number): Figures {
-  return {
-    'acknowledged p50 ms': result.ackP50Ms,
-    'acknowledged p99 ms': result.ackP99Ms,
-    'read p50 ms': result.p50Ms,
-    'read p99 ms': result.p99Ms,
-    'nodes cores': cores,
-  }
-}
-
-let topicCount = 0
-
-async function measureOnNewTopic(target: Target, { load, partitions }: Row): Promise<Figures> {
-  const topic = `load-${topicCount++}`
-  await using made = new AsyncDisposableStack()
-  made.defer(() => settled(target))
-  made.use(await newTopic(target, topic, partitions))
-  await settled(target)
-  return await load.measure({ target, topic, partitions })
 }
 
 function chosenRows(): readonly Row[] {
@@ -197,6 +92,24 @@ function printRatios(samples: Samples, rows: readonly Row[], system: string, bas
   }
 }
 
+/** What more partitions cost each system. */
+function printPartitionRatios(samples: Samples, rows: readonly Row[], systems: readonly string[]): void {
+  const counts = rows.map(({ partitions }) => partitions)
+  const [fewest, most] = [Math.min(...counts), Math.max(...counts)]
+  if (fewest === most) return
+  console.log(`\n${most} ÷ ${fewest} partitions, as the median of each round's ratio`)
+  for (const { name, load } of rows.filter(({ partitions }) => partitions === most)) {
+    const base = rows.find((row) => row.load === load && row.partitions === fewest)!
+    for (const system of systems.filter((each) => samples.rows().includes(`${name}, ${each}`))) {
+      const ratios = load.compared.map((column) => {
+        const ratio = samples.medianRatio(`${name}, ${system}`, `${base.name}, ${system}`, column)
+        return `${column} ${short(ratio)}×`
+      })
+      console.log(`  ${load.name}, ${system}: ${ratios.join(', ')}`)
+    }
+  }
+}
+
 function checkCosts(samples: Samples, rows: readonly Row[], baseline: string): void {
   const [system] = baseline.split('@')
   for (const { name, load } of rows) {
@@ -221,22 +134,23 @@ async function main(): Promise<void> {
     const target = running.use(await startTarget(name))
     targets.set(name, target)
     // The paced loads come last, because other loads make the engines discard compiled code.
-    for (const row of rows.toReversed())
-      if (row.partitions === rows[0]!.partitions)
-        await warmUp(
-          `${name}, ${row.name}`,
-          row.load.costs,
-          () => measureOnNewTopic(target, row),
-          Number(flags['warm-up-seconds']),
-        )
+    const isPaced = ({ load }: Row): number => Number(load.measureBare !== undefined)
+    for (const row of rows.toReversed().toSorted((a, b) => isPaced(a) - isPaced(b)))
+      await warmUp(
+        `${name}, ${row.name}`,
+        row.load.costs,
+        () => measureOnNewTopic(target, row.load, row.partitions),
+        Number(flags['warm-up-seconds']),
+      )
   }
   const bare = names.includes('bare-node') ? running.use(await BareCluster.start()) : null
   for (let round = 0; round < Number(flags.rounds); round++)
     for (const row of rows) {
       for (const [system, target] of targets)
-        samples.add(`${row.name}, ${system}`, await measureOnNewTopic(target, row))
-      if (bare !== null && row.load.measureBare !== undefined)
-        samples.add(`${row.name}, bare-node`, await row.load.measureBare(bare, row.partitions))
+        samples.add(`${row.name}, ${system}`, await measureOnNewTopic(target, row.load, row.partitions))
+      if (bare === null || row.load.measureBare === undefined) continue
+      await syncDisks()
+      samples.add(`${row.name}, bare-node`, await row.load.measureBare(bare, row.partitions))
     }
   samples.print(`acks=all, RF 3, ${cpus().length} cores shared with the client`)
   const [first = '', ...others] = targets.keys()
@@ -244,6 +158,7 @@ async function main(): Promise<void> {
   if (others.includes('millrace') && names.includes('millrace-commit'))
     printRatios(samples, rows, 'millrace-commit', 'millrace')
   if (bare !== null) for (const name of targets.keys()) printRatios(samples, rows, name, 'bare-node')
+  printPartitionRatios(samples, rows, names)
   for (const name of names) if (name.includes('@')) checkCosts(samples, rows, name)
   if (flags.save) saveResults(REPLICATED, samples)
 }

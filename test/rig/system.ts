@@ -222,11 +222,14 @@ export function systemsNamed(names: string): System[] {
   })
 }
 
-/** Builds a C program of this folder once per change of its source; says what to install where that fails. */
+const builtPrograms = new Set<string>()
+
+/** Builds a C program of test/bench, once in each process; says what to install where that fails. */
 export function compiled(name: 'light' | 'load' | 'paced' | 'replay' | 'steady'): string {
   const folder = join(root, '.cache/bench')
   mkdirSync(folder, { recursive: true })
   const binary = join(folder, name)
+  if (builtPrograms.has(name)) return binary
   const libraries = ['light', 'replay'].includes(name) ? ['-lpthread'] : ['-lrdkafka', '-lpthread']
   try {
     execFileSync('gcc', ['-O2', join(root, `test/bench/${name}.c`), ...libraries, '-o', binary], {
@@ -237,6 +240,7 @@ export function compiled(name: 'light' | 'load' | 'paced' | 'replay' | 'steady')
       cause: error,
     })
   }
+  builtPrograms.add(name)
   return binary
 }
 
@@ -261,6 +265,11 @@ export async function jsonOf<T>(
 export async function touchFreeMemory(bytes: number): Promise<void> {
   const gibibytes = Math.ceil(bytes / 2 ** 30)
   await run(process.execPath, ['-e', `Array.from({ length: ${gibibytes} }, () => Buffer.alloc(2 ** 30, 1))`])
+}
+
+/** Writes all dirty pages. Otherwise, the pages that one system has left delay the flushes of the next by hundreds of milliseconds. */
+export async function syncDisks(): Promise<void> {
+  await run('sync')
 }
 
 export function requireLinux(): void {
