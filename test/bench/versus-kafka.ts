@@ -10,12 +10,16 @@
  * either side (`--flush os`), every process free to use every core. Prints medians with their range, then ratios.
  *
  * `loads` writes to a fresh broker in each round, and reads each topic four times. `idle` measures a start and the rest after
- * it. `reading` reads records of 1 KB from brokers that are warmed until their rounds stop improving.
+ * it. `reading` reads cached records of 1 KB from brokers that are warmed until their rounds stop improving. Its first group
+ * reads records that nobody has used for `BACKLOG_AGE_MS` (backlog.ts), and its second group reads them again at once.
+ * That takes 4 GB of page cache for each system, times `--scale`. All dirty pages are written between turns.
  *
  * `--save` stores the results, from which `pnpm docs:generate` makes the manual's table and chart.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { cpus } from 'node:os'
+import { Backlog } from './backlog.ts'
+import { BROKER_PARTITIONS as partitions, measureBroker } from './broker-load.ts'
 import { SINGLE_BROKER } from './results/comparisons.ts'
 import { requireStoredArguments, saveResults } from './results/stored-results.ts'
 import { Samples, short } from './samples.ts'
@@ -24,6 +28,7 @@ import {
   compiled,
   jsonOf,
   requireLinux,
+  syncDisks,
   systemsNamed,
   touchFreeMemory,
   usageOf,
@@ -33,25 +38,16 @@ import {
 } from '../rig/system.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 
-interface LoadResult {
-  readonly records: number
-  readonly failed: number
-  readonly seconds: number
-  readonly clientCpuSeconds: number
-}
-
 interface Workload {
   readonly bytes: number
   readonly records: number
 }
 
-const partitions = 2
-/** The system counts CPU in ticks of 10 ms, and one reading of a topic costs a broker only a few of them. */
+/** The system counts user CPU in ticks of 10 ms, and one reading of a topic costs a broker only a few of them. */
 const READINGS = 4
-const WARM_READINGS = 10
-const WARM_ROW = 'warm reading 1024 B'
+const BACKLOG_TOPICS = 4
+const [FIRST_GROUP, SECOND_GROUP] = ['first group 1024 B', 'second group 1024 B']
 const PARTS = ['loads', 'idle', 'reading']
-const BY_SENDFILE = '% by sendfile'
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
     rounds: { type: 'string', default: '3' },
@@ -72,36 +68,6 @@ function workloads(scale: number): Workload[] {
   ]
 }
 
-/** Creates the workload's topic. @returns a function that writes or reads all of it, and returns the figures */
-async function prepare(system: RunningSystem, load: string, workload: Workload) {
-  const topic = `bench-${workload.bytes}`
-  await system.createTopic(topic, partitions)
-  const args = [system.bootstrap, topic, String(workload.records), String(workload.bytes), String(partitions)]
-  await touchFreeMemory(3 * workload.records * workload.bytes)
-  return async (direction: 'produce' | 'consume', runs = 1) => {
-    const sentBefore = await system.sentBytes?.()
-    const before = usageOf(system.pid)
-    const results: LoadResult[] = []
-    while (results.length < runs) results.push(await jsonOf<LoadResult>([load, direction, ...args]))
-    const after = usageOf(system.pid)
-    const sent = direction === 'consume' ? await system.sentBytes?.() : undefined
-    const { userSeconds, systemSeconds } = used(before, after)
-    const sum = (key: keyof LoadResult): number => results.reduce((total, result) => total + result[key], 0)
-    const gigabytes = (runs * workload.records * workload.bytes) / 1e9
-    return {
-      'records/s': sum('records') / sum('seconds'),
-      'MB/s': (sum('records') * workload.bytes) / 1e6 / sum('seconds'),
-      'broker user s/GB': userSeconds / gigabytes,
-      'with system': (userSeconds + systemSeconds) / gigabytes,
-      'client s/GB': sum('clientCpuSeconds') / gigabytes,
-      'peak MB': after.peakMb,
-      ...(sent !== undefined && {
-        [BY_SENDFILE]: (100 * (sent.bySendfile - sentBefore!.bySendfile)) / (sent.all - sentBefore!.all),
-      }),
-    }
-  }
-}
-
 async function measureLoads(
   system: System,
   client: string,
@@ -110,33 +76,50 @@ async function measureLoads(
 ): Promise<void> {
   const running = await system.start()
   try {
+    await syncDisks()
     await measurePaced(running, samples)
     for (const workload of loads) {
-      const run = await prepare(running, client, workload)
-      samples.add(`produce ${workload.bytes} B, ${system.name}`, await run('produce'))
-      samples.add(`consume ${workload.bytes} B, ${system.name}`, await run('consume', READINGS))
+      const load = { ...workload, client, topic: `bench-${workload.bytes}` }
+      await running.createTopic(load.topic, partitions)
+      await syncDisks()
+      await touchFreeMemory(3 * load.records * load.bytes)
+      samples.add(`produce ${load.bytes} B, ${system.name}`, await measureBroker(running, 'produce', load))
+      const read = await measureBroker(running, 'consume', load, READINGS)
+      samples.add(`consume ${load.bytes} B, ${system.name}`, read)
     }
   } finally {
     await running.stop()
   }
 }
 
-async function measureWarmReading(
+async function measureReading(
   systems: readonly System[],
   client: string,
-  workload: Workload,
+  { records, bytes }: Workload,
   samples: Samples,
 ): Promise<void> {
   await using started = new AsyncDisposableStack()
-  const rounds: (() => Promise<void>)[] = []
+  const backlogs: [string, Backlog][] = []
   for (const system of systems) {
     const running = started.adopt(await system.start(), (each) => each.stop())
-    const run = await prepare(running, client, workload)
-    await run('produce')
-    await warmUp(system.name, ['with system'], () => run('consume', WARM_READINGS))
-    rounds.push(async () => samples.add(`${WARM_ROW}, ${system.name}`, await run('consume', WARM_READINGS)))
+    const backlog = await Backlog.write(running, BACKLOG_TOPICS, { client, records: 2 * records, bytes })
+    await warmUp(system.name, ['with system'], async () => {
+      for (let reading = 1; reading < READINGS; reading++) await backlog.readAgain()
+      return await backlog.readAgain()
+    })
+    backlogs.push([system.name, backlog])
   }
-  for (let round = 0; round < Number(flags.rounds); round++) for (const measure of rounds) await measure()
+  // Round 0 is not counted: it warms up the code that only a first group runs.
+  for (let round = 0; round <= Number(flags.rounds); round++) {
+    await delay(Math.max(...backlogs.map(([, backlog]) => backlog.waitMs)))
+    for (const [name, backlog] of round % 2 === 0 ? backlogs : backlogs.toReversed()) {
+      await syncDisks()
+      const [first, second] = [await backlog.readFirst(), await backlog.readAgain()]
+      if (round === 0) continue
+      samples.add(`${FIRST_GROUP}, ${name}`, first)
+      samples.add(`${SECOND_GROUP}, ${name}`, second)
+    }
+  }
 }
 
 /** 10,000 records/s of 1 KB with linger 1 ms, from the moment a record is due until a consumer has it (test/bench/paced.c). */
@@ -150,10 +133,11 @@ async function measurePaced(system: RunningSystem, samples: Samples): Promise<vo
 
 /** Start to first acknowledged record, then memory and CPU of a broker that nobody talks to. */
 async function measureIdle(system: System, load: string, samples: Samples): Promise<void> {
+  await syncDisks()
   const running = await system.start()
   const startedMs = performance.now() - running.startMs
   try {
-    await jsonOf<LoadResult>([load, 'produce', running.bootstrap, 'first', '1', '100', '1', 'linger.ms', '0'])
+    await jsonOf([load, 'produce', running.bootstrap, 'first', '1', '100', '1', 'linger.ms', '0'])
     const firstMs = performance.now() - startedMs
     await delay(3000)
     const before = usageOf(running.pid)
@@ -202,9 +186,10 @@ function printRatios(
       )
     }
     if (!parts.includes('reading')) continue
-    console.log(
-      `  ${WARM_ROW}: rate ${ratio(WARM_ROW, 'records/s')}×   user and system CPU ${ratio(WARM_ROW, 'with system')}×`,
-    )
+    for (const row of [FIRST_GROUP, SECOND_GROUP])
+      console.log(
+        `  ${row}: rate ${ratio(row, 'records/s')}×   user and system CPU ${ratio(row, 'with system')}×`,
+      )
   }
 }
 
@@ -226,7 +211,7 @@ async function main(): Promise<void> {
       if (parts.includes('idle')) await measureIdle(system, load, samples)
     }
   }
-  if (parts.includes('reading')) await measureWarmReading(systems, client, loads.at(-1)!, samples)
+  if (parts.includes('reading')) await measureReading(systems, client, loads.at(-1)!, samples)
   samples.print(
     `${flags.client}, acks=1, linger 5 ms, ${partitions} partitions, RF 1, ${cpus().length} cores shared with the client`,
   )
