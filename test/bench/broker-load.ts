@@ -1,5 +1,5 @@
 /** Writes or reads a topic of a single broker at full speed, with load.c or light.c, and measures the broker meanwhile. */
-import { jsonOf, type RunningSystem, usageOf, used } from '../rig/system.ts'
+import { compiled, jsonOf, type RunningSystem, usageOf, used } from '../rig/system.ts'
 import { cpuMeter } from './cluster-target.ts'
 import type { Figures } from './samples.ts'
 
@@ -19,6 +19,13 @@ interface LoadResult {
   readonly records: number
   readonly seconds: number
   readonly clientCpuSeconds: number
+}
+
+/** @returns the time from a broker's start to its first acknowledged record. Call it as soon as the broker listens. */
+export async function firstAcknowledgedMs({ bootstrap, startMs }: RunningSystem): Promise<number> {
+  const startedMs = performance.now() - startMs
+  await jsonOf([compiled('load'), 'produce', bootstrap, 'first', '1', '100', '1', 'linger.ms', '0'])
+  return performance.now() - startedMs
 }
 
 export async function measureBroker(

@@ -40,12 +40,14 @@ export interface TargetOptions {
   readonly metrics?: boolean
   /** For Millrace. A system's own settings win. */
   readonly settings?: Settings
+  /** For Millrace: modules that every thread of a node imports first. */
+  readonly preloads?: readonly string[]
 }
 
 type Settings = Readonly<Record<string, string | number>>
 
 async function millrace(own: Settings, commit: string | undefined, options: TargetOptions): Promise<Target> {
-  const { brokers = 3, metrics = false, settings } = options
+  const { brokers = 3, metrics = false, settings, preloads = [] } = options
   const http: string[] = []
   if (metrics && commit === undefined)
     while (http.length < brokers) http.push(`127.0.0.1:${await freePort()}`)
@@ -53,6 +55,7 @@ async function millrace(own: Settings, commit: string | undefined, options: Targ
     main: installedMain(commit),
     brokers,
     combined: brokers === 1,
+    preloads: () => preloads,
     settings: { ...settings, ...own },
     ownSettings: new Map(http.map((address, index) => [1 + index, { 'http.listeners': address }])),
   })
@@ -108,7 +111,11 @@ export function startTarget(name: string, options: TargetOptions = {}): Promise<
 }
 
 /** A topic that the brokers lead in turn. It is deleted afterwards, so that no later load waits for its pages to be written. */
-export async function newTopic(target: Target, name: string, partitions = 3): Promise<AsyncDisposable> {
+export async function newTopic(
+  target: Pick<Target, 'client' | 'brokerPids'>,
+  name: string,
+  partitions = 3,
+): Promise<AsyncDisposable> {
   const admin = new Admin({ ...target.client, ...PATIENT_CLIENT, requestTimeoutMs: WAIT_MS })
   const brokers = target.brokerPids.length
   const configs = { 'min.insync.replicas': String(Math.min(2, brokers)), 'file.delete.delay.ms': '0' }

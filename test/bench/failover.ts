@@ -15,20 +15,23 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { Admin, type ClientOptions } from '@millrace/client'
+import type { Admin } from '@millrace/client'
 import { NEWEST_KAFKA } from '../rig/java.ts'
 import { root } from '../rig/broker-process.ts'
-import { Cluster } from '../rig/cluster.ts'
-import { installedMain } from '../rig/installed-main.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
+import {
+  allInSync,
+  createFailoverTopic,
+  type FailoverTarget as Target,
+  millraceTarget,
+  signalLeaders,
+  TOPIC,
+} from './leader-failure.ts'
 import { countLost, LibrdkafkaSender, NativeSender, type SteadySender } from './steady-sender.ts'
 import { check } from './verdict.ts'
 
 const run = promisify(execFile)
 const KAFKA_PORT = 19992
-const TOPIC = 'failover'
-/** A paused leader must have lost its session by then. */
-const PAUSE_MS = { millrace: 5000, kafka: 15_000 }
 
 const { values: flags } = scriptArguments(import.meta.filename, {
   options: {
@@ -42,30 +45,6 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 })
 const signal = flags.signal as NodeJS.Signals
 
-interface Target extends AsyncDisposable {
-  readonly name: string
-  readonly client: ClientOptions
-  readonly pauseMs: number
-  pidOf(id: number): number
-  /** Resolves when the process is gone. */
-  stop(id: number): Promise<void>
-  /** Starts a node that is down. */
-  revive(id: number): Promise<void>
-}
-
-async function millrace(): Promise<Target> {
-  const cluster = await Cluster.start({ main: installedMain() })
-  return {
-    name: 'Millrace, 3 controllers + 3 brokers',
-    client: { bootstrap: cluster.bootstrap },
-    pauseMs: PAUSE_MS.millrace,
-    pidOf: (id) => cluster.node(id).pid,
-    stop: async (id) => void (await cluster.node(id).stop()),
-    revive: (id) => cluster.node(id).spawn(),
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  }
-}
-
 async function kafka(): Promise<Target> {
   const data = join(root, '.cache/kafka-failover')
   const env = { ...process.env, KAFKA_PORT: String(KAFKA_PORT), KAFKA_DATA: data }
@@ -75,7 +54,7 @@ async function kafka(): Promise<Target> {
   return {
     name: `Apache Kafka ${NEWEST_KAFKA}, 3 combined nodes`,
     client: { bootstrap: stdout.trim(), wire: 'kafka' },
-    pauseMs: PAUSE_MS.kafka,
+    pauseMs: 15_000,
     pidOf,
     async stop(id) {
       const pid = pidOf(id)
@@ -103,51 +82,6 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** What all brokers say, for one that was paused still tells of the time before. */
-async function allInSync(admins: readonly Admin[]): Promise<{ leader: number; replicas: readonly number[] }> {
-  for (;;) {
-    const answers = await Promise.all(admins.map((admin) => partitionOf(admin)))
-    const [{ leader, leaderEpoch, replicas }] = answers as [Partition]
-    const isAgreed = answers.every((answer) => answer.leaderEpoch === leaderEpoch)
-    const isInSync = answers.every(({ isr }) => isr.length === replicas.length)
-    if (leader >= 0 && isAgreed && isInSync) return { leader, replicas }
-    await delay(20)
-  }
-}
-
-type Partition = Awaited<ReturnType<typeof partitionOf>>
-
-async function partitionOf(admin: Admin) {
-  const [topic] = await admin.describeTopics([TOPIC])
-  return topic!.partitions[0]!
-}
-
-/** @returns for each round, how long after the signal a record that was sent after it was acknowledged */
-async function signalLeaders(
-  target: Target,
-  admins: readonly Admin[],
-  sender: SteadySender,
-  rounds: number,
-): Promise<number[]> {
-  const pausesMs: number[] = []
-  for (let round = 0; round < rounds; round++) {
-    const { leader } = await allInSync(admins)
-    await sender.nextAcknowledged()
-    process.kill(target.pidOf(leader), signal)
-    const signalledMs = performance.now()
-    await sender.nextAcknowledged()
-    pausesMs.push(performance.now() - signalledMs)
-    if (signal === 'SIGSTOP') {
-      await delay(Math.max(0, signalledMs + target.pauseMs - performance.now()))
-      process.kill(target.pidOf(leader), 'SIGCONT')
-    } else {
-      await target.stop(leader)
-      await target.revive(leader)
-    }
-  }
-  return pausesMs
-}
-
 /** @returns for each restart of a broker, the longest time without an acknowledgement */
 async function restartInTurn(
   target: Target,
@@ -172,18 +106,11 @@ async function restartInTurn(
 
 async function measure(target: Target, rounds: number): Promise<void> {
   await using clients = new AsyncDisposableStack()
-  const admins = String(target.client.bootstrap)
-    .split(',')
-    .map((bootstrap) =>
-      clients.use(new Admin({ ...target.client, bootstrap, retryBackoffMs: 10, retryBackoffMaxMs: 50 })),
-    )
-  const configs = { 'min.insync.replicas': '2' }
-  await admins[0]!.createTopics([{ name: TOPIC, partitions: 1, replicationFactor: 3, configs }])
-  await allInSync(admins)
+  const admins = await createFailoverTopic(target, clients)
   const sender = newSender(target)
   const pauses = flags.rolling
     ? await restartInTurn(target, admins, sender, rounds)
-    : await signalLeaders(target, admins, sender, rounds)
+    : await signalLeaders(target, admins, sender, rounds, signal)
   await sender.stop()
   await allInSync(admins)
   report(target, pauses)
@@ -222,7 +149,7 @@ async function main(): Promise<void> {
   if (!['native', 'librdkafka'].includes(flags.client))
     throw new Error(`no client '${flags.client}'; there are: native, librdkafka`)
   const systems = new Map<string, { start: () => Promise<Target>; rounds: number }>([
-    ['millrace', { start: millrace, rounds: Number(flags.rounds) }],
+    ['millrace', { start: millraceTarget, rounds: Number(flags.rounds) }],
     ['kafka', { start: kafka, rounds: Number(flags['kafka-rounds']) }],
   ])
   for (const name of flags.systems.split(',')) {

@@ -10,13 +10,13 @@
  *
  * `--save` stores the results, from which `pnpm docs:generate` makes the manual's table and chart.
  */
-import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
 import { Admin } from '@millrace/client'
 import { root } from '../rig/broker-process.ts'
 import { compiledCheckout } from '../rig/installed-main.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
 import { compiled, jsonOf, millrace, requireLinux, systemsNamed, touchFreeMemory } from '../rig/system.ts'
 import { CLIENTS, PARTITIONS, type Load } from './client-loads.ts'
+import { type ClientResult, runClient } from './client-process.ts'
 import { NODE_CLIENTS } from './results/comparisons.ts'
 import { requireStoredArguments, saveResults } from './results/stored-results.ts'
 import { Samples, short } from './samples.ts'
@@ -30,8 +30,6 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     scale: { type: 'string', default: '1' },
     baseline: { type: 'string' },
     only: { type: 'string', default: '' },
-    /** A client and its load as JSON: does one run and prints its result; how this program calls itself. */
-    run: { type: 'string' },
   },
 })
 
@@ -40,37 +38,10 @@ const SIZES = [
   { bytes: 1024, records: 800_000 },
 ]
 
-interface Result {
-  readonly records: number
-  readonly seconds: number
-  readonly clientCpuSeconds: number
-  readonly majorCollections?: number
-}
-
 interface Contender {
   /** Begins with `produce` or `consume`. */
   readonly name: string
-  run(load: Load): Promise<Result>
-}
-
-/** In the child process: one client, one load. */
-async function runOne({ client, ...load }: Load & { readonly client: string }): Promise<void> {
-  let [startedMs, before, majorCollections] = [0, process.cpuUsage(), 0]
-  const observer = new PerformanceObserver((list) => {
-    for (const entry of list.getEntries() as unknown as { detail: NodeGCPerformanceDetail }[])
-      if (entry.detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) majorCollections++
-  })
-  await CLIENTS[client]!(load, () => {
-    observer.observe({ entryTypes: ['gc'] })
-    before = process.cpuUsage()
-    startedMs = performance.now()
-  })
-  const seconds = (performance.now() - startedMs) / 1000
-  const { user, system } = process.cpuUsage(before)
-  const clientCpuSeconds = (user + system) / 1e6
-  console.log(JSON.stringify({ records: load.records, seconds, clientCpuSeconds, majorCollections }))
-  // Closing a client is not what is measured.
-  process.exit(0)
+  run(load: Load): Promise<ClientResult>
 }
 
 function librdkafka(direction: 'produce' | 'consume'): Contender {
@@ -87,10 +58,7 @@ function nodeClient(client: string, commit?: string): Contender {
   const share = client.includes('millrace') ? 1 : 0.25
   return {
     name: commit === undefined ? client : `${client}@${commit}`,
-    run(load) {
-      const run = JSON.stringify({ ...load, client, checkout, records: load.records * share })
-      return jsonOf([process.execPath, import.meta.filename, '--run', run])
-    },
+    run: (load) => runClient(client, { ...load, checkout, records: load.records * share }),
   }
 }
 
@@ -174,4 +142,4 @@ async function main(): Promise<void> {
   if (flags.save) saveResults(NODE_CLIENTS, samples)
 }
 
-await (flags.run === undefined ? main() : runOne(JSON.parse(flags.run) as Load & { client: string }))
+await main()

@@ -1,9 +1,6 @@
 /** Figures of several rounds, by row and column; printed as medians with their range, so that noise shows. */
+import { judge } from './regression.ts'
 import { check } from './verdict.ts'
-
-const MARGIN = 1.1
-/** Fewer rounds don't show how large the noise is. */
-export const JUDGED_ROUNDS_MIN = 3
 
 /** What one round has measured, by column. */
 export type Figures = Readonly<Record<string, number>>
@@ -36,27 +33,33 @@ export class Samples {
     return Math.max(...values) / Math.min(...values)
   }
 
+  /** Each round's ratio of a row to its baseline. */
+  ratios(row: string, baseline: string, column: string): number[] {
+    const bases = this.#values(baseline, column)
+    return this.#values(row, column).map((value, round) => value / bases[round]!)
+  }
+
   /** The median of each round's ratio. It holds up if the machine's speed drifts between rounds. */
   medianRatio(row: string, baseline: string, column: string): number {
-    const bases = this.#values(baseline, column)
-    return medianOf(this.#values(row, column).map((value, round) => value / bases[round]!))
+    return medianOf(this.ratios(row, baseline, column))
   }
 
-  /** Whether every round of a row lies above every round of another by more than noise explains. */
-  isClearlyAbove(row: string, other: string, column: string): boolean {
-    const [values, others] = [this.#values(row, column), this.#values(other, column)]
-    return (
-      Math.min(values.length, others.length) >= JUDGED_ROUNDS_MIN &&
-      Math.min(...values) > MARGIN * Math.max(...others)
-    )
-  }
-
-  /** Fails the benchmark if a row clearly costs more than its baseline. */
+  /** Fails the benchmark if a row clearly costs more than its baseline. It ignores a row or baseline that was not measured. */
   checkCost(row: string, baseline: string, column: string): void {
-    check(
-      !this.isClearlyAbove(row, baseline, column),
-      `${row} takes more ${column} than ${baseline} in every round`,
-    )
+    this.#checkRatios(this.ratios(row, baseline, column), row, baseline, column)
+  }
+
+  /** Like `checkCost`, for a figure that should be high. */
+  checkRate(row: string, baseline: string, column: string): void {
+    this.#checkRatios(this.ratios(baseline, row, column), row, baseline, column)
+  }
+
+  #checkRatios(ratios: readonly number[], row: string, baseline: string, column: string): void {
+    if ([row, baseline].some((each) => this.#values(each, column).length === 0)) return
+    const { verdict } = judge(ratios)
+    if (verdict === 'undecided')
+      console.log(`  UNDECIDED: ${column} of ${row} against ${baseline} needs more rounds`)
+    check(verdict !== 'worse', `${column} of ${row} is clearly worse than that of ${baseline}`)
   }
 
   #values(row: string, column: string): readonly number[] {

@@ -10,11 +10,10 @@
  *   half-open     10,000 logins that never finish
  *   certificates  the certificate changes under load
  *
- * `--against` defaults to the commit in test/bench/baseline.txt. `--scale` multiplies the sizes of the loads.
+ * `--against` defaults to the last release. `--scale` multiplies the sizes of the loads.
  */
-import { readFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
-import { join } from 'node:path'
+import { releases } from '../previous/releases.ts'
 import { hashOf } from '../rig/installed-main.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { requireLinux } from '../rig/system.ts'
@@ -34,11 +33,10 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 
 const scale = Number(flags.scale)
 const rounds = (usual: number): number => Number(flags.rounds ?? usual)
-const baseline = (): string => readFileSync(join(import.meta.dirname, 'baseline.txt'), 'utf8').trim()
 const parts: Record<string, () => Promise<void>> = {
   tls: () => compareTls(rounds(5), scale),
   acls: () => compareAcls(rounds(5), scale),
-  open: () => compareOpen(rounds(5), scale, hashOf(flags.against ?? baseline()).slice(0, 10)),
+  open: () => compareOpen(rounds(5), scale, hashOf(flags.against ?? releases()[0]!.commit).slice(0, 10)),
   'half-open': () => floodWithLogins(rounds(3), scale),
   certificates: () => changeCertificates(rounds(8)),
 }

@@ -32,7 +32,6 @@ import { REPLICATED } from './results/comparisons.ts'
 import { requireStoredArguments, saveResults } from './results/stored-results.ts'
 import { Samples, short } from './samples.ts'
 import { warmUp } from './warm-up.ts'
-import { check } from './verdict.ts'
 
 const SIZES = [
   { bytes: 1024, records: 400_000 },
@@ -115,10 +114,7 @@ function checkCosts(samples: Samples, rows: readonly Row[], baseline: string): v
   for (const { name, load } of rows) {
     const [now, before] = [`${name}, ${system}`, `${name}, ${baseline}`]
     for (const column of load.costs) samples.checkCost(now, before, column)
-    check(
-      !samples.isClearlyAbove(before, now, 'records/s'),
-      `${now} is slower than ${baseline} in every round`,
-    )
+    samples.checkRate(now, before, 'records/s')
   }
 }
 

@@ -5,7 +5,7 @@
  *     [--parts loads,idle,reading]
  *
  * `--systems millrace@COMMIT,millrace` compares this checkout with an older one, and exits with 1 if it clearly takes
- * more CPU (test/bench/baseline.ts). Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so
+ * more CPU (test/bench/regression.ts). Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so
  * that the rates are the broker's (test/bench/light.c); acks=1, linger 5 ms, 2 partitions, RF 1, no flush to disk on
  * either side (`--flush os`), every process free to use every core. Prints medians with their range, then ratios.
  *
@@ -19,7 +19,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { cpus } from 'node:os'
 import { Backlog } from './backlog.ts'
-import { BROKER_PARTITIONS as partitions, measureBroker } from './broker-load.ts'
+import { BROKER_PARTITIONS as partitions, firstAcknowledgedMs, measureBroker } from './broker-load.ts'
 import { SINGLE_BROKER } from './results/comparisons.ts'
 import { requireStoredArguments, saveResults } from './results/stored-results.ts'
 import { Samples, short } from './samples.ts'
@@ -132,13 +132,11 @@ async function measurePaced(system: RunningSystem, samples: Samples): Promise<vo
 }
 
 /** Start to first acknowledged record, then memory and CPU of a broker that nobody talks to. */
-async function measureIdle(system: System, load: string, samples: Samples): Promise<void> {
+async function measureIdle(system: System, samples: Samples): Promise<void> {
   await syncDisks()
   const running = await system.start()
-  const startedMs = performance.now() - running.startMs
   try {
-    await jsonOf([load, 'produce', running.bootstrap, 'first', '1', '100', '1', 'linger.ms', '0'])
-    const firstMs = performance.now() - startedMs
+    const firstMs = await firstAcknowledgedMs(running)
     await delay(3000)
     const before = usageOf(running.pid)
     const idleSeconds = 5
@@ -208,7 +206,7 @@ async function main(): Promise<void> {
   for (let round = 0; round < Number(flags.rounds); round++) {
     for (const system of systems) {
       if (parts.includes('loads')) await measureLoads(system, client, loads, samples)
-      if (parts.includes('idle')) await measureIdle(system, load, samples)
+      if (parts.includes('idle')) await measureIdle(system, samples)
     }
   }
   if (parts.includes('reading')) await measureReading(systems, client, loads.at(-1)!, samples)

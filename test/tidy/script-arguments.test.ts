@@ -46,8 +46,10 @@ test.each([
   ['--rounds', '0', /whole number/],
   ['--rounds', '2', /needs 3 rounds/],
   ['--commit', 'nope', /no commit nope/],
-])('the baseline refuses %s %s with another exit code than a verdict', (flag, value, problem) => {
-  const { status, error } = run('test/bench/baseline.ts', flag, value)
+  ['--only', 'nope', /matches none of: .*backlog reads: MB\/s/],
+  ['--plant', 'nope', /takes one of/],
+])('the performance guard rejects %s %s with another exit code than a verdict', (flag, value, problem) => {
+  const { status, error } = run('test/bench/guard.ts', flag, value)
   expect(status).toBe(2)
   expect(error).toMatch(problem)
 })
