@@ -2,7 +2,8 @@
  * Cached records that nobody has read or written recently. A broker may skip the checksums of recent records, so reading
  * one topic over and over would not measure their verification. A backlog has several topics, and reads them in rotation.
  */
-import { readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { globSync, readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { syncDisks } from '../rig/system.ts'
 import { type Broker, BROKER_PARTITIONS, type BrokerLoad, measureBroker } from './broker-load.ts'
@@ -37,7 +38,7 @@ export class Backlog {
       await broker.createTopic(load.topic, BROKER_PARTITIONS)
       await measureBroker(broker, 'produce', load)
       backlog.#topics.push({ load, usedAtMs: 0 })
-      // This brings the topic into the page cache, if writing did not.
+      // This starts the topic's age, and warms up the broker.
       await backlog.readAgain()
     }
     await syncDisks()
@@ -53,6 +54,7 @@ export class Backlog {
   async readFirst(): Promise<Figures> {
     await delay(this.waitMs)
     this.#topics.push(this.#topics.shift()!)
+    cacheFiles(this.#broker.data, this.#topics.at(-1)!.load.topic)
     return await this.readAgain()
   }
 
@@ -65,6 +67,13 @@ export class Backlog {
     const fromDisk = (diskBytesOf(this.#broker.pid) - before) / (topic.load.records * topic.load.bytes)
     return { ...figures, '% from disk': 100 * fromDisk }
   }
+}
+
+/** Reads a topic's segments without the broker, because some machines evict pages that have been idle for half a minute. */
+function cacheFiles(data: string, topic: string): void {
+  const segments = globSync(`**/${topic}-*/*.log`, { cwd: data })
+  if (segments.length === 0) throw new Error(`${data} has no segments of ${topic}`)
+  execFileSync('cat', segments, { cwd: data, stdio: ['ignore', 'ignore', 'inherit'] })
 }
 
 /** The bytes that a process has read, and that were not in the page cache. */

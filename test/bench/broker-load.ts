@@ -5,7 +5,7 @@ import type { Figures } from './samples.ts'
 
 export const BROKER_PARTITIONS = 2
 
-export type Broker = Pick<RunningSystem, 'pid' | 'bootstrap' | 'sentBytes'>
+export type Broker = Pick<RunningSystem, 'pid' | 'bootstrap' | 'data' | 'sentBytes'>
 
 export interface BrokerLoad {
   /** The path of the compiled client. */

@@ -30,6 +30,8 @@ export interface Target extends AsyncDisposable {
   /** Process ids of all nodes, including controllers. */
   readonly pids: readonly number[]
   readonly brokerPids: readonly number[]
+  /** The brokers' data directories. Only Millrace has them. */
+  readonly brokerData?: readonly string[]
   /** Asks each broker. Only this checkout's Millrace says, and only with the option `metrics`. */
   readonly sentBytes?: (() => Promise<SentBytes[]>) | undefined
 }
@@ -63,6 +65,7 @@ async function millrace(own: Settings, commit: string | undefined, options: Targ
     client: { bootstrap: cluster.bootstrap },
     pids: cluster.nodes.map(({ pid }) => pid),
     brokerPids: cluster.brokers.map(({ pid }) => pid),
+    brokerData: cluster.brokers.map(({ data }) => data),
     sentBytes: http.length === 0 ? undefined : () => Promise.all(http.map(sentBytesAt)),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }

@@ -8,7 +8,7 @@
  * the code's. Each load gets `--rounds`, and more while one of its figures is undecided and `--minutes` are not over.
  * regression.ts has the rule. A figure that stays undecided is reported as such, and does not change the exit code.
  *
- * `--only` selects figures by name, such as 'backlog' or 'writes.*CPU'. `--commit` replaces the release.
+ * `--only` selects figures by name, such as 'backlog' or 'writes.*CPU'. `--commit` replaces the release. `--verbose` prints each turn.
  * `--plant` tests the guard: those processes of this checkout waste a third more CPU time (guard/planted-slowdown.ts).
  * The guard then also measures the size of that slowdown, against this checkout without it.
  *
@@ -33,9 +33,10 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     rounds: { type: 'string', default: '6' },
     minutes: { type: 'string', default: '7' },
     plant: { type: 'string' },
+    verbose: { type: 'boolean', default: false },
   },
 })
-const roundsMin = Number(flags.rounds)
+const plan = { roundsMin: Number(flags.rounds), isVerbose: flags.verbose }
 
 const refuse = (problem: string): never => refuseArguments(import.meta.filename, problem)
 const nameOf = (load: GuardLoad, figure: string): string => `${load.name}: ${figure}`
@@ -94,7 +95,7 @@ function printVerdict(results: readonly LoadResult[], baseline: string): void {
 }
 
 async function main(): Promise<void> {
-  if (roundsMin < JUDGED_ROUNDS_MIN) refuse(`a verdict needs ${JUDGED_ROUNDS_MIN} rounds or more`)
+  if (plan.roundsMin < JUDGED_ROUNDS_MIN) refuse(`a verdict needs ${JUDGED_ROUNDS_MIN} rounds or more`)
   if (!(Number(flags.minutes) >= 0)) refuse(`--minutes takes a number from 0 on, not '${flags.minutes}'`)
   const stages = chosenStages()
   const loads = stages.flatMap((stage) => stage.loads)
@@ -116,7 +117,7 @@ async function main(): Promise<void> {
   let deadlineMs = startedMs
   for (const stage of stages) {
     deadlineMs += stage.timeShare * msPerShare
-    const ofStage = await compare(stage.loads, { before: { commit }, now: { plant }, roundsMin, deadlineMs })
+    const ofStage = await compare(stage.loads, { ...plan, before: { commit }, now: { plant }, deadlineMs })
     printResults(ofStage, (figure) => `${lineOf(figure)}  ${figure.verdict}`)
     results.push(...ofStage)
   }
@@ -124,7 +125,7 @@ async function main(): Promise<void> {
   if (plant !== undefined) {
     console.log(`\nThe size of the planted slowdown: this checkout → this checkout with --plant ${plant}`)
     const reached = loads.filter((load) => load.plant === plant).slice(0, 1)
-    printResults(await compare(reached, { before: {}, now: { plant }, roundsMin, deadlineMs: 0 }), lineOf)
+    printResults(await compare(reached, { ...plan, before: {}, now: { plant }, deadlineMs: 0 }), lineOf)
   }
   printVerdict(results, baseline)
 }

@@ -21,6 +21,8 @@ export interface RunningSystem {
   readonly pid: number
   readonly port: number
   readonly bootstrap: string
+  /** A directory that contains its partitions, at any depth. */
+  readonly data: string
   /** Milliseconds from spawning the process to the first answered connection. */
   readonly startMs: number
   createTopic(name: string, partitions: number): Promise<void>
@@ -135,6 +137,7 @@ export function millrace(flush: 'os' | 'commit', settings: readonly string[] = [
         pid: child.pid!,
         port,
         bootstrap: `127.0.0.1:${port}`,
+        data,
         startMs,
         sentBytes: http === null ? undefined : () => sentBytesAt(http),
         createTopic: async (name, partitions) => {
@@ -183,6 +186,7 @@ const kafka: System = {
       pid: Number(readFileSync(join(data, 'node1/pid'), 'utf8')),
       port: kafkaPort,
       bootstrap: `127.0.0.1:${kafkaPort}`,
+      data,
       startMs,
       createTopic: async (name, partitions) => {
         const flags = [
@@ -225,12 +229,14 @@ export function systemsNamed(names: string): System[] {
 const builtPrograms = new Set<string>()
 
 /** Builds a C program of test/bench, once in each process; says what to install where that fails. */
-export function compiled(name: 'light' | 'load' | 'paced' | 'replay' | 'steady'): string {
+export function compiled(name: 'light' | 'load' | 'paced' | 'replay' | 'resident' | 'steady'): string {
   const folder = join(root, '.cache/bench')
   mkdirSync(folder, { recursive: true })
   const binary = join(folder, name)
   if (builtPrograms.has(name)) return binary
-  const libraries = ['light', 'replay'].includes(name) ? ['-lpthread'] : ['-lrdkafka', '-lpthread']
+  const libraries = ['light', 'replay', 'resident'].includes(name)
+    ? ['-lpthread']
+    : ['-lrdkafka', '-lpthread']
   try {
     execFileSync('gcc', ['-O2', join(root, `test/bench/${name}.c`), ...libraries, '-o', binary], {
       stdio: 'pipe',
@@ -263,8 +269,12 @@ export async function jsonOf<T>(
  * at once, so touch more than will be written.
  */
 export async function touchFreeMemory(bytes: number): Promise<void> {
-  const gibibytes = Math.ceil(bytes / 2 ** 30)
-  await run(process.execPath, ['-e', `Array.from({ length: ${gibibytes} }, () => Buffer.alloc(2 ** 30, 1))`])
+  const pieceBytes = Math.min(2 ** 30, 2 ** Math.ceil(Math.log2(bytes)))
+  const pieces = Math.ceil(bytes / pieceBytes)
+  await run(process.execPath, [
+    '-e',
+    `Array.from({ length: ${pieces} }, () => Buffer.alloc(${pieceBytes}, 1))`,
+  ])
 }
 
 /** Writes all dirty pages. Otherwise, the pages that one system has left delay the flushes of the next by hundreds of milliseconds. */

@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { syncDisks } from '../../rig/system.ts'
 import { judge, type Judgement, needsMoreRounds } from '../regression.ts'
-import { Samples } from '../samples.ts'
+import { Samples, short } from '../samples.ts'
+import { keepResident } from './resident-memory.ts'
 import { type Build, Side } from './side.ts'
 import { type GuardLoad, RATE, type Turns } from './stages.ts'
 
@@ -13,6 +14,8 @@ export interface Plan {
   readonly roundsMin: number
   /** By `performance.now()`. */
   readonly deadlineMs: number
+  /** Whether each round's figures are printed. */
+  readonly isVerbose: boolean
 }
 
 export interface FigureResult extends Judgement {
@@ -33,53 +36,62 @@ type SideName = 'before' | 'now'
 
 class PairedLoad {
   /** The counted rounds so far. It is negative during the warm-up. */
-  rounds: number
+  #rounds: number
+  /** The time that its rounds have taken. */
+  seconds = 0
   readonly #load: GuardLoad
   readonly #turns: Readonly<Record<SideName, Turns>>
   readonly #samples = new Samples()
-  #seconds = 0
 
   constructor(load: GuardLoad, turns: Readonly<Record<SideName, Turns>>) {
     this.#load = load
     this.#turns = turns
-    this.rounds = -load.warmUpRounds
+    this.#rounds = -load.warmUpRounds
   }
 
   get waitMs(): number {
     return Math.max(...Object.values(this.#turns).map((turns) => turns.waitMs?.() ?? 0))
   }
 
-  wantsRound({ roundsMin, deadlineMs }: Plan): boolean {
+  wantsRound({ deadlineMs, ...plan }: Plan): boolean {
+    const roundsMin = plan.roundsMin * (this.#load.roundsFactor ?? 1)
     // After an even number of rounds, each side has gone first equally often.
-    if (this.rounds < roundsMin || this.rounds % 2 === 1) return true
+    if (this.#rounds < roundsMin || this.#rounds % 2 === 1) return true
     if (performance.now() + this.waitMs > deadlineMs) return false
     return Object.values(this.#load.figures).some((column) =>
       needsMoreRounds(this.#ratios(column), roundsMin),
     )
   }
 
-  async runRound(): Promise<void> {
+  async runRound({ isVerbose }: Plan): Promise<void> {
     await delay(this.waitMs)
     const startedMs = performance.now()
-    const order: SideName[] = this.rounds % 2 === 0 ? ['before', 'now'] : ['now', 'before']
+    const order: SideName[] = this.#rounds % 2 === 0 ? ['before', 'now'] : ['now', 'before']
+    for (const side of order) await this.#turns[side].setUp?.()
+    // Only half of the resident memory is in the largest pieces, and the round has two turns.
+    await using _ = await keepResident(4 * (this.#load.writtenBytes ?? 0))
     for (const side of order) {
       await syncDisks()
       const figures = await this.#turns[side].take()
-      if (this.rounds >= 0) this.#samples.add(side, figures)
+      if (this.#rounds >= 0) this.#samples.add(side, figures)
+      if (isVerbose) {
+        const values = Object.entries(figures).map(([column, value]) => `${column} ${short(value)}`)
+        console.log(`${this.#load.name}, round ${this.#rounds}, ${side}: ${values.join(', ')}`)
+      }
     }
-    this.rounds++
-    this.#seconds += (performance.now() - startedMs) / 1000
+    this.#rounds++
+    this.seconds += (performance.now() - startedMs) / 1000
   }
 
   result(): LoadResult {
     const figures = Object.entries(this.#load.figures).map(([name, column]) => ({
       ...judge(this.#ratios(column)),
       name,
-      rounds: this.rounds,
+      rounds: this.#rounds,
       before: this.#samples.median('before', column),
       now: this.#samples.median('now', column),
     }))
-    return { load: this.#load, seconds: this.#seconds, figures }
+    return { load: this.#load, seconds: this.seconds, figures }
   }
 
   #ratios(column: string): number[] {
@@ -96,11 +108,11 @@ export async function compare(loads: readonly GuardLoad[], plan: Plan): Promise<
   for (const load of loads)
     all.push(new PairedLoad(load, { before: await load.prepare(before), now: await load.prepare(now) }))
   for (;;) {
-    // A load that would have to wait lets the others go first.
+    // A load that would have to wait lets the others go first. Otherwise, all get the same time.
     const [next] = all
       .filter((load) => load.wantsRound(plan))
-      .toSorted((a, b) => a.waitMs - b.waitMs || a.rounds - b.rounds)
+      .toSorted((a, b) => a.waitMs - b.waitMs || a.seconds - b.seconds)
     if (next === undefined) return all.map((load) => load.result())
-    await next.runRound()
+    await next.runRound(plan)
   }
 }

@@ -2,13 +2,13 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { freePort } from '../../rig/free-port.ts'
 import { compiledCheckout } from '../../rig/installed-main.ts'
-import { compiled, millrace, touchFreeMemory, usageOf } from '../../rig/system.ts'
+import { compiled, millrace, usageOf } from '../../rig/system.ts'
 import { Backlog } from '../backlog.ts'
 import { type Broker, BROKER_PARTITIONS, firstAcknowledgedMs, measureBroker } from '../broker-load.ts'
 import { PARTITIONS } from '../client-loads.ts'
 import { runClient } from '../client-process.ts'
-import { type ClusterLoad, measureOnNewTopic, paced, unpaced } from '../cluster-loads.ts'
-import { newTopic, type Target } from '../cluster-target.ts'
+import { type ClusterLoad, paced, unpaced } from '../cluster-loads.ts'
+import { newTopic, settled, type Target } from '../cluster-target.ts'
 import { allInSync, createFailoverTopic, millraceTarget, signalLeaders, TOPIC } from '../leader-failure.ts'
 import type { Figures } from '../samples.ts'
 import { NativeSender } from '../steady-sender.ts'
@@ -16,6 +16,8 @@ import type { Plant, Side } from './side.ts'
 
 /** A load that is ready to run on one side. */
 export interface Turns {
+  /** Runs on both sides before a round, so that its two turns are close together. */
+  setUp?(): Promise<void>
   take(): Promise<Figures>
   /** How long `take` would wait before it measures. */
   waitMs?(): number
@@ -28,6 +30,10 @@ export interface GuardLoad {
   readonly figures: Readonly<Record<string, string>>
   /** Rounds that are not counted. */
   readonly warmUpRounds: number
+  /** Multiplies the least number of rounds, for a load with very short turns. Default: 1 */
+  readonly roundsFactor?: number
+  /** What one turn adds to the page cache, if that is much. */
+  readonly writtenBytes?: number
   /** The planted slowdown that reaches it. */
   readonly plant?: Plant
   prepare(side: Side): Promise<Turns>
@@ -43,20 +49,50 @@ export interface Stage {
 export const RATE = 'MB/s'
 const BROKER_FIGURES = { [RATE]: RATE, 'CPU s/GB': 'with system' }
 const BYTES = 1024
-const TURN_RECORDS = 300_000
+/** A machine's speed changes within seconds, so many short pairs of turns say more than a few long ones. */
+const TURN_RECORDS = 64_000
+const REPLICATED_RECORDS = 40_000
+const TURNS_PER_TOPIC = 4
 /** So many rounds can follow each other before the first topic must be old enough again. */
-const BACKLOG_TOPICS = 10
+const BACKLOG_TOPICS = 28
 
 let topicCount = 0
 
-const brokerOf = ({ pids, client }: Target): Broker => ({ pid: pids[0]!, bootstrap: client.bootstrap })
+const brokerOf = ({ pids, client, brokerData }: Target): Broker => ({
+  pid: pids[0]!,
+  data: brokerData![0]!,
+  bootstrap: client.bootstrap,
+})
 const lightLoad = () => ({ client: compiled('light'), records: TURN_RECORDS, bytes: BYTES })
+
+/** Creating a topic takes longer than a turn, but one topic for all turns would fill the page cache. */
+function turnsOnTopic(
+  side: Side,
+  target: Target,
+  partitions: number,
+  measure: (topic: string) => Promise<Figures>,
+): Turns {
+  let [turns, name] = [0, '']
+  let topic: AsyncDisposable | undefined
+  side.resources.defer(async () => await topic?.[Symbol.asyncDispose]())
+  return {
+    async setUp() {
+      if (turns++ % TURNS_PER_TOPIC !== 0) return
+      await topic?.[Symbol.asyncDispose]()
+      name = `writes-${topicCount++}`
+      topic = await newTopic(target, name, partitions)
+      await settled(target)
+    },
+    take: () => measure(name),
+  }
+}
 
 const backlogReads: GuardLoad = {
   name: 'backlog reads',
   settings: 'one broker, light client, 1 KB, cached records that nobody has used recently',
   figures: BROKER_FIGURES,
-  warmUpRounds: 1,
+  warmUpRounds: 4,
+  roundsFactor: 4,
   plant: 'broker',
   async prepare(side) {
     const target = await side.broker()
@@ -71,18 +107,15 @@ const brokerWrites: GuardLoad = {
   name: 'broker writes',
   settings: 'one broker, light client, 1 KB, acks=1, no flush',
   figures: BROKER_FIGURES,
-  warmUpRounds: 1,
+  warmUpRounds: 4,
+  roundsFactor: 3,
+  writtenBytes: TURN_RECORDS * BYTES,
   plant: 'broker',
   async prepare(side) {
     const target = await side.broker()
-    return {
-      async take() {
-        const topic = `writes-${topicCount++}`
-        await using _ = await newTopic(target, topic, BROKER_PARTITIONS)
-        await touchFreeMemory(3 * TURN_RECORDS * BYTES)
-        return await measureBroker(brokerOf(target), 'produce', { ...lightLoad(), topic })
-      },
-    }
+    return turnsOnTopic(side, target, BROKER_PARTITIONS, (topic) =>
+      measureBroker(brokerOf(target), 'produce', { ...lightLoad(), topic }),
+    )
   },
 }
 
@@ -124,7 +157,7 @@ const ownClients: GuardLoad = {
       async take() {
         const topic = `clients-${topicCount++}`
         await using _ = await newTopic(target, topic, PARTITIONS)
-        const load = { checkout, bootstrap: target.client.bootstrap, topic, records: 600_000, bytes: 100 }
+        const load = { checkout, bootstrap: target.client.bootstrap, topic, records: 400_000, bytes: 100 }
         const costOf = async (client: string): Promise<number> =>
           (1e6 * (await runClient(client, load, side.preloadsOf('clients'))).clientCpuSeconds) / load.records
         return {
@@ -167,11 +200,12 @@ function replicated(
     name,
     settings: `RF 3, acks=all, default flush, librdkafka, 1 KB, linger 5 ms, ${partitions} partitions`,
     figures,
-    warmUpRounds: 2,
+    warmUpRounds: 4,
+    roundsFactor: 2,
     plant: 'cluster',
     async prepare(side) {
       const target = await side.cluster()
-      return { take: () => measureOnNewTopic(target, load, partitions) }
+      return turnsOnTopic(side, target, partitions, (topic) => load.measure({ target, topic, partitions }))
     },
   }
 }
@@ -179,10 +213,11 @@ function replicated(
 function replicatedWrites(partitions: number): GuardLoad {
   const figures = { [RATE]: RATE, 'CPU s/GB': 'nodes CPU s/GB' }
   const name = `replicated writes, ${partitions} partitions`
-  return replicated(name, unpaced('librdkafka', BYTES, 100_000), partitions, figures)
+  const load = unpaced('librdkafka', BYTES, REPLICATED_RECORDS)
+  return { ...replicated(name, load, partitions, figures), writtenBytes: 3 * REPLICATED_RECORDS * BYTES }
 }
 
-const pacedWrites = replicated('replicated writes, 1000 records/s', paced(1000, 1.5), 12, {
+const pacedWrites = replicated('replicated writes, 1000 records/s', paced(1000, 0.7), 3, {
   'CPU cores': 'nodes cores',
   'median latency ms': 'acknowledged p50 ms',
 })
