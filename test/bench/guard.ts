@@ -5,14 +5,15 @@
  *   pnpm bench:guard [--only REGEXP] [--commit COMMIT] [--rounds 6] [--minutes 7] [--plant broker|cluster|clients]
  *
  * Both builds run side by side and take short turns, in alternating order, because a machine's speed varies more than
- * the code's. Each load gets `--rounds`, and more while one of its figures is undecided and `--minutes` are not over.
- * regression.ts has the rule. A figure that stays undecided is reported as such, and does not change the exit code.
+ * the code's. Each load gets `--rounds`, or up to four times as many if its turns are very short. It gets more while one of
+ * its figures is undecided and `--minutes` are not over. regression.ts has the rule. A figure that stays undecided is
+ * reported as such, and does not change the exit code.
  *
  * `--only` selects figures by name, such as 'backlog' or 'writes.*CPU'. `--commit` replaces the release. `--verbose` prints each turn.
  * `--plant` tests the guard: those processes of this checkout waste a third more CPU time (guard/planted-slowdown.ts).
  * The guard then also measures the size of that slowdown, against this checkout without it.
  *
- * Needs Linux, gcc, librdkafka-dev, and 8 GB of free memory and disk. The first run builds the release, which takes a minute.
+ * Needs Linux, gcc, librdkafka-dev, and 6 GB of free memory and disk. The first run builds the release, which takes a minute.
  */
 import { availableParallelism } from 'node:os'
 import { releases } from '../previous/releases.ts'
@@ -104,7 +105,7 @@ async function main(): Promise<void> {
   const commit = hashOf(flags.commit ?? release.commit).slice(0, 10)
   const baseline = flags.commit === undefined ? `release ${release.version}` : commit
   requireLinux()
-  for (const program of ['light', 'load', 'paced'] as const) compiled(program)
+  for (const program of ['light', 'load', 'paced', 'resident'] as const) compiled(program)
   for (const build of [commit, undefined]) installedMain(build)
 
   console.log(`${baseline} → this checkout, on ${availableParallelism()} cores shared with the clients.`)
