@@ -69,7 +69,8 @@ class PairedLoad {
     const order: SideName[] = this.#rounds % 2 === 0 ? ['before', 'now'] : ['now', 'before']
     for (const side of order) await this.#turns[side].setUp?.()
     // Only half of the resident memory is in the largest pieces, and the round has two turns.
-    await using _ = await keepResident(4 * (this.#load.writtenBytes ?? 0))
+    await using held = new AsyncDisposableStack()
+    held.use(await keepResident(4 * (this.#load.writtenBytes ?? 0)))
     for (const side of order) {
       await syncDisks()
       const figures = await this.#turns[side].take()

@@ -156,7 +156,8 @@ const ownClients: GuardLoad = {
     return {
       async take() {
         const topic = `clients-${topicCount++}`
-        await using _ = await newTopic(target, topic, PARTITIONS)
+        await using made = new AsyncDisposableStack()
+        made.use(await newTopic(target, topic, PARTITIONS))
         const load = { checkout, bootstrap: target.client.bootstrap, topic, records: 400_000, bytes: 100 }
         const costOf = async (client: string): Promise<number> =>
           (1e6 * (await runClient(client, load, side.preloadsOf('clients'))).clientCpuSeconds) / load.records
