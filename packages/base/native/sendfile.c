@@ -1,7 +1,7 @@
 /*
  * Linux's calls for sending a file's pages to a socket without copying them, as a Node-API addon. Only nodes load it.
  * It also has the few other calls that they need and Node lacks.
- * All arguments are numbers. A negative result is an errno, as the kernel returns it.
+ * Except for `verify`, all arguments are numbers. A negative result is an errno, as the kernel returns it.
  *
  * It is linked against no C library, and needs only functions that glibc and musl both have. `scripts/native` builds it.
  */
@@ -21,6 +21,8 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include "verify-batches.h"
 
 /* Tells a test whether the binary is of this source. */
 __attribute__((used)) static const char source_hash[] = SOURCE_HASH;
@@ -242,5 +244,9 @@ NAPI_MODULE_INIT() {
         napi_set_named_property(env, exports, calls[i].name, function) != napi_ok)
       return NULL;
   }
+  napi_value verify;
+  if (crc_init() && (napi_create_function(env, "verify", NAPI_AUTO_LENGTH, start_verification, NULL, &verify) != napi_ok ||
+                     napi_set_named_property(env, exports, "verify", verify) != napi_ok))
+    return NULL;
   return exports;
 }

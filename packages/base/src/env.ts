@@ -14,7 +14,7 @@ import type {
   TlsOptions,
   TlsSettings,
 } from '@millrace/credentials'
-import type { Brand } from './brand.ts'
+import type { Brand, Offset } from './brand.ts'
 import { isOfKind, KIND } from './kind.ts'
 import type { ObjectStore, ObjectStoreConfig } from './object-store.ts'
 import type { StateFiles } from './state-files.ts'
@@ -395,6 +395,23 @@ export interface FileAddress {
   readonly identity: string
 }
 
+/** Where a record batch begins in a file, or where the file's batches end. */
+export interface BatchBoundary {
+  readonly position: number
+  readonly offset: Offset
+}
+
+export interface VerifyRequest {
+  readonly from: BatchBoundary
+  /** No batch may end after this position. */
+  readonly endPosition: number
+  readonly leaderEpoch: number
+  /** Each range has as many batches as fit into this size, but at least one. */
+  readonly rangeBytes: number
+  /** From 1 to 16. */
+  readonly rangesMax: number
+}
+
 /** The operating system's cache of file content, from which a `FileSink` sends. Failures throw a `DiskError`. */
 export interface PageCache {
   /** Whether a `FileSink` may send this file. False on file systems where `detach` does not work. */
@@ -405,6 +422,13 @@ export interface PageCache {
   has(file: FileId, position: number, length: number): boolean
   /** Reads these bytes into the cache, on another thread. It never fails: the read that follows reports any error. */
   load(file: FileId, position: number, length: number, done: () => void): void
+  /**
+   * Verifies record batches on another thread. `done` runs later, and gets the end of each range of intact batches. It never
+   * fails: the result ends before the first batch that is unreadable, corrupt, empty, or not the expected one.
+   */
+  verify(file: FileId, request: VerifyRequest, done: (ends: BatchBoundary[]) => void): void
+  /** A number that changes when any program writes to the file. Unlike the modification time, it can't be set back. */
+  versionOf(file: FileId): number
   /** Frees the pages that lie within these bytes, except those not yet on disk. `length` must be positive. */
   drop(file: FileId, position: number, length: number): void
   /**

@@ -55,7 +55,8 @@ describe('crc32c', () => {
     const addons = globSync('*.node', { cwd: addonFolder })
     expect(addons).toHaveLength(4)
     for (const name of addons) {
-      const source = readFileSync(join(addonFolder, `${name.split('-')[0]}.c`))
+      const files = [`${name.split('-')[0]}.c`, ...globSync('*.h', { cwd: addonFolder }).toSorted()]
+      const source = Buffer.concat(files.map((file) => readFileSync(join(addonFolder, file))))
       const hash = createHash('sha256').update(source).digest('hex')
       expect(readFileSync(join(addonFolder, name)).includes(hash), name).toBe(true)
     }

@@ -34,9 +34,9 @@ export const corruptionMutants: readonly Mutant[] = [
     replace: 'true',
   }),
   mutant('appends-trusted-for-ever', 'for-follower', 'A leader never verifies what it has appended itself', {
-    file: `${INTEGRITY}/log-integrity.ts`,
-    find: 'RECENT_APPEND_MS = 2000',
-    replace: 'RECENT_APPEND_MS = 2e9',
+    file: `${INTEGRITY}/trusted-reads.ts`,
+    find: 'RECENTLY_VERIFIED_MS = 2000',
+    replace: 'RECENTLY_VERIFIED_MS = 2e9',
   }),
   mutant(
     'corruption-cut-as-torn',

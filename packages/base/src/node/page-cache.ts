@@ -1,14 +1,16 @@
 /**
  * Linux's page cache behind the `PageCache` interface.
  *
- * Owns: which file systems are fit for `sendfile`, the queue of loads. Must not know: what the bytes mean, sockets.
- * Invariant: only a running load holds a descriptor.
+ * Owns: which file systems are fit for `sendfile`, the queues of loads and verifications. Must not know: logs, sockets.
+ * Invariant: only a running load or verification holds a descriptor.
  */
 import fs from 'node:fs'
 import { dirname } from 'node:path'
 import { getSystemErrorName } from 'node:util'
+import type { Offset } from '../brand.ts'
 import { getOrInsert } from '../collections.ts'
-import { DiskError, type FileAddress, type FileHandle, type FileId, type PageCache } from '../env.ts'
+import { DiskError } from '../env.ts'
+import type { BatchBoundary, FileAddress, FileHandle, FileId, PageCache, VerifyRequest } from '../env.ts'
 import type { OpenFile } from './descriptor-cache.ts'
 import type { SendfileAddon } from './sendfile-addon.ts'
 import { SyncLimiter } from './sync-limiter.ts'
@@ -48,6 +50,8 @@ export class NodePageCache implements PageCache {
   readonly #addon: SendfileAddon
   readonly #files: OpenFiles
   readonly #limiter = new SyncLimiter(CONCURRENT_LOADS_MAX)
+  /** One at a time is quicker than the shard's thread can send, and leaves the other pool threads to fsyncs. */
+  readonly #verifications = new SyncLimiter(1)
   readonly #inodes = new WeakMap<OpenFile, Inode>()
   readonly #canSendByDevice = new Map<bigint, boolean>()
   #loads = 0
@@ -88,6 +92,30 @@ export class NodePageCache implements PageCache {
         done()
       }),
     )
+  }
+
+  verify(id: FileId, request: VerifyRequest, done: (ends: BatchBoundary[]) => void): void {
+    const { from, endPosition, leaderEpoch, rangeBytes, rangesMax } = request
+    const { verify } = this.#addon
+    if (verify === undefined) return void setImmediate(done, [])
+    this.#verifications.schedule((end) => {
+      const pinned = this.#pin(id)
+      const onEnd = (numbers: number[]): void => {
+        pinned?.release()
+        end()
+        const ends: BatchBoundary[] = []
+        for (let at = 0; at < numbers.length; at += 2)
+          ends.push({ position: numbers[at]!, offset: numbers[at + 1] as Offset })
+        done(ends)
+      }
+      if (pinned === null) return void setImmediate(onEnd, [])
+      const { position, offset } = from
+      verify(pinned.descriptor, position, offset, endPosition, leaderEpoch, rangeBytes, rangesMax, onEnd)
+    })
+  }
+
+  versionOf(id: FileId): number {
+    return this.#files.withDescriptor(id, 'stat', (descriptor) => fs.fstatSync(descriptor).ctimeMs)
   }
 
   drop(id: FileId, position: number, length: number): void {
@@ -131,16 +159,21 @@ export class NodePageCache implements PageCache {
     return result === 1
   }
 
-  #readIntoCache(id: FileId, position: number, end: number, done: () => void): void {
-    let descriptor: number
+  /** @returns null if the file was closed while the caller waited, or can't be opened. The read that follows finds out which. */
+  #pin(id: FileId): { readonly descriptor: number; readonly release: () => void } | null {
     try {
-      descriptor = this.#files.withDescriptor(id, 'read', (open) => open)
+      const descriptor = this.#files.withDescriptor(id, 'read', (open) => open)
+      return { descriptor, release: this.#files.pinFile(id) }
     } catch (error) {
-      // The file was closed while the load waited, or can't be opened. The read that follows finds out which.
-      if (error instanceof DiskError) return void setImmediate(done)
+      if (error instanceof DiskError) return null
       throw error
     }
-    const release = this.#files.pinFile(id)
+  }
+
+  #readIntoCache(id: FileId, position: number, end: number, done: () => void): void {
+    const pinned = this.#pin(id)
+    if (pinned === null) return void setImmediate(done)
+    const { descriptor, release } = pinned
     discardBuffer ??= Buffer.allocUnsafeSlow(LOAD_STEP_BYTES)
     fs.read(
       descriptor,

@@ -11,6 +11,20 @@ export interface SendfileAddon {
   cork(socket: number, isCorked: 0 | 1): number
   /** @returns 1 if all these bytes are in the page cache, else 0 */
   cached(file: number, position: number, length: number): number
+  /**
+   * See `PageCache.verify`. Undefined if the processor has no CRC instructions.
+   * @param done gets a position and an offset for each range
+   */
+  readonly verify?: (
+    file: number,
+    position: number,
+    offset: number,
+    endPosition: number,
+    leaderEpoch: number,
+    rangeBytes: number,
+    rangesMax: number,
+    done: (ends: number[]) => void,
+  ) => void
   /** See `PageCache.detach`. */
   detach(file: number, position: number): number
   /** See `PageCache.drop`. */

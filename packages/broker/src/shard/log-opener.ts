@@ -11,6 +11,7 @@ import {
   findPartitionDirectory,
   FollowerPageEvictor,
   RecentWrites,
+  VerifiedRanges,
   isSmallLog,
   Log,
   makePartitionDirectory,
@@ -68,6 +69,7 @@ export class LogOpener {
   readonly #options: LogOpenerOptions
   readonly #followerPages: FollowerPageEvictor | undefined
   readonly #recentWrites = new RecentWrites()
+  readonly #verifiedRanges = new VerifiedRanges()
   readonly #txnIndexCache: TxnIndexCache
   readonly #recoveryCheckpoints: Map<string, RecoveryCheckpoint & { readonly isReopened?: boolean }>
 
@@ -210,6 +212,7 @@ export class LogOpener {
       journal: this.#options.journal,
       followerPages: this.#followerPages,
       recentWrites: this.#recentWrites,
+      verifiedRanges: this.#verifiedRanges,
       endedProducers: this.#options.endedProducers,
       admitSegment: () => this.#options.segments?.admit(identity.topic) ?? true,
       txnIndexCache: this.#txnIndexCache,

@@ -4,9 +4,9 @@
  *
  * Must not know: how corruption is repaired. A result is invalid if the log was truncated or pruned during the check.
  */
-import { type Disk, type LeaderEpoch, NO_LEADER_EPOCH, type Offset } from '@millrace/base'
+import { type BatchBoundary, type Disk, type LeaderEpoch, NO_LEADER_EPOCH, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import { type BatchBoundary, readPartitionMetadata, verifyBatches, withFile } from '@millrace/storage'
+import { readPartitionMetadata, verifyBatches, withFile } from '@millrace/storage'
 import { epochAt } from '../log/epoch-history.ts'
 import { listSegments, readEpochCheckpoint } from '../log/log-files.ts'
 import type { LogStore } from '../log/log-store.ts'

@@ -41,6 +41,8 @@ export function createProcessDisk(disk: SimDisk, owner: Incarnation, trace: Trac
       addressOf: (file) => diskIfAlive().pages.addressOf(file),
       has: (file, position, length) => diskIfAlive().pages.has(file, position, length),
       load: (file, position, length, done) => diskIfAlive().pages.load(file, position, length, done),
+      verify: (file, request, done) => diskIfAlive().pages.verify(file, request, done),
+      versionOf: (file) => diskIfAlive().pages.versionOf(file),
       drop: (file, position, length) => diskIfAlive().pages.drop(file, position, length),
       detach: (file, position) => diskIfAlive().pages.detach(file, position),
     },
@@ -77,6 +79,7 @@ export function createThreadDisk(machineDisk: SimDisk, owner: Incarnation, sched
     pages: {
       ...pages,
       load: (file, position, length, done) => pages.load(file, position, length, onThread(done)),
+      verify: (file, request, done) => pages.verify(file, request, onThread(done)),
     },
   }
 }

@@ -15,6 +15,8 @@ const SECTOR_BYTES = 512
 export class SimFile {
   readonly kind = 'file'
   modifiedMs = Infinity
+  /** Counts the writes and truncations, including other programs'. */
+  version = 0
   readonly sent = new SentPages()
   readonly #current = new FileContent()
   readonly #durable = new FileContent()
@@ -32,6 +34,7 @@ export class SimFile {
 
   write(bytes: Uint8Array, position: number): void {
     const change: FileChange = { kind: 'write', position, bytes: Buffer.from(bytes) }
+    this.version++
     this.sent.onWrite(change.bytes, position)
     this.#unsynced.push(change)
     this.#current.apply(change)
@@ -39,6 +42,7 @@ export class SimFile {
 
   truncate(size: number): void {
     const change: FileChange = { kind: 'truncate', size }
+    this.version++
     this.sent.onTruncate(size)
     this.#unsynced.push(change)
     this.#current.apply(change)
@@ -78,8 +82,9 @@ export class SimFile {
     this.#current.replace(this.#durable.bytes())
   }
 
-  /** Changes the stored bytes, as bit rot does. Readers see the change, and it survives a power cut. */
+  /** Changes the stored bytes, as another program could. Readers see the change, and it survives a power cut. */
   corrupt(change: (bytes: Buffer) => Buffer): void {
+    this.version++
     for (const content of [this.#current, this.#durable]) content.replace(change(content.bytes()))
   }
 

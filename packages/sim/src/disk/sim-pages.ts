@@ -1,6 +1,6 @@
 /** The page cache of a simulated disk. Pages are missing at random, and a load takes as long as a sync. */
-import { getOrInsert } from '@millrace/base'
-import type { FileHandle, FileId, PageCache, Rng } from '@millrace/base'
+import { crc32c, getOrInsert, readInt64 } from '@millrace/base'
+import type { BatchBoundary, FileHandle, FileId, Offset, PageCache, Rng, VerifyRequest } from '@millrace/base'
 import type { SimFile } from './sim-file.ts'
 
 export interface SimPagesOptions {
@@ -17,6 +17,8 @@ export interface SimPagesOptions {
 
 const CACHE_MISS_ONE_IN = 8
 const BLOCK_BYTES = 512
+/** Positions in the header of a record batch. */
+const HEADER = { length: 8, epoch: 12, magic: 16, crc: 17, checked: 21, lastDelta: 23, count: 57, end: 61 }
 
 export function createSimPageCache({
   rng,
@@ -39,6 +41,11 @@ export function createSimPageCache({
       return rng.below(CACHE_MISS_ONE_IN) > 0
     },
     load: (_id, _position, _length, done) => scheduleCompletion(done),
+    verify(id, request, done) {
+      const ends = intactRangesOf(fileOf(id), request)
+      scheduleCompletion(() => done(ends))
+    },
+    versionOf: (id) => fileOf(id).version,
     drop: (id) => void fileOf(id),
     detach(id, position) {
       const file = fileOf(id)
@@ -48,6 +55,39 @@ export function createSimPageCache({
       file.sent.clear()
     },
   }
+}
+
+/** Does what `native/verify-batches.h` of the package `base` does. */
+function intactRangesOf(file: SimFile, request: VerifyRequest): BatchBoundary[] {
+  const ends: BatchBoundary[] = []
+  let rangeStart = -Infinity
+  for (let at = request.from, next; (next = intactBatchEnd(file, at, request)) !== null; at = next) {
+    if (next.position - rangeStart <= request.rangeBytes) ends.pop()
+    else if (ends.length === request.rangesMax) break
+    else rangeStart = at.position
+    ends.push(next)
+  }
+  return ends
+}
+
+function intactBatchEnd(file: SimFile, at: BatchBoundary, request: VerifyRequest): BatchBoundary | null {
+  const header = Buffer.alloc(HEADER.end)
+  file.read(header, at.position)
+  const size = HEADER.epoch + header.readInt32BE(HEADER.length)
+  const lastDelta = header.readInt32BE(HEADER.lastDelta)
+  const isExpected =
+    header[HEADER.magic] === 2 &&
+    size >= HEADER.end &&
+    at.position + size <= Math.min(request.endPosition, file.size) &&
+    readInt64(header, 0) === at.offset &&
+    lastDelta >= 0 &&
+    header.readInt32BE(HEADER.count) > 0 &&
+    header.readInt32BE(HEADER.epoch) === request.leaderEpoch
+  if (!isExpected) return null
+  const batch = Buffer.alloc(size)
+  file.read(batch, at.position)
+  if (crc32c(batch, HEADER.checked) !== header.readUInt32BE(HEADER.crc)) return null
+  return { position: at.position + size, offset: (at.offset + lastDelta + 1) as Offset }
 }
 
 /** Returns the bytes that `sendfile` passes to a socket. As with real shared pages, later writes to the file alter them. */

@@ -5,14 +5,14 @@
  * Invariant: it writes only over bytes that hold no intact batch. So after a crash, each batch of the range is either
  * repaired or still fails its check, and no other batch has changed.
  */
-import { assert } from '@millrace/base'
+import { type BatchBoundary, assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import { LOG_OVERHEAD, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { readFully, writeFully } from '../files/transfer.ts'
 import type { Log } from '../log/log.ts'
 import type { CorruptRange } from './log-integrity.ts'
 import { type ReplacementBatches, extractReplacement } from './replacement-batches.ts'
-import { type BatchBoundary, tolerateBadBlocks } from './segment-verifier.ts'
+import { tolerateBadBlocks } from './segment-verifier.ts'
 
 /** Indexes store positions as int32. */
 export const SEGMENT_BYTES_MAX = 2 ** 31 - 1

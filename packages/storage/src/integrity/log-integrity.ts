@@ -6,10 +6,10 @@
  * (`Log.corruption`).
  *
  * Owns: the known ranges. Must not know: how a range is located or repaired.
- * Invariant: if there is a listener, each batch that a read returns was either just verified or appended within the last two
- * seconds.
+ * Invariant: if there is a listener, each batch that a read returns was just verified, was appended within the last two
+ * seconds, or is trusted by `TrustedReads`.
  */
-import { DiskError, type Offset } from '@millrace/base'
+import { type BatchBoundary, DiskError, type Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import type { Corruption } from '../files/corruption.ts'
 import { withFile } from '../files/transfer.ts'
@@ -18,7 +18,8 @@ import type { VerifiedRange, ReadLimits } from '../log/log-reader.ts'
 import { ReadHints } from '../log/read-hints.ts'
 import type { Segment } from '../segment/segment.ts'
 import { findIndexedBoundary, tolerateBadBlocks, verifyBatches } from './segment-verifier.ts'
-import type { BatchBoundary, FileToVerify } from './segment-verifier.ts'
+import type { FileToVerify } from './segment-verifier.ts'
+import { RANGE_BYTES_MIN, RECENTLY_VERIFIED_MS, TrustedReads } from './trusted-reads.ts'
 
 /** A byte range of a segment file that has no intact batch, and the offsets that it should hold. */
 export interface CorruptRange extends Corruption {
@@ -30,8 +31,6 @@ export interface CorruptRange extends Corruption {
   readonly endOffset: Offset
 }
 
-/** Reads don't verify batches appended this recently. The append has verified them, and verifying costs a memory copy. */
-const RECENT_APPEND_MS = 2000
 /** The most corrupt ranges tracked per log. Any others are rediscovered after some have been repaired. */
 const RANGES_MAX = 1000
 const NO_APPEND = { atMs: -Infinity, offset: 0 }
@@ -41,12 +40,14 @@ export const STALE_SEGMENT_REASON = 'the file is larger than compaction left it'
 export class LogIntegrity {
   readonly parts: LogComponents
   readonly #hints = new ReadHints()
+  /** Created by the first large read, because most logs of a large broker are idle. */
+  #trusted: TrustedReads | null = null
   #staleSegments: readonly Segment[] = []
   #onCorruption: ((offset: Offset) => void) | null = null
   #ranges: readonly CorruptRange[] = []
   /** The flusher's truncation counter as last seen. When it changes, the corrupt ranges and read hints are discarded. */
   #generation = 0
-  /** The times and offsets of two sampled appends, used to tell which batches are younger than `RECENT_APPEND_MS`. */
+  /** The times and offsets of two sampled appends, used to tell which batches are younger than `RECENTLY_VERIFIED_MS`. */
   #olderAppend = NO_APPEND
   #newerAppend = NO_APPEND
 
@@ -110,6 +111,7 @@ export class LogIntegrity {
 
   /** @returns false if the log has no corruption listener */
   reportCorruption(offset: Offset): boolean {
+    this.#trusted?.distrustAll()
     this.#onCorruption?.(offset)
     return this.#onCorruption !== null
   }
@@ -134,6 +136,7 @@ export class LogIntegrity {
   }
 
   addCorruptRange(range: CorruptRange): void {
+    this.#trusted?.distrustAll()
     const others = this.ranges.filter(({ offset }) => offset < range.offset || offset >= range.endOffset)
     this.#ranges = [...others.slice(0, RANGES_MAX - 1), range].toSorted((a, b) => a.offset - b.offset)
   }
@@ -152,7 +155,7 @@ export class LogIntegrity {
   beforeAppend(): void {
     const { options, segments } = this.parts
     const atMs = options.clock.monoMs()
-    if (atMs - this.#newerAppend.atMs < RECENT_APPEND_MS / 2) return
+    if (atMs - this.#newerAppend.atMs < RECENTLY_VERIFIED_MS / 2) return
     this.#olderAppend = this.#newerAppend
     this.#newerAppend = { atMs, offset: segments.active.endOffset }
   }
@@ -169,21 +172,40 @@ export class LogIntegrity {
   }
 
   /** Verifies the batches that a read would return. @returns null if no verification is needed. @throws DiskError */
-  verifyRead(
-    segment: Segment,
-    { offset, endOffset, maxBytes }: ReadLimits,
-  ): VerifiedRange | Corruption | null {
+  verifyRead(segment: Segment, limits: ReadLimits): VerifiedRange | Corruption | null {
+    const isLarge = limits.maxBytes >= RANGE_BYTES_MIN && segment.writtenBytes >= RANGE_BYTES_MIN
+    return this.#verify(segment, limits, isLarge)
+  }
+
+  /** Call this before the segment's bytes from `position` on are loaded from the disk. */
+  beforeLoad(segment: Segment, position: number): void {
+    this.#trusted?.forgetFrom(segment, position)
+  }
+
+  #verify(segment: Segment, limits: ReadLimits, mayTrust: boolean): VerifiedRange | Corruption | null {
+    const { offset, endOffset, maxBytes } = limits
     if (this.#onCorruption === null || this.#isRecentlyAppended(offset)) return null
     if (this.isStaleSegment(segment))
       return { path: segment.logPath, position: 0, offset: segment.baseOffset, reason: STALE_SEGMENT_REASON }
+    const trusted = mayTrust && this.ranges.length === 0 ? this.#trustedReads() : null
+    const stamp = trusted?.stampOf(segment)
+    const known = trusted?.find(segment, limits, stamp!) ?? null
+    if (known !== null) return known
     const source = this.#fileToVerify(segment)
     const from = this.findBatchBoundary(source, segment, offset)
     let hasEmpty = false
-    const visit = ({ recordCount }: RecordBatchView): void => void (hasEmpty ||= recordCount === 0)
+    let firstOffset: Offset | null = null
+    const visit = ({ baseOffset, recordCount }: RecordBatchView): void => {
+      firstOffset ??= baseOffset
+      hasEmpty ||= recordCount === 0
+    }
     const { position, end, problem } = verifyBatches(source, from, { offset, endOffset, maxBytes, visit })
+    if (problem !== null) this.#trusted?.distrustAll()
     if (problem !== null && end.offset <= Math.max(offset, segment.baseOffset))
       return { ...end, path: segment.logPath, reason: problem }
     this.#hints.add(end.offset, segment, end.position)
+    if (problem === null && !hasEmpty && firstOffset !== null)
+      trusted?.onVerified(segment, { start: { position, offset: firstOffset }, end, stamp: stamp! }, maxBytes)
     const fits = !hasEmpty && end.offset <= endOffset && end.position - position <= maxBytes
     return {
       position,
@@ -192,10 +214,19 @@ export class LogIntegrity {
     }
   }
 
+  /** Null if the log has no memory for verified ranges, or the system can't tell what is in the page cache. */
+  #trustedReads(): TrustedReads | null {
+    const { disk, verifiedRanges } = this.parts.options
+    if (disk.pages === undefined || verifiedRanges === undefined) return null
+    return (this.#trusted ??= new TrustedReads(this.parts, disk.pages, verifiedRanges, (offset) =>
+      this.#isRecentlyAppended(offset),
+    ))
+  }
+
   /** Verifies the batches that a timestamp search read, because corruption could hide the match. @throws DiskError */
   requireIntact(segment: Segment, offset: Offset, endOffset: Offset): void {
     const intact =
-      offset < endOffset ? this.verifyRead(segment, { offset, endOffset, maxBytes: Infinity }) : null
+      offset < endOffset ? this.#verify(segment, { offset, endOffset, maxBytes: Infinity }, false) : null
     if (intact === null || ('endOffset' in intact && intact.endOffset >= endOffset)) return
     this.reportCorruption('reason' in intact ? intact.offset : intact.endOffset)
     throw new DiskError('EIO', segment.logPath, 'corrupt records in')
@@ -229,7 +260,7 @@ export class LogIntegrity {
         : offset >= this.#olderAppend.offset
           ? this.#olderAppend
           : NO_APPEND
-    return this.#ranges.length === 0 && this.parts.options.clock.monoMs() - atMs < RECENT_APPEND_MS
+    return this.#ranges.length === 0 && this.parts.options.clock.monoMs() - atMs < RECENTLY_VERIFIED_MS
   }
 
   #fileToVerify({ file, baseOffset, writtenBytes, writtenEndOffset }: Segment): FileToVerify {

@@ -8,7 +8,7 @@
  *
  * Must not know: other replicas, when to scan. It changes no file.
  */
-import type { FileId, Offset } from '@millrace/base'
+import type { BatchBoundary, FileId, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import type { LogComponents } from '../log/log-components.ts'
@@ -22,7 +22,7 @@ import {
   tolerateBadBlocks,
   verifyBatches,
 } from './segment-verifier.ts'
-import type { BatchBoundary, FileToVerify } from './segment-verifier.ts'
+import type { FileToVerify } from './segment-verifier.ts'
 
 /** The log was closed or truncated, or a segment was replaced or dropped, so what was read before is outdated. */
 export class LogChangedError extends Error {

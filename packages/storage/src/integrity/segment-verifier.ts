@@ -7,19 +7,13 @@
  * Must not know: open logs, other replicas. It only reads.
  */
 import { BufferPool } from '@millrace/base'
-import type { Disk, FileId, Offset } from '@millrace/base'
+import type { BatchBoundary, Disk, FileId, Offset } from '@millrace/base'
 import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { catchDiskError } from '../files/disk-step.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { readFully } from '../files/transfer.ts'
 import { type BatchProblem, checkBatchHeader, scanBatches } from '../segment/batch-scan.ts'
 import type { OffsetIndex } from '../segment/offset-index.ts'
-
-/** Where a batch begins, or where a segment ends. */
-export interface BatchBoundary {
-  readonly position: number
-  readonly offset: Offset
-}
 
 export interface FileToVerify {
   readonly disk: Pick<Disk, 'pread'>

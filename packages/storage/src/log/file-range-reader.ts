@@ -2,7 +2,7 @@
  * Serves a read as a range of a segment's file, for `sendfile`, instead of copying the bytes.
  *
  * Must not know: connections, why a reader stops at `endOffset`.
- * Invariant: a range holds only whole, non-empty batches. They are checked during the read, as in any other read. Every unusual
+ * Invariant: a range holds only whole, non-empty batches. They are verified as in any other read. Every unusual
  * case is left to `LogReader`: corruption, disk errors, offset gaps, empty batches, and the boundaries of the log.
  */
 import { DiskError } from '@millrace/base'
@@ -71,7 +71,8 @@ export class FileRangeReader {
         verifiesChecksums || log.integrity.ranges.length > 0 ? reader.check(segment, options) : null
       if (intact === null) return this.#scanBatchHeaders(segment, window.position, options, atLeastOneBatch)
       if ('reason' in intact) return null
-      const { position, endPosition, endOffset } = intact
+      const { endPosition, endOffset } = intact
+      const position = intact.position ?? window.position
       if (endPosition !== null && endPosition - position >= options.minBytes)
         return this.#createRangeRead(segment, position, endPosition, endOffset)
       return this.#scanBatchHeaders(segment, position, { ...options, endOffset }, atLeastOneBatch)
@@ -112,7 +113,7 @@ export class FileRangeReader {
     this.#prefetchRegion(
       options,
       (segment, pages) => this.#uncachedIndexRegion(segment, options, pages),
-      () => this.#prefetchRegion(options, (segment) => this.#regionToRead(segment, options), done),
+      () => this.#prefetchRegion(options, (segment) => this.#regionToLoad(segment, options), done),
     )
   }
 
@@ -158,6 +159,12 @@ export class FileRangeReader {
       return null
     const length = index.entryCount * index.entryBytes
     return pages.has(index.fileId, 0, length) ? null : { file: index.fileId, position: 0, length }
+  }
+
+  #regionToLoad(segment: Segment, options: RangeReadOptions): FileRegion | null {
+    const region = this.#regionToRead(segment, options)
+    if (region !== null) this.#components.log.integrity.beforeLoad(segment, region.position)
+    return region
   }
 
   /** @returns null if fewer than `minBytes` can be read */

@@ -7,6 +7,7 @@ import type { CheckpointedLog, LogOptions } from './log-options.ts'
 import type { LogReader } from './log-reader.ts'
 import type { LogAppender } from './log-appender.ts'
 import type { DroppedSegments } from './dropped-segments.ts'
+import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from './segment-list.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
@@ -21,7 +22,10 @@ interface LogState extends CheckpointedLog {
   readonly isClaimed: boolean
   readonly failure: DiskError | null
   readonly corruption: Corruption | null
-  readonly integrity: { readonly ranges: readonly Corruption[] }
+  readonly integrity: {
+    readonly ranges: readonly Corruption[]
+    beforeLoad(segment: Segment, position: number): void
+  }
   readonly producers: readonly ProducerEntry[]
 }
 

@@ -2,6 +2,7 @@ import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/bas
 import type { DiskCallback } from '../files/disk-step.ts'
 import type { RecentWrites } from '../segment/recent-writes.ts'
 import type { FollowerPageEvictor } from '../flush/follower-page-evictor.ts'
+import type { VerifiedRanges } from '../integrity/verified-ranges.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { LogConfig } from './log-config.ts'
 import type { RecoveryInput, RepairPolicy } from '../recovery/recovery-input.ts'
@@ -38,6 +39,8 @@ export interface LogOptions {
   readonly followerPages?: FollowerPageEvictor | undefined
   /** Serves reads of the log's last small write from memory. Default: all reads go to the file. */
   readonly recentWrites?: RecentWrites
+  /** Lets large reads skip batches that were verified recently. Default: each read verifies its batches. */
+  readonly verifiedRanges?: VerifiedRanges
   /** Limits how many producers with completed transactions are remembered across a shard's logs. Default: no limit. */
   readonly endedProducers?: EndedProducers | undefined
   /** Limits the indexes of aborted transactions that a shard's logs keep in memory. Default: a limit for this log alone. */

@@ -50,9 +50,10 @@ export type ReadLimits = Pick<ReadOptions, 'offset' | 'endOffset' | 'maxBytes'>
 
 /** The part of a segment that was verified for a read: its start position and its exclusive end offset. */
 export interface VerifiedRange {
-  readonly position: number
+  /** Null if the reader has to find the batch that holds its offset. */
+  readonly position: number | null
   readonly endOffset: Offset
-  /** The file position after the verified batches; null if one of them is empty or exceeds the read's limits. */
+  /** The file position after the verified batches; null if one of them may be empty or exceed the read's limits. */
   readonly endPosition: number | null
 }
 

@@ -6,7 +6,7 @@
  *
  * Must not know: records, other logs, where the checkpointed offsets come from.
  */
-import { BufferPool, NO_LEADER_EPOCH } from '@millrace/base'
+import { type BatchBoundary, BufferPool, NO_LEADER_EPOCH } from '@millrace/base'
 import type { Disk, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import type { Corruption } from '../files/corruption.ts'
@@ -19,7 +19,7 @@ import {
   tolerateBadBlocks,
   verifyBatches,
 } from '../integrity/segment-verifier.ts'
-import type { BatchBoundary, FileToVerify } from '../integrity/segment-verifier.ts'
+import type { FileToVerify } from '../integrity/segment-verifier.ts'
 import { NEW_LOG_RECOVERY } from '../log/new-log.ts'
 import { cleanUpLeftoverFiles } from '../recovery/leftover-file.ts'
 import type { RecoveryInput } from '../recovery/recovery-input.ts'

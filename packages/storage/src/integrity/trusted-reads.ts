@@ -1,0 +1,147 @@
+/**
+ * Saves a log's large reads from verifying batches on the shard's thread. It remembers what was verified, for the next reader,
+ * and has another thread verify what the same reader will ask for next. No read waits for that thread, which may be stuck
+ * behind fsyncs: a read that finds nothing here verifies its batches itself.
+ *
+ * Owns: the log's one pending verification. Must not know: corrupt ranges, readers.
+ * Invariant: a range is trusted only while it is in the page cache, and for `UNCHANGED_FILE_MS` at most. Any write to its file
+ * ends that, but our own appends hide other programs' writes, so a file that grows gets `RECENTLY_VERIFIED_MS`.
+ */
+import type { BatchBoundary, Offset, PageCache } from '@millrace/base'
+import type { LogComponents } from '../log/log-components.ts'
+import type { ReadLimits, VerifiedRange } from '../log/log-reader.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { IntactRange, VerificationStamp, VerifiedRanges } from './verified-ranges.ts'
+
+/** Reads don't verify batches that were appended or verified this recently. */
+export const RECENTLY_VERIFIED_MS = 2000
+/** This limits the one change that goes unnoticed: a page is evicted, and some other read brings it back from a corrupt disk. */
+const UNCHANGED_FILE_MS = 30_000
+/** A smaller range is cheaper to verify again than to remember. */
+export const RANGE_BYTES_MIN = 64 * 1024
+const RANGE_BYTES_MAX = 2 * 1024 * 1024
+/** A reader that has used a remembered range gets this many more at once, when at most `RANGES_LEFT_MIN` are left. */
+const RANGES_AHEAD = 4
+const RANGES_LEFT_MIN = 2
+
+export class TrustedReads {
+  readonly #parts: LogComponents
+  readonly #pages: PageCache
+  readonly #ranges: VerifiedRanges
+  readonly #isRecentlyAppended: (offset: Offset) => boolean
+  #distrustCount = 0
+  /** Its result is dropped unless it is still `isWanted`. */
+  #pending: { readonly segment: Segment; isWanted: boolean } | null = null
+
+  constructor(
+    parts: LogComponents,
+    pages: PageCache,
+    ranges: VerifiedRanges,
+    isRecentlyAppended: (offset: Offset) => boolean,
+  ) {
+    this.#parts = parts
+    this.#pages = pages
+    this.#ranges = ranges
+    this.#isRecentlyAppended = isRecentlyAppended
+  }
+
+  /** Call this before `find`, and before the verification that `onVerified` reports. @throws DiskError */
+  stampOf({ file, writtenBytes }: Segment): VerificationStamp {
+    const { options, flusher } = this.#parts
+    const generation = flusher.generation + this.#distrustCount
+    return {
+      atMs: options.clock.monoMs(),
+      fileVersion: this.#pages.versionOf(file),
+      writtenBytes,
+      generation,
+    }
+  }
+
+  /** @returns null if the read has to verify its batches. @throws DiskError */
+  find(segment: Segment, limits: ReadLimits, now: VerificationStamp): VerifiedRange | null {
+    const { offset, endOffset, maxBytes } = limits
+    const first = this.#trustedRange(segment, offset, now)
+    if (first === null) return null
+    const { start } = first
+    const fits = (end: BatchBoundary): boolean =>
+      end.position - start.position <= maxBytes && end.offset <= endOffset
+    // `exactEnd` is the last end of a range that fits into the read, and `end` may lie one range further.
+    let exactEnd = start
+    let { end } = first
+    while (exactEnd !== end && fits(end)) {
+      exactEnd = end
+      end = this.#trustedRange(segment, end.offset, now)?.end ?? end
+    }
+    if (!this.#pages.has(segment.file, start.position, end.position - start.position)) {
+      this.forgetFrom(segment, start.position)
+      return null
+    }
+    this.#verifyAhead(segment, exactEnd === start ? end : exactEnd, maxBytes, now, RANGES_AHEAD)
+    // A read that ends with a range needs no header, and so does the next one. That is worth a somewhat smaller response.
+    const isExact =
+      offset === start.offset && (exactEnd === end || exactEnd.position - start.position >= maxBytes / 2)
+    if (isExact)
+      return { position: start.position, endOffset: exactEnd.offset, endPosition: exactEnd.position }
+    return { position: null, endOffset: Math.min(endOffset, end.offset) as Offset, endPosition: null }
+  }
+
+  /** Call this after a read has verified a range itself. @throws DiskError */
+  onVerified(segment: Segment, range: IntactRange, maxBytes: number): void {
+    if (range.end.position - range.start.position < RANGE_BYTES_MIN) return
+    this.#ranges.add(segment, range)
+    this.#verifyAhead(segment, range.end, maxBytes, range.stamp, 1)
+  }
+
+  /** Call this before bytes are read from the disk. The kernel reads ahead, and so may bring back later pages that were evicted. */
+  forgetFrom(segment: Segment, position: number): void {
+    this.#ranges.forgetFrom(segment, position)
+    if (this.#pending?.segment === segment) this.#pending.isWanted = false
+  }
+
+  /** Call this when corruption is suspected anywhere in the log. */
+  distrustAll(): void {
+    this.#distrustCount++
+  }
+
+  #trustedRange(segment: Segment, offset: Offset, now: VerificationStamp): IntactRange | null {
+    const range = this.#ranges.find(segment, offset)
+    if (range === null || range.stamp.generation !== now.generation) return null
+    const { atMs, fileVersion, writtenBytes } = range.stamp
+    if (now.writtenBytes > writtenBytes) return now.atMs - atMs < RECENTLY_VERIFIED_MS ? range : null
+    return now.fileVersion === fileVersion && now.atMs - atMs < UNCHANGED_FILE_MS ? range : null
+  }
+
+  /** Verifies ranges of the size of this read, which ends at `readEnd`, unless enough of them are trusted already. */
+  #verifyAhead(
+    segment: Segment,
+    readEnd: BatchBoundary,
+    maxBytes: number,
+    stamp: VerificationStamp,
+    reads: number,
+  ): void {
+    if (this.#pending !== null) return
+    const rangeBytes = Math.min(maxBytes, RANGE_BYTES_MAX)
+    let from = readEnd
+    for (let next; (next = this.#trustedRange(segment, from.offset, stamp)) !== null; from = next.end)
+      if (next.end.position - readEnd.position > RANGES_LEFT_MIN * maxBytes) return
+    const rangesMax = Math.min(16, reads * Math.ceil(maxBytes / rangeBytes))
+    const { file, writtenBytes: endPosition, writtenEndOffset } = segment
+    const length = Math.min(endPosition - from.position, rangesMax * rangeBytes)
+    if (length < RANGE_BYTES_MIN || this.#isRecentlyAppended(from.offset)) return
+    // Waiting for the disk would hold up the verifications of all other logs.
+    if (!this.#pages.has(file, from.position, length)) return
+    const { epochs } = this.#parts
+    const leaderEpoch = epochs.epochAt(from.offset)
+    const pending = (this.#pending = { segment, isWanted: true })
+    this.#pages.verify(file, { from, endPosition, leaderEpoch, rangeBytes, rangesMax }, (ends) => {
+      this.#pending = null
+      let start = from
+      for (const end of pending.isWanted ? ends : []) {
+        if (end.offset > writtenEndOffset || epochs.epochAt((end.offset - 1) as Offset) !== leaderEpoch)
+          return
+        this.#ranges.add(segment, { start, end, stamp })
+        start = end
+      }
+    })
+  }
+}
