@@ -2,6 +2,7 @@
  * Cached records that nobody has read or written recently. A broker may skip the checksums of recent records, so reading
  * one topic over and over would not measure their verification. A backlog has several topics, and reads them in rotation.
  */
+import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { syncDisks } from '../rig/system.ts'
@@ -53,6 +54,7 @@ export class Backlog {
   async readFirst(): Promise<Figures> {
     await delay(this.waitMs)
     this.#topics.push(this.#topics.shift()!)
+    cacheSegments(this.#broker.pid, this.#topics.at(-1)!.load.topic)
     return await this.readAgain()
   }
 
@@ -65,6 +67,12 @@ export class Backlog {
     const fromDisk = (diskBytesOf(this.#broker.pid) - before) / (topic.load.records * topic.load.bytes)
     return { ...figures, '% from disk': 100 * fromDisk }
   }
+}
+
+/** Reads a topic's open segments past the broker. Some virtual machines evict idle pages although memory is free. */
+function cacheSegments(pid: number, topic: string): void {
+  const segments = [`/proc/${pid}/fd`, '-lname', `*/${topic}-*.log`]
+  spawnSync('find', [...segments, '-exec', 'cat', '{}', '+'], { stdio: 'ignore' })
 }
 
 /** The bytes that a process has read, and that were not in the page cache. */

@@ -410,6 +410,8 @@ export interface VerifyRequest {
   readonly rangeBytes: number
   /** From 1 to 16. */
   readonly rangesMax: number
+  /** False if it would wait for the disk. It is then skipped while loads are waiting, and holds up no other verification. */
+  readonly isCached: boolean
 }
 
 /** The operating system's cache of file content, from which a `FileSink` sends. Failures throw a `DiskError`. */

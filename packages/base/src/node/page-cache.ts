@@ -95,12 +95,16 @@ export class NodePageCache implements PageCache {
   }
 
   verify(id: FileId, request: VerifyRequest, done: (ends: BatchBoundary[]) => void): void {
-    const { from, endPosition, leaderEpoch, rangeBytes, rangesMax } = request
+    const { from, endPosition, leaderEpoch, rangeBytes, rangesMax, isCached } = request
     const { verify } = this.#addon
-    if (verify === undefined) return void setImmediate(done, [])
-    this.#verifications.schedule((end) => {
+    if (verify === undefined || (!isCached && this.#loads >= CONCURRENT_LOADS_MAX))
+      return void setImmediate(done, [])
+    if (!isCached) this.#loads++
+    const limiter = isCached ? this.#verifications : this.#limiter
+    limiter.schedule((end) => {
       const pinned = this.#pin(id)
       const onEnd = (numbers: number[]): void => {
+        if (!isCached) this.#loads--
         pinned?.release()
         end()
         const ends: BatchBoundary[] = []

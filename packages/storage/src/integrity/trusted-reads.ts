@@ -30,8 +30,7 @@ export class TrustedReads {
   readonly #ranges: VerifiedRanges
   readonly #isRecentlyAppended: (offset: Offset) => boolean
   #distrustCount = 0
-  /** Its result is dropped unless it is still `isWanted`. */
-  #pending: { readonly segment: Segment; isWanted: boolean } | null = null
+  #isVerifying = false
 
   constructor(
     parts: LogComponents,
@@ -95,7 +94,6 @@ export class TrustedReads {
   /** Call this before bytes are read from the disk. The kernel reads ahead, and so may bring back later pages that were evicted. */
   forgetFrom(segment: Segment, position: number): void {
     this.#ranges.forgetFrom(segment, position)
-    if (this.#pending?.segment === segment) this.#pending.isWanted = false
   }
 
   /** Call this when corruption is suspected anywhere in the log. */
@@ -119,7 +117,7 @@ export class TrustedReads {
     stamp: VerificationStamp,
     reads: number,
   ): void {
-    if (this.#pending !== null) return
+    if (this.#isVerifying) return
     const rangeBytes = Math.min(maxBytes, RANGE_BYTES_MAX)
     let from = readEnd
     for (let next; (next = this.#trustedRange(segment, from.offset, stamp)) !== null; from = next.end)
@@ -128,15 +126,15 @@ export class TrustedReads {
     const { file, writtenBytes: endPosition, writtenEndOffset } = segment
     const length = Math.min(endPosition - from.position, rangesMax * rangeBytes)
     if (length < RANGE_BYTES_MIN || this.#isRecentlyAppended(from.offset)) return
-    // Waiting for the disk would hold up the verifications of all other logs.
-    if (!this.#pages.has(file, from.position, length)) return
+    const isCached = this.#pages.has(file, from.position, length)
+    if (!isCached) this.forgetFrom(segment, from.position)
     const { epochs } = this.#parts
     const leaderEpoch = epochs.epochAt(from.offset)
-    const pending = (this.#pending = { segment, isWanted: true })
-    this.#pages.verify(file, { from, endPosition, leaderEpoch, rangeBytes, rangesMax }, (ends) => {
-      this.#pending = null
+    this.#isVerifying = true
+    this.#pages.verify(file, { from, endPosition, leaderEpoch, rangeBytes, rangesMax, isCached }, (ends) => {
+      this.#isVerifying = false
       let start = from
-      for (const end of pending.isWanted ? ends : []) {
+      for (const end of ends) {
         if (end.offset > writtenEndOffset || epochs.epochAt((end.offset - 1) as Offset) !== leaderEpoch)
           return
         this.#ranges.add(segment, { start, end, stamp })
