@@ -10,15 +10,7 @@ import { Cluster } from '../rig/cluster.ts'
 import { freePort } from '../rig/free-port.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { PATIENT_CLIENT } from '../rig/patient-settings.ts'
-import {
-  sentBytesAt,
-  type SentBytes,
-  threadsOf,
-  type ThreadUsage,
-  type Usage,
-  usageOf,
-  used,
-} from '../rig/system.ts'
+import { threadsOf, type ThreadUsage, type Usage, usageOf, used } from '../rig/system.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
 const run = promisify(execFile)
@@ -32,8 +24,8 @@ export interface Target extends AsyncDisposable {
   readonly brokerPids: readonly number[]
   /** The brokers' data directories. Only Millrace has them. */
   readonly brokerData?: readonly string[]
-  /** Asks each broker. Only this checkout's Millrace says, and only with the option `metrics`. */
-  readonly sentBytes?: (() => Promise<SentBytes[]>) | undefined
+  /** Where each broker serves its metrics. Only this checkout's Millrace does, and only with the option `metrics`. */
+  readonly httpAddresses?: readonly string[] | undefined
 }
 
 export interface TargetOptions {
@@ -66,7 +58,7 @@ async function millrace(own: Settings, commit: string | undefined, options: Targ
     pids: cluster.nodes.map(({ pid }) => pid),
     brokerPids: cluster.brokers.map(({ pid }) => pid),
     brokerData: cluster.brokers.map(({ data }) => data),
-    sentBytes: http.length === 0 ? undefined : () => Promise.all(http.map(sentBytesAt)),
+    httpAddresses: http.length === 0 ? undefined : http,
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }
 }

@@ -161,12 +161,19 @@ export function millrace(flush: 'os' | 'commit', settings: readonly string[] = [
   }
 }
 
-/** @param address a broker's `http.listeners` */
+/**
+ * @param address a broker's `http.listeners`
+ * @param name a metric's name, with its labels if it has several values
+ * @returns 0 if the broker has not counted that yet
+ */
+export async function metricAt(address: string, name: string): Promise<number> {
+  const lines = (await (await fetch(`http://${address}/metrics`)).text()).split('\n')
+  return Number(lines.find((line) => line.startsWith(name))?.split(' ')[1] ?? 0)
+}
+
 export async function sentBytesAt(address: string): Promise<SentBytes> {
-  const text = await (await fetch(`http://${address}/metrics`)).text()
-  const value = (name: string): number =>
-    Number(new RegExp(`^millrace_network_${name}_bytes_total\\S* (\\S+)`, 'm').exec(text)?.[1])
-  return { all: value('sent'), bySendfile: value('sendfile') }
+  const value = (name: string) => metricAt(address, `millrace_network_${name}_bytes_total`)
+  return { all: await value('sent'), bySendfile: await value('sendfile') }
 }
 
 /** Apache Kafka through scripts/kafka, one combined node. */

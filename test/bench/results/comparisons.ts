@@ -19,33 +19,28 @@ const kafkaCell = (cell: string): string => cell.replace(/millrace.*/, 'kafka')
 
 export const REPLICATED: Comparison = {
   program: 'versus-kafka-cluster',
-  args: ['--loads', 'librdkafka', '--scale', '0.5', '--warm-up-seconds', '90'],
+  args: ['--loads', 'librdkafka 1024', '--systems', 'kafka,millrace-commit', '--rounds', '7'],
   title: 'Replicated writes, relative to Apache Kafka',
   cpuColumn: 'nodes CPU s/GB',
   rows: {
     'librdkafka 1024 B, 3 partitions': '1 KB, 3 partitions',
     'librdkafka 1024 B, 48 partitions': '1 KB, 48 partitions',
-    'librdkafka 100 B, 3 partitions': '100 B, 3 partitions',
-    'librdkafka 100 B, 48 partitions': '100 B, 48 partitions',
   },
   columns: {
     kafka: 'Kafka, no flush',
     'millrace-commit': 'Millrace, `flush.policy=commit` (default)',
-    millrace: 'Millrace, `flush.policy=os`',
   },
   referenceOf: kafkaCell,
 }
 
 export const SINGLE_BROKER: Comparison = {
   program: 'versus-kafka',
-  args: ['--client', 'light'],
+  args: ['--client', 'light', '--parts', 'loads,idle'],
   title: 'One broker, relative to Apache Kafka',
   cpuColumn: 'with system',
   rows: {
     'produce 100 B': 'produce 100 B',
-    'consume 100 B': 'consume 100 B',
     'produce 1024 B': 'produce 1 KB',
-    'consume 1024 B': 'consume 1 KB',
   },
   columns: { kafka: 'Kafka', 'millrace os': 'Millrace' },
   referenceOf: kafkaCell,
@@ -76,5 +71,5 @@ export function unitOf(cell: string): 'M/s' | 'MB/s' {
 
 /** The command as the manual shows it. */
 export function commandOf({ program, args }: Comparison): string {
-  return ['bench', program, ...args.map((arg) => (arg.includes('|') ? `'${arg}'` : arg))].join(' ')
+  return ['bench', program, ...args.map((arg) => (/[| ]/.test(arg) ? `'${arg}'` : arg))].join(' ')
 }

@@ -1,7 +1,7 @@
 /** The parts `speed` and `connections`: writes and reads as fast as the clients can. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { PATIENT } from '../../rig/patient-settings.ts'
-import { type ThreadUsage, touchFreeMemory } from '../../rig/system.ts'
+import { sentBytesAt, type ThreadUsage, touchFreeMemory } from '../../rig/system.ts'
 import { cpuMeter, memoryMb, newTopic, settled, type Target, threadMeter } from '../cluster-target.ts'
 import { Samples } from '../samples.ts'
 import { warmUp } from '../warm-up.ts'
@@ -22,7 +22,7 @@ import {
 const RECORDS = 150_000
 /** Brokers verify the checksums of records from this age on. Every measured read waits for it, so that all do the same work. */
 const VERIFIED_AGE_MS = 2000
-/** A single reader reads the topic this often, because one pass is too short to measure. */
+/** A single reader reads the topic this often, because one pass is too short to measure. Only the first pass is verified. */
 const READ_PASSES = 2
 /** Touching free memory would take longer than a smaller load. */
 const TOUCHED_BYTES_MIN = 50e6
@@ -145,8 +145,9 @@ async function measure(
 }
 
 /** The share is of all response bytes, including their headers. */
-async function sendfileMeter({ sentBytes }: Target): Promise<() => Promise<Figures>> {
-  if (sentBytes === undefined) return () => Promise.resolve({})
+async function sendfileMeter({ httpAddresses }: Target): Promise<() => Promise<Figures>> {
+  if (httpAddresses === undefined) return () => Promise.resolve({})
+  const sentBytes = () => Promise.all(httpAddresses.map(sentBytesAt))
   const before = await sentBytes()
   return async () => {
     const now = await sentBytes()

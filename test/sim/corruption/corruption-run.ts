@@ -40,6 +40,8 @@ export function drawCorruptionPlan(seed: number) {
       /** The others have to wait for the copies of a replica that starts late. */
       startsLate: rng.below(3) === 0,
     })),
+    /** Brokers remember only large ranges as verified. */
+    valueBytesMax: rng.below(4) === 0 ? 60_000 : 2000,
   }
 }
 
@@ -60,7 +62,7 @@ export async function runCorruptionSeed(seed: number) {
       for (let i = 0; i < 24; i++) {
         const key = plan.isCompacted ? `key-${rng.below(KEYS)}` : undefined
         if (key !== undefined && rng.below(5) === 0) topic.delete(key)
-        else topic.write(key, 20 + rng.below(2000))
+        else topic.write(key, 20 + rng.below(plan.valueBytesMax))
         if (rng.below(8) === 0) cluster.world.runFor(600)
       }
       play(cluster, topic, round, rng)

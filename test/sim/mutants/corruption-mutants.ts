@@ -39,6 +39,16 @@ export const corruptionMutants: readonly Mutant[] = [
     replace: 'RECENTLY_VERIFIED_MS = 2e9',
   }),
   mutant(
+    'changed-file-trusted',
+    'after-verification',
+    'A verified range stays trusted after a write to its file',
+    {
+      file: `${INTEGRITY}/trusted-reads.ts`,
+      find: 'now.fileVersion === fileVersion',
+      replace: 'true',
+    },
+  ),
+  mutant(
     'corruption-cut-as-torn',
     'every-replica',
     'An acknowledged batch above the recovery point is cut as a torn write',

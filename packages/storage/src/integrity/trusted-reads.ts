@@ -6,8 +6,10 @@
  * Owns: the log's one pending verification. Must not know: corrupt ranges, readers.
  * Invariant: a range is trusted only while it is in the page cache, and for `UNCHANGED_FILE_MS` at most. Any write to its file
  * ends that, but our own appends hide other programs' writes, so a file that grows gets `RECENTLY_VERIFIED_MS`.
+ * A read returns the same batches as without this class.
  */
 import type { BatchBoundary, Offset, PageCache } from '@millrace/base'
+import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import type { LogComponents } from '../log/log-components.ts'
 import type { ReadLimits, VerifiedRange } from '../log/log-reader.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -23,6 +25,8 @@ const RANGE_BYTES_MAX = 2 * 1024 * 1024
 /** A reader that has used a remembered range gets this many more at once, when at most `RANGES_LEFT_MIN` are left. */
 const RANGES_AHEAD = 4
 const RANGES_LEFT_MIN = 2
+
+const header = new RecordBatchView(Buffer.alloc(RECORD_BATCH_HEADER_BYTES))
 
 export class TrustedReads {
   readonly #parts: LogComponents
@@ -56,31 +60,30 @@ export class TrustedReads {
     }
   }
 
-  /** @returns null if the read has to verify its batches. @throws DiskError */
+  /** @returns null unless all batches that fit into the read are trusted. @throws DiskError */
   find(segment: Segment, limits: ReadLimits, now: VerificationStamp): VerifiedRange | null {
     const { offset, endOffset, maxBytes } = limits
     const first = this.#trustedRange(segment, offset, now)
     if (first === null) return null
     const { start } = first
-    const fits = (end: BatchBoundary): boolean =>
-      end.position - start.position <= maxBytes && end.offset <= endOffset
-    // `exactEnd` is the last end of a range that fits into the read, and `end` may lie one range further.
-    let exactEnd = start
+    const position =
+      offset === start.offset ? start.position : this.#parts.reader.cachedPosition(segment, offset)
+    // If the read's position is unknown, assume the latest one.
+    const limit = (position < 0 ? first.end.position : position) + maxBytes
     let { end } = first
-    while (exactEnd !== end && fits(end)) {
-      exactEnd = end
-      end = this.#trustedRange(segment, end.offset, now)?.end ?? end
+    while (end.position < limit && this.#hasBatchWithin(segment, end, limit, endOffset)) {
+      const next = this.#trustedRange(segment, end.offset, now)
+      if (next === null) return null
+      ;({ end } = next)
     }
     if (!this.#pages.has(segment.file, start.position, end.position - start.position)) {
       this.forgetFrom(segment, start.position)
       return null
     }
-    this.#verifyAhead(segment, exactEnd === start ? end : exactEnd, maxBytes, now, RANGES_AHEAD)
-    // A read that ends with a range needs no header, and so does the next one. That is worth a somewhat smaller response.
-    const isExact =
-      offset === start.offset && (exactEnd === end || exactEnd.position - start.position >= maxBytes / 2)
-    if (isExact)
-      return { position: start.position, endOffset: exactEnd.offset, endPosition: exactEnd.position }
+    this.#verifyAhead(segment, end, maxBytes, now, RANGES_AHEAD)
+    // This is the usual case, because ranges have the size of a read. It saves reading the batches' headers.
+    if (offset === start.offset && end.position <= limit && end.offset <= endOffset)
+      return { position, endOffset: end.offset, endPosition: end.position }
     return { position: null, endOffset: Math.min(endOffset, end.offset) as Offset, endPosition: null }
   }
 
@@ -99,6 +102,13 @@ export class TrustedReads {
   /** Call this when corruption is suspected anywhere in the log. */
   distrustAll(): void {
     this.#distrustCount++
+  }
+
+  /** Whether the batch at the boundary belongs into a read. If its length is corrupt, the read merely ends before it. */
+  #hasBatchWithin(segment: Segment, at: BatchBoundary, endPosition: number, endOffset: Offset): boolean {
+    if (at.offset >= endOffset || at.position >= segment.writtenBytes) return false
+    segment.read(header.bytes, at.position)
+    return at.position + header.sizeInBytes <= endPosition
   }
 
   #trustedRange(segment: Segment, offset: Offset, now: VerificationStamp): IntactRange | null {

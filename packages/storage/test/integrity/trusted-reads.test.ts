@@ -41,6 +41,8 @@ function backlog(epochOf = (_index) => 0) {
     const bytes = range === null ? result.records : disk.contentOf(FILE).subarray(position, position + length)
     expect(length).toBeLessThanOrEqual(Math.max(maxBytes, BATCH.length))
     expect(length).toBe((result.nextOffset - from) * BATCH.length)
+    const fitting = Math.min(log.logEndOffset - from, Math.max(1, Math.floor(maxBytes / BATCH.length)))
+    if (range !== null && !disk.flippedPaths.has(FILE)) expect(result.nextOffset - from).toBe(fitting)
     for (let at = 0; at < length; at += BATCH.length) {
       expect(checkBatch(bytes, at, at + BATCH.length)).toBeNull()
       expect(new RecordBatchView(bytes, at).baseOffset).toBe(from + at / BATCH.length)
