@@ -85,7 +85,7 @@ export type {
   ValidateOptions,
   VoterKey,
 } from '@millrace/client'
-export { startCluster, startEmbeddedServer, startServer, StartupError } from '@millrace/server'
+export { startCluster, startEmbeddedServer, startServer, StartupError } from '@millrace/server/embedded'
 export type {
   ClusterNode,
   ClusterOptions,

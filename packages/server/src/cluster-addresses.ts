@@ -14,6 +14,8 @@ interface StoredAddresses {
 export interface ClusterAddresses extends StoredAddresses {
   /** The nodes that had no address before. */
   readonly newIds: readonly number[]
+  /** The ports of `addresses`. */
+  readonly ports: readonly number[]
   /** `host:port` of the schema registry by node id. These are not stored. */
   readonly registries: ReadonlyMap<number, string>
   /** Releases the ports. Until then they stay reserved, even while their nodes are down. */
@@ -61,13 +63,13 @@ export async function claimAddresses(
     const stored: StoredAddresses = { clusterId: known?.clusterId ?? randomUuid(entropy), addresses }
     mkdirSync(dir, { recursive: true })
     writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
-    return { ...stored, newIds, registries, release }
+    return { ...stored, newIds, ports: Object.values(addresses).map(portOf), registries, release }
   } catch (error) {
     release()
     throw error
   }
 }
 
-export function portOf(address: string): number {
+function portOf(address: string): number {
   return Number(address.split(':').at(-1))
 }

@@ -3,7 +3,7 @@
  * production, with ports and data directories of their own, on one thread.
  *
  * Owns: the nodes, and their directory unless the caller supplied it. Invariant: a node keeps its address and its data
- * over restarts.
+ * over restarts. Like embedded-server.ts, it imports the server's code only at the first start.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,11 +18,10 @@ import {
 } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
-import { claimAddresses, type ClusterAddresses, portOf } from './cluster-addresses.ts'
+import type { ClusterAddresses } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
 import { loadSettings, TEST_SETTINGS } from './embedded-server.ts'
 import type { RunningNode } from './node/node.ts'
-import { startConfiguredNode } from './server.ts'
 import { AddressInUseError } from './startup/startup-error.ts'
 
 /** The size and settings of a cluster to start. */
@@ -95,6 +94,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     options.schemaRegistry === true && role === 'broker' ? [id] : [],
   )
   const persistentDir = data === undefined ? null : resolve(data)
+  const { claimAddresses } = await import('./cluster-addresses.ts')
   const chosenNow = new Set<number>()
   let conflictingIds: readonly number[] = []
   for (let attempt = 1; ; attempt++) {
@@ -132,11 +132,11 @@ function isAddressInUseError(address: string, error: unknown): boolean {
 function createNodes(
   plan: readonly ListeningRole[],
   dir: string,
-  { clusterId, addresses, registries }: ClusterAddresses,
+  { clusterId, ports, registries }: ClusterAddresses,
   { settings = {}, settingsByNode, log = silentLog }: ClusterOptions,
 ): Node[] {
   const ids = plan.map(({ id }) => id)
-  const taken = new Set(Object.values(addresses).map(portOf))
+  const taken = new Set(ports)
   return plan.map((entry) => {
     const { id, role } = entry
     const position = ids.toSorted((a, b) => a - b).indexOf(id)
@@ -217,6 +217,7 @@ class Node implements ClusterNode {
   async #startServer(): Promise<RunningNode> {
     this.#abort = new AbortController()
     const { signal } = this.#abort
+    const { startConfiguredNode } = await import('./server.ts')
     return await startConfiguredNode(await loadSettings({ settings: this.#settings }), this.#logger, {
       signal,
     })

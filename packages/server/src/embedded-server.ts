@@ -1,13 +1,17 @@
-/** Servers inside another program: for tests, and for applications that embed a broker. */
+/**
+ * Servers inside another program: for tests, and for applications that embed a broker.
+ *
+ * Invariant: the server's code is imported only at the first start. Every application that imports `millrace` loads this file.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
-import { type LoadedConfig, loadConfig } from './config/load-config.ts'
+import type { LoadedConfig } from './config/load-config.ts'
 import type { Setting } from './config/setting.ts'
-import { hasBrokerRole, type RunningServer, startConfiguredNode } from './server.ts'
+import type { RunningServer } from './server.ts'
 import { StartupError } from './startup/startup-error.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>
@@ -38,6 +42,7 @@ async function startFromConfig(
   loaded: LoadedConfig,
   { log = silentLog }: ServerOptions,
 ): Promise<RunningServer> {
+  const { hasBrokerRole, startConfiguredNode } = await import('./server.ts')
   const node = await startConfiguredNode(loaded, log)
   if (hasBrokerRole(node)) return node
   await node.close()
@@ -52,15 +57,17 @@ async function startFromConfig(
  * @param defaults apply to keys that no source sets
  * @throws StartupError
  */
-export function loadSettings(options: ServerOptions, defaults: Settings = {}): Promise<LoadedConfig> {
+export async function loadSettings(options: ServerOptions, defaults: Settings = {}): Promise<LoadedConfig> {
   const { settings = {}, configFile = null, environment = {} } = options
   const registry = options.schemaRegistry === true ? { 'schema.registry.listeners': '127.0.0.1:0' } : {}
-  return loadConfig({
+  const sources = {
     configFile,
     environment,
     flags: toSettingList(settings, 'settings'),
     defaults: toSettingList({ ...defaults, ...registry }, 'default'),
-  })
+  }
+  const { loadConfig } = await import('./config/load-config.ts')
+  return await loadConfig(sources)
 }
 
 function toSettingList(settings: Settings, origin: string): Setting[] {
