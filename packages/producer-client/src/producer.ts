@@ -5,15 +5,15 @@
  */
 import { BufferPool } from '@millrace/base'
 import {
+  BaseCluster,
   ClosedError,
-  Cluster,
   ConfigError,
   MessagingTracer,
   TimeoutError,
   warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
-import type { CallOptions, RawInput } from '@millrace/client'
+import type { CallOptions, Cluster, RawInput } from '@millrace/client'
 import { checkCompressionSupport, CompressionType } from '@millrace/record'
 import { SendPipeline } from './send-pipeline.ts'
 import type { SendPipelineOptions } from './send-pipeline.ts'
@@ -65,7 +65,7 @@ export class Producer {
     const problem = checkCompressionSupport(compression)
     if (problem !== null) throw new ConfigError(`compression ${this.#options.compression}: ${problem}`)
     const { allowAutoTopicCreation } = this.#options
-    this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation })
+    this.#cluster = new BaseCluster({ ...options, kind: 'producer', allowAutoTopicCreation })
     warnOfUnknownOptions(this.#cluster.warnings, 'Producer', options, PRODUCER_OPTION_NAMES)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     this.#sendHandler = new SendHandler(this.#cluster, this.#options, this.#tracer)

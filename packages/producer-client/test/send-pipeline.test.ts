@@ -1,5 +1,5 @@
 /** Records that wait in line, and what the producer leaves behind. */
-import { Cluster } from '@millrace/client'
+import { BaseCluster } from '@millrace/client'
 import { describe, expect, it, vi } from 'vitest'
 import { json, Producer, topic } from '../src/index.ts'
 import { Sender } from '../src/sender/sender.ts'
@@ -151,7 +151,7 @@ it.each([
 it('many waiting records share one timer, one look-up and one pass', async () => {
   const { cluster, producer } = await warmRig()
   const [after, endOfTurn] = ['after', 'endOfTurn'].map((name) => vi.spyOn(cluster.env.timers, name))
-  using topicLookUp = vi.spyOn(Cluster.prototype, 'topic')
+  using topicLookUp = vi.spyOn(BaseCluster.prototype, 'topic')
   const late = topic('late', { value: validated.value })
   const sent = Array.from({ length: 100 }, () => producer.send(late, { value: 1 }))
   cluster.createTopic('late')

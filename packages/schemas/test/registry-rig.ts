@@ -1,5 +1,5 @@
 /** Real clients on a simulated broker, with a small registry that a test can break and watch. */
-import { Cluster } from '@millrace/client'
+import { BaseCluster } from '@millrace/client'
 import type { ClientEvent, ClientOptions } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
@@ -57,7 +57,7 @@ export interface Rig {
 export async function withRig(test: (rig: Rig) => Promise<void>): Promise<void> {
   const fake = new FakeRegistry()
   const calls = vi
-    .spyOn(Cluster.prototype, 'callRegistry')
+    .spyOn(BaseCluster.prototype, 'callRegistry')
     .mockImplementation((request) => fake.answer(request as RegistryRequest))
   onTestFinished(() => calls.mockRestore())
   await simulate({ seed: 1 }, async (sim) => {

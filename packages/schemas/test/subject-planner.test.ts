@@ -1,4 +1,4 @@
-import { Cluster, topic } from '@millrace/client'
+import { BaseCluster, topic } from '@millrace/client'
 import { loadProto } from '@millrace/schema-formats/protobuf'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { SchemaRegistry } from '../src/index.ts'
@@ -26,9 +26,9 @@ it.each([
   [403, ['Owner', 'cards-value', 'people']],
 ])('an import is searched for if the registry can list its schemas (status %i)', (status, subjects) => {
   // oxlint-disable-next-line typescript/unbound-method -- It is called with the spy's own `this`.
-  const { callRegistry } = Cluster.prototype
-  const spy = vi.spyOn(Cluster.prototype, 'callRegistry').mockImplementation(function (
-    this: Cluster,
+  const { callRegistry } = BaseCluster.prototype
+  const spy = vi.spyOn(BaseCluster.prototype, 'callRegistry').mockImplementation(function (
+    this: BaseCluster,
     ...call
   ) {
     const limit = Number(/^\/schemas\?.*limit=(\d+)/.exec((call[0] as RegistryRequest).path)?.[1])

@@ -14,6 +14,15 @@ export { SIMULATED_ENV }
 export { retryWhileBusy } from './busy-files.ts'
 
 export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } = {}): ClientEnv {
+  return createEnv(log, nodeHeartbeatThread)
+}
+
+/** Has no heartbeat thread, so that a bundle without consumers doesn't contain that thread's program. */
+export function nodeProducerEnv(): ClientEnv {
+  return createEnv(silentLog, undefined)
+}
+
+function createEnv(log: Logger, pulse: ClientEnv['pulse']): ClientEnv {
   const simulated = (globalThis as { [SIMULATED_ENV]?: () => ClientEnv })[SIMULATED_ENV]
   if (simulated !== undefined) return simulated()
   return {
@@ -23,7 +32,7 @@ export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } 
     entropy: nodeEntropy,
     net: nodeNet(),
     log,
-    pulse: nodeHeartbeatThread,
+    pulse,
     stateFiles: 'sqlite',
     saltPassword: saltInThreadPool,
     softwareVersion: VERSION,

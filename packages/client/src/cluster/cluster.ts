@@ -4,7 +4,7 @@
  */
 import { formatEndpoint, messageOf, OPTION_PHRASES } from '@millrace/base'
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
-import { nodeClientEnv, silentLog } from '@millrace/base/node'
+import { nodeClientEnv, nodeProducerEnv, silentLog } from '@millrace/base/node'
 import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { resolveClientOptions } from '../client-options.ts'
@@ -83,7 +83,7 @@ const METADATA_TIMEOUT_MS = 3000
 const STALL_THRESHOLD_MS = 500
 
 /** A client's connections and metadata. Producer, consumer and admin client send their requests through it. */
-export class Cluster {
+export class BaseCluster {
   readonly env: ClientEnv
   readonly options: ResolvedClientOptions
   readonly kind: NonNullable<ClusterOptions['kind']>
@@ -106,11 +106,11 @@ export class Cluster {
   #closed = false
 
   /** Does not connect: connections are opened by the first request. */
-  constructor(options: ClusterOptions) {
+  constructor(options: ClusterOptions, createDefaultEnv = nodeProducerEnv) {
     const bootstrap = (this.#bootstrap = new BootstrapAddresses(options))
     this.options = resolveClientOptions(options)
     this.retryPause = options.retryPause
-    const given = options.env ?? nodeClientEnv()
+    const given = options.env ?? createDefaultEnv()
     const env = isLogger(options.log) ? { ...given, log: toEnvLogger(options.log) } : given
     // Warnings go to `process.emitWarning` only if there is no logger. That never happens in a simulation, because a simulated
     // env has its own logger.
@@ -562,4 +562,11 @@ export function needsRefresh(error: unknown): boolean {
 function createNotABrokerError(endpoint: Endpoint): ConfigError {
   const address = formatEndpoint(endpoint)
   return new ConfigError(`${address} is the address of a controller: bootstrap takes those of brokers`)
+}
+
+/** A client's connections to a cluster. Unlike in `BaseCluster`, which producers use, the default env has a heartbeat thread. */
+export class Cluster extends BaseCluster {
+  constructor(options: ClusterOptions) {
+    super(options, nodeClientEnv)
+  }
 }
