@@ -27,6 +27,7 @@ import {
   withSlashes,
   workspaceExportsOf,
 } from './bundling/packages.ts'
+import { isNamedIn, OTHER_APIS } from './bundling/producer-apis.ts'
 import { withRequiredBuiltins } from './bundling/required-builtins.ts'
 import { START_CHUNK, startChunks } from './bundling/start-chunks.ts'
 
@@ -52,6 +53,12 @@ const unpublished = new Map(
   ),
 )
 
+const producer = join(folderOf('producer-client'), 'dist/index.js')
+const withoutApis = await bundle({ input: { producer }, ours, hasApi: () => false })
+const isProducerApi = isNamedIn([...withoutApis.values()].join('\n'))
+const apisOf = (folder: string): typeof isProducerApi | undefined =>
+  basename(folder) === 'producer-client' ? isProducerApi : undefined
+
 /** Written at the end, because each bundle is made from single modules, of which it takes only those that it needs. */
 const writes: (() => void)[] = []
 
@@ -61,6 +68,7 @@ async function commonJs(folder: string): Promise<Map<string, string>> {
     input: { index: join(folder, 'dist/index.js') },
     ours,
     isClient: isClient(folder),
+    hasApi: apisOf(folder),
     output: {
       format: 'cjs',
       entryFileNames: '[name].cjs',
@@ -79,9 +87,13 @@ async function bundleProgram(folder: string): Promise<void> {
     input: {
       main: join(folder, 'dist/main.js'),
       index: join(folder, 'dist/index.js'),
+      // As an entry, the producer gets chunks with only its own modules. An application's bundler drops the other chunks.
+      producer,
+      [OTHER_APIS]: OTHER_APIS,
       ...Object.assign({}, ...threads),
     },
     ours,
+    hasApi: isProducerApi,
     output: { banner: ({ name, isEntry }) => (isEntry && name === 'index' ? check : '') },
     regroup: startChunks,
   })
@@ -98,6 +110,7 @@ async function bundleAlone(folder: string): Promise<void> {
     input,
     ours,
     isClient: isClient(folder),
+    hasApi: apisOf(folder),
     output: { banner: nodeCheck(folder) },
   })
   writes.push(() => {

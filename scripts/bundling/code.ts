@@ -8,6 +8,7 @@ import { avscInside } from './avsc-inside.ts'
 import { withoutInterNodeApis } from './inter-node-apis.ts'
 import { licencesOf } from './licences.ts'
 import { manifestOf, publishedName } from './packages.ts'
+import { onlyApis, OTHER_APIS, tableCompletions } from './producer-apis.ts'
 
 export interface Bundle {
   readonly input: Readonly<Record<string, string>>
@@ -15,6 +16,8 @@ export interface Bundle {
   readonly ours: ReadonlyMap<string, string>
   /** The bundle has no server in it. */
   readonly isClient?: boolean
+  /** Selects the APIs in the protocol's table: see producer-apis.ts. Default: all that the bundle's kind needs. */
+  readonly hasApi?: ((api: string) => boolean) | undefined
   readonly output?: OutputOptions
   /** Gets the bundler's own chunks. @returns the name of a chunk for each module that should move */
   readonly regroup?: (chunks: readonly OutputChunk[]) => ReadonlyMap<string, string>
@@ -30,6 +33,8 @@ const SCHEMA_LIBRARY = /^(@bufbuild\/protobuf|ajv|avsc|protobufjs)(\/|$)/
 /** The prefix of a module that only requires a library. */
 const WRAPPED = '\0required:'
 const MSGPACKR = 'msgpackr/index-no-eval'
+/** Its ES module, of which the bundler takes only the parts that we use. */
+const CRONER = join(import.meta.dirname, '../../packages/producer-client/node_modules/croner/dist/croner.js')
 const STAND_INS = join(import.meta.dirname, 'node-20-stand-ins.ts')
 /** test/integration/node-20.test.ts fails if a client uses anything else that Node 20 lacks. */
 const FOR_NODE_20: Record<string, [file: string, name: string]> = {
@@ -44,6 +49,7 @@ export async function bundle({
   input,
   ours,
   isClient,
+  hasApi,
   output,
   regroup,
 }: Bundle): Promise<Map<string, string>> {
@@ -59,11 +65,10 @@ export async function bundle({
     transform: { target: 'es2022', inject: FOR_NODE_20 },
     plugins: [
       msgpackrWhenNeeded,
-      cronerWhenNeeded,
       errorsOnce(ours),
-      isClient === true && withoutInterNodeApis,
+      hasApi === undefined ? isClient === true && withoutInterNodeApis : onlyApis(hasApi, ours),
       isOneFile ? schemaLibrariesWhenNeeded : avscInside,
-      ourPackages(ours),
+      ourPackages(new Map([...ours, ['croner', CRONER]])),
     ],
   }
   const build = await rolldown(options)
@@ -88,7 +93,10 @@ export async function bundle({
   await build.close()
   const trimmed = (code: string): string =>
     (output?.format === 'cjs' ? code.replaceAll(PURE, '') : code).replaceAll(BUILD_PATH, '')
-  return new Map(chunks.map((chunk) => [chunk.fileName, inLatin1(trimmed(chunk.code) + licencesOf(chunk))]))
+  const completions = OTHER_APIS in input ? tableCompletions(chunks) : undefined
+  const textOf = (chunk: OutputChunk): string =>
+    (completions?.get(chunk.fileName) ?? '') + trimmed(chunk.code) + licencesOf(chunk)
+  return new Map(chunks.map((chunk) => [chunk.fileName, inLatin1(textOf(chunk))]))
 }
 
 /**
@@ -161,24 +169,6 @@ const msgpackrWhenNeeded: Plugin = {
       // `id` may be in a copy outside the repository, where no library is installed.
       const file = createRequire(new URL('../../packages/protocol/', import.meta.url)).resolve(MSGPACKR)
       return `${start}${before}= require(${JSON.stringify(file)});${after}`
-    },
-  },
-}
-
-/** croner likewise runs with the first cron expression, so that other programs don't pay for it. */
-const cronerWhenNeeded: Plugin = {
-  name: 'croner-when-needed',
-  transform: {
-    filter: { id: /\/producer-client\/dist\/schedule\/cron-schedule\.js$/ },
-    handler(code, id) {
-      const file = createRequire(new URL('../../packages/producer-client/', import.meta.url)).resolve(
-        'croner',
-      )
-      const lazy = code
-        .replace("import * as croner from 'croner';", '')
-        .replaceAll('new croner.', () => `new (require(${JSON.stringify(file)})).`)
-      if (/'croner'|(?<![/\\])\bcroner\.\w/.test(lazy)) throw new Error(`${id} does not use croner as it did`)
-      return lazy
     },
   },
 }

@@ -18,6 +18,8 @@ const NODE_STARTS = {
 }
 const OTHER_STARTS = {
   main: /\/cli\/dist\/(main|index)\.js$/,
+  producer: /\/producer-client\/dist\/producer\.js$/,
+  apis: /\/api-list\.js\?other$/,
   program: /\/cli\/dist\/(program\/program|commands\/broker)\.js$|\/server\/dist\/shard-workers\.js$/,
   client: /\/cli\/dist\/commands\/(produce|consume|topic-\w+|dev)\.js$|\/connection\/\w+-session\.js$/,
   job: /\.job\.js$/,
@@ -27,7 +29,7 @@ const OTHER_STARTS = {
 export function startChunks(chunks: readonly OutputChunk[]): Map<string, string> {
   const starts = Object.entries({ ...NODE_STARTS, ...OTHER_STARTS }).map(([name, first]) => ({
     name,
-    loaded: loadedWith(first, chunks),
+    loaded: loadedWith(chunksWith(first, chunks), chunks),
   }))
   const names = new Map<string, string>()
   for (const chunk of chunks) {
@@ -40,11 +42,15 @@ export function startChunks(chunks: readonly OutputChunk[]): Map<string, string>
   return names
 }
 
-function loadedWith(first: RegExp, chunks: readonly OutputChunk[]): Set<OutputChunk> {
-  const loaded = new Set(
-    chunks.filter(({ moduleIds }) => moduleIds.some((id) => first.test(withSlashes(id)))),
-  )
-  if (loaded.size === 0) throw new Error(`the program has no module that matches ${first}`)
+export function chunksWith(module: RegExp, chunks: readonly OutputChunk[]): OutputChunk[] {
+  const found = chunks.filter(({ moduleIds }) => moduleIds.some((id) => module.test(withSlashes(id))))
+  if (found.length === 0) throw new Error(`the program has no module that matches ${module}`)
+  return found
+}
+
+/** @returns `first`, and what they import statically, all the way down */
+export function loadedWith(first: readonly OutputChunk[], chunks: readonly OutputChunk[]): Set<OutputChunk> {
+  const loaded = new Set(first)
   for (const { imports } of loaded)
     for (const chunk of chunks) if (imports.includes(chunk.fileName)) loaded.add(chunk)
   return loaded

@@ -1,4 +1,5 @@
 /** Looks up the declared APIs by name, by key or by serving component, and derives their request and response types. */
+import { apiNameOf, apiNames } from './api-index.ts'
 import { apis } from './api-list.ts'
 import type {
   Api,
@@ -14,7 +15,7 @@ import type { PermissionRules } from './schema/permission-rules.ts'
 import type { AclAction } from './schema/resource.ts'
 import type { ListenerType, Route, ServedBy } from './schema/route.ts'
 
-export { apis }
+export { apiNameOf, apiNames, apis }
 
 type Apis = typeof apis
 export type ApiName = keyof Apis
@@ -37,15 +38,6 @@ export type ResponseOf<N extends ApiName> = ResponseBody<Apis[N]>
 export type RequestInputOf<N extends ApiName> = RequestInput<Apis[N]>
 /** A response to encode. Fields with a default may be omitted, and a decoded response is also accepted. */
 export type ResponseInputOf<N extends ApiName> = ResponseInput<Apis[N]>
-
-export const apiNames = Object.keys(apis) as ApiName[]
-
-const nameByKey: (ApiName | undefined)[] = []
-for (const name of apiNames) nameByKey[apis[name].key] = name
-
-export function apiNameOf(key: number): ApiName | undefined {
-  return nameByKey[key]
-}
 
 export function apiOf(name: ApiName): Api {
   return apis[name]

@@ -2,7 +2,6 @@
 import type { SimNode } from '@millrace/sim'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
-import { allowCron } from './cron-clock.ts'
 import { JobQueue } from './job-queue.ts'
 import { JobService } from './job-service.ts'
 import { QUICK_JOB } from './job.ts'
@@ -15,7 +14,7 @@ export async function runJobsSeed(seed: number) {
   const plan = drawJobsPlan(seed)
   let handledCount = 0
   const script = (cluster: SimCluster): void => {
-    using run = new JobsRun(cluster, plan)
+    const run = new JobsRun(cluster, plan)
     for (const { afterMs, step } of plan.steps) {
       run.queue.runFor(afterMs)
       run.play(step)
@@ -30,13 +29,12 @@ export async function runJobsSeed(seed: number) {
   return { violations: new Map<string, string>(), handledCount }
 }
 
-export class JobsRun implements Disposable {
+export class JobsRun {
   readonly service: JobService
   readonly queue: JobQueue
   /** The machines of the current deployment. */
   readonly workers: SimNode[]
   readonly #plan: Omit<JobsPlan, 'steps'>
-  readonly #banCron = allowCron()
 
   /** Starts the workers. */
   constructor(cluster: SimCluster, plan: Omit<JobsPlan, 'steps'>) {
@@ -72,10 +70,6 @@ export class JobsRun implements Disposable {
         return broker.start()
       }
     }
-  }
-
-  [Symbol.dispose](): void {
-    this.#banCron()
   }
 
   /** Replaces one worker after the other. */

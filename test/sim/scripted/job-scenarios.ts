@@ -31,7 +31,7 @@ function onJobs(
     title,
     shape: { controllers: 1, brokers: plan.brokers },
     script(cluster) {
-      using run = new JobsRun(cluster, plan)
+      const run = new JobsRun(cluster, plan)
       run.queue.runFor(READY_MS)
       play(run)
       run.queue.finish()

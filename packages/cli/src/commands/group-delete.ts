@@ -23,9 +23,8 @@ export default defineCommand<DeletionOptions>({
 
   async run({ args, options, output, signal }) {
     const groups = [...new Set(args)]
-    const [{ withAdmin }, { PartialFailureError }, { guardApplications }, steps] = await Promise.all([
+    const [{ withAdmin, PartialFailureError }, { guardApplications }, steps] = await Promise.all([
       import('../connection/client-session.ts'),
-      import('@millrace/client'),
       import('../groups/application-guard.ts'),
       import('../groups/group-deletion.ts'),
     ])

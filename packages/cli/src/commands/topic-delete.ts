@@ -27,9 +27,8 @@ export default defineCommand<Options>({
   async run({ args, options, output, signal }) {
     const names = [...new Set(args)]
     maybeWarnOfDeletion(names, output)
-    const [{ withAdmin }, { PartialFailureError }, { guardApplications }] = await Promise.all([
+    const [{ withAdmin, PartialFailureError }, { guardApplications }] = await Promise.all([
       import('../connection/client-session.ts'),
-      import('@millrace/client'),
       import('../groups/application-guard.ts'),
     ])
     const show = (deleted: readonly string[]): void =>

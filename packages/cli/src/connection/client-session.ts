@@ -21,6 +21,9 @@ import type { ConnectionOptions } from '../options/options.ts'
 import { type RetryOptions, withRetries } from './retries.ts'
 import { joinLines } from '../terminal/output.ts'
 
+// An `import()` of the whole client package would put `Admin` into the producer's chunks: see scripts/bundling/producer-apis.ts.
+export { PartialFailureError }
+
 const CONNECT_TIMEOUT_MS = 5000
 /** Short, so that a mistyped topic name fails quickly, but long enough for a new topic to reach all brokers. */
 const UNKNOWN_TOPIC_TIMEOUT_MS = 1000

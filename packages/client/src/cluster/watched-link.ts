@@ -46,8 +46,7 @@ export class WatchedLink implements Link {
     options: RequestOptions,
   ): Promise<ResponseOf<Name>> {
     // A fetch may wait for `maxWaitMs`, so silence counts only after that.
-    const graceMs =
-      api === 'Fetch' || api === 'ShareFetch' ? (body as RequestInputOf<'Fetch' | 'ShareFetch'>).maxWaitMs : 0
+    const { maxWaitMs: graceMs = 0 } = body as { readonly maxWaitMs?: number }
     const watched = this.#events?.onRequest(api, options.version ?? this.versionOf(api))
     const limits = watched === undefined ? options : { ...options, onResponseBytes: watched.onResponseBytes }
     const wait = this.#silenceDetector.beginWait(graceMs)

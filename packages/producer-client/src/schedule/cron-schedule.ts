@@ -1,12 +1,13 @@
 /**
- * The occurrences of a cron expression in a time zone. croner matches local times, and this file maps them to instants.
+ * The occurrences of a cron expression in a time zone. `nextMatch` finds local times, and this file maps them to instants.
  *
  * When the offset changes, an expression with fixed hours occurs once for each local time that it matches: a repeated time at its
  * first instant, and a skipped time as much later as the clocks have advanced. An expression for all 24 hours follows real time.
  */
 import { messageOf } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
-import * as croner from 'croner'
+import { CronPattern } from 'croner'
+import { nextMatch } from './next-match.ts'
 
 const HOUR_MS = 3_600_000
 /** No offset is larger, and no zone changes its offset twice within twice this time. */
@@ -21,16 +22,15 @@ const EXAMPLE = "such as '0 9 * * MON-FRI'"
 const cache = new Map<string, CronSchedule>()
 
 export class CronSchedule {
-  readonly #cron: croner.Cron
+  readonly #pattern: CronPattern
   readonly #hasFixedHours: boolean
   /** Null for UTC. */
   readonly #format: Intl.DateTimeFormat | null
 
   private constructor(expression: string, timeZone: string) {
     try {
-      // Unlike `Cron`, `CronPattern` rejects a date in place of an expression.
-      this.#hasFixedHours = new croner.CronPattern(expression).hour.includes(0)
-      this.#cron = new croner.Cron(expression, { utcOffset: 0 })
+      this.#pattern = new CronPattern(expression)
+      this.#hasFixedHours = this.#pattern.hour.includes(0)
     } catch (error) {
       const reason = messageOf(error).replace(/^CronPattern: /, '')
       throw new ConfigError(`cron ${JSON.stringify(expression)} is not valid: ${reason}`)
@@ -82,7 +82,7 @@ export class CronSchedule {
       // Begin a millisecond early, for an occurrence that `#instantsOf` has moved by that much.
       let localMs = afterMs + offsetMs - (offsets.size - 1)
       do {
-        localMs = this.#nextLocal(localMs)
+        localMs = nextMatch(this.#pattern, localMs)
         if (localMs === Infinity) break
         bestMs = Math.min(bestMs, ...this.#instantsOf(localMs).filter((instantMs) => instantMs > afterMs))
       } while (localMs - offsetMs < bestMs - 1)
@@ -101,11 +101,7 @@ export class CronSchedule {
     if (instants.length > 0) return instants.slice(0, 1)
     // If the expression also matches the time to which the skipped one moves, a millisecond keeps the two occurrences apart.
     const movedLocalMs = localMs + afterMs - beforeMs
-    return [localMs - beforeMs + (this.#nextLocal(movedLocalMs - 1) === movedLocalMs ? 1 : 0)]
-  }
-
-  #nextLocal(localMs: number): number {
-    return this.#cron.nextRun(new Date(localMs))?.getTime() ?? Infinity
+    return [localMs - beforeMs + (nextMatch(this.#pattern, movedLocalMs - 1) === movedLocalMs ? 1 : 0)]
   }
 
   #offsetsNear(timeMs: number): [beforeMs: number, afterMs: number] {
