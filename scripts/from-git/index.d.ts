@@ -6300,6 +6300,8 @@ interface CallScope {
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
 }
+/** Has no heartbeat thread, so that a bundle without consumers doesn't contain that thread's program. */
+declare function nodeProducerEnv(): ClientEnv;
 /** The ACL operation that a request requires on each resource, spelled as in `millrace acl`. */
 interface RequiredAcls {
   /** The client's SASL user name; null with a certificate, with a token, or without authentication. */
@@ -6431,8 +6433,8 @@ interface ClusterRequestOptions {
   /** Allows the response to use pooled memory. See `RequestOptions.onPooled`. */
   readonly onPooled?: RequestOptions['onPooled'];
 }
-/** A client's connections and metadata. Producer, consumer and admin client send their requests through it. */
-declare class Cluster {
+/** A `Cluster` whose default env has no heartbeat thread. Producers use it, so that their bundles don't contain that thread. */
+declare class BaseCluster {
   #private;
   readonly env: ClientEnv;
   readonly options: ResolvedClientOptions;
@@ -6442,7 +6444,7 @@ declare class Cluster {
   readonly warnings: Warnings;
   readonly retryPause: ClientOptions['retryPause'];
   /** Does not connect: connections are opened by the first request. */
-  constructor(options: ClusterOptions$1);
+  constructor(options: ClusterOptions$1, createDefaultEnv?: typeof nodeProducerEnv);
   get isClosed(): boolean;
   /** The negotiated wire protocol; null before the first connection. */
   get wire(): Wire | null;
@@ -6497,6 +6499,10 @@ declare class Cluster {
     group?: string | undefined;
     transactionalId?: string;
   }): RequiredAcls;
+}
+/** A client's connections and metadata. Clients send their requests through it. Its members are those of `BaseCluster`. */
+declare class Cluster extends BaseCluster {
+  constructor(options: ClusterOptions$1);
 }
 /**
  * `read_committed` ignores the records of open and aborted transactions. The log then ends at its last stable offset,
@@ -10524,150 +10530,6 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-type WireName = 'kafka' | 'native';
-/** A listener's SASL settings. Plain values, because they are sent to worker threads. */
-declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
-type SaslMechanism = (typeof SASL_MECHANISMS)[number];
-interface NodeCredentials {
-  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
-  readonly username: string;
-  readonly password: string;
-}
-interface SaslSettings {
-  readonly mechanisms: readonly SaslMechanism[];
-  /** Passwords by user name, from `sasl.jaas.config`. */
-  readonly plainUsers: ReadonlyMap<string, string>;
-  /** Whether PLAIN accepts only listed users, and rejects those with stored credentials. Default: false. */
-  readonly hasOnlyListedUsers?: boolean;
-  /** The inter-broker credentials, if they are configured for this listener too. */
-  readonly sharedNodeLogin?: NodeCredentials | undefined;
-  /** The value of `initial.user.name`. */
-  readonly firstUser: string | null;
-  /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
-  readonly sessionMsMax: ReadonlyMap<SaslMechanism, number>;
-  readonly failureDelayMs: number;
-  /** Limit on the time from the connection's start to the end of its authentication. */
-  readonly timeoutMs: number;
-  /** How long a connection lasts after its user's password has changed. */
-  readonly graceMs: number;
-  /** Set if OAUTHBEARER is offered. */
-  readonly bearer: BearerSettings | null;
-}
-interface BearerSettings {
-  /** An `https:` or `file:` URL, or `http:` on loopback. */
-  readonly keySetUrl: string;
-  readonly refreshMs: number;
-  readonly retryMs: number;
-  readonly retryMsMax: number;
-  readonly issuer: string;
-  readonly audiences: readonly string[];
-  readonly skewMs: number;
-  /** The claim that holds the user's name. */
-  readonly userClaim: string;
-}
-/** Each protocol's index is its numeric id in a broker registration. */
-declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
-type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
-interface ListenerSecurity {
-  readonly protocol: SecurityProtocol;
-  /** Set for SSL and SASL_SSL. */
-  readonly tls?: TlsSettings | undefined;
-  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
-  readonly principalRules?: string | undefined;
-  /** Set for SASL_PLAINTEXT and SASL_SSL. */
-  readonly sasl?: SaslSettings | undefined;
-  /**
-   * The SASL credentials that nodes use with each other. Set only on a listener for nodes, which accepts them in
-   * addition to the stored users.
-   */
-  readonly nodeLogin?: NodeCredentials | undefined;
-  /** `security.transition` is set: the listener also accepts connections without TLS and without SASL. */
-  readonly isInTransition?: boolean | undefined;
-}
-declare const CLOSE_LOG_LEVELS: {
-  /** The peer has sent nothing for `connections.max.idle.ms`, and has read all its responses. */
-  readonly idle: 'debug';
-  /** The peer's SASL session has ended. A client that can't reauthenticate (KIP-368) reconnects instead. */
-  readonly 'session-expired': 'debug';
-  /** The peer must look its partitions up again, because their leader or shard has changed. */
-  readonly rerouted: 'info';
-  /** The peer or this node misbehaves, or a limit was reached. */
-  readonly fault: 'warn';
-};
-type CloseCause = keyof typeof CLOSE_LOG_LEVELS;
-/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
-interface Requester {
-  /** From the request header; null if it has none. */
-  readonly clientId: string | null;
-  readonly apiVersion: number;
-  /** Name of the listener that accepted the connection. */
-  readonly listener: string;
-  readonly wire: WireName;
-  readonly local: Endpoint;
-  readonly remote: Endpoint;
-  /** The principal in the form that ACLs use, such as `User:billing`. */
-  readonly principal: string;
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
-  readonly clientSoftwareName?: string;
-  /** The client library's version, from the same request. */
-  readonly clientSoftwareVersion?: string;
-  /** The API version of that request. Missing if the client sent none. */
-  readonly apiVersionsVersion?: number;
-  /** Set if the connection was accepted only because `security.transition` is set. Such a requester has all permissions. */
-  readonly isTransitional?: true;
-  /** Set if the client has authenticated with a password that the cluster stores. */
-  readonly isStoredUser?: true;
-  /** Set if this process makes the request for itself. It has all rights. */
-  readonly isOwn?: true;
-  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
-  readonly isForwarded?: true;
-}
-interface RequestContext {
-  readonly requester: Requester;
-  /** Null if the connection is on another thread, or there is none. */
-  readonly connection: Connection | null;
-  /** Monotonic time at which the request was complete. */
-  readonly receivedAtMs: number;
-  /**
-   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
-   * response is returned or resolved.
-   */
-  afterWritten(callback: () => void): void;
-  /** Runs `callback` if the connection closes before the response is ready. */
-  onClosed(callback: () => void): void;
-}
-/** The connection that a request arrived on. */
-interface Connection {
-  readonly id: number;
-  /** Response bytes that the operating system has not taken yet. */
-  readonly unsentBytes: number;
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
-  readonly clientSoftwareName?: string;
-  /** Whether the peer has authenticated, or doesn't need to. Until then, a lower request size limit applies. */
-  authenticated: boolean;
-  /** The principal of the connection's next requests. */
-  principal: string;
-  /** Whether the peer has authenticated with a password that the cluster stores. Set it before `principal`. */
-  isStoredUser?: boolean;
-  readonly security: ListenerSecurity;
-  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
-  readonly isEncrypted: boolean;
-  /** Whether a response may hold a `FileRange`. */
-  readonly sendsFiles?: boolean;
-  /**
-   * Whether the peer is accepted only because `security.transition` is set. Such a connection counts as `authenticated` until the
-   * peer starts a SASL exchange.
-   */
-  isTransitional: boolean;
-  /** Called with the time that this thread spends on decoding, handling and answering the connection's requests. */
-  onBusy: ((busyMs: number) => void) | null;
-  /** A muted connection is not read, and does not count as idle (KIP-219). Its responses are still sent. */
-  setMuted(isMuted: boolean): void;
-  /** If the connection is gone already, the callback runs soon after this call. */
-  whenClosed(callback: () => void): void;
-  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). Default cause: `fault`. */
-  close(reason: string, cause?: CloseCause): void;
-}
 type Bucket<V> = ReadonlyMap<string, V>;
 declare class PersistentMap<V> {
   #private;
@@ -11022,6 +10884,150 @@ interface MetadataUpdate {
   readonly endOffset: Offset;
 }
 type UpdateListener = (update: MetadataUpdate) => void | Promise<void>;
+type WireName = 'kafka' | 'native';
+/** A listener's SASL settings. Plain values, because they are sent to worker threads. */
+declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
+type SaslMechanism = (typeof SASL_MECHANISMS)[number];
+interface NodeCredentials {
+  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
+  readonly username: string;
+  readonly password: string;
+}
+interface SaslSettings {
+  readonly mechanisms: readonly SaslMechanism[];
+  /** Passwords by user name, from `sasl.jaas.config`. */
+  readonly plainUsers: ReadonlyMap<string, string>;
+  /** Whether PLAIN accepts only listed users, and rejects those with stored credentials. Default: false. */
+  readonly hasOnlyListedUsers?: boolean;
+  /** The inter-broker credentials, if they are configured for this listener too. */
+  readonly sharedNodeLogin?: NodeCredentials | undefined;
+  /** The value of `initial.user.name`. */
+  readonly firstUser: string | null;
+  /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
+  readonly sessionMsMax: ReadonlyMap<SaslMechanism, number>;
+  readonly failureDelayMs: number;
+  /** Limit on the time from the connection's start to the end of its authentication. */
+  readonly timeoutMs: number;
+  /** How long a connection lasts after its user's password has changed. */
+  readonly graceMs: number;
+  /** Set if OAUTHBEARER is offered. */
+  readonly bearer: BearerSettings | null;
+}
+interface BearerSettings {
+  /** An `https:` or `file:` URL, or `http:` on loopback. */
+  readonly keySetUrl: string;
+  readonly refreshMs: number;
+  readonly retryMs: number;
+  readonly retryMsMax: number;
+  readonly issuer: string;
+  readonly audiences: readonly string[];
+  readonly skewMs: number;
+  /** The claim that holds the user's name. */
+  readonly userClaim: string;
+}
+/** Each protocol's index is its numeric id in a broker registration. */
+declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
+type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
+interface ListenerSecurity {
+  readonly protocol: SecurityProtocol;
+  /** Set for SSL and SASL_SSL. */
+  readonly tls?: TlsSettings | undefined;
+  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
+  readonly principalRules?: string | undefined;
+  /** Set for SASL_PLAINTEXT and SASL_SSL. */
+  readonly sasl?: SaslSettings | undefined;
+  /**
+   * The SASL credentials that nodes use with each other. Set only on a listener for nodes, which accepts them in
+   * addition to the stored users.
+   */
+  readonly nodeLogin?: NodeCredentials | undefined;
+  /** `security.transition` is set: the listener also accepts connections without TLS and without SASL. */
+  readonly isInTransition?: boolean | undefined;
+}
+declare const CLOSE_LOG_LEVELS: {
+  /** The peer has sent nothing for `connections.max.idle.ms`, and has read all its responses. */
+  readonly idle: 'debug';
+  /** The peer's SASL session has ended. A client that can't reauthenticate (KIP-368) reconnects instead. */
+  readonly 'session-expired': 'debug';
+  /** The peer must look its partitions up again, because their leader or shard has changed. */
+  readonly rerouted: 'info';
+  /** The peer or this node misbehaves, or a limit was reached. */
+  readonly fault: 'warn';
+};
+type CloseCause = keyof typeof CLOSE_LOG_LEVELS;
+/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
+interface Requester {
+  /** From the request header; null if it has none. */
+  readonly clientId: string | null;
+  readonly apiVersion: number;
+  /** Name of the listener that accepted the connection. */
+  readonly listener: string;
+  readonly wire: WireName;
+  readonly local: Endpoint;
+  readonly remote: Endpoint;
+  /** The principal in the form that ACLs use, such as `User:billing`. */
+  readonly principal: string;
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
+  readonly clientSoftwareName?: string;
+  /** The client library's version, from the same request. */
+  readonly clientSoftwareVersion?: string;
+  /** The API version of that request. Missing if the client sent none. */
+  readonly apiVersionsVersion?: number;
+  /** Set if the connection was accepted only because `security.transition` is set. Such a requester has all permissions. */
+  readonly isTransitional?: true;
+  /** Set if the client has authenticated with a password that the cluster stores. */
+  readonly isStoredUser?: true;
+  /** Set if this process makes the request for itself. It has all rights. */
+  readonly isOwn?: true;
+  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
+  readonly isForwarded?: true;
+}
+interface RequestContext {
+  readonly requester: Requester;
+  /** Null if the connection is on another thread, or there is none. */
+  readonly connection: Connection | null;
+  /** Monotonic time at which the request was complete. */
+  readonly receivedAtMs: number;
+  /**
+   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
+   * response is returned or resolved.
+   */
+  afterWritten(callback: () => void): void;
+  /** Runs `callback` if the connection closes before the response is ready. */
+  onClosed(callback: () => void): void;
+}
+/** The connection that a request arrived on. */
+interface Connection {
+  readonly id: number;
+  /** Response bytes that the operating system has not taken yet. */
+  readonly unsentBytes: number;
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
+  readonly clientSoftwareName?: string;
+  /** Whether the peer has authenticated, or doesn't need to. Until then, a lower request size limit applies. */
+  authenticated: boolean;
+  /** The principal of the connection's next requests. */
+  principal: string;
+  /** Whether the peer has authenticated with a password that the cluster stores. Set it before `principal`. */
+  isStoredUser?: boolean;
+  readonly security: ListenerSecurity;
+  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
+  readonly isEncrypted: boolean;
+  /** Whether a response may hold a `FileRange`. */
+  readonly sendsFiles?: boolean;
+  /**
+   * Whether the peer is accepted only because `security.transition` is set. Such a connection counts as `authenticated` until the
+   * peer starts a SASL exchange.
+   */
+  isTransitional: boolean;
+  /** Called with the time that this thread spends on decoding, handling and answering the connection's requests. */
+  onBusy: ((busyMs: number) => void) | null;
+  /** A muted connection is not read, and does not count as idle (KIP-219). Its responses are still sent. */
+  setMuted(isMuted: boolean): void;
+  /** If the connection is gone already, the callback runs soon after this call. */
+  whenClosed(callback: () => void): void;
+  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). Default cause: `fault`. */
+  close(reason: string, cause?: CloseCause): void;
+}
 /** The quorum's leader, as far as this replica knows. */
 interface QuorumLeader {
   /** NO_NODE while unknown. */

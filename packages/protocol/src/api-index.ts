@@ -12,7 +12,10 @@ export function apiNameOf(key: number): keyof Apis | undefined {
   return nameByKey[key]
 }
 
-/** The package `millrace` lists only the producer's APIs, and its other chunks add the rest: see scripts/bundling/producer-apis.ts. */
+/**
+ * The package `millrace` lists only the producer's APIs, and its other chunks add the rest.
+ * @public for the module that scripts/bundling/producer-apis.ts generates
+ */
 export function addApis(added: Partial<Apis>): void {
   Object.assign(apis, added)
   for (const { key, name } of Object.values(added)) nameByKey[key] = name

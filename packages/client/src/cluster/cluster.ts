@@ -82,7 +82,7 @@ const METADATA_TIMEOUT_MS = 3000
 /** If a timer fires this late, the process was stalled. */
 const STALL_THRESHOLD_MS = 500
 
-/** A client's connections and metadata. Producer, consumer and admin client send their requests through it. */
+/** A `Cluster` whose default env has no heartbeat thread. Producers use it, so that their bundles don't contain that thread. */
 export class BaseCluster {
   readonly env: ClientEnv
   readonly options: ResolvedClientOptions
@@ -564,7 +564,7 @@ function createNotABrokerError(endpoint: Endpoint): ConfigError {
   return new ConfigError(`${address} is the address of a controller: bootstrap takes those of brokers`)
 }
 
-/** A client's connections to a cluster. Unlike in `BaseCluster`, which producers use, the default env has a heartbeat thread. */
+/** A client's connections and metadata. Clients send their requests through it. Its members are those of `BaseCluster`. */
 export class Cluster extends BaseCluster {
   constructor(options: ClusterOptions) {
     super(options, nodeClientEnv)
