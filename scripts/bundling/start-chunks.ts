@@ -18,6 +18,7 @@ const NODE_STARTS = {
 }
 const OTHER_STARTS = {
   main: /\/cli\/dist\/(main|index)\.js$/,
+  embedded: /\/server\/dist\/(server|cluster-addresses|config\/load-config)\.js$/,
   producer: /\/producer-client\/dist\/producer\.js$/,
   apis: /\/api-list\.js\?other$/,
   program: /\/cli\/dist\/(program\/program|commands\/broker)\.js$|\/server\/dist\/shard-workers\.js$/,
