@@ -228,31 +228,12 @@ const noCopy: ScriptedScenario = {
   },
 }
 
-const afterVerification: ScriptedScenario = {
-  id: 'corrupt-after-verification',
-  title: 'a batch that is overwritten after one reader has verified it does not reach the next reader',
-  shape: { ...THREE, sendfileBytes: 1 },
-  script(cluster) {
-    const topic = new CorruptedTopic(cluster)
-    for (let index = 0; index < 8; index++) topic.write(undefined, 30_000)
-    // The simulated page cache forgets pages at random, which ends the trust too.
-    for (let offset = 0; offset < 4; offset++) {
-      cluster.world.runFor(SETTLED_MS)
-      topic.requireRecords()
-      flip(leaderOf(cluster)!, offset, 'records')
-      topic.requireRecords()
-      topic.requireRepaired()
-    }
-  },
-}
-
 export const corruptionScenarios: readonly ScriptedScenario[] = [
   everyField,
   everyReplica,
   newLog,
   lastCopy,
   forFollower,
-  afterVerification,
   forCoordinator,
   deletedKey,
   forCompaction,

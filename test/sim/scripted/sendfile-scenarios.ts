@@ -4,6 +4,7 @@ import { decodeKafkaResponse, encodeKafkaRequest } from '@millrace/protocol'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import { PORTS } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { CorruptedTopic, flip, SETTLED_MS } from '../corruption/corrupted-topic.ts'
 import { CHANGE_MS, leaderOf, requireAllInSync } from './replicated-topic.ts'
 import { ScriptedClient } from './scripted-client.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
@@ -92,4 +93,25 @@ const deleted: ScriptedScenario = {
   },
 }
 
-export const sendfileScenarios: readonly ScriptedScenario[] = [truncated, deleted]
+const overwritten: ScriptedScenario = {
+  id: 'corrupt-after-verification',
+  title: 'a batch that is overwritten after one reader has verified it does not reach the next reader',
+  shape: { controllers: 1, brokers: 3 },
+  script(cluster) {
+    const topic = new CorruptedTopic(cluster)
+    for (let index = 0; index < VALUES; index++) topic.write(undefined, VALUE_BYTES)
+    // It repeats, because the simulated page cache loses pages at random, and then the batches are verified anyway.
+    for (let at = 1; at < VALUES; at++) {
+      cluster.world.runFor(SETTLED_MS)
+      const leader = leaderOf(cluster)!
+      const intact = fetchSlowly(cluster, leader, `before-${at}`)()
+      flip(leader, at, 'records')
+      const records = fetchSlowly(cluster, leader, `after-${at}`)()
+      assert(records.equals(intact.subarray(0, records.length)), 'a reader got a corrupt batch')
+      topic.requireRecords()
+      topic.requireRepaired()
+    }
+  },
+}
+
+export const sendfileScenarios: readonly ScriptedScenario[] = [truncated, deleted, overwritten]
