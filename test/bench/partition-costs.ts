@@ -22,7 +22,7 @@ const EVENTS = {
   'system calls': 'raw_syscalls:sys_enter',
   'context switches': 'context-switches',
 }
-const REQUESTS = { 'produce requests': 'Produce', 'replica fetches': 'Fetch' }
+const REQUESTS = { 'produce requests': 'Produce', 'replica fetches': 'FetchFollower' }
 const PERF_START_MS = 500
 
 const { values: flags } = scriptArguments(import.meta.filename, {

@@ -182,7 +182,7 @@ describe('with other tools', () => {
   })
 
   it('a bundle by webpack runs, with all codecs', async () => {
-    const output = { path: join(work, 'bundles'), filename: 'webpack.cjs' }
+    const output = { path: join(work, 'bundles'), filename: 'webpack.cjs', asyncChunks: false }
     const config = { mode: 'development', devtool: false, target: 'node', entry: './bundled.js', output }
     writeFileSync(
       join(folder, 'webpack.mjs'),
@@ -193,6 +193,7 @@ describe('with other tools', () => {
     )
     const { stdout } = await run(process.execPath, ['webpack.mjs'], { cwd: folder })
     expect(stdout.trim()).toBe('')
+    expect(readdirSync(output.path).filter((name) => name.includes('webpack'))).toEqual(['webpack.cjs'])
     expect(await runBundle('webpack.cjs')).toBe(ALL)
   })
 

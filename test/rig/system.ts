@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { Admin } from '@millrace/client'
 import { accepts, root } from './broker-process.ts'
 import { freePort } from './free-port.ts'
 import { installedMain } from './installed-main.ts'
@@ -205,6 +206,11 @@ const kafka: System = {
           `127.0.0.1:${kafkaPort}`,
         ]
         await run(join(root, 'scripts/millrace'), ['topic', 'create', name, ...flags])
+        // Kafka responds before it leads the partitions, and the light client tries nothing twice.
+        await using admin = new Admin({ bootstrap: `127.0.0.1:${kafkaPort}`, wire: 'kafka' })
+        await admin.listOffsets(
+          Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at: 'end' })),
+        )
       },
       stop: async () => {
         await run(script, ['down'], { env })

@@ -410,7 +410,7 @@ export interface VerifyRequest {
   readonly rangeBytes: number
   /** From 1 to 16. */
   readonly rangesMax: number
-  /** False if it would wait for the disk. It is then skipped while loads are waiting, and holds up no other verification. */
+  /** False if it would wait for the disk. It is then skipped during any load, and holds up no other verification. */
   readonly isCached: boolean
 }
 
@@ -429,8 +429,13 @@ export interface PageCache {
    * fails: the result ends before the first batch that is unreadable, corrupt, empty, or not the expected one.
    */
   verify(file: FileId, request: VerifyRequest, done: (ends: BatchBoundary[]) => void): void
-  /** A number that changes when any program writes to the file. Unlike the modification time, it can't be set back. */
+  /**
+   * A number that changes when a program writes to the file. Unlike the modification time, it can't be set back. It may miss a
+   * write through a memory mapping, and one that follows another within milliseconds.
+   */
   versionOf(file: FileId): number
+  /** A number that rises when any thread of this process reads from a disk instead of the cache, or makes the kernel read ahead. */
+  diskReads(): number
   /** Frees the pages that lie within these bytes, except those not yet on disk. `length` must be positive. */
   drop(file: FileId, position: number, length: number): void
   /**

@@ -44,8 +44,8 @@ export const corruptionMutants: readonly Mutant[] = [
     'A verified range stays trusted after a write to its file',
     {
       file: `${INTEGRITY}/trusted-reads.ts`,
-      find: 'now.fileVersion === fileVersion',
-      replace: 'true',
+      find: 'now.fileVersion !== fileVersion',
+      replace: 'false',
     },
   ),
   mutant(

@@ -97,8 +97,7 @@ export class NodePageCache implements PageCache {
   verify(id: FileId, request: VerifyRequest, done: (ends: BatchBoundary[]) => void): void {
     const { from, endPosition, leaderEpoch, rangeBytes, rangesMax, isCached } = request
     const { verify } = this.#addon
-    if (verify === undefined || (!isCached && this.#loads >= CONCURRENT_LOADS_MAX))
-      return void setImmediate(done, [])
+    if (verify === undefined || (!isCached && this.#loads > 0)) return void setImmediate(done, [])
     if (!isCached) this.#loads++
     const limiter = isCached ? this.#verifications : this.#limiter
     limiter.schedule((end) => {
@@ -120,6 +119,10 @@ export class NodePageCache implements PageCache {
 
   versionOf(id: FileId): number {
     return this.#files.withDescriptor(id, 'stat', (descriptor) => fs.fstatSync(descriptor).ctimeMs)
+  }
+
+  diskReads(): number {
+    return process.resourceUsage().fsRead
   }
 
   drop(id: FileId, position: number, length: number): void {

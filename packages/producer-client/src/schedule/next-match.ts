@@ -5,20 +5,25 @@
 import type { CronPattern } from 'croner'
 
 const YEAR_MAX = 9999
-/** The calendar repeats after this many years. */
-const CYCLE_YEARS = 400
 /** In an entry of `dayOfWeek`, the lower bits stand for the first to the fifth such day of a month, and this one for the last. */
 const LAST_OF_MONTH = 32
 const [SUNDAY, SATURDAY] = [0, 6]
 
 /** @returns the first whole second after `afterMs` that matches; Infinity if there is none */
 export function nextMatch(pattern: CronPattern, afterMs: number): number {
-  const date = new Date(Math.floor(afterMs / 1000) * 1000 + 1000)
-  const lastYear = pattern.starYear ? Math.min(YEAR_MAX, date.getUTCFullYear() + CYCLE_YEARS) : YEAR_MAX
-  while (date.getUTCFullYear() <= lastYear) {
-    const candidateMs = skipMismatch(pattern, date)
-    if (candidateMs === date.getTime()) return candidateMs
-    date.setTime(candidateMs)
+  const fromMs = Math.floor(afterMs / 1000) * 1000 + 1000
+  // There are only 14 calendars, and searching each once limits the time that an expression without a match takes.
+  const searched = new Set<number>()
+  for (let year = new Date(fromMs).getUTCFullYear(); year <= YEAR_MAX; year++) {
+    const [startMs, endMs] = [Date.UTC(year), Date.UTC(year + 1)]
+    const calendar = endMs - startMs + new Date(startMs).getUTCDay()
+    if (pattern.year[year] === 0 || searched.has(calendar)) continue
+    for (const date = new Date(Math.max(fromMs, startMs)); date.getTime() < endMs;) {
+      const candidateMs = skipMismatch(pattern, date)
+      if (candidateMs === date.getTime()) return candidateMs
+      date.setTime(candidateMs)
+    }
+    if (startMs >= fromMs) searched.add(calendar)
   }
   return Infinity
 }
@@ -27,7 +32,6 @@ export function nextMatch(pattern: CronPattern, afterMs: number): number {
 function skipMismatch(pattern: CronPattern, date: Date): number {
   const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()]
   const [hour, minute, second] = [date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds()]
-  if (pattern.year[year] === 0) return Date.UTC(nextValue(pattern.year, year))
   if (pattern.month[month] === 0) return Date.UTC(year, nextValue(pattern.month, month))
   if (!matchesDay(pattern, year, month, day)) return Date.UTC(year, month, day + 1)
   if (pattern.hour[hour] === 0) return Date.UTC(year, month, day, nextValue(pattern.hour, hour))

@@ -50,3 +50,12 @@ it("finds the same times as croner's own search, which schedulers of 0.5.0 use",
     }
   }
 })
+
+it('looks at the days of only 15 years if an expression never matches', () => {
+  const pattern = new CronPattern('0 0 0 1 * +1#2 1-9999')
+  const { day } = pattern
+  let dayCount = 0
+  Object.defineProperty(pattern, 'day', { get: () => (dayCount++, day) })
+  assert.equal(nextMatch(pattern, Date.UTC(2027, 5)), Infinity)
+  assert.ok(dayCount <= 15 * 366, `${dayCount} days`)
+})

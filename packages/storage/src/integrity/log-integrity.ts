@@ -160,6 +160,12 @@ export class LogIntegrity {
     this.#newerAppend = { atMs, offset: segments.active.endOffset }
   }
 
+  /** Runs `write`, which appends to the active segment's file. */
+  aroundAppend(active: Segment, write: () => void): void {
+    if (this.#trusted === null) write()
+    else this.#trusted.aroundAppend(active, write)
+  }
+
   /** A batch boundary at or before `offset`, with no known corrupt range in between. */
   findBatchBoundary(source: FileToVerify, segment: Segment, offset: Offset): BatchBoundary {
     const range = this.ranges.findLast((each) => each.segment === segment && each.offset <= offset)

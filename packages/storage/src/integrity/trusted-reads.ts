@@ -4,12 +4,13 @@
  * behind fsyncs: a read that finds nothing here verifies its batches itself.
  *
  * Owns: the log's one pending verification. Must not know: corrupt ranges, readers.
- * Invariant: a range is trusted only while it is in the page cache, and for `UNCHANGED_FILE_MS` at most. Any write to its file
- * ends that, but our own appends hide other programs' writes, so a file that grows gets `RECENTLY_VERIFIED_MS`.
+ * Invariant: a range is trusted only while it is in the page cache, and no other program is known to have written to its file.
+ * Beyond `RECENTLY_VERIFIED_MS`, that must be certain: the file has not grown, and this process has read nothing from any disk.
  * A read returns the same batches as without this class.
  */
 import type { BatchBoundary, Offset, PageCache } from '@millrace/base'
 import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
+import { catchDiskError } from '../files/disk-step.ts'
 import type { LogComponents } from '../log/log-components.ts'
 import type { ReadLimits, VerifiedRange } from '../log/log-reader.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -17,7 +18,7 @@ import type { IntactRange, VerificationStamp, VerifiedRanges } from './verified-
 
 /** Reads don't verify batches that were appended or verified this recently. */
 export const RECENTLY_VERIFIED_MS = 2000
-/** This limits the one change that goes unnoticed: a page is evicted, and some other read brings it back from a corrupt disk. */
+/** This limits what goes unnoticed: a bit that flips in memory, or an evicted page that another program reads from a corrupt disk. */
 const UNCHANGED_FILE_MS = 30_000
 /** A smaller range is cheaper to verify again than to remember. */
 export const RANGE_BYTES_MIN = 64 * 1024
@@ -35,6 +36,9 @@ export class TrustedReads {
   readonly #isRecentlyAppended: (offset: Offset) => boolean
   #distrustCount = 0
   #isVerifying = false
+  #activeReadAtMs = -Infinity
+  /** The versions of a segment's file around a run of our own appends. */
+  #appended: { readonly baseOffset: Offset; readonly before: number; readonly after: number } | null = null
 
   constructor(
     parts: LogComponents,
@@ -49,15 +53,28 @@ export class TrustedReads {
   }
 
   /** Call this before `find`, and before the verification that `onVerified` reports. @throws DiskError */
-  stampOf({ file, writtenBytes }: Segment): VerificationStamp {
-    const { options, flusher } = this.#parts
-    const generation = flusher.generation + this.#distrustCount
+  stampOf(segment: Segment): VerificationStamp {
+    const { options, flusher, segments } = this.#parts
+    const atMs = options.clock.monoMs()
+    if (segment === segments.active) this.#activeReadAtMs = atMs
     return {
-      atMs: options.clock.monoMs(),
-      fileVersion: this.#pages.versionOf(file),
-      writtenBytes,
-      generation,
+      atMs,
+      fileVersion: this.#versionOf(segment),
+      writtenBytes: segment.writtenBytes,
+      diskReads: this.#pages.diskReads(),
+      generation: flusher.generation + this.#distrustCount,
     }
+  }
+
+  /** Runs `write`, and keeps it from ending the trust in the active segment's ranges. An error merely ends that trust. */
+  aroundAppend(active: Segment, write: () => void): void {
+    const isWatched = this.#parts.options.clock.monoMs() - this.#activeReadAtMs < RECENTLY_VERIFIED_MS
+    let before = NaN
+    if (isWatched) catchDiskError(() => (before = this.#versionOf(active)))
+    write()
+    if (Number.isNaN(before)) return
+    const { baseOffset, file } = active
+    catchDiskError(() => (this.#appended = { baseOffset, before, after: this.#pages.versionOf(file) }))
   }
 
   /** @returns null unless all batches that fit into the read are trusted. @throws DiskError */
@@ -114,9 +131,19 @@ export class TrustedReads {
   #trustedRange(segment: Segment, offset: Offset, now: VerificationStamp): IntactRange | null {
     const range = this.#ranges.find(segment, offset)
     if (range === null || range.stamp.generation !== now.generation) return null
-    const { atMs, fileVersion, writtenBytes } = range.stamp
-    if (now.writtenBytes > writtenBytes) return now.atMs - atMs < RECENTLY_VERIFIED_MS ? range : null
-    return now.fileVersion === fileVersion && now.atMs - atMs < UNCHANGED_FILE_MS ? range : null
+    const { atMs, fileVersion, writtenBytes, diskReads } = range.stamp
+    if (now.fileVersion !== fileVersion) return null
+    // An append can hide a write of the same instant. A read from the disk, and the kernel's read-ahead, can bring back evicted pages.
+    const isCertain = now.writtenBytes === writtenBytes && now.diskReads === diskReads
+    return now.atMs - atMs < (isCertain ? UNCHANGED_FILE_MS : RECENTLY_VERIFIED_MS) ? range : null
+  }
+
+  /** Changes with each write to the file, except with those that `aroundAppend` has watched. @throws DiskError */
+  #versionOf(segment: Segment): number {
+    const [version, appended] = [this.#pages.versionOf(segment.file), this.#appended]
+    return appended?.baseOffset === segment.baseOffset && appended.after === version
+      ? appended.before
+      : version
   }
 
   /** Verifies ranges of the size of this read, which ends at `readEnd`, unless enough of them are trusted already. */

@@ -13,6 +13,8 @@ export interface VerificationStamp {
   /** See `PageCache.versionOf`. */
   readonly fileVersion: number
   readonly writtenBytes: number
+  /** See `PageCache.diskReads`. */
+  readonly diskReads: number
   /** Rises whenever all of the log's ranges become void. */
   readonly generation: number
 }

@@ -40,6 +40,8 @@ export interface LogAppenderOptions {
   readonly flusher: Flusher
   readonly producers: LogProducers
   config(): LogConfig
+  /** Must call `write`, which appends to the segment's file. */
+  aroundWrite(active: Segment, write: () => void): void
   /** Called when a write fails. The segment file is unchanged, unless the error is a `DirtyTailError`. */
   onWriteError(error: DiskError): void
 }
@@ -144,7 +146,7 @@ export class LogAppender {
     if (this.#staged.isEmpty) return
     const bytes = active.sizeBytes - active.writtenBytes
     try {
-      this.#staged.write(active)
+      this.#options.aroundWrite(active, () => this.#staged.write(active))
     } catch (error) {
       this.#rollBack()
       // A partial write may have been truncated. Force a segment fsync, so that those bytes can't reappear after a crash.

@@ -129,6 +129,7 @@ export class Log {
       flusher: this.#flusher,
       producers: this.#producers,
       config: () => this.#config,
+      aroundWrite: (active, write) => this.integrity.aroundAppend(active, write),
       onWriteError: (error) => this.#onWriteError(error),
     })
     const parts = this.#bundleComponents()

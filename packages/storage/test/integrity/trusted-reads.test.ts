@@ -136,14 +136,27 @@ describe('a corrupt batch reaches no reader', () => {
     expect(readAll(8).end).toBe(10)
   })
 
-  it('two seconds after its verification, if appends hide the write', () => {
-    const { readAll, flip, log, clock } = backlog()
+  it.for([0, 1, 2])('if another program writes it after %d of two appends', (count) => {
+    const { readAll, flip, log } = backlog()
     readAll()
-    write(log, Buffer.from(BATCH))
-    expect(readAll().batchesRead).toBeLessThanOrEqual(1)
-    flip(20)
-    clock.monoNow += 2000
+    for (let index = 0; index <= 2; index++) {
+      if (index === count) flip(20)
+      if (index < 2) write(log, Buffer.from(BATCH))
+    }
     expect(readAll().end).toBe(20)
+  })
+
+  it.for([
+    ['appends could hide the write', ({ log }) => [1, 2].map(() => write(log, Buffer.from(BATCH)))],
+    ['the process has read from a disk', ({ disk }) => vi.spyOn(disk.pages, 'diskReads').mockReturnValue(8)],
+  ])('two seconds after its verification, if %s', ([, change]) => {
+    const rig = backlog()
+    rig.readAll()
+    change(rig)
+    expect(rig.readAll().batchesRead).toBeLessThanOrEqual(2)
+    rig.rot(20)
+    rig.clock.monoNow += 2000
+    expect(rig.readAll().end).toBe(20)
   })
 
   it('if its pages have left the cache', () => {
