@@ -453,6 +453,23 @@ interface FileAddress {
   /** No other file has this identity while the file is open. */
   readonly identity: string;
 }
+/** Where a record batch begins in a file, or where the file's batches end. */
+interface BatchBoundary {
+  readonly position: number;
+  readonly offset: Offset;
+}
+interface VerifyRequest {
+  readonly from: BatchBoundary;
+  /** No batch may end after this position. */
+  readonly endPosition: number;
+  readonly leaderEpoch: number;
+  /** Each range has as many batches as fit into this size, but at least one. */
+  readonly rangeBytes: number;
+  /** From 1 to 16. */
+  readonly rangesMax: number;
+  /** False if it would wait for the disk. It is then skipped during any load, and holds up no other verification. */
+  readonly isCached: boolean;
+}
 /** The operating system's cache of file content, from which a `FileSink` sends. Failures throw a `DiskError`. */
 interface PageCache {
   /** Whether a `FileSink` may send this file. False on file systems where `detach` does not work. */
@@ -463,6 +480,18 @@ interface PageCache {
   has(file: FileId, position: number, length: number): boolean;
   /** Reads these bytes into the cache, on another thread. It never fails: the read that follows reports any error. */
   load(file: FileId, position: number, length: number, done: () => void): void;
+  /**
+   * Verifies record batches on another thread. `done` runs later, and gets the end of each range of intact batches. It never
+   * fails: the result ends before the first batch that is unreadable, corrupt, empty, or not the expected one.
+   */
+  verify(file: FileId, request: VerifyRequest, done: (ends: BatchBoundary[]) => void): void;
+  /**
+   * A number that changes when a program writes to the file. Unlike the modification time, it can't be set back. It may miss a
+   * write through a memory mapping, and one that follows another within milliseconds.
+   */
+  versionOf(file: FileId): number;
+  /** A number that rises when any thread of this process reads from a disk instead of the cache, or makes the kernel read ahead. */
+  diskReads(): number;
   /** Frees the pages that lie within these bytes, except those not yet on disk. `length` must be positive. */
   drop(file: FileId, position: number, length: number): void;
   /**

@@ -46,7 +46,9 @@ async function counted(target: Target, work: () => Promise<unknown>): Promise<Fi
   const before = await countRequests()
   const args = ['stat', '-x', ',', '-e', Object.values(EVENTS).join(), '-p', target.brokerPids.join()]
   const ended = Promise.withResolvers<string>()
-  const perf = execFile('perf', args, (error, _stdout, stderr) => ended.resolve(stderr || String(error)))
+  const perf = execFile('perf', args, (error, _stdout, stderr) =>
+    ended.resolve(stderr || (error?.message ?? '')),
+  )
   try {
     await delay(PERF_START_MS)
     await work()
@@ -77,7 +79,8 @@ for (const system of flags.systems.split(',')) {
   for (const [clientName, client] of clients)
     for (const partitions of flags.partitions.split(',').map(Number)) {
       const name = `load-${topicCount++}`
-      await using _topic = await newTopic(target, name, partitions)
+      await using made = new AsyncDisposableStack()
+      made.use(await newTopic(target, name, partitions))
       const load = {
         records: Math.round((megabytes * 1e6) / BYTES),
         bytes: BYTES,

@@ -74,6 +74,6 @@ it.each(COMPARISONS)('$program saves medians and ratios, and nothing of an incom
   const section = sectionOf(comparison, readResults(comparison, directory.path))
   expect(section).toContain('| 100 MB/s, 6 s/GB |')
   expect(section).toContain('| 200 MB/s, 3 s/GB (2.00×, 0.50×) |')
-  expect(section).toContain('| 2 M/s, 3 s/GB (2.00×, 0.50×) |')
+  expect(section.includes('| 2 M/s, 3 s/GB (2.00×, 0.50×) |')).toBe(section.includes('100 B'))
   expect(section).toContain('up to 4.0×')
 })
