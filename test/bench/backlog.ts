@@ -9,8 +9,8 @@ import { syncDisks } from '../rig/system.ts'
 import { type Broker, BROKER_PARTITIONS, type BrokerLoad, measureBroker } from './broker-load.ts'
 import type { Figures } from './samples.ts'
 
-/** Longer than a broker trusts the records that it has written or verified, which is 30 s at most. */
-export const BACKLOG_AGE_MS = 32_000
+/** Longer than a broker trusts the records that it has written or verified, which is two seconds. */
+export const BACKLOG_AGE_MS = 3000
 
 interface Topic {
   readonly load: BrokerLoad

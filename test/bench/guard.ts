@@ -13,7 +13,7 @@
  * `--plant` tests the guard: those processes of this checkout waste a third more CPU time (guard/planted-slowdown.ts).
  * The guard then also measures the size of that slowdown, against this checkout without it.
  *
- * Needs Linux, gcc, librdkafka-dev, and 6 GB of free memory and disk. The first run builds the release, which takes a minute.
+ * Needs Linux, gcc, librdkafka-dev, and 4 GB of free memory and disk. The first run builds the release, which takes a minute.
  */
 import { availableParallelism } from 'node:os'
 import { releases } from '../previous/releases.ts'

@@ -434,8 +434,6 @@ export interface PageCache {
    * write through a memory mapping, and one that follows another within milliseconds.
    */
   versionOf(file: FileId): number
-  /** A number that rises when any thread of this process reads from a disk instead of the cache, or makes the kernel read ahead. */
-  diskReads(): number
   /** Frees the pages that lie within these bytes, except those not yet on disk. `length` must be positive. */
   drop(file: FileId, position: number, length: number): void
   /**

@@ -54,7 +54,7 @@ const TURN_RECORDS = 64_000
 const REPLICATED_RECORDS = 40_000
 const TURNS_PER_TOPIC = 4
 /** So many rounds can follow each other before the first topic must be old enough again. */
-const BACKLOG_TOPICS = 28
+const BACKLOG_TOPICS = 10
 
 let topicCount = 0
 

@@ -44,7 +44,7 @@ export const corruptionMutants: readonly Mutant[] = [
     'A verified range stays trusted after a write to its file',
     {
       file: `${INTEGRITY}/trusted-reads.ts`,
-      find: 'now.fileVersion !== fileVersion',
+      find: 'now.fileVersion !== range.stamp.fileVersion',
       replace: 'false',
     },
   ),

@@ -121,10 +121,6 @@ export class NodePageCache implements PageCache {
     return this.#files.withDescriptor(id, 'stat', (descriptor) => fs.fstatSync(descriptor).ctimeMs)
   }
 
-  diskReads(): number {
-    return process.resourceUsage().fsRead
-  }
-
   drop(id: FileId, position: number, length: number): void {
     const result = this.#files.withDescriptor(id, 'read', (descriptor) =>
       this.#addon.drop(descriptor, position, length),

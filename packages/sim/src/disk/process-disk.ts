@@ -43,7 +43,6 @@ export function createProcessDisk(disk: SimDisk, owner: Incarnation, trace: Trac
       load: (file, position, length, done) => diskIfAlive().pages.load(file, position, length, done),
       verify: (file, request, done) => diskIfAlive().pages.verify(file, request, done),
       versionOf: (file) => diskIfAlive().pages.versionOf(file),
-      diskReads: () => diskIfAlive().pages.diskReads(),
       drop: (file, position, length) => diskIfAlive().pages.drop(file, position, length),
       detach: (file, position) => diskIfAlive().pages.detach(file, position),
     },

@@ -29,7 +29,6 @@ export function createSimPageCache({
 }: SimPagesOptions): PageCache {
   const identities = new WeakMap<SimFile, string>()
   let lastIdentity = 0
-  let loadCount = 0
   return {
     canSend: () => true,
     handleOf: (id) => fileOf(id) as unknown as FileHandle,
@@ -41,11 +40,7 @@ export function createSimPageCache({
       fileOf(id)
       return rng.below(CACHE_MISS_ONE_IN) > 0
     },
-    load(_id, _position, _length, done) {
-      loadCount++
-      scheduleCompletion(done)
-    },
-    diskReads: () => loadCount,
+    load: (_id, _position, _length, done) => scheduleCompletion(done),
     verify(id, request, done) {
       const ends = intactRangesOf(fileOf(id), request)
       scheduleCompletion(() => done(ends))

@@ -4,8 +4,8 @@
  * behind fsyncs: a read that finds nothing here verifies its batches itself.
  *
  * Owns: the log's one pending verification. Must not know: corrupt ranges, readers.
- * Invariant: a range is trusted only while it is in the page cache, and no other program is known to have written to its file.
- * Beyond `RECENTLY_VERIFIED_MS`, that must be certain: the file has not grown, and this process has read nothing from any disk.
+ * Invariant: a range is trusted for as long as a new batch is, and only while it is in the page cache and no other program is known to
+ * have written to its file.
  * A read returns the same batches as without this class.
  */
 import type { BatchBoundary, Offset, PageCache } from '@millrace/base'
@@ -16,10 +16,11 @@ import type { ReadLimits, VerifiedRange } from '../log/log-reader.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { IntactRange, VerificationStamp, VerifiedRanges } from './verified-ranges.ts'
 
-/** Reads don't verify batches that were appended or verified this recently. */
+/**
+ * Reads don't verify batches that were appended or verified this recently. Don't lengthen it: some changes can't be noticed, such as a
+ * write through a memory mapping, or an evicted page that the kernel's read-ahead brings back from a corrupt disk.
+ */
 export const RECENTLY_VERIFIED_MS = 2000
-/** This limits what goes unnoticed: a bit that flips in memory, or an evicted page that another program reads from a corrupt disk. */
-const UNCHANGED_FILE_MS = 30_000
 /** A smaller range is cheaper to verify again than to remember. */
 export const RANGE_BYTES_MIN = 64 * 1024
 const RANGE_BYTES_MAX = 2 * 1024 * 1024
@@ -60,8 +61,6 @@ export class TrustedReads {
     return {
       atMs,
       fileVersion: this.#versionOf(segment),
-      writtenBytes: segment.writtenBytes,
-      diskReads: this.#pages.diskReads(),
       generation: flusher.generation + this.#distrustCount,
     }
   }
@@ -131,11 +130,8 @@ export class TrustedReads {
   #trustedRange(segment: Segment, offset: Offset, now: VerificationStamp): IntactRange | null {
     const range = this.#ranges.find(segment, offset)
     if (range === null || range.stamp.generation !== now.generation) return null
-    const { atMs, fileVersion, writtenBytes, diskReads } = range.stamp
-    if (now.fileVersion !== fileVersion) return null
-    // An append can hide a write of the same instant. A read from the disk, and the kernel's read-ahead, can bring back evicted pages.
-    const isCertain = now.writtenBytes === writtenBytes && now.diskReads === diskReads
-    return now.atMs - atMs < (isCertain ? UNCHANGED_FILE_MS : RECENTLY_VERIFIED_MS) ? range : null
+    if (now.fileVersion !== range.stamp.fileVersion) return null
+    return now.atMs - range.stamp.atMs < RECENTLY_VERIFIED_MS ? range : null
   }
 
   /** Changes with each write to the file, except with those that `aroundAppend` has watched. @throws DiskError */

@@ -12,9 +12,6 @@ export interface VerificationStamp {
   readonly atMs: number
   /** See `PageCache.versionOf`. */
   readonly fileVersion: number
-  readonly writtenBytes: number
-  /** See `PageCache.diskReads`. */
-  readonly diskReads: number
   /** Rises whenever all of the log's ranges become void. */
   readonly generation: number
 }

@@ -114,18 +114,3 @@ it.runIf(real.pages !== undefined)(
       .not.toBe(version)
   },
 )
-
-it.runIf(real.pages !== undefined)(
-  'a read of evicted pages counts as a read from the disk',
-  async ({ skip }) => {
-    const path = temporaryPath()
-    writeFileSync(path, Buffer.alloc(2 ** 20, 1), { flush: true })
-    const file = real.open(path, 'read')
-    onTestFinished(() => real.close(file))
-    real.pages.drop(file, 0, 2 ** 20)
-    skip(real.pages.has(file, 0, 2 ** 20), 'this file system keeps its files in memory')
-    const before = real.pages.diskReads()
-    await new Promise((done) => real.pages.load(file, 0, 2 ** 20, done))
-    expect(real.pages.diskReads()).toBeGreaterThan(before)
-  },
-)

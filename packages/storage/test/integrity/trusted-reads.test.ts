@@ -78,6 +78,13 @@ describe('a backlog', () => {
     expect(verify).not.toHaveBeenCalled()
   })
 
+  it('is not verified again because a producer appends to it', () => {
+    const { readAll, log } = backlog()
+    readAll()
+    for (let index = 0; index < 2; index++) write(log, Buffer.from(BATCH))
+    expect(readAll().batchesRead).toBeLessThanOrEqual(2)
+  })
+
   it('is read once for a reader that needs a copy', () => {
     const { readAll } = backlog()
     readAll()
@@ -146,19 +153,6 @@ describe('a corrupt batch reaches no reader', () => {
     expect(readAll().end).toBe(20)
   })
 
-  it.for([
-    ['appends could hide the write', ({ log }) => [1, 2].map(() => write(log, Buffer.from(BATCH)))],
-    ['the process has read from a disk', ({ disk }) => vi.spyOn(disk.pages, 'diskReads').mockReturnValue(8)],
-  ])('two seconds after its verification, if %s', ([, change]) => {
-    const rig = backlog()
-    rig.readAll()
-    change(rig)
-    expect(rig.readAll().batchesRead).toBeLessThanOrEqual(2)
-    rig.rot(20)
-    rig.clock.monoNow += 2000
-    expect(rig.readAll().end).toBe(20)
-  })
-
   it('if its pages have left the cache', () => {
     const { readAll, rot, has } = backlog()
     readAll()
@@ -177,10 +171,10 @@ describe('a corrupt batch reaches no reader', () => {
     expect(readAll().end).toBe(20)
   })
 
-  it('after 30 seconds, whatever has changed it', () => {
+  it('after two seconds, whatever has changed it', () => {
     const { readAll, rot, clock } = backlog()
     readAll()
-    clock.monoNow += 29_999
+    clock.monoNow += 1999
     expect(readAll().batchesRead).toBe(0)
     rot(20)
     clock.monoNow += 1
