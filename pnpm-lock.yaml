@@ -12,6 +12,9 @@ catalogs:
     '@bufbuild/protobuf':
       specifier: 2.17.0
       version: 2.17.0
+    '@durable-streams/client':
+      specifier: 0.2.7
+      version: 0.2.7
     '@nestjs/common':
       specifier: 12.7.2
       version: 12.7.2
@@ -246,6 +249,9 @@ importers:
       '@arethetypeswrong/core':
         specifier: 'catalog:'
         version: 0.18.5
+      '@durable-streams/client':
+        specifier: 'catalog:'
+        version: 0.2.7
       '@millrace/backup':
         specifier: workspace:*
         version: link:packages/backup
@@ -264,6 +270,9 @@ importers:
       '@millrace/dashboard':
         specifier: workspace:*
         version: link:packages/dashboard
+      '@millrace/feed':
+        specifier: workspace:*
+        version: link:packages/feed
       '@millrace/kafkajs':
         specifier: workspace:*
         version: link:packages/kafkajs
@@ -717,6 +726,22 @@ importers:
       vega-datasets:
         specifier: 'catalog:'
         version: 3.2.1
+
+  packages/feed:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+      '@millrace/reader':
+        specifier: workspace:*
+        version: link:../reader
+    devDependencies:
+      '@millrace/consumer-client':
+        specifier: workspace:*
+        version: link:../consumer-client
 
   packages/handlers:
     dependencies:
@@ -1533,6 +1558,11 @@ packages:
       search-insights:
         optional: true
 
+  '@durable-streams/client@0.2.7':
+    resolution: {integrity: sha512-oxWbPEo8NO1Ruv9UgUVu3OswdE2z5ERhjccaujlpwe4tWuVd+Y/kdx+HtrkOnwN+bnRHTlxKYUNY8JTyrnhKew==}
+    engines: {node: '>=18.0.0'}
+    hasBin: true
+
   '@emnapi/core@1.11.2':
     resolution: {integrity: sha512-TC8MkTuZUtcTSiFeuC0ksCh9QIJ5+F21MvZ4Wn4ORfYaFJ/0dsiudv5tVkejgwZlwQ39jL9WWDe2lz8x0WglOA==}
 
@@ -1897,6 +1927,9 @@ packages:
   '@lukeed/csprng@1.1.0':
     resolution: {integrity: sha512-Z7C/xXCiGWsg0KuKsHTKJxbWhpI3Vs5GwLfOean7MGyVFGqdRgBbAjOCh6u4bbjPc/8MJ2pZmK/0DLdCbivLDA==}
     engines: {node: '>=8'}
+
+  '@microsoft/fetch-event-source@2.0.1':
+    resolution: {integrity: sha512-W6CLUJ2eBMw3Rec70qrsEW0jOm/3twwJv21mrmj2yORiaVmVYGS4sSS5yUwvQc1ZlDLYGPnClVWmUUMagKNsfA==}
 
   '@msgpack/msgpack@3.1.3':
     resolution: {integrity: sha512-47XIizs9XZXvuJgoaJUIE2lFoID8ugvc0jzSHP+Ptfk8nTbnR8g788wv48N03Kx0UkAv559HWRQ3yzOgzlRNUA==}
@@ -5653,6 +5686,10 @@ snapshots:
     transitivePeerDependencies:
       - '@algolia/client-search'
 
+  '@durable-streams/client@0.2.7':
+    dependencies:
+      '@microsoft/fetch-event-source': 2.0.1
+
   '@emnapi/core@1.11.2':
     dependencies:
       '@emnapi/wasi-threads': 1.2.2
@@ -5898,6 +5935,8 @@ snapshots:
       '@braidai/lang': 1.1.2
 
   '@lukeed/csprng@1.1.0': {}
+
+  '@microsoft/fetch-event-source@2.0.1': {}
 
   '@msgpack/msgpack@3.1.3': {}
 

@@ -21,6 +21,7 @@ packageExtensions:
 catalog:
   '@arethetypeswrong/core': 0.18.5
   '@bufbuild/protobuf': 2.17.0
+  '@durable-streams/client': 0.2.7
   '@nestjs/common': 12.7.2
   '@nestjs/core': 12.7.0
   '@nestjs/microservices': 12.6.3

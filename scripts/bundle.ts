@@ -152,7 +152,7 @@ await bundleProgram(folderOf('cli'))
 if (only !== '--program') {
   const alone = ALONE.map(folderOf)
   for (const folder of libraries) await (alone.includes(folder) ? bundleAlone(folder) : bundlePart(folder))
-  const others = ['testkit', 'nestjs'].map(folderOf)
+  const others = ['testkit', 'nestjs', 'feed'].map(folderOf)
   for (const folder of others) await bundleAlone(folder)
   const { bundleKafkajs } = await import('./bundling/kafkajs.ts')
   writes.push(await bundleKafkajs(folderOf('kafkajs')))

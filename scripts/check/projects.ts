@@ -16,7 +16,7 @@ const PATTERNS = {
   /** A Docker engine. */
   compose: ['test/integration/compose.test.ts'],
   /** Chromium. */
-  browser: ['test/integration/{dashboard*,manual-site}.test.ts'],
+  browser: ['test/integration/{dashboard*,feed-browser,manual-site}.test.ts'],
   /** Nodes as processes, or other people's clients. */
   integration: [
     'test/{integration,oracle,ecosystem,kafkajs,kafka-versions}/**/*.test.ts',

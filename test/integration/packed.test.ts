@@ -296,6 +296,7 @@ describe('each package', () => {
     'cli',
     'client',
     'consumer-client',
+    'feed',
     'kafkajs',
     'nestjs',
     'producer-client',

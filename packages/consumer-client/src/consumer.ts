@@ -3,6 +3,7 @@ import { ClosedError, ConfigError, rawTopic } from '@millrace/client'
 import type { CallOptions, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
+  FEED_HOST,
   GroupReader,
   LoopWork,
   newCursor,
@@ -21,6 +22,7 @@ import type {
   BatchOf,
   ConsumedTopic,
   ConsumerOptions,
+  FeedHost,
   KeyOf,
   MessageOf,
   OneOrMore,
@@ -47,6 +49,7 @@ import type { AggregateOptions, JoinedMessage, JoinedTopic, JoinOptions } from '
 import type { PipelineOptions, StateHandler, Stream, TransformOptions } from '@millrace/streams'
 import { requireTarget, ScheduledMessages } from '@millrace/streams'
 import { ConsumerCore } from './consumer-core.ts'
+import { createFeedHost } from './feed-host.ts'
 import { Jobs, type JobsOptions } from './jobs.ts'
 import type { RunSchedulerOptions } from './schedulers.ts'
 import { Table } from './table.ts'
@@ -72,6 +75,11 @@ export class Consumer {
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
     this.#core = new ConsumerCore(options)
+  }
+
+  /** @internal For `@millrace/feed`. @unpublished */
+  [FEED_HOST](): FeedHost {
+    return createFeedHost(this.#core)
   }
 
   /** Connects to the cluster now instead of at the first message. */

@@ -1,8 +1,8 @@
 /** A topic as a table: the current value of every key, in memory, kept up to date. */
-import { asBuffer, type Clock } from '@millrace/base'
-import { MillraceError, registeredSerde, registrationOf, schemaHeaderOf, SerdeError } from '@millrace/client'
+import type { Clock } from '@millrace/base'
+import { MillraceError, registeredSerde, registrationOf, SerdeError } from '@millrace/client'
 import type { Cluster, Serde, Topic } from '@millrace/client'
-import { OffsetOutOfRangeError, Reader } from '@millrace/reader'
+import { comparableKeyOf, OffsetOutOfRangeError, Reader, toComparableKey } from '@millrace/reader'
 import type { Message, ReaderReset, ReaderStatus, ReaderWait, ReadOptions } from '@millrace/reader'
 import { TableChanges } from './table-changes.ts'
 import type { TableChange } from './table-changes.ts'
@@ -151,7 +151,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   }
 
   #entryOf(key: KeyInput): Entry<Key, Value> | undefined {
-    const bytes = this.#encodeKey(key)
+    const bytes = toComparableKey(key, this.#topic.key)
     const entry = this.#currentEntries.get(bytes)
     const error = entry === undefined ? this.#contents.errors.get(bytes) : undefined
     if (error !== undefined) throw error
@@ -242,7 +242,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
       this.#context.warnings.warn(`table-key:${topic}`, text, { topic, partition, offset })
       return null
     }
-    const bytes = toLatin1(comparableKeyOf(message, stored, this.#topic.key))
+    const bytes = comparableKeyOf(message, stored, this.#topic.key)
     const changes = contents === this.#contents ? this.#changes : null
     let decoded: { readonly key: Key } | null = null
     try {
@@ -270,40 +270,6 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     const message = `the table of ${topic} leaves a key out until a later record replaces it: ${error.message}`
     this.#context.warnings.warn(`table-value:${topic}`, message, { topic, error })
   }
-
-  #encodeKey(key: KeyInput): string {
-    const serde = this.#topic.key
-    const registration = registrationOf(serde)
-    if (registration !== undefined) return key === null ? '' : toLatin1(registration.payloadFor(key))
-    // Skip an asynchronous validator, because a lookup cannot wait for it. That is safe: an invalid key is not in the
-    // table anyway.
-    const encoded = (serde.validation?.mayBeAsync() === true ? serde.validation : serde).encode(key)
-    return encoded === null ? '' : toLatin1(typeof encoded === 'string' ? Buffer.from(encoded) : encoded)
-  }
-}
-
-/** Keys are compared without their schema id, so that a key stays the same when its schema changes. */
-function comparableKeyOf(
-  message: Message<unknown, unknown>,
-  stored: Buffer,
-  serde: Serde<unknown, never>,
-): Uint8Array {
-  const registration = registrationOf(serde)
-  if (registration === undefined) return stored
-  if (registration.comparesDecodedKeys !== true)
-    return registration.payloadIn(stored, schemaHeaderOf(message.headers, 'key'))
-  try {
-    return registration.payloadFor(message.key as never)
-  } catch (error) {
-    // The caller decodes the key again, and reports the error.
-    if (error instanceof SerdeError) return stored
-    throw error
-  }
-}
-
-/** Converts bytes to a compact string, with one character per byte, for use as a `Map` key. */
-function toLatin1(bytes: Uint8Array): string {
-  return asBuffer(bytes).toString('latin1')
 }
 
 /** Wraps the topic's serdes so that they decode null as null, and copy all other bytes before decoding. */

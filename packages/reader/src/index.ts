@@ -1,4 +1,5 @@
 export { CallerContext } from './caller-context.ts'
+export { comparableKeyOf, toComparableKey } from './comparable-key.ts'
 export {
   CONSUMER_OPTION_NAMES,
   READ_OPTION_NAMES,
@@ -16,6 +17,7 @@ export { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts
 export { needsValidation, createValidatedMessage } from './delivery/validated-messages.ts'
 export { WriterSchemas } from './delivery/writer-schemas.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
+export { FEED_HOST, type FeedHost, type TopicOffsets } from './feed-host.ts'
 export type { PartitionCursor } from './fetch/partition-cursor.ts'
 export {
   GROUP_OPTION_NAMES,

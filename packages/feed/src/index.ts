@@ -1,0 +1,3 @@
+export { Feed } from './feed.ts'
+export type { FeedOptions } from './feed-options.ts'
+export type { FeedMessage, FeedSelection } from './selection.ts'
