@@ -78,7 +78,8 @@ export class Subscriber implements TailListener {
   }
 
   onRecords(formerEndOffsets: Offsets): void {
-    this.#leaveIdle(formerEndOffsets)
+    this.#advanceIfIdle(formerEndOffsets)
+    this.#isIdle = false
     this.#wake?.()
   }
 
@@ -105,13 +106,13 @@ export class Subscriber implements TailListener {
   }
 
   /** Moves past the records of other keys, which the buffer may have evicted since. */
-  #leaveIdle(endOffsets: Offsets): void {
+  #advanceIfIdle(endOffsets: Offsets): void {
     if (this.#isIdle) this.#offsets = latest(this.#offsets, endOffsets)
-    this.#isIdle = false
   }
 
   #read({ tail: { buffer }, catchUp }: Readers): string[] {
-    this.#leaveIdle(buffer.endOffsets)
+    this.#advanceIfIdle(buffer.endOffsets)
+    if (this.#isIdle) return []
     const source = distance(this.#offsets, buffer.startOffsets) === 0 ? buffer : catchUp.find(this.#offsets)
     if (source === undefined) {
       this.#load(catchUp.load(this.#offsets, () => !this.#isClosed && this.#failure === null))

@@ -24,6 +24,9 @@ export interface TailListener {
   onFailure(error: unknown): void
 }
 
+/** Each subscriber's heartbeat asks to skip markers, and that visits all partitions. */
+const SKIP_MARKERS_INTERVAL_MS = 1000
+
 export class TopicTail {
   readonly buffer: RecordBuffer<FeedRecord>
   readonly reader: Reader<unknown, unknown>
@@ -33,6 +36,7 @@ export class TopicTail {
   /** By key; null for those that listen to all keys. */
   readonly #listeners = new Map<string | null, Set<TailListener>>()
   #failure: Error | null = null
+  #skippedMarkersAtMs = -Infinity
 
   /** @throws ConfigError if the topic has too many partitions */
   constructor(context: FeedContext, { topicId, endOffsets }: TopicOffsets) {
@@ -83,7 +87,9 @@ export class TopicTail {
    * cursor before a marker would expire with it. Call it from a timer, when no batch is on its way from the reader.
    */
   skipMarkers(): void {
-    if (this.#failure !== null) return
+    const nowMs = this.#context.host.env.clock.monoMs()
+    if (this.#failure !== null || nowMs < this.#skippedMarkersAtMs + SKIP_MARKERS_INTERVAL_MS) return
+    this.#skippedMarkersAtMs = nowMs
     for (const { partition, offset } of this.reader.positions)
       if (partition < this.buffer.endOffsets.length) this.buffer.append(partition, [], offset)
   }

@@ -44,8 +44,9 @@ export function distance(from: Offsets, to: Offsets): number {
   return to.reduce((total, offset, partition) => total + Math.max(0, offset - (from[partition] ?? 0)), 0)
 }
 
-/** The greater offset of each partition. */
+/** The greater offset of each partition. It returns `other` itself if it can, so that idle subscribers share one array. */
 export function latest(one: Offsets, other: Offsets): Offsets {
+  if (!isBeyond(one, other)) return other
   const length = Math.max(one.length, other.length)
   return Array.from({ length }, (_, partition) => Math.max(one[partition] ?? 0, other[partition] ?? 0))
 }
