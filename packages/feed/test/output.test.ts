@@ -1,0 +1,52 @@
+/** `serve`, with real sockets and a real broker. */
+import { once } from 'node:events'
+import { get } from 'node:http'
+import { startCluster } from '@millrace/testkit'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { checkFeed, serveFeed } from './served-feed.ts'
+
+let cluster
+beforeAll(async () => void (cluster = await startCluster()))
+afterAll(() => cluster[Symbol.asyncDispose]())
+
+it('the Durable Streams client gets the committed records, and an error for an expired cursor', () =>
+  checkFeed(cluster.bootstrap))
+
+it('a client that has gone frees its place, even if it went before serve was called', async () => {
+  await cluster.createTopic('gone')
+  const served = []
+  await using app = await serveFeed(
+    cluster.bootstrap,
+    'gone',
+    async (feed, request, response) => {
+      if (request.url.includes('early'))
+        await once(response.on('close', () => undefined).socket.destroy(), 'close')
+      await feed.serve(request, response, { key: 'ada' })
+      served.push(request.url)
+    },
+    { responseMs: 3_600_000 },
+  )
+  const [response] = await once(get(`${app.url}?live=sse`), 'response')
+  response.destroy()
+  await once(get(`${app.url}?live=sse&early`), 'error')
+  await expect.poll(() => served.length).toBe(2)
+})
+
+it('a client that reads nothing holds back the feed for it, and does not hold up close', async () => {
+  await cluster.createTopic('stalled')
+  let [prepared, serverResponse] = [0, null]
+  const map = () => (prepared++, 'x'.repeat(1_000_000))
+  await using app = await serveFeed(cluster.bootstrap, 'stalled', (feed, request, response) =>
+    feed.serve(request, (serverResponse = response), { key: 'ada', map }),
+  )
+  await Promise.all(
+    Array.from({ length: 200 }, () => app.producer.send('stalled', { key: 'ada', value: '1' })),
+  )
+  const [response] = await once(get(`${app.url}?live=sse`), 'response')
+  response.on('error', () => undefined)
+  await expect.poll(() => serverResponse.writableNeedDrain).toBe(true)
+  expect(serverResponse.writableLength).toBeLessThan(1_100_000)
+  await app.feed.close()
+  expect(prepared).toBeLessThan(100)
+  response.destroy()
+})
