@@ -4,6 +4,7 @@
  */
 import type { Server } from 'node:http'
 import type { Writable } from 'node:stream'
+import type { Feed } from '@millrace/feed'
 import type { SchemaRegistry } from '@millrace/schemas'
 import { json, store, string, topic } from 'millrace'
 import type { Admin, Consumer, MessageOf, Producer, Transaction } from 'millrace'
@@ -62,6 +63,7 @@ export declare const bootstrap: string
 export declare const admin: Admin
 export declare const consumer: Consumer
 export declare const producer: Producer
+export declare const feed: Feed<string, Order, string>
 export declare const registry: SchemaRegistry
 export declare const tx: Transaction
 export declare const message: MessageOf<typeof flights>
@@ -86,6 +88,7 @@ export declare const charge: Work, checkFunds: Work, insert: Work, refund: Work,
 export declare const runBilling: Work, runMyApplication: Work, sendOrder: Work, sendOrders: Work
 export declare const main: Work, task: Work
 export declare const startBilling: (bootstrap: string) => Promise<AsyncDisposable>
+export declare const userIdOf: (request: Request) => Promise<string>
 export declare const fetchToken: () => Promise<string>
 export declare const load: () => Promise<string>
 export declare const invoiceFor: (order: Order) => object

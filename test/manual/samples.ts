@@ -70,7 +70,7 @@ function samplesOn(page: string, text: string, exports: Exports, given: readonly
 function packagesFor(page: string, exports: Exports): Map<string, string> {
   const own = `@millrace/${/^(?:packages|docs\/reference\/api)\/([\w-]+)/.exec(page)?.[1]}`
   const isReadme = page.startsWith('packages/')
-  const names = ['@millrace/testkit', '@millrace/schemas', 'millrace']
+  const names = ['@millrace/testkit', '@millrace/schemas', '@millrace/feed', 'millrace']
   if (isReadme || own === '@millrace/testkit' || own === '@millrace/nestjs') names.push(own)
   return new Map(names.flatMap((from) => (exports.get(from) ?? []).map((name) => [name, from] as const)))
 }
