@@ -144,7 +144,7 @@ async function completeAlone(folder: string): Promise<void> {
   writes.push(() => {
     for (const [name, text] of required) writeFileSync(join(folder, 'dist', name), text)
     replaceTypes(folder, types)
-    withoutBundled(folder, [...libraries, ...librariesOf(folder)])
+    withoutBundled(folder, [...libraries, ...librariesOf(folder)], basename(folder) !== 'feed')
   })
 }
 

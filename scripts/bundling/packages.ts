@@ -84,8 +84,13 @@ export function publishedName({ name }: Manifest): string {
 /**
  * Makes the manifest of a package that has our other packages in it: they are no dependencies any more, and their optional
  * ones are its own.
+ * @param needsOptional false for a package that has none of their code for checksums and compression
  */
-export function withoutBundled(folder: string, libraryFolders: readonly string[]): void {
+export function withoutBundled(
+  folder: string,
+  libraryFolders: readonly string[],
+  needsOptional = true,
+): void {
   const manifest = manifestOf(folder)
   const libraries = new Map(libraryFolders.map((library) => [manifestOf(library).name, manifestOf(library)]))
   const optional: Record<string, string> = {}
@@ -106,7 +111,7 @@ export function withoutBundled(folder: string, libraryFolders: readonly string[]
     name: publishedName(manifest),
     dependencies: Object.fromEntries(dependencies),
     devDependencies: undefined,
-    optionalDependencies: optional,
+    optionalDependencies: needsOptional ? optional : undefined,
   }
   writeFileSync(join(folder, 'package.json'), JSON.stringify(published, null, 2))
 }

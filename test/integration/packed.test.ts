@@ -251,6 +251,19 @@ describe('schemas', () => {
   )
 })
 
+it("a feed works with each package's consumer and topics, imported and required", async () => {
+  const folder = join(work, 'feed')
+  const ours = ['millrace', '@millrace/consumer-client', '@millrace/feed']
+  await install(folder, 'pnpm', [...ours.map((each) => `file:${tarballs.get(each)}`), ...LIKE_NPM])
+  await compile(folder, 'feed.ts')
+  await using cluster = await startCluster()
+  const { stdout } = await run(process.execPath, ['feed.js', cluster.bootstrap], { cwd: folder })
+  expect(stdout).toBe('[7] 410\n'.repeat(3))
+  // It has no client of its own, and so no native codecs.
+  expect(await textOf('@millrace/feed', 'package/package.json')).not.toContain('optionalDependencies')
+  expect(bytesBelow(join(folder, 'node_modules/@millrace/feed/dist')) / 1e6).toBeLessThanOrEqual(0.3)
+})
+
 describe('@millrace/kafkajs, installed alone as kafkajs', () => {
   let folder: string
 

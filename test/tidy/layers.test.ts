@@ -168,8 +168,8 @@ describe('the outside world', () => {
   /** Threads are the broker's own business: it starts them, and nobody else may. */
   const exceptions = new Map([
     ['node:worker_threads', /^packages\/broker\/src\//],
-    // A simulation never uses a registry's URL.
-    ['node:http', /^packages\/schemas\/src\/http-transport\.ts$/],
+    // A simulation never uses a registry's URL. The feed only names Node's types.
+    ['node:http', /^packages\/(schemas\/src\/http-transport|feed\/src\/(feed|output))\.ts$/],
     // The SQLite state files are used only if the Env asks for them.
     ['node:fs', /^packages\/streams\/src\/sqlite\//],
     ['node:os', /^packages\/streams\/src\/sqlite\//],

@@ -1,5 +1,4 @@
 export { CallerContext } from './caller-context.ts'
-export { comparableKeyOf, toComparableKey } from './comparable-key.ts'
 export {
   CONSUMER_OPTION_NAMES,
   READ_OPTION_NAMES,
@@ -17,7 +16,6 @@ export { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts
 export { needsValidation, createValidatedMessage } from './delivery/validated-messages.ts'
 export { WriterSchemas } from './delivery/writer-schemas.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
-export { FEED_HOST, type FeedHost, type TopicOffsets } from './feed-host.ts'
 export type { PartitionCursor } from './fetch/partition-cursor.ts'
 export {
   GROUP_OPTION_NAMES,
@@ -56,3 +54,5 @@ export type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf }
 export type { Acquired, AcquiredRecord } from './share/acquired-records.ts'
 export type { ShareTopics } from './share/share-leaders.ts'
 export { ShareConsumer, type ShareConsumerOptions, type ShareWork } from './share/share-consumer.ts'
+export { comparableKeyOf, toComparableKey } from './comparable-key.ts'
+export { FEED_HOST, type FeedHost, type TopicOffsets } from './feed-host.ts'
