@@ -54,3 +54,5 @@ export type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf }
 export type { Acquired, AcquiredRecord } from './share/acquired-records.ts'
 export type { ShareTopics } from './share/share-leaders.ts'
 export { ShareConsumer, type ShareConsumerOptions, type ShareWork } from './share/share-consumer.ts'
+export { comparableKeyOf, toComparableKey } from './comparable-key.ts'
+export { FEED_HOST, type FeedHost, type TopicOffsets } from './feed-host.ts'
