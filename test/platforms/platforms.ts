@@ -18,6 +18,8 @@ export const VERSIONS = {
   newestNode: '26.15.1',
   bun: '1.5.0',
   deno: '2.9.10',
+  workerd: '1.20270101.1',
+  wrangler: '4.180.0',
 } as const
 
 interface Launch {

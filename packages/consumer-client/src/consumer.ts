@@ -72,6 +72,7 @@ export class Consumer {
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
     this.#core = new ConsumerCore(options)
+    this.#core.cluster.requestGuard?.guardMethods(this, Consumer)
   }
 
   /** Connects to the cluster now instead of at the first message. */

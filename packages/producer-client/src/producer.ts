@@ -77,6 +77,7 @@ export class Producer {
       ...this.#pipelineOptions,
       adaptsLinger: typeof lingerMs !== 'number',
     })
+    this.#cluster.requestGuard?.guardAsyncMethods(this, Producer)
   }
 
   /** @internal Serializes and copies a record now, to be sent later as raw bytes. Throws if the record is invalid. */

@@ -1,5 +1,6 @@
 /** Captures the async context in which `Consumer.run` or a similar method was called, and runs handlers in it. */
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { platform } from '@millrace/base/node/platform'
 
 const ASYNC_RESOURCE_TYPE = 'MillraceHandler'
 let enterWithLeaks: boolean | undefined
@@ -19,7 +20,7 @@ function callInNewResource<A, B, Result>(handler: (a: A, b: B) => Result, a: A, 
 
 export class CallerContext {
   readonly #resource = new AsyncResource(ASYNC_RESOURCE_TYPE)
-  readonly #needsOwnResource = (enterWithLeaks ??= doesEnterWithLeak())
+  readonly #needsOwnResource = (enterWithLeaks ??= platform.hasFullAsyncLocalStorage && doesEnterWithLeak())
 
   /** Runs `handler` in the captured context. A store that it sets with `enterWith` doesn't leak to any other code. */
   call<A, B, Result>(handler: (a: A, b: B) => Result, a: A, b: B): Result {

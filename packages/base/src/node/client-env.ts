@@ -7,6 +7,7 @@ import { nodeClock } from './clock.ts'
 import { silentLog } from './log.ts'
 import { nodeNet } from './net.ts'
 import { nodeHeartbeatThread } from './heartbeat-thread.ts'
+import { platform } from './platform.ts'
 import { nodeEntropy, nodeRng } from './random.ts'
 import { nodeTimers } from './timers.ts'
 
@@ -27,13 +28,14 @@ function createEnv(log: Logger, pulse: ClientEnv['pulse']): ClientEnv {
   if (simulated !== undefined) return simulated()
   return {
     clock: nodeClock,
-    timers: nodeTimers,
+    // Clients with the same `timers` object share some timers.
+    timers: platform.tiesIoToRequests ? { ...nodeTimers } : nodeTimers,
     rng: nodeRng(),
     entropy: nodeEntropy,
     net: nodeNet(),
     log,
-    pulse,
-    stateFiles: 'sqlite',
+    pulse: platform.hasThreadsAndFiles ? pulse : undefined,
+    stateFiles: platform.hasThreadsAndFiles ? 'sqlite' : undefined,
     saltPassword: saltInThreadPool,
     softwareVersion: VERSION,
   }

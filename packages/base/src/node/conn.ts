@@ -8,6 +8,7 @@ import type { OnReadOpts, Socket } from 'node:net'
 import { type CloseReason, type Conn, type ConnEvents, type Endpoint, RECEIVE_AHEAD_BYTES } from '../env.ts'
 import { byteLength } from '../file-range.ts'
 import { queueMicrotask } from '../microtask.ts'
+import { platform } from './platform.ts'
 import { isPlaintextPeerError, explainTlsError } from './tls-errors.ts'
 import { unsentBytes } from './unsent-bytes.ts'
 
@@ -146,6 +147,12 @@ export class NodeConn implements Conn {
     // After the handshake Node reports a TLS error and leaves the socket open, although nothing more can be read from it.
     this.#socket.destroy()
     if (this.#reason !== null) return
+    if (this.#isEncrypted && !this.#open && error.code === undefined && !platform.explainsTlsFailures) {
+      // `reset` makes the client check whether the port speaks plaintext.
+      this.#reason = 'reset'
+      this.#detail = `the connection or its TLS handshake failed, and ${platform.runtime} hides the reason. The server needs a certificate from a public CA, for this host name`
+      return
+    }
     const trouble = explainTlsError(error, this.#open)
     this.#reason = trouble === null ? toCloseReason(error, this.#open) : 'untrusted'
     this.#detail = trouble ?? explainDenoDenial(error)

@@ -6,11 +6,19 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 
+interface WorkerdGlobal {
+  readonly compatibilityFlags?: Readonly<Record<string, boolean>>
+}
+
 const isLinux = (): boolean => process.platform === 'linux'
 const isWindows = (): boolean => process.platform === 'win32'
 const isBun = (): boolean => 'bun' in process.versions
 const isDeno = (): boolean => 'deno' in process.versions
-const isNode = (): boolean => !isBun() && !isDeno()
+/** The runtime of Cloudflare Workers. It imitates Node's `process.versions`, so only its globals tell them apart. */
+const workerd = (): WorkerdGlobal | undefined => (globalThis as { Cloudflare?: WorkerdGlobal }).Cloudflare
+const isWorkerd = (): boolean =>
+  workerd() !== undefined && globalThis.navigator?.userAgent === 'Cloudflare-Workers'
+const isNode = (): boolean => !isBun() && !isDeno() && !isWorkerd()
 
 export const platform = {
   /** The platform suffix of native binaries, such as `linux-x64`. */
@@ -22,6 +30,7 @@ export const platform = {
 
   /** The runtime's name and version for messages, such as `Bun 1.5.0`. */
   get runtime(): string {
+    if (isWorkerd()) return 'Cloudflare Workers'
     const name = isBun() ? 'Bun' : isDeno() ? 'Deno' : 'Node'
     return `${name} ${process.versions[name.toLowerCase()]}`
   },
@@ -44,6 +53,33 @@ export const platform = {
   /** Whether `port.on('message')` visits every byte of a message. Deno does, in search of ports, at about 3 MB/s. */
   get scansThreadMessages(): boolean {
     return isDeno()
+  },
+  /** Whether sockets and timers belong to the HTTP request that created them, and end with it. */
+  get tiesIoToRequests(): boolean {
+    return isWorkerd()
+  },
+  /** Whether the result of `AsyncLocalStorage.snapshot()` throws in another request. That depends on the compatibility date. */
+  get tiesSnapshotsToRequests(): boolean {
+    return workerd()?.compatibilityFlags?.['bind_asynclocalstorage_snapshot_to_request'] === true
+  },
+  /** Whether `AsyncLocalStorage` has the experimental methods `enterWith` and `disable`. */
+  get hasFullAsyncLocalStorage(): boolean {
+    return !isWorkerd()
+  },
+  /** Whether a program can start threads, and keep files. */
+  get hasThreadsAndFiles(): boolean {
+    return !isWorkerd()
+  },
+  /**
+   * Whether a client can configure TLS. Cloudflare Workers check the certificate against the host name and their own CAs. They
+   * ignore most options without an error, and hide the certificate.
+   */
+  get appliesTlsOptions(): boolean {
+    return !isWorkerd()
+  },
+  /** Whether the error of a failed TLS handshake has a code that names the cause. */
+  get explainsTlsFailures(): boolean {
+    return !isWorkerd()
   },
   /** Whether TLS applies revocation lists. Deno ignores them without an error. */
   get checksRevocations(): boolean {

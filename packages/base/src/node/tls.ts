@@ -16,6 +16,7 @@ interface TlsConnector {
 export function tlsConnector(options: TlsOptions): TlsConnector {
   for (const name of Object.keys(options))
     if (!TLS_OPTION_NAMES.includes(name)) throw createUnknownOptionError(name)
+  if (!platform.appliesTlsOptions) return fixedTlsConnector(options)
   if (options.ciphers !== undefined && !platform.appliesCipherLists)
     throw new TlsOptionsError(
       `${platform.runtime} does not enforce tls.ciphers: run this client with Node, or remove the option`,
@@ -31,6 +32,19 @@ export function tlsConnector(options: TlsOptions): TlsConnector {
     })
   }
   return { connect, options: () => credentials.current().options }
+}
+
+/** For a runtime that checks certificates in its own way. Accepts only the options that ask for what it does anyway. */
+function fixedTlsConnector(options: TlsOptions): TlsConnector {
+  for (const [name, value] of Object.entries(options)) {
+    const isDefault = value === true && (name === 'rejectUnauthorized' || name === 'checkHostname')
+    if (value !== undefined && !isDefault)
+      throw new TlsOptionsError(
+        `${platform.runtime} does not enforce tls.${name}: use tls: true, with brokers whose certificates come from a public CA and have their host names, and authenticate with sasl`,
+      )
+  }
+  const tls = process.getBuiltinModule('node:tls')
+  return { connect: (socketOptions) => tls.connect(socketOptions), options: () => options }
 }
 
 function createUnknownOptionError(name: string): TlsOptionsError {

@@ -1,9 +1,11 @@
-/** The code that Bun and Deno run in place of Node's internals. test/platforms runs it on those runtimes. */
+/** The code that Bun, Deno and Cloudflare Workers run in place of Node's internals. test/platforms runs it on those runtimes. */
 import { Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { TlsSettings } from '@millrace/credentials'
+import { TLS_OPTION_NAMES, type TlsSettings } from '@millrace/credentials'
 import { afterEach, expect, it, vi } from 'vitest'
+import { pretendWorkers } from '../../../../test/rig/pretend-workers.ts'
 import type { Conn, Endpoint } from '../../src/env.ts'
+import { nodeClientEnv } from '../../src/node/client-env.ts'
 import { silentLog } from '../../src/node/log.ts'
 import { createDialFunction } from '../../src/node/net.ts'
 import { platform } from '../../src/node/platform.ts'
@@ -112,4 +114,31 @@ it("a client's cipher list is rejected under Deno, which would ignore it", () =>
   expect(connect).not.toThrow()
   pretend('deno')
   expect(connect).toThrow('Deno 9.0.0 does not enforce tls.ciphers')
+})
+
+it('Cloudflare Workers accept only the TLS options that they enforce', () => {
+  pretendWorkers()
+  expect(() => tlsConnector({ ca: undefined, rejectUnauthorized: true, checkHostname: true })).not.toThrow()
+  for (const name of TLS_OPTION_NAMES)
+    expect(() => tlsConnector({ [name]: false })).toThrow(`Cloudflare Workers does not enforce tls.${name}:`)
+})
+
+it('in Cloudflare Workers, clients share no timers, and use neither threads, files nor socket handles', () => {
+  vi.stubGlobal('Cloudflare', {})
+  expect(nodeClientEnv().timers).toBe(nodeClientEnv().timers)
+  pretendWorkers()
+  expect(nodeClientEnv().timers).not.toBe(nodeClientEnv().timers)
+  expect(nodeClientEnv()).toMatchObject({ pulse: undefined, stateFiles: undefined })
+  expect(platform.hasSocketHandles).toBe(false)
+})
+
+it("in Cloudflare Workers, a handshake's error without a code names the likely cause", async () => {
+  pretendWorkers()
+  const dial = createDialFunction(Buffer.alloc(1), 'secureConnect', () =>
+    Object.assign(new Socket(), { encrypted: true }).destroy(new Error('proxy request failed')),
+  )
+  const closed = await new Promise((resolve) =>
+    dial({ host: '127.0.0.1', port: 1 }, { onData() {}, onClose: (...why) => resolve(why) }),
+  )
+  expect(closed).toEqual(['reset', expect.stringContaining('a certificate from a public CA')])
 })

@@ -92,6 +92,7 @@ export class Admin {
   constructor(options: ClientOptions) {
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
     warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
+    this.#cluster.requestGuard?.guardAsyncMethods(this, Admin)
   }
 
   /** Connects to the cluster now instead of at the first call. */

@@ -32,6 +32,7 @@ import { MetadataCache, dropUnreliableEpochs } from './metadata-cache.ts'
 import type { TopicMetadata } from './metadata-cache.ts'
 import { MetadataRefresher } from './metadata-refresher.ts'
 import { isUnsupportedVersion } from './older-brokers.ts'
+import { RequestGuard } from './request-guard.ts'
 import { SharedConnections } from './shared-connections.ts'
 import { callRegistry, type RegistryResponse, type RegistryRequest } from './registry-call.ts'
 
@@ -91,6 +92,8 @@ export class BaseCluster {
   readonly events: ClientEvents
   readonly warnings: Warnings
   readonly retryPause: ClientOptions['retryPause']
+  /** Null except in Cloudflare Workers. @unpublished */
+  readonly requestGuard: RequestGuard | null = RequestGuard.ofThisRequest()
   readonly #bootstrap: BootstrapAddresses
   readonly #pool: ConnectionPool
   readonly #candidates: BrokerCandidates
@@ -168,6 +171,7 @@ export class BaseCluster {
 
   /** The deadline and signal of one call. The default limit is `apiTimeoutMs`. */
   scope(options: CallOptions = {}): CallScope {
+    this.requestGuard?.check()
     return createCallScope(this.env, options, this.options.apiTimeoutMs)
   }
 

@@ -9,6 +9,7 @@
 import { formatEndpoint, getOrInsert, isSimulating } from '@millrace/base'
 import type { Endpoint } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
+import { platform } from '@millrace/base/node/platform'
 import { bootstrapProtocol } from '../bootstrap.ts'
 import type { ClientOptions } from '../client-options.ts'
 import { ConnectionError } from '../errors.ts'
@@ -35,7 +36,9 @@ const connectionsByScope = new WeakMap<object, Map<string, Set<ListedConnection>
 
 /** The value of the option `sharing` for a new consumer. */
 export function createConnectionSharing(options: ClientOptions): ConnectionSharing {
-  const process = options.env ?? (isSimulating() ? nodeClientEnv() : THIS_PROCESS)
+  // Where a connection ends with the request that opened it, the consumers of other requests must not use it.
+  const shared = platform.tiesIoToRequests ? {} : THIS_PROCESS
+  const process = options.env ?? (isSimulating() ? nodeClientEnv() : shared)
   return { process, owner: {}, includesProduce: false }
 }
 

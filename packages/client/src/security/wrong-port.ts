@@ -3,6 +3,7 @@
  * and that looks like a restart. So this module dials once more with the other protocol. It sends nothing secret.
  */
 import { type ClientEnv, type Endpoint, OPTION_PHRASES } from '@millrace/base'
+import { platform } from '@millrace/base/node/platform'
 import { connect, ConnectionError } from '@millrace/net'
 
 /** Enough for the three round trips of a handshake with a broker on another continent. */
@@ -46,7 +47,8 @@ async function speaksPlaintext(env: ClientEnv, endpoint: Endpoint): Promise<bool
 }
 
 function speaksTls({ net, timers }: ClientEnv, endpoint: Endpoint): Promise<boolean> {
-  const tls = net.withTls?.({ rejectUnauthorized: false })
+  // Where the certificate is always checked, the probe finds only servers that the runtime trusts.
+  const tls = net.withTls?.(platform.appliesTlsOptions ? { rejectUnauthorized: false } : {})
   if (tls === undefined) return Promise.resolve(false)
   return new Promise((resolve) => {
     const conn = tls.dial(endpoint, {

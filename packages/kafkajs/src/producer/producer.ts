@@ -83,6 +83,7 @@ class ProducerState {
   }
 
   async connect(): Promise<void> {
+    this.#requireOwnSession()
     this.#dropDeadSession()
     if (this.#closing !== null) await this.#closing
     try {
@@ -95,6 +96,7 @@ class ProducerState {
 
   /** Waits for the sends that were made, and aborts an open transaction. */
   async disconnect(): Promise<void> {
+    this.#requireOwnSession()
     this.#dropDeadSession()
     this.#closing ??= this.#close().finally(() => (this.#closing = null))
     await this.#closing
@@ -124,6 +126,11 @@ class ProducerState {
     }
     this.#transactionalSession = session
     return transaction.handle
+  }
+
+  /** In Cloudflare Workers, throws if another request has connected the producer. */
+  #requireOwnSession(): void {
+    this.#session?.writer.cluster.requestGuard?.check()
   }
 
   #dropDeadSession(): void {
@@ -171,6 +178,7 @@ class ProducerState {
   }
 
   #requireSession(): ProducerSession {
+    this.#requireOwnSession()
     if (this.#isConnected) return this.#session!
     if (this.#closing === null) throw new KafkaJSError('The producer is disconnected')
     throw new KafkaJSNonRetriableError(

@@ -1,5 +1,6 @@
 /** Runs a transaction's callback in an async context, so that nested `transaction()` calls can be detected. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { platform } from '@millrace/base/node/platform'
 
 export class CallbackContext {
   readonly #storage = new AsyncLocalStorage<object>()
@@ -24,6 +25,6 @@ export class CallbackContext {
   end(): void {
     this.#current = null
     // Before Node 24, an enabled `AsyncLocalStorage` slows down every promise of the process.
-    this.#storage.disable()
+    if (platform.hasFullAsyncLocalStorage) this.#storage.disable()
   }
 }

@@ -3,6 +3,7 @@
  * awaits `close()` or `connect()` would deadlock.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { platform } from '@millrace/base/node/platform'
 
 export class CallbackRunner {
   readonly #storage = new AsyncLocalStorage<object>()
@@ -20,7 +21,7 @@ export class CallbackRunner {
       if (this.#current === call) {
         this.#current = null
         // Before Node 24, an enabled `AsyncLocalStorage` slows down every promise of the process.
-        this.#storage.disable()
+        if (platform.hasFullAsyncLocalStorage) this.#storage.disable()
       }
     }
   }
