@@ -1,5 +1,5 @@
 /** Builds a run's route (its handler, topics and settings) from the arguments of `Consumer.run` and related methods. */
-import { getOrInsert } from '@millrace/base'
+import { COMPLETE_RUN_OPTIONS, getOrInsert } from '@millrace/base'
 import { ConfigError, rawTopic, registrationOf, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster, Serde } from '@millrace/client'
 import type { ResolvedGroupOptions, Subscription } from '@millrace/reader'
@@ -24,6 +24,10 @@ export interface RunArguments {
   readonly options: AnyRunOptions
 }
 
+interface ReadyMadeHandler {
+  readonly [COMPLETE_RUN_OPTIONS]?: (method: string, options: AnyRunOptions) => AnyRunOptions
+}
+
 const OWN_OPTION_NAMES: Partial<Record<RunArguments['method'], readonly string[]>> = {
   runBatches: ['batchSize', 'batchWaitMs'],
   work: ['prioritized'],
@@ -31,7 +35,7 @@ const OWN_OPTION_NAMES: Partial<Record<RunArguments['method'], readonly string[]
 
 /** @param moreOptionNames the options that the method has besides those of `run` @throws ConfigError for invalid arguments */
 export function planRoute(
-  { method, subscription, handler, options }: RunArguments,
+  { method, subscription, handler, options: passed }: RunArguments,
   group: ResolvedGroupOptions,
   cluster: Cluster,
   moreOptionNames: readonly string[] = OWN_OPTION_NAMES[method] ?? [],
@@ -40,6 +44,7 @@ export function planRoute(
     throw new ConfigError(
       `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
     )
+  const options = (handler as ReadyMadeHandler | null)?.[COMPLETE_RUN_OPTIONS]?.(method, passed) ?? passed
   const isBatch = method === 'runBatches'
   const isShared = method === 'work'
   const settings = isShared

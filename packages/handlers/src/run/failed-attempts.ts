@@ -1,5 +1,6 @@
 /** Handles and reports failed attempts: retries, moves the message to a retry or dead-letter topic, skips it, or stops. */
-import { backoffMs, messageOf } from '@millrace/base'
+import { backoffMs, FAILURE_KIND, messageOf } from '@millrace/base'
+import type { FailureKind } from '@millrace/base'
 import { MillraceError, partitionName, SerdeError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { chooseFailureAction } from '@millrace/member'
@@ -53,6 +54,8 @@ export class FailedAttempts {
         cluster.warnings.warn(`run:pass:${passOn.failure.origin.topic}`, messageOf(error))
       return void this.#copyToTopic(task, { ...passOn, onStored }, error)
     }
+    const failureKind = failureKindOf(error)
+    if (failureKind === 'fatal') return this.#stopAt(task, error)
     if (lacksRegistry === true) {
       this.#warn(task, 'waits for the schema registry', error)
       return this.#retryWithoutPenalty(task, error, this.#retryAtMs(task))
@@ -63,7 +66,7 @@ export class FailedAttempts {
     const requestedRetryAtMs = isTransient ? (throttle?.onRetryAfter(task, error) ?? null) : null
     if (requestedRetryAtMs !== null) return this.#retryWithoutPenalty(task, error, requestedRetryAtMs)
     const isRetriable = isTransient && this.#shouldRetry(task, error)
-    if (isRetriable && throttle?.onFailed(task, error) === false)
+    if (isRetriable && throttle?.onFailed(task, error, failureKind === 'outage') === false)
       return this.#retryWithoutPenalty(task, error, this.#retryAtMs(task))
     const action = this.#chooseAction(task, isRetriable, error)
     this.#recordFailure(task, action.kind, error)
@@ -109,6 +112,13 @@ export class FailedAttempts {
     this.counts.skipped++
     if (isCrash(error)) this.#warnOfCrashSkip(task, error)
     else this.#warn(task, 'is skipped', error)
+  }
+
+  /** Stops the run without committing the message, whatever `onFailure` is. */
+  #stopAt(task: MessageTask, error: unknown): void {
+    this.#recordFailure(task, 'stop', error)
+    this.#options.scheduler.onSettled(task, { kind: 'abandon' })
+    this.#options.stop(createJobError(task.jobs[0]!, describeFailure(task, error), error))
   }
 
   /** Handles a failure that is not the message's fault, and so uses up no attempt. */
@@ -257,6 +267,12 @@ export class FailedAttempts {
 /** Only the run's own delays have topics, not those of a single job. */
 function hasDelayTopic({ kind }: MessageJob, delayMs: number): boolean {
   return kind.route.settings.copyTopics.some((topic) => topic.delayMs === delayMs)
+}
+
+function failureKindOf(error: unknown): FailureKind | undefined {
+  return error instanceof MillraceError
+    ? (error as { [FAILURE_KIND]?: FailureKind })[FAILURE_KIND]
+    : undefined
 }
 
 function isCrash(error: unknown): error is MillraceError {

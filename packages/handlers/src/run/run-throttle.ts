@@ -74,11 +74,11 @@ export class RunThrottle {
   }
 
   /** @returns whether the failure counts against the task's attempts */
-  onFailed(task: MessageTask, error: unknown): boolean {
+  onFailed(task: MessageTask, error: unknown, isOutage: boolean): boolean {
     const { breaker } = this.core
     if (breaker === null) return true
     this.#errors.set('breaker', error)
-    const counts = breaker.onFailed(task, this.#nowMs)
+    const counts = breaker.onFailed(task, this.#nowMs, isOutage)
     this.core.update(this.#nowMs)
     return counts
   }

@@ -140,8 +140,12 @@ export class CircuitBreaker {
     else if (!this.isOpen) this.#endStreak()
   }
 
-  /** @returns whether the failure counts against the task's attempts */
-  onFailed(task: Task, nowMs: number): boolean {
+  /**
+   * @param isOutage whether the error itself shows an outage. `outageMaxMs` then starts again.
+   * @returns whether the failure counts against the task's attempts
+   */
+  onFailed(task: Task, nowMs: number, isOutage = false): boolean {
+    if (isOutage) this.#outageSinceMs = nowMs
     const tick = ++this.#tick
     // A failed batch always uses up an attempt, even during an outage. At worst this splits the batch in two, and if one half
     // then succeeds, that shows that there is no outage.
