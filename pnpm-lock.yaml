@@ -141,6 +141,9 @@ catalogs:
     snappy:
       specifier: 7.4.3
       version: 7.4.3
+    standardwebhooks:
+      specifier: 1.4.2
+      version: 1.4.2
     testcontainers:
       specifier: 12.2.2
       version: 12.2.2
@@ -593,6 +596,9 @@ importers:
       '@millrace/tiering':
         specifier: workspace:*
         version: link:../tiering
+      '@millrace/webhook':
+        specifier: workspace:*
+        version: link:../webhook
     optionalDependencies:
       '@node-rs/crc32':
         specifier: 'catalog:'
@@ -1226,6 +1232,28 @@ importers:
       aws4fetch:
         specifier: 'catalog:'
         version: 1.0.20
+
+  packages/webhook:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+    devDependencies:
+      '@millrace/consumer-client':
+        specifier: workspace:*
+        version: link:../consumer-client
+      '@millrace/producer-client':
+        specifier: workspace:*
+        version: link:../producer-client
+      '@millrace/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      standardwebhooks:
+        specifier: 'catalog:'
+        version: 1.4.2
 
 packages:
 
@@ -4887,6 +4915,9 @@ packages:
   standard-as-callback@2.1.0:
     resolution: {integrity: sha512-qoRRSyROncaz1z0mvYqIE4lCd9p2R90i6GxW3uZv5ucSu8tU7B5HXUP1gG8pVZsYNVaXjk8ClXHPttLyxAL48A==}
 
+  standardwebhooks@1.4.2:
+    resolution: {integrity: sha512-o+vfJtMhDfyEYh9d8qdPcr4OWN7uhru7CARM+sGaGtvc4c8+Sc/tCCFIsixuZK+lGFexM1TRXY4rAKUe7QUHbA==}
+
   std-env@4.3.0:
     resolution: {integrity: sha512-OtU/EgQ1kIm5KwqQpBC6ZEMXrZRui11w8zgfTWp8cdO9B8OaPsbA8bTHO2P+HNo1VlUTGMVBwPhydu6poeXiag==}
 
@@ -8449,6 +8480,8 @@ snapshots:
       nan: 2.30.0
 
   standard-as-callback@2.1.0: {}
+
+  standardwebhooks@1.4.2: {}
 
   std-env@4.3.0: {}
 

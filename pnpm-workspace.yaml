@@ -64,6 +64,7 @@ catalog:
   selfsigned: 5.5.0
   semver: 7.8.6
   snappy: 7.4.3
+  standardwebhooks: 1.4.2
   testcontainers: 12.2.2
   tsx: 4.23.15
   typedoc: 0.28.20

@@ -33,7 +33,7 @@ import { START_CHUNK, startChunks } from './bundling/start-chunks.ts'
 
 const CLIENTS = ['client', 'producer-client', 'consumer-client']
 /** Libraries of the command line that applications also install alone. */
-const ALONE = [...CLIENTS, 'schemas']
+const ALONE = [...CLIENTS, 'schemas', 'webhook']
 
 const [packages, only] = process.argv.slice(2)
 if (packages === undefined) throw new Error('usage: node scripts/bundle.ts FOLDER [--program]')

@@ -16,6 +16,7 @@ export const PACKAGES: readonly { folder: string; name: string }[] = [
       name: `@millrace/${folder}`,
     }),
   ),
+  { folder: 'webhook', name: '@millrace/webhook' },
 ]
 
 export const PAGES = {
@@ -24,6 +25,7 @@ export const PAGES = {
   admin: ['Admin API', '`Admin`, with the arguments and results of its methods.'],
   common: ['Common API', 'Typed topics, serdes, options, events and errors of all clients.'],
   schemas: ['Schemas API', '`SchemaRegistry`, and its serdes for Avro, Protobuf and JSON Schema.'],
+  webhook: ['Webhook API', 'The handler that delivers messages to a URL.'],
   server: ['Server API', 'Servers and clusters in your own process.'],
   testkit: ['Testkit API', 'Clusters and simulations for tests.'],
   nestjs: ['NestJS API', 'The transport and the module for NestJS.'],

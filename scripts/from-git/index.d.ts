@@ -7466,6 +7466,9 @@ declare const CLIENT_ERROR_CODES: {
   UNSUPPORTED_COMPRESSION_TYPE: [string, string];
   UNSUPPORTED_FOR_MESSAGE_FORMAT: [string, string];
   UNSUPPORTED_VERSION: [string, string];
+  WEBHOOK_FAILED: [string, string];
+  WEBHOOK_GONE: [string, string];
+  WEBHOOK_UNAVAILABLE: [string, string];
   WRITE_FAILED: [string, string];
 };
 /** Every code that the clients give to a `MillraceError`: their own, and Kafka's error names. See docs/reference/errors.md. */

@@ -301,6 +301,7 @@ describe('each package', () => {
     'producer-client',
     'schemas',
     'testkit',
+    'webhook',
   ])
 
   /** The examples are published nowhere. */

@@ -223,6 +223,18 @@ export const CLIENT_ERROR_CODES = {
     "The broker is too old for this call, or the cluster's feature level is too low.",
     'Upgrade the broker, or run `millrace feature upgrade`.',
   ],
+  WEBHOOK_FAILED: [
+    'The receiver of a [webhook](../build/webhooks.md) has responded with an error that the message may have caused.',
+    "See the receiver's log. Then fix it, and redrive the dead letters.",
+  ],
+  WEBHOOK_GONE: [
+    'The receiver of a webhook has responded with 410, which stops the run.',
+    'Remove the webhook, or give it another URL.',
+  ],
+  WEBHOOK_UNAVAILABLE: [
+    'The receiver of a webhook is down, overloaded or misconfigured.',
+    'Check the URL, the secret and the receiver. Delivery resumes by itself.',
+  ],
   WRITE_FAILED: [
     'A topic rejects the copy of a message. In a run, this is the `cause` of a `HandlerError`.',
     "Raise the topic's `max.message.bytes`, or allow the client to write; the error says which.",

@@ -7,7 +7,10 @@ import type { ConnectionOptions } from '../options/options.ts'
 export async function withConsumer<Result>(
   options: ConnectionOptions,
   work: (consumer: Consumer) => Promise<Result>,
-  consumerOptions: Pick<ConsumerOptions, 'group' | 'groupProtocol' | 'isolationLevel' | 'log' | 'rack'> = {},
+  consumerOptions: Pick<
+    ConsumerOptions,
+    'apiTimeoutMs' | 'group' | 'groupProtocol' | 'isolationLevel' | 'log' | 'onEvent' | 'rack'
+  > = {},
 ): Promise<Result> {
   const { Consumer } = await import('@millrace/consumer-client')
   return await withClientErrors(options, async () => {

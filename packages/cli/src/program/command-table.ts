@@ -297,6 +297,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
     summary: 'search a topic by text, key, header or JSON field',
     load: () => import('../commands/find.ts'),
   },
+  {
+    name: 'webhook',
+    summary: 'deliver the records of topics to a URL, signed and with retries',
+    load: () => import('../commands/webhook.ts'),
+  },
   groupCommands,
   {
     name: 'queue',
