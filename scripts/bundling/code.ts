@@ -130,7 +130,7 @@ function inLatin1(code: string): string {
 
 /**
  * The first statement of what applications import: one line instead of a failure somewhere inside. It must run on any
- * Node that can load modules at all.
+ * Node that can load modules at all. Cloudflare Workers are exempt, because their bundler makes up a version.
  */
 export function nodeCheck(folder: string): string {
   const manifest = manifestOf(folder)
@@ -148,7 +148,7 @@ export function nodeCheck(folder: string): string {
   )
   return `{
   const [major, minor] = process.versions.node.split('.').map(Number)
-  if (!(${ranges.map(({ test }) => test).join(' || ')})) {
+  if (!(${ranges.map(({ test }) => test).join(' || ')}) && Object(globalThis['navigator']).userAgent !== 'Cloudflare-Workers') {
     const error = new Error(${message} + process.versions.node)
     error.stack = error.message
     throw error

@@ -53,6 +53,8 @@ for await (const line of createInterface(runtime.stdio[3])) {
   if (ports.set(name, port).size === 2) break
 }
 
+if (ports.size < 2) throw new Error('workerd has not started')
+
 /** Forwards to the secured broker from an address that its certificate lacks. */
 const alias = createServer((client) => {
   const broker = connect(Number(secure.bootstrap.split(':')[1]), '127.0.0.1')

@@ -147,15 +147,11 @@ export class NodeConn implements Conn {
     // After the handshake Node reports a TLS error and leaves the socket open, although nothing more can be read from it.
     this.#socket.destroy()
     if (this.#reason !== null) return
-    if (this.#isEncrypted && !this.#open && error.code === undefined && !platform.explainsTlsFailures) {
-      // `reset` makes the client check whether the port speaks plaintext.
-      this.#reason = 'reset'
-      this.#detail = `the connection or its TLS handshake failed, and ${platform.runtime} hides the reason. The server needs a certificate from a public CA, for this host name`
-      return
-    }
     const trouble = explainTlsError(error, this.#open)
     this.#reason = trouble === null ? toCloseReason(error, this.#open) : 'untrusted'
-    this.#detail = trouble ?? explainDenoDenial(error)
+    const isHandshake = this.#isEncrypted && !this.#open
+    this.#detail =
+      trouble ?? (isHandshake ? explainHiddenFailure(error) : undefined) ?? explainDenoDenial(error)
   }
 
   /** A small write bypasses Node's stream, which adds half to the cost of the system call. The stream takes what is left. */
@@ -247,6 +243,11 @@ function endpointOf(address: string | undefined, port: number | undefined): Endp
   if (address === undefined || port === undefined) return null
   // A socket that listens on :: sees IPv4 peers in their mapped form.
   return { host: address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address, port }
+}
+
+function explainHiddenFailure({ code }: NodeJS.ErrnoException): string | undefined {
+  if (platform.explainsTlsFailures || code !== undefined) return undefined
+  return `the connection or its TLS handshake failed, and ${platform.runtime} hides the reason. The server needs a certificate from a public CA, for this host name`
 }
 
 /** Deno's own error mentions `--allow-net` for a denied IP address, but not for a denied DNS lookup. */

@@ -140,5 +140,5 @@ it("in Cloudflare Workers, a handshake's error without a code names the likely c
   const closed = await new Promise((resolve) =>
     dial({ host: '127.0.0.1', port: 1 }, { onData() {}, onClose: (...why) => resolve(why) }),
   )
-  expect(closed).toEqual(['reset', expect.stringContaining('a certificate from a public CA')])
+  expect(closed).toEqual(['unreachable', expect.stringContaining('a certificate from a public CA')])
 })

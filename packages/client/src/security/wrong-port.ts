@@ -24,7 +24,8 @@ export async function diagnoseTlsMismatch(
   failure: ConnectionError,
   hasTls: boolean,
 ): Promise<string | null> {
-  if (!wasClosedByServer(failure)) return null
+  const mayBeHandshake = hasTls && failure.reason === 'unreachable' && !platform.explainsTlsFailures
+  if (!wasClosedByServer(failure) && !mayBeHandshake) return null
   if (hasTls)
     return (await speaksPlaintext(env, endpoint))
       ? `this port has no TLS: ${OPTION_PHRASES.removeTls}, or give the port that has it`
