@@ -76,7 +76,7 @@ describe('a bundle uses nothing that Node 20 lacks', () => {
     const paths = files.map((file) => join(dist, file))
     for (const path of paths) await run(oldest, ['--check', path])
     const code = paths.map((path) => readFileSync(path, 'utf8')).join('\n')
-    expect(code).toContain('withResolvers')
+    expect(code).toContain(name === '@millrace/webhook' ? 'webhook-signature' : 'withResolvers')
     const advice = 'avoid these, or add them to scripts/bundling/node-20-stand-ins.ts'
     expect(await tooNew(code), advice).toEqual([])
   })

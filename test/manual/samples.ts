@@ -72,6 +72,7 @@ function packagesFor(page: string, exports: Exports): Map<string, string> {
   const isReadme = page.startsWith('packages/')
   const names = ['@millrace/testkit', '@millrace/schemas', 'millrace']
   if (isReadme || own === '@millrace/testkit' || own === '@millrace/nestjs') names.push(own)
+  if (own === '@millrace/webhook') names.push(own)
   return new Map(names.flatMap((from) => (exports.get(from) ?? []).map((name) => [name, from] as const)))
 }
 

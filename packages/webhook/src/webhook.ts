@@ -26,8 +26,6 @@ const QUOTED_LENGTH_MAX = 300
  * @throws ConfigError for invalid options
  * @example
  * ```ts
- * import { webhook } from '@millrace/webhook'
- *
  * const secret = process.env['WEBHOOK_SECRET']!
  * await consumer.run('orders', webhook({ url: 'https://shop.example/api/orders', secret })).done
  * ```
