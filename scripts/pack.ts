@@ -20,6 +20,7 @@ const FOR_APPLICATIONS = {
   'consumer-client': 'only the consumer',
   schemas: 'Avro, Protobuf and JSON Schema for those two clients',
   feed: 'a live feed of a topic for browsers',
+  webhook: 'signed delivery to a URL, for the consumer',
   kafkajs: 'a replacement for kafkajs',
   nestjs: 'a NestJS transport',
   testkit: 'clusters for tests',

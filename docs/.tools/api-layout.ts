@@ -16,6 +16,7 @@ export const PACKAGES: readonly { folder: string; name: string }[] = [
       name: `@millrace/${folder}`,
     }),
   ),
+  { folder: 'webhook', name: '@millrace/webhook' },
 ]
 
 export const PAGES = {
@@ -25,6 +26,7 @@ export const PAGES = {
   common: ['Common API', 'Typed topics, serdes, options, events and errors of all clients.'],
   schemas: ['Schemas API', '`SchemaRegistry`, and its serdes for Avro, Protobuf and JSON Schema.'],
   feed: ['Feed API', '`Feed`, which serves a topic to browsers.'],
+  webhook: ['Webhook API', 'The handler that delivers messages to a URL.'],
   server: ['Server API', 'Servers and clusters in your own process.'],
   testkit: ['Testkit API', 'Clusters and simulations for tests.'],
   nestjs: ['NestJS API', 'The transport and the module for NestJS.'],

@@ -315,6 +315,7 @@ describe('each package', () => {
     'producer-client',
     'schemas',
     'testkit',
+    'webhook',
   ])
 
   /** The examples are published nowhere. */

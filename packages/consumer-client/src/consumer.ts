@@ -75,6 +75,7 @@ export class Consumer {
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
     this.#core = new ConsumerCore(options)
+    this.#core.cluster.requestGuard?.guardMethods(this, Consumer)
   }
 
   /** @internal For `@millrace/feed`. @unpublished */

@@ -8,6 +8,7 @@ import type { OnReadOpts, Socket } from 'node:net'
 import { type CloseReason, type Conn, type ConnEvents, type Endpoint, RECEIVE_AHEAD_BYTES } from '../env.ts'
 import { byteLength } from '../file-range.ts'
 import { queueMicrotask } from '../microtask.ts'
+import { platform } from './platform.ts'
 import { isPlaintextPeerError, explainTlsError } from './tls-errors.ts'
 import { unsentBytes } from './unsent-bytes.ts'
 
@@ -148,7 +149,9 @@ export class NodeConn implements Conn {
     if (this.#reason !== null) return
     const trouble = explainTlsError(error, this.#open)
     this.#reason = trouble === null ? toCloseReason(error, this.#open) : 'untrusted'
-    this.#detail = trouble ?? explainDenoDenial(error)
+    const isHandshake = this.#isEncrypted && !this.#open
+    this.#detail =
+      trouble ?? (isHandshake ? explainHiddenFailure(error) : undefined) ?? explainDenoDenial(error)
   }
 
   /** A small write bypasses Node's stream, which adds half to the cost of the system call. The stream takes what is left. */
@@ -240,6 +243,11 @@ function endpointOf(address: string | undefined, port: number | undefined): Endp
   if (address === undefined || port === undefined) return null
   // A socket that listens on :: sees IPv4 peers in their mapped form.
   return { host: address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address, port }
+}
+
+function explainHiddenFailure({ code }: NodeJS.ErrnoException): string | undefined {
+  if (platform.explainsTlsFailures || code !== undefined) return undefined
+  return `the connection or its TLS handshake failed, and ${platform.runtime} hides the reason. The server needs a certificate from a public CA, for this host name`
 }
 
 /** Deno's own error mentions `--allow-net` for a denied IP address, but not for a denied DNS lookup. */
