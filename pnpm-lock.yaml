@@ -12,6 +12,9 @@ catalogs:
     '@bufbuild/protobuf':
       specifier: 2.17.0
       version: 2.17.0
+    '@electric-sql/pglite':
+      specifier: 0.6.4
+      version: 0.6.4
     '@nestjs/common':
       specifier: 12.7.2
       version: 12.7.2
@@ -36,6 +39,9 @@ catalogs:
     '@types/node':
       specifier: 24.10.1
       version: 24.10.1
+    '@types/pg':
+      specifier: 8.23.1
+      version: 8.23.1
     '@types/semver':
       specifier: 7.8.0
       version: 7.8.0
@@ -273,6 +279,9 @@ importers:
       '@millrace/metadata-log':
         specifier: workspace:*
         version: link:packages/metadata-log
+      '@millrace/postgres':
+        specifier: workspace:*
+        version: link:packages/postgres
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:packages/producer-client
@@ -532,6 +541,9 @@ importers:
       jose:
         specifier: 'catalog:'
         version: 6.3.1
+      pg:
+        specifier: ^8.11.0
+        version: 8.23.1
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -566,6 +578,9 @@ importers:
       '@millrace/operations':
         specifier: workspace:*
         version: link:../operations
+      '@millrace/postgres':
+        specifier: workspace:*
+        version: link:../postgres
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
@@ -942,6 +957,40 @@ importers:
       '@millrace/tiering':
         specifier: workspace:*
         version: link:../tiering
+
+  packages/postgres:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/client':
+        specifier: workspace:*
+        version: link:../client
+      '@millrace/consumer-client':
+        specifier: workspace:*
+        version: link:../consumer-client
+      '@millrace/handlers':
+        specifier: workspace:*
+        version: link:../handlers
+      '@millrace/producer-client':
+        specifier: workspace:*
+        version: link:../producer-client
+      '@opentelemetry/api':
+        specifier: ^1.0.0
+        version: 1.9.1
+    devDependencies:
+      '@electric-sql/pglite':
+        specifier: 'catalog:'
+        version: 0.6.4
+      '@millrace/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
 
   packages/producer-client:
     dependencies:
@@ -1532,6 +1581,9 @@ packages:
         optional: true
       search-insights:
         optional: true
+
+  '@electric-sql/pglite@0.6.4':
+    resolution: {integrity: sha512-iRuBmkwJ0/vjJ9YQDJC1kk5s1eZI+hiNE9bvLXF7FaO0nvLyYc31l4sek+oDmBkBYz8rJp/XK6gg3SnTdNs0vQ==}
 
   '@emnapi/core@1.11.2':
     resolution: {integrity: sha512-TC8MkTuZUtcTSiFeuC0ksCh9QIJ5+F21MvZ4Wn4ORfYaFJ/0dsiudv5tVkejgwZlwQ39jL9WWDe2lz8x0WglOA==}
@@ -3430,6 +3482,9 @@ packages:
 
   '@types/node@24.10.1':
     resolution: {integrity: sha512-GNWcUTRBgIRJD5zj+Tq0fKOJ5XZajIiBroOF0yvj2bSU1WvNdYS/dn9UxwsujGW4JX06dnHyjV2y9rRaybH0iQ==}
+
+  '@types/pg@8.23.1':
+    resolution: {integrity: sha512-fKVHpikPdg4GKks3JuLEhvwSyvwzF23hnabPy6DD8ljVbC7+6J5dQzdv4arV6jqq57djnMgs1HKBxX4P8aBI3A==}
 
   '@types/semver@7.8.0':
     resolution: {integrity: sha512-1mAINjtQCXXeLkJ9ehXkwOcBpqtLxiVtKhpUf83DdRNdQKV0iXZpaHYqRr7nj+wvxuJzoAmAwXI+sCNMv1CzLQ==}
@@ -5653,6 +5708,8 @@ snapshots:
     transitivePeerDependencies:
       - '@algolia/client-search'
 
+  '@electric-sql/pglite@0.6.4': {}
+
   '@emnapi/core@1.11.2':
     dependencies:
       '@emnapi/wasi-threads': 1.2.2
@@ -6931,6 +6988,12 @@ snapshots:
   '@types/node@24.10.1':
     dependencies:
       undici-types: 7.16.0
+
+  '@types/pg@8.23.1':
+    dependencies:
+      '@types/node': 24.10.1
+      pg-protocol: 1.16.1
+      pg-types: 2.2.0
 
   '@types/semver@7.8.0': {}
 

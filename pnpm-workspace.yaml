@@ -21,6 +21,7 @@ packageExtensions:
 catalog:
   '@arethetypeswrong/core': 0.18.5
   '@bufbuild/protobuf': 2.17.0
+  '@electric-sql/pglite': 0.6.4
   '@nestjs/common': 12.7.2
   '@nestjs/core': 12.7.0
   '@nestjs/microservices': 12.6.3
@@ -29,6 +30,7 @@ catalog:
   '@opentelemetry/sdk-trace-node': 2.12.2
   '@platformatic/kafka': 2.12.1
   '@types/node': 24.10.1
+  '@types/pg': 8.23.1
   '@types/semver': 7.8.0
   '@xterm/headless': 6.0.0
   ajv: 8.21.0

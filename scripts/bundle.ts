@@ -33,7 +33,7 @@ import { START_CHUNK, startChunks } from './bundling/start-chunks.ts'
 
 const CLIENTS = ['client', 'producer-client', 'consumer-client']
 /** Libraries of the command line that applications also install alone. */
-const ALONE = [...CLIENTS, 'schemas']
+const ALONE = [...CLIENTS, 'schemas', 'postgres']
 
 const [packages, only] = process.argv.slice(2)
 if (packages === undefined) throw new Error('usage: node scripts/bundle.ts FOLDER [--program]')
@@ -164,7 +164,7 @@ for (const write of writes) write()
 const native = join(import.meta.dirname, '../packages/base/native')
 for (const name of only === '--program'
   ? ['cli']
-  : ['cli', 'base', 'testkit', 'kafkajs', 'nestjs', ...CLIENTS])
+  : ['cli', 'base', 'postgres', 'testkit', 'kafkajs', 'nestjs', ...CLIENTS])
   for (const file of globSync(name === 'cli' || name === 'base' ? '*.node' : 'crc32c-*.node', {
     cwd: native,
   }))

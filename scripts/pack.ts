@@ -19,6 +19,7 @@ const FOR_APPLICATIONS = {
   'producer-client': 'only the producer',
   'consumer-client': 'only the consumer',
   schemas: 'Avro, Protobuf and JSON Schema for those two clients',
+  postgres: 'a transactional outbox for PostgreSQL',
   kafkajs: 'a replacement for kafkajs',
   nestjs: 'a NestJS transport',
   testkit: 'clusters for tests',

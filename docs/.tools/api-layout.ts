@@ -10,12 +10,19 @@ export interface ApiName {
 /** The packages that applications install. */
 export const PACKAGES: readonly { folder: string; name: string }[] = [
   { folder: 'cli', name: 'millrace' },
-  ...['producer-client', 'consumer-client', 'client', 'schemas', 'testkit', 'nestjs', 'kafkajs'].map(
-    (folder) => ({
-      folder,
-      name: `@millrace/${folder}`,
-    }),
-  ),
+  ...[
+    'producer-client',
+    'consumer-client',
+    'client',
+    'schemas',
+    'postgres',
+    'testkit',
+    'nestjs',
+    'kafkajs',
+  ].map((folder) => ({
+    folder,
+    name: `@millrace/${folder}`,
+  })),
 ]
 
 export const PAGES = {
@@ -24,6 +31,7 @@ export const PAGES = {
   admin: ['Admin API', '`Admin`, with the arguments and results of its methods.'],
   common: ['Common API', 'Typed topics, serdes, options, events and errors of all clients.'],
   schemas: ['Schemas API', '`SchemaRegistry`, and its serdes for Avro, Protobuf and JSON Schema.'],
+  postgres: ['PostgreSQL API', '`Outbox`, its relay, and `once`.'],
   server: ['Server API', 'Servers and clusters in your own process.'],
   testkit: ['Testkit API', 'Clusters and simulations for tests.'],
   nestjs: ['NestJS API', 'The transport and the module for NestJS.'],

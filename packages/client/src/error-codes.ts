@@ -102,6 +102,18 @@ export const CLIENT_ERROR_CODES = {
     'The broker is missing an earlier batch. The record may or may not be stored.',
     'Send it again if a duplicate does no harm; the producer stays usable.',
   ],
+  OUTBOX_BLOCKED: [
+    'The brokers reject a row of an [outbox](../build/outbox.md#rejected-rows), so the rows after it wait. The relay keeps trying.',
+    'Correct what `cause` names, or delete the row.',
+  ],
+  OUTBOX_DATABASE: [
+    "A relay can't read or change its [outbox](../build/outbox.md) table.",
+    'Read the message. A missing table needs the SQL of `outbox.ddl()`.',
+  ],
+  OUTBOX_MISMATCH: [
+    "A relay has stopped, because its checkpoint topic belongs to another database's outbox.",
+    'Give each database its own outbox name. If the other database is gone, delete the topic.',
+  ],
   OUTPUT_ENDED: [
     'A transform called `output.send` after its handler had ended.',
     'Await the work that sends.',

@@ -1,8 +1,8 @@
-/** What the scheduler and the job workers share with the producer. Not published. */
+/** What the scheduler, the job workers and the outbox share with the producer. Not published. */
 export { decodeJobRetry } from './job-retry.ts'
 export type { JobRetryOptions } from './job-retry.ts'
 export { IntervalSchedule } from './schedule/interval-schedule.ts'
-export { requireId, requireTarget } from './schedule/schedule-options.ts'
+export { requireId, requireTarget, resolveTiming } from './schedule/schedule-options.ts'
 export {
   CANCEL_FIELDS,
   decodeCall,
@@ -25,3 +25,4 @@ export type {
   ScheduleTiming,
 } from './schedule/schedule-record.ts'
 export { describeLimits, ensureScheduleTopic } from './schedule/schedule-topic.ts'
+export { tracedSend } from './send-spans.ts'

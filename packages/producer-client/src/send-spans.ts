@@ -5,12 +5,12 @@ import { encodeHeaders } from './encode-record.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
 
 /** Wraps `send` in a span. `send` is called synchronously, which preserves the order of records. */
-export async function tracedSend<Key, Value>(
+export async function tracedSend<Key, Value, Result extends Partial<RecordResult> = RecordResult>(
   tracer: MessagingTracer,
   topic: string,
   record: ProducerRecord<Key, Value>,
-  send: (record: ProducerRecord<Key, Value>) => Promise<RecordResult>,
-): Promise<RecordResult> {
+  send: (record: ProducerRecord<Key, Value>) => Promise<Result>,
+): Promise<Result> {
   const headers = encodeHeaders(record.headers ?? [], topic)
   const span = tracer.startSend(topic, headers, { isTombstone: record.value === null })
   try {

@@ -353,6 +353,18 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
     ],
   },
   {
+    name: 'outbox',
+    summary: 'publish the rows of a PostgreSQL outbox',
+    examples: ['millrace outbox relay shop'],
+    commands: [
+      {
+        name: 'relay',
+        summary: "publish an outbox's rows to their topics until stopped",
+        load: () => import('../commands/outbox-relay.ts'),
+      },
+    ],
+  },
+  {
     name: 'transaction',
     summary: 'find the transactions that block consumers, and abort them',
     examples: ['millrace transaction list', 'millrace transaction abort payments-1'],

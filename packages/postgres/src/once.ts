@@ -1,0 +1,82 @@
+/** Idempotent handlers: a key is inserted in the same SQL transaction as the side effect. */
+import { ConfigError, MillraceError } from '@millrace/client'
+import {
+  COMMIT_DURABLY,
+  isMissingTable,
+  isPool,
+  query,
+  quoteTable,
+  requireDatabase,
+  withClient,
+} from './database.ts'
+import type { Database, PGliteDatabase, Sql, SqlPool, SqlPoolClient } from './database.ts'
+
+/** Options of `once`. */
+export interface OnceOptions {
+  /** The table of keys. Default `effects`. */
+  readonly table?: string | undefined
+  /** The table's schema. Default: that of the connection's `search_path`. */
+  readonly schema?: string | undefined
+}
+
+/**
+ * Runs `effect` in a SQL transaction that also stores `key`, unless that key is stored already. Concurrent calls with one key wait for
+ * each other. If `effect` throws, the transaction is rolled back, and a later call runs it again.
+ *
+ * @returns false if the key was stored, so that `effect` was not called
+ * @throws ConfigError for an invalid key or a missing table; MillraceError `TRANSACTION_ABORTED` if `effect` has caught a SQL error;
+ * the errors of `effect` and of the driver
+ * @example await once(pool, `charge:${order.id}`, (sql) => sql.query('UPDATE balances SET cents = cents + $1', [order.cents]))
+ */
+export function once<Client extends SqlPoolClient>(
+  pool: SqlPool<Client>,
+  key: string,
+  effect: (sql: Client) => unknown,
+  options?: OnceOptions,
+): Promise<boolean>
+export function once<Transaction extends Sql>(
+  pool: PGliteDatabase<Transaction>,
+  key: string,
+  effect: (sql: Transaction) => unknown,
+  options?: OnceOptions,
+): Promise<boolean>
+export async function once(
+  pool: Database,
+  key: string,
+  effect: (sql: never) => unknown,
+  { table = 'effects', schema }: OnceOptions = {},
+): Promise<boolean> {
+  requireDatabase('once', pool)
+  // Drivers replace half of a surrogate pair, so two such keys could become one.
+  if (typeof key !== 'string' || !/^[^\0]+$/.test(key) || !key.isWellFormed())
+    throw new ConfigError(
+      `the key of once must be text that is not empty and has no NUL, not ${typeof key === 'string' ? JSON.stringify(key) : typeof key}`,
+    )
+  const name = quoteTable(schema, table)
+  const runUnlessStored = async (sql: Sql): Promise<boolean> => {
+    const isNew = await insertKey(sql, name, key)
+    if (isNew) await effect(sql as never)
+    return isNew
+  }
+  if (!isPool(pool)) return await pool.transaction(runUnlessStored)
+  return await withClient(pool, undefined, async (sql) => {
+    await query(sql, 'BEGIN')
+    const isNew = await runUnlessStored(sql)
+    // After a failed statement, PostgreSQL turns a COMMIT into a ROLLBACK without an error.
+    if ((await query(sql, 'COMMIT')).command !== 'ROLLBACK') return isNew
+    const text = `the transaction of once was rolled back, because its effect has caught a SQL error. Let the error pass, or use a savepoint`
+    throw new MillraceError('TRANSACTION_ABORTED', text)
+  })
+}
+
+async function insertKey(sql: Sql, table: string, key: string): Promise<boolean> {
+  const text = `INSERT INTO ${table} (key) VALUES ($1) ON CONFLICT (key) DO NOTHING RETURNING ${COMMIT_DURABLY}`
+  try {
+    return (await query(sql, text, [key])).rows.length > 0
+  } catch (error) {
+    if (!isMissingTable(error)) throw error
+    throw new ConfigError(
+      `once needs its table: CREATE TABLE ${table} (key text PRIMARY KEY, done_at timestamptz NOT NULL DEFAULT now())`,
+    )
+  }
+}
