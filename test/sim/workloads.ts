@@ -172,6 +172,15 @@ const TABLE = {
       run: (await import('./pipelines/pipeline-run.ts')).runPipelineSeed,
     }),
   },
+  outbox: {
+    about: "an outbox's relays, with concurrent writers and a database that fails",
+    known: [],
+    checked: seeds(1, 6),
+    load: async () => ({
+      drawPlan: (await import('./outbox/outbox-plan.ts')).drawOutboxPlan,
+      run: (await import('./outbox/outbox-run.ts')).runOutboxSeed,
+    }),
+  },
 } satisfies Record<string, Workload>
 
 export type WorkloadName = keyof typeof TABLE

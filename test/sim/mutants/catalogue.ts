@@ -22,6 +22,7 @@ import { handlerMutants } from './handler-mutants.ts'
 import { jobMutants } from './job-mutants.ts'
 import { journalMutants } from './journal-mutants.ts'
 import { kafkajsMutants } from './kafkajs-mutants.ts'
+import { outboxMutants } from './outbox-mutants.ts'
 import { pipelineMutants } from './pipeline-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { queueMutants } from './queue-mutants.ts'
@@ -71,6 +72,7 @@ const BY_WORKLOAD: Readonly<Record<WorkloadName, readonly Mutant[]>> = {
   kafkajs: kafkajsMutants,
   state: stateMutants,
   pipelines: pipelineMutants,
+  outbox: outboxMutants,
 }
 
 export const catalogue: readonly Mutant[] = Object.values(BY_WORKLOAD).flat()

@@ -166,7 +166,6 @@ export class Relay {
       if (partitions.some(({ partition }) => partition === 0)) controller.abort()
     }
     await using member = this.#consumer.subscribe(topic.name, {
-      from: 'end',
       commit: 'manual',
       onAssigned: abortIfOurs(elected),
       onRevoked: abortIfOurs(deposed),
