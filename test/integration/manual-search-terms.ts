@@ -45,6 +45,7 @@ export const SEARCH_TERMS: Readonly<Record<string, readonly string[]>> = {
   retrying: ['build/consuming'],
   pausing: ['build/consuming'],
   deduplication: ['build/postgres'],
+  outbox: ['build/outbox'],
   telemetry: ['build/tracing'],
   Prometheus: ['reference/metrics'],
   NestJS: ['build/nestjs'],

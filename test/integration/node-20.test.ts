@@ -15,7 +15,7 @@ import { WAIT_MS } from '../rig/time-limits.ts'
 
 const OLDEST = '20.18.0'
 const NODE = `node-${process.platform}-${process.arch}`
-const CLIENTS = ['client', 'producer-client', 'consumer-client', 'schemas', 'nestjs'].map(
+const CLIENTS = ['client', 'producer-client', 'consumer-client', 'schemas', 'postgres', 'nestjs'].map(
   (name) => `@millrace/${name}`,
 )
 /** Newer names that the bundles may use, because they first check that Node has them. */

@@ -180,7 +180,13 @@ async function textOf(name: string, pattern: string): Promise<string> {
 
 describe('the contents of the tarballs', () => {
   const WITH_SERVERS = ['millrace', '@millrace/testkit', '@millrace/protocol']
-  const WITHOUT_SERVERS = [...CLIENTS, '@millrace/client', '@millrace/kafkajs', '@millrace/nestjs']
+  const WITHOUT_SERVERS = [
+    ...CLIENTS,
+    '@millrace/client',
+    '@millrace/kafkajs',
+    '@millrace/nestjs',
+    '@millrace/postgres',
+  ]
 
   it.each([...WITH_SERVERS, ...WITHOUT_SERVERS])(
     '%s has the inter-node APIs only if servers use it',
@@ -298,6 +304,7 @@ describe('each package', () => {
     'consumer-client',
     'kafkajs',
     'nestjs',
+    'postgres',
     'producer-client',
     'schemas',
     'testkit',

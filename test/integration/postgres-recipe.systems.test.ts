@@ -158,7 +158,7 @@ describe.skipIf(programs === null)('docs/build/postgres.md', () => {
     ['a lost answer', { lostAnswers: LOST_ANSWERS }],
     ['a kill', { kills: KILLS }],
   ])('without the key, %s charges too much', async (_, fault) => {
-    const worker = replaced(WORKER, 'if (rowCount === 1) ', '')
+    const worker = replaced(WORKER, '`charge:${order.id}`', 'crypto.randomUUID()')
     const balances = await balancesAfter({ worker, ...fault })
     expect(sum(Object.values(balances))).toBeGreaterThan(sum(Object.values(EXACT)))
   })

@@ -71,7 +71,8 @@ function packagesFor(page: string, exports: Exports): Map<string, string> {
   const own = `@millrace/${/^(?:packages|docs\/reference\/api)\/([\w-]+)/.exec(page)?.[1]}`
   const isReadme = page.startsWith('packages/')
   const names = ['@millrace/testkit', '@millrace/schemas', 'millrace']
-  if (isReadme || own === '@millrace/testkit' || own === '@millrace/nestjs') names.push(own)
+  if (isReadme || ['@millrace/testkit', '@millrace/postgres', '@millrace/nestjs'].includes(own))
+    names.push(own)
   return new Map(names.flatMap((from) => (exports.get(from) ?? []).map((name) => [name, from] as const)))
 }
 

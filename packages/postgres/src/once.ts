@@ -26,7 +26,6 @@ export interface OnceOptions {
  * @returns false if the key was stored, so that `effect` was not called
  * @throws ConfigError for an invalid key or a missing table; MillraceError `TRANSACTION_ABORTED` if `effect` has caught a SQL error;
  * the errors of `effect` and of the driver
- * @example await once(pool, `charge:${order.id}`, (sql) => sql.query('UPDATE balances SET cents = cents + $1', [order.cents]))
  */
 export function once<Client extends SqlPoolClient>(
   pool: SqlPool<Client>,

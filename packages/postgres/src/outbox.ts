@@ -62,13 +62,6 @@ const ID_HEADER_ROOM = ' '.repeat(64)
 /**
  * A transactional outbox. A message that is stored in a SQL transaction reaches its topic exactly once for `read_committed` readers
  * if that transaction commits, and never if it does not. A relay publishes the rows.
- *
- * @example
- * ```ts
- * const outbox = new Outbox({ name: 'shop' })
- * await using relay = outbox.relay({ bootstrap: '127.0.0.1:9092', pool })
- * await outbox.send(sql, payments, { key: order.id, value: { cents: 1200 } }) // between BEGIN and COMMIT
- * ```
  */
 export class Outbox {
   readonly #name: string

@@ -10,7 +10,7 @@ const FAULTS = [
   'freeze-after-read',
   'deploy',
   'cut-off',
-  'cut-off-while-committing',
+  'lose-commit-response',
   'reset-connections',
   'database-errors',
   'database-hangs',
@@ -33,6 +33,8 @@ export interface OutboxPlan {
   readonly batchSize: number
   /** If set, some rows name a partition that does not exist, and the relays move them to the dead-letter table. */
   readonly hasBadRows: boolean
+  /** With a short one, a relay gives up on a commit before it loses its partition. */
+  readonly apiTimeoutMs: number
   readonly steps: readonly Step[]
 }
 
@@ -43,6 +45,7 @@ export function drawOutboxPlan(seed: number): OutboxPlan {
     relays: pick(rng, [1, 2, 2, 3]),
     batchSize: pick(rng, [3, 20, 5000]),
     hasBadRows: rng.below(3) === 0,
+    apiTimeoutMs: pick(rng.fork('timeout'), [2000, 2000, 60_000]),
     steps: Array.from({ length: 4 + rng.below(8) }, () => ({
       afterMs: rng.below(pick(rng, [500, 8000])),
       fault: pick(rng, FAULTS),

@@ -1,11 +1,11 @@
 /** Plays a plan of `--outbox`, and compares the topics with the committed rows. */
-import { Admin } from '@millrace/client'
+import { Admin, type ClientEvent } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { EventKind, type SimNode } from '@millrace/sim'
 import { Relay } from '../../../packages/postgres/src/relay/relay.ts'
 import { setTrueTime } from '../cluster/cluster-target.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { requireServing, runScripted, separate } from '../scripted/scripted-cluster.ts'
+import { requireServing, runScripted } from '../scripted/scripted-cluster.ts'
 import { drawOutboxPlan, type OutboxPlan, type Step } from './outbox-plan.ts'
 import { MISSING_PARTITION, SimulatedDatabase, TOPICS } from './simulated-database.ts'
 
@@ -38,6 +38,8 @@ class OutboxRun {
   readonly #reader: SimNode
   readonly #machines: readonly SimNode[]
   readonly #relays = new Map<SimNode, Relay>()
+  /** Called once, just before a relay sends a commit. */
+  #onCheckpointStored: ((relay: SimNode) => void) | null = null
 
   constructor(cluster: SimCluster, plan: OutboxPlan) {
     const { world, bootstrap } = cluster
@@ -80,11 +82,10 @@ class OutboxRun {
       case 'deploy':
         return this.#deploy(relay)
       case 'cut-off':
-        return this.#cutOff(relay, durationMs)
-      case 'cut-off-while-committing':
-        return void database.traps.set('read', (machine) =>
-          this.#after(2 + 3 * victim, () => this.#cutOff(machine, 2 * FAULT_MS_MAX)),
-        )
+        return this.#cutOff(relay, durationMs, true)
+      case 'lose-commit-response':
+        this.#onCheckpointStored = (machine) => this.#cutOff(machine, Math.max(durationMs, 3000), false)
+        return
       case 'reset-connections':
         return brokers.forEach(({ plan }) => world.network.reset(relay.name, plan.name))
       case 'database-errors':
@@ -166,14 +167,21 @@ class OutboxRun {
 
   #startRelay(machine: SimNode): void {
     const { bootstrap, checks } = this.#cluster
-    const { batchSize, hasBadRows } = this.#plan
+    const { batchSize, hasBadRows, apiTimeoutMs } = this.#plan
     const onFailure = hasBadRows ? 'dead-letter' : 'retry'
+    const onEvent = (event: ClientEvent): void => {
+      if (event.name !== 'produce' || !event.topic.startsWith('millrace-outbox.')) return
+      this.#onCheckpointStored?.(machine)
+      this.#onCheckpointStored = null
+    }
     machine.start(async (env) => {
       const relay = new Relay('shop', this.#database.connect(machine), {
         env,
         bootstrap,
         batchSize,
         onFailure,
+        apiTimeoutMs,
+        onEvent,
       })
       this.#relays.set(machine, relay)
       await relay.done.catch((error: unknown) =>
@@ -203,16 +211,13 @@ class OutboxRun {
     this.#after(durationMs, () => machine.resume())
   }
 
-  #cutOff({ name }: SimNode, durationMs: number): void {
+  #cutOff({ name }: SimNode, durationMs: number, isBothWays: boolean): void {
     const { network } = this.#cluster.world
-    const names = this.#cluster.brokers.map(({ plan }) => plan.name)
-    separate(this.#cluster, name, names)
-    this.#after(durationMs, () => {
-      for (const broker of names) {
-        network.heal(name, broker)
-        network.heal(broker, name)
-      }
-    })
+    for (const { plan } of this.#cluster.brokers) {
+      network.cut(plan.name, name)
+      if (isBothWays) network.cut(name, plan.name)
+      this.#after(durationMs, () => (network.heal(name, plan.name), network.heal(plan.name, name)))
+    }
   }
 
   #addMachine(name: string): SimNode {

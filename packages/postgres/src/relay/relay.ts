@@ -64,9 +64,11 @@ export class Relay {
     const cluster = new BaseCluster({ ...clientOptions, allowAutoTopicCreation: false })
     warnOfUnknownOptions(cluster.warnings, 'relay', options, RELAY_OPTION_NAMES)
     const { sessionTimeoutMs } = settings
+    // Heartbeats go on while the event loop is blocked, so `maxPollIntervalMs` ends such a relay's turn.
+    const timeouts = { sessionTimeoutMs, maxPollIntervalMs: 3 * sessionTimeoutMs }
     const group = CHECKPOINT_TOPIC_PREFIX + name
     this.#name = name
-    this.#consumer = new Consumer({ ...clientOptions, group, sessionTimeoutMs, offsetReset: 'earliest' })
+    this.#consumer = new Consumer({ ...clientOptions, ...timeouts, group, offsetReset: 'earliest' })
     const topic = new CheckpointTopic(group, cluster, this.#consumer)
     const onProblem = (error: Error | null): void => this.#report(error)
     this.#context = {
