@@ -7435,6 +7435,9 @@ declare const CLIENT_ERROR_CODES: {
   NO_HANDLER: [string, string];
   OFFSET_OUT_OF_RANGE: [string, string];
   OUT_OF_ORDER_SEQUENCE_NUMBER: [string, string];
+  OUTBOX_BLOCKED: [string, string];
+  OUTBOX_DATABASE: [string, string];
+  OUTBOX_MISMATCH: [string, string];
   OUTPUT_ENDED: [string, string];
   OUTPUT_REFUSED: [string, string];
   PARTIAL_FAILURE: [string, string];
