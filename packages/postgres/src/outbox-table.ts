@@ -134,7 +134,8 @@ export class PostgresTable implements OutboxTable {
   async deleteRows({ firstSeq, lastSeq, ids, rejection }: Checkpoint, signal: AbortSignal): Promise<void> {
     const { rows, deadLetters } = this.names
     const values = [firstSeq, lastSeq, `{${ids.join(',')}}`]
-    let steps = `deleted AS (DELETE FROM ${rows} WHERE seq BETWEEN $1 AND $2 AND id = ANY ($3::text::uuid[])`
+    // PostgreSQL 14 and newer hash a constant array. With a cast from text, they would parse it again for each row.
+    let steps = `deleted AS (DELETE FROM ${rows} WHERE seq BETWEEN $1 AND $2 AND id = ANY ($3::uuid[])`
     if (rejection !== undefined) {
       const columns = `seq, id, ${MESSAGE_COLUMNS}, created_at`
       steps += ` RETURNING *), moved AS (INSERT INTO ${deadLetters} (${columns}, error) SELECT ${columns}, $4::text FROM deleted`

@@ -281,6 +281,19 @@ describe('relay', () => {
     await cluster.waitForRecords(name, 1, { timeoutMs: WAIT_MS })
   })
 
+  it('a deletion compares with a constant array, so its time is linear in the size of the batch', async () => {
+    const { start, send } = await setUp()
+    const plans: string[] = []
+    const query = async (text: string, values: unknown[]) => {
+      if (text.includes('deleted AS'))
+        plans.push(JSON.stringify((await db.query(`EXPLAIN ${text}`, values)).rows))
+      return await db.query(text, values)
+    }
+    await send('a', 'b')
+    start({ pool: { transaction: db.transaction, query } })
+    await expect.poll(() => plans.join()).toMatch(/id = ANY \('\{[^']+\}'::uuid\[\]\)/)
+  })
+
   it('a batch ends after 4 MiB, and takes a larger row', async () => {
     const limit = 6_000_000
     const { start, send, name } = await setUp(
