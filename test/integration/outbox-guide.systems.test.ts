@@ -181,6 +181,7 @@ describe.skipIf(programs === null)('docs/build/outbox.md', () => {
     const promtool = findTool('promtool', 'prometheus') ?? skip()
     const metric = 'millrace_outbox_oldest_row_seconds{outbox="shop"}'
     const caseOf = (values: string, count: number) => ({
+      interval: '1m',
       input_series: [{ series: metric, values }],
       promql_expr_test: [
         {

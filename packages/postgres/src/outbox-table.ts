@@ -41,14 +41,18 @@ export interface OutboxTable {
   readId(signal: AbortSignal): Promise<string>
   /** The committed rows with the lowest `seq`, in that order. */
   readRows(limit: number, signal: AbortSignal): Promise<readonly StoredRow[]>
-  /** Durably deletes the checkpoint's rows, or moves them to the dead-letter table. May be repeated. */
-  deleteRows(checkpoint: Checkpoint, signal: AbortSignal): Promise<void>
+  /** Like `readRows`, but leaves out the checkpoint's rows. May return none, if that is no faster. */
+  readAhead(limit: number, sending: Checkpoint, signal: AbortSignal): Promise<readonly StoredRow[]>
+  /** Durably deletes the checkpoint's rows, or moves them to the dead-letter table. May be repeated. @returns how many there were */
+  deleteRows(checkpoint: Checkpoint, signal: AbortSignal): Promise<number>
   readBacklog(signal: AbortSignal): Promise<Backlog>
 }
 
 /** A batch ends with the row that reaches this size. */
 const BATCH_BYTES = 4 * 1024 * 1024
 const MESSAGE_COLUMNS = 'topic, "partition", key, value, headers, "timestamp"'
+/** Matches a checkpoint's rows. PostgreSQL 14 and newer hash a constant array. With a cast from text, they would parse it for each row. */
+const IS_LISTED = 'seq BETWEEN $1 AND $2 AND id = ANY ($3::uuid[])'
 /** The SQLSTATE classes for wrong credentials, database, schema, table and privileges. */
 const PERMANENT_STATES = /^(?:28|3D|3F|42)...$/
 
@@ -116,6 +120,20 @@ export class PostgresTable implements OutboxTable {
   }
 
   readRows(limit: number, signal: AbortSignal): Promise<readonly StoredRow[]> {
+    return this.#select(`ORDER BY seq LIMIT $1`, [limit], signal)
+  }
+
+  /** On PGlite's only connection, the application can roll a deletion back. Only a read after the deletion shows that. */
+  async readAhead(limit: number, sending: Checkpoint, signal: AbortSignal): Promise<readonly StoredRow[]> {
+    if (!isPool(this.#database)) return []
+    return await this.#select(
+      `WHERE NOT (${IS_LISTED}) ORDER BY seq LIMIT $4`,
+      [...valuesOf(sending), limit],
+      signal,
+    )
+  }
+
+  #select(lowest: string, values: unknown[], signal: AbortSignal): Promise<readonly StoredRow[]> {
     // The empty DELETE fails on a replica, which could still have sent rows, and without the privilege to delete them later.
     // PGlite has one connection. If the application has a transaction open on it, this statement would see uncommitted rows.
     const text = `WITH writable AS (DELETE FROM ${this.names.rows} WHERE false)
@@ -124,24 +142,25 @@ export class PostgresTable implements OutboxTable {
       FROM (
         SELECT *, sum(coalesce(octet_length(key), 0) + coalesce(octet_length(value), 0) + coalesce(octet_length(headers), 0))
           OVER (ORDER BY seq ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
-        FROM (SELECT * FROM ${this.names.rows} ORDER BY seq LIMIT $1) AS lowest
+        FROM (SELECT * FROM ${this.names.rows} ${lowest}) AS lowest
       ) AS sized
       WHERE coalesce(bytes_before, 0) < ${BATCH_BYTES} AND (SELECT pg_current_xact_id_if_assigned()) IS NULL
       ORDER BY sized.seq`
-    return this.#query(text, [limit], signal)
+    return this.#query(text, values, signal)
   }
 
-  async deleteRows({ firstSeq, lastSeq, ids, rejection }: Checkpoint, signal: AbortSignal): Promise<void> {
+  async deleteRows(checkpoint: Checkpoint, signal: AbortSignal): Promise<number> {
     const { rows, deadLetters } = this.names
-    const values = [firstSeq, lastSeq, `{${ids.join(',')}}`]
-    // PostgreSQL 14 and newer hash a constant array. With a cast from text, they would parse it again for each row.
-    let steps = `deleted AS (DELETE FROM ${rows} WHERE seq BETWEEN $1 AND $2 AND id = ANY ($3::uuid[])`
-    if (rejection !== undefined) {
+    const values = valuesOf(checkpoint)
+    let steps = `deleted AS (DELETE FROM ${rows} WHERE ${IS_LISTED} RETURNING seq)`
+    if (checkpoint.rejection !== undefined) {
       const columns = `seq, id, ${MESSAGE_COLUMNS}, created_at`
-      steps += ` RETURNING *), moved AS (INSERT INTO ${deadLetters} (${columns}, error) SELECT ${columns}, $4::text FROM deleted`
-      values.push(rejection.replaceAll('\0', ''))
+      steps = `deleted AS (DELETE FROM ${rows} WHERE ${IS_LISTED} RETURNING *),
+        moved AS (INSERT INTO ${deadLetters} (${columns}, error) SELECT ${columns}, $4::text FROM deleted)`
+      values.push(checkpoint.rejection.replaceAll('\0', ''))
     }
-    await this.#query(`WITH ${steps}) SELECT ${COMMIT_DURABLY}`, values, signal)
+    const text = `WITH ${steps} SELECT count(*)::float8 AS count, ${COMMIT_DURABLY} FROM deleted`
+    return (await this.#query<{ count: number }>(text, values, signal))[0]!.count
   }
 
   async readBacklog(signal: AbortSignal): Promise<Backlog> {
@@ -170,6 +189,10 @@ export class PostgresTable implements OutboxTable {
       )
     }
   }
+}
+
+function valuesOf({ firstSeq, lastSeq, ids }: Checkpoint): unknown[] {
+  return [firstSeq, lastSeq, `{${ids.join(',')}}`]
 }
 
 function describeMissingTable(error: unknown): string {

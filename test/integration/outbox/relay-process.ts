@@ -27,6 +27,7 @@ pool.on('connect', (client) => {
   client.query = async (text, values) => {
     if (text.includes('deleted AS')) maybeSpring('sent')
     const result = await query(text, values)
+    if (text.includes('WHERE NOT')) return result
     hasRows = text.includes('ORDER BY') && result.rows.length > 0
     maybeSpring('read')
     return result
@@ -41,4 +42,6 @@ await new Outbox({ name: 'ledger' }).relay({
   sessionTimeoutMs: 4000,
   requestTimeoutMs: 5000,
   pollIntervalMs: 50,
+  // Small enough that a backlog makes it read ahead.
+  batchSize: 100,
 }).done

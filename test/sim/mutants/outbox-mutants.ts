@@ -21,7 +21,7 @@ export const outboxMutants: readonly Mutant[] = [
   {
     id: 'outbox-checkpoint-unread',
     trap: 99,
-    foundBy: 'outbox seed 1',
+    foundBy: 'outbox seed 3',
     title: "A relay starts without reading its predecessor's checkpoint",
     edits: [
       {
@@ -34,7 +34,7 @@ export const outboxMutants: readonly Mutant[] = [
   {
     id: 'outbox-unknown-commit-repeated',
     trap: 99,
-    foundBy: 'outbox seed 1',
+    foundBy: 'outbox seed 16',
     title: 'After a failed transaction, a relay fences and goes on without reading the checkpoint',
     edits: [
       {
@@ -61,7 +61,7 @@ export const outboxMutants: readonly Mutant[] = [
   {
     id: 'outbox-outage-blames-row',
     trap: 0,
-    foundBy: 'outbox seed 1',
+    foundBy: 'outbox seed 74',
     title: 'A single row whose transaction fails for any reason becomes a dead letter',
     edits: [{ file: DRIVER, find: "? 'topic' : 'other'", replace: "? 'topic' : 'row'" }],
   },

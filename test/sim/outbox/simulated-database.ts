@@ -72,25 +72,33 @@ export class SimulatedDatabase {
       readRows: (limit) =>
         run(() => {
           if (this.rows.length > 0) spring('read')
-          return this.rows.toSorted((a, b) => a.seq - b.seq).slice(0, limit)
+          return this.#lowest(limit, () => true)
         }),
+      readAhead: (limit, sending) => run(() => this.#lowest(limit, (row) => !isListed(sending, row))),
       // A trap strikes before the statement has left the process, so the relay gets an error if it survives.
       deleteRows: async (checkpoint) => {
         const isTrapped = (): boolean =>
-          this.rows.some(({ id }) => checkpoint.ids.includes(id)) && spring('delete')
-        if (!(await run(() => !isTrapped() && this.#delete(checkpoint))))
-          throw new MillraceError('OUTBOX_DATABASE', 'the connection broke', true)
+          this.rows.some((row) => isListed(checkpoint, row)) && spring('delete')
+        const count = await run(() => (isTrapped() ? null : this.#delete(checkpoint)))
+        if (count === null) throw new MillraceError('OUTBOX_DATABASE', 'the connection broke', true)
+        return count
       },
       readBacklog: () => run(() => ({ backlog: this.rows.length, oldestAgeMs: 0, deadLetters: 0 })),
     }
   }
 
-  #delete({ ids, firstSeq, lastSeq, rejection }: Checkpoint): true {
-    const isListed = ({ id, seq }: StoredRow): boolean =>
-      seq >= firstSeq && seq <= lastSeq && ids.includes(id)
-    if (rejection !== undefined) this.deadLetters.push(...this.rows.filter(isListed))
-    this.rows = this.rows.filter((row) => !isListed(row))
-    return true
+  #lowest(limit: number, isWanted: (row: StoredRow) => boolean): StoredRow[] {
+    return this.rows
+      .filter(isWanted)
+      .sort((a, b) => a.seq - b.seq)
+      .slice(0, limit)
+  }
+
+  #delete(checkpoint: Checkpoint): number {
+    const deleted = this.rows.filter((row) => isListed(checkpoint, row))
+    if (checkpoint.rejection !== undefined) this.deadLetters.push(...deleted)
+    this.rows = this.rows.filter((row) => !deleted.includes(row))
+    return deleted.length
   }
 
   /** The transactions of one key follow each other, as if each locked the key's own row. */
@@ -125,4 +133,8 @@ export class SimulatedDatabase {
   #after(delayMs: number, act: () => void): void {
     this.#world.scheduler.schedule(delayMs, EventKind.task, null, act)
   }
+}
+
+function isListed({ ids, firstSeq, lastSeq }: Checkpoint, { id, seq }: StoredRow): boolean {
+  return seq >= firstSeq && seq <= lastSeq && ids.includes(id)
 }

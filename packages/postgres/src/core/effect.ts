@@ -15,7 +15,10 @@ export type RelayEffect<Row> =
   /** Finds the last committed checkpoint before the marker. Reading only to the current end could miss it. */
   | { readonly kind: 'read-checkpoint'; readonly markerOffset: number }
   | { readonly kind: 'read-rows'; readonly limit: number }
-  /** Sends the rows and the checkpoint in one Kafka transaction, with the producer of the last `fence`. */
+  /**
+   * Sends the rows and the checkpoint in one Kafka transaction, with the producer of the last `fence`. Meanwhile, the driver may read
+   * the lowest rows that the checkpoint does not list.
+   */
   | { readonly kind: 'publish'; readonly rows: readonly Row[]; readonly checkpoint: Checkpoint }
   /** Must be durable before its result is reported, because the next checkpoint replaces this one. */
   | { readonly kind: 'delete'; readonly checkpoint: Checkpoint }

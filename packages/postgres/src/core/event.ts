@@ -15,5 +15,8 @@ export type RelayEvent<Row> =
   | { readonly kind: 'fenced'; readonly markerOffset: number }
   | { readonly kind: 'checkpoint-read'; readonly checkpoint: Checkpoint | null }
   | { readonly kind: 'rows-read'; readonly rows: readonly Row[] }
-  | { readonly kind: 'published' | 'deleted' | 'waited' }
+  /** `nextRows` is empty unless the driver has read ahead. */
+  | { readonly kind: 'published'; readonly nextRows: readonly Row[] }
+  | { readonly kind: 'deleted'; readonly count: number }
+  | { readonly kind: 'waited' }
   | { readonly kind: 'failed'; readonly failure: Failure }

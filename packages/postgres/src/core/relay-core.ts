@@ -32,6 +32,8 @@ export class RelayCore<Row extends RowIdentity> {
   #limit: number
   /** The row that goes to the dead-letter table when it is read next. */
   #rejected: { readonly id: string; readonly text: string } | null = null
+  /** Rows that were read during the last `publish`. Kept only until its `delete` ends. */
+  #nextRows: readonly Row[] = []
   #emptyPolls = 0
   #failures = 0
 
@@ -59,9 +61,9 @@ export class RelayCore<Row extends RowIdentity> {
       case 'rows-read':
         return this.#onRowsRead(event.rows)
       case 'published':
-        return this.#onPublished()
+        return this.#onPublished(event.nextRows)
       case 'deleted':
-        return { kind: 'read-rows', limit: this.#limit }
+        return this.#onDeleted(event.count)
       case 'waited':
         return this.#afterWait
       case 'failed':
@@ -103,16 +105,26 @@ export class RelayCore<Row extends RowIdentity> {
     }
   }
 
-  #onPublished(): RelayEffect<Row> {
+  #onPublished(nextRows: readonly Row[]): RelayEffect<Row> {
     assert(this.#effect.kind === 'publish', 'a relay has published without being asked to')
     this.#checkpoint = this.#effect.checkpoint
     this.#limit = Math.min(this.#config.batchSize, 2 * this.#limit)
+    this.#nextRows = nextRows
     this.#rejected = null
     this.#failures = 0
     return { kind: 'delete', checkpoint: this.#checkpoint }
   }
 
+  #onDeleted(count: number): RelayEffect<Row> {
+    const rows = this.#nextRows
+    this.#nextRows = []
+    // If some rows were not deleted, only a new read shows whether they are still there.
+    const isComplete = count === this.#checkpoint.ids.length
+    return rows.length > 0 && isComplete ? this.#onRowsRead(rows) : { kind: 'read-rows', limit: this.#limit }
+  }
+
   #onFailed({ blame, text }: Failure): RelayEffect<Row> {
+    this.#nextRows = []
     const effect = this.#effect
     const recover = { kind: 'fence' } as const
     // The database's steps may simply be repeated.

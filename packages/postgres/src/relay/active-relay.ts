@@ -33,6 +33,7 @@ type Step = Exclude<RelayEffect<StoredRow>, { kind: 'resign' | 'mismatch' }>
 
 /** If the only relay crashes in a transaction, the readers of its topics wait this long. */
 const TRANSACTION_TIMEOUT_MS = 30_000
+const READ_AHEAD_FROM_ROWS = 100
 const TOPIC_REJECTIONS: ReadonlySet<string> = new Set([
   'TOPIC_AUTHORIZATION_FAILED',
   'UNKNOWN_TOPIC_OR_PARTITION',
@@ -122,13 +123,16 @@ export class ActiveRelay {
           kind: 'rows-read',
           rows: await withinSqlTimeout(context, (signal) => table.readRows(effect.limit, signal)),
         }
-      case 'publish':
+      case 'publish': {
+        const reading = this.#maybeReadAhead(effect.rows.length, effect.checkpoint)
         await this.#publish(effect.rows, effect.checkpoint)
         onProblem(null)
-        return { kind: 'published' }
-      case 'delete':
-        await withinSqlTimeout(context, (signal) => table.deleteRows(effect.checkpoint, signal))
-        return { kind: 'deleted' }
+        return { kind: 'published', nextRows: await reading }
+      }
+      case 'delete': {
+        const count = await withinSqlTimeout(context, (signal) => table.deleteRows(effect.checkpoint, signal))
+        return { kind: 'deleted', count }
+      }
       case 'idle':
         onProblem(null)
         return await this.#sleep(effect.delayMs, this.#woken.signal)
@@ -146,6 +150,17 @@ export class ActiveRelay {
     this.#producer = new Producer(producerOptionsOf(this.#context))
     return (await this.#producer.transaction((transaction) => topic.sendMarker(transaction), { signal }))
       .offset
+  }
+
+  /** A large batch suggests a backlog. Never rejects: after a failure the core asks for a read, which reports it. */
+  async #maybeReadAhead(rowCount: number, sending: Checkpoint): Promise<readonly StoredRow[]> {
+    const { table, settings } = this.#context
+    if (rowCount < Math.min(settings.batchSize, READ_AHEAD_FROM_ROWS)) return []
+    // The limit grows as the core's does, so a batch that was halved stays small.
+    const limit = Math.min(settings.batchSize, 2 * rowCount)
+    return await withinSqlTimeout(this.#context, (signal) => table.readAhead(limit, sending, signal)).catch(
+      () => [],
+    )
   }
 
   async #publish(rows: readonly StoredRow[], checkpoint: Checkpoint): Promise<void> {

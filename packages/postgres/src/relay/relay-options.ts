@@ -6,7 +6,7 @@ import type { PGliteDatabase, SqlPool } from '../database.ts'
 
 /** Options of `outbox.relay`. `requestTimeoutMs` also limits each SQL statement. */
 export interface RelayOptions extends ClientOptions {
-  /** A `pg.Pool` for the primary server, or a PGlite database. The relay borrows one connection at a time, and never ends the pool. */
+  /** A `pg.Pool` for the primary server, or a PGlite database. The relay borrows a connection for each statement, and never ends the pool. */
   readonly pool: SqlPool | PGliteDatabase
   /** The maximum number of rows in one Kafka transaction, up to 20,000. A batch also ends after 4 MiB. Default 5,000. */
   readonly batchSize?: number | undefined

@@ -9,9 +9,11 @@ const rowsOf = (...numbers: number[]) => numbers.map((seq) => ({ seq, id: `id-${
 const failed = (blame: Failure['blame']) => ({ kind: 'failed', failure: { blame, text: 'why' } }) as const
 const read = (...numbers: number[]) => ({ kind: 'rows-read', rows: rowsOf(...numbers) }) as const
 const WAITED = { kind: 'waited' } as const
+const PUBLISHED = { kind: 'published', nextRows: [] } as const
+const DELETED = { kind: 'deleted', count: 1 } as const
 const FENCED = { kind: 'fenced', markerOffset: 7 } as const
 const LAST = checkpointOf('ours', rowsOf(2, 4))
-const RECOVERY = [FENCED, { kind: 'checkpoint-read', checkpoint: LAST }, { kind: 'deleted' }] as const
+const RECOVERY = [FENCED, { kind: 'checkpoint-read', checkpoint: LAST }, DELETED] as const
 
 /** @returns a function that passes events in, and returns the effect after the last one */
 function start(config: Partial<RelayCoreConfig> = {}) {
@@ -53,12 +55,20 @@ it('rows that are back after their deletion are deleted again, but a reused numb
   expect(after(...RECOVERY, read(4, 5))).toMatchObject({ problem: { kind: 'not-deleted' } })
   expect(after(WAITED)).toEqual({ kind: 'delete', checkpoint: LAST })
   const rows = [{ seq: 4, id: 'new' }]
-  expect(after({ kind: 'deleted' }, { kind: 'rows-read', rows })).toMatchObject({ kind: 'publish', rows })
+  expect(after(DELETED, { kind: 'rows-read', rows })).toMatchObject({ kind: 'publish', rows })
+})
+
+it('rows that were read ahead are sent only after a complete deletion at the first try', () => {
+  const sent = [...RECOVERY, read(5), { kind: 'published', nextRows: rowsOf(6) }] as const
+  expect(start()(...sent).kind).toBe('delete')
+  expect(start()(...sent, DELETED)).toMatchObject({ kind: 'publish', rows: rowsOf(6) })
+  expect(start()(...sent, { kind: 'deleted', count: 0 }).kind).toBe('read-rows')
+  expect(start()(...sent, failed('other'), WAITED, DELETED).kind).toBe('read-rows')
 })
 
 it('a failed publish is followed by a recovery, and a failed delete by the same delete', () => {
   expect(start()(...RECOVERY, read(5), failed('other'), WAITED)).toEqual({ kind: 'fence' })
-  expect(start()(...RECOVERY, read(5), { kind: 'published' }, failed('other'), WAITED)).toEqual({
+  expect(start()(...RECOVERY, read(5), PUBLISHED, failed('other'), WAITED)).toEqual({
     kind: 'delete',
     checkpoint: checkpointOf('ours', rowsOf(5)),
   })
@@ -69,7 +79,7 @@ it('the pause between polls doubles up to pollIntervalMs, and begins again after
   after(...RECOVERY)
   const poll = () => [after(read()), after(WAITED)][0]
   expect([poll(), poll(), poll(), poll()]).toMatchObject([10, 20, 40, 50].map((delayMs) => ({ delayMs })))
-  expect(after(read(5), { kind: 'published' }, { kind: 'deleted' }, read())).toMatchObject({ delayMs: 10 })
+  expect(after(read(5), PUBLISHED, DELETED, read())).toMatchObject({ delayMs: 10 })
 })
 
 it('a rejection halves the batch, and only a single row with bad content becomes a dead letter', () => {
@@ -84,7 +94,7 @@ it('a rejection halves the batch, and only a single row with bad content becomes
     rows: [],
     checkpoint: { ...checkpointOf('ours', rowsOf(5)), rejection: 'why' },
   })
-  expect(after({ kind: 'published' }, { kind: 'deleted' })).toEqual({ kind: 'read-rows', limit: 2 })
+  expect(after(PUBLISHED, DELETED)).toEqual({ kind: 'read-rows', limit: 2 })
 })
 
 it('a relay resigns after five failures in a row, but not for a rejected row', () => {
