@@ -82,9 +82,11 @@ class OutboxRun {
       case 'deploy':
         return this.#deploy(relay)
       case 'cut-off':
-        return this.#cutOff(relay, durationMs, true)
+        return this.#cutOff(relay, durationMs)
       case 'lose-commit-response':
-        this.#onCheckpointStored = (machine) => this.#cutOff(machine, Math.max(durationMs, 3000), false)
+        // By then the commit has reached the coordinator, which has yet to flush it.
+        this.#onCheckpointStored = (machine) =>
+          this.#after(0.5, () => this.#cutOff(machine, Math.max(durationMs, 3000)))
         return
       case 'reset-connections':
         return brokers.forEach(({ plan }) => world.network.reset(relay.name, plan.name))
@@ -211,11 +213,11 @@ class OutboxRun {
     this.#after(durationMs, () => machine.resume())
   }
 
-  #cutOff({ name }: SimNode, durationMs: number, isBothWays: boolean): void {
+  #cutOff({ name }: SimNode, durationMs: number): void {
     const { network } = this.#cluster.world
     for (const { plan } of this.#cluster.brokers) {
       network.cut(plan.name, name)
-      if (isBothWays) network.cut(name, plan.name)
+      network.cut(name, plan.name)
       this.#after(durationMs, () => (network.heal(name, plan.name), network.heal(plan.name, name)))
     }
   }
