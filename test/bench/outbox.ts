@@ -82,5 +82,5 @@ console.log(`median ${ratios.toSorted((a, b) => a - b)[rounds >> 1]!.toFixed(2)}
 const consumer = stack.use(new Consumer({ bootstrap: system.bootstrap }))
 let count = 0
 const reader = consumer.read(TOPIC, { from: 'beginning', until: 'end' })
-for await (const _ of reader) count++
+for await (const { key } of reader) if (key !== null) count++
 check(count === rounds * rows, `${rounds * rows} rows became ${count} records`)

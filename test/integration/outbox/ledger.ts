@@ -137,7 +137,7 @@ export async function runLedger(trial: Trial): Promise<Outcome> {
 /** Holds each transaction open for a while, so that rows commit out of the order of their numbers. */
 async function write(pool: pg.Pool, holdMsMax: number, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    let sql: pg.PoolClient | undefined
+    let sql
     const [key, value] = [`key${1 + randomInt(KEYS)}`, randomUUID()]
     try {
       sql = await pool.connect()

@@ -59,10 +59,10 @@ export const outboxMutants: readonly Mutant[] = [
     ],
   },
   {
-    id: 'outbox-outage-blames-row',
+    id: 'outbox-first-row-blamed',
     trap: 0,
-    foundBy: 'outbox seed 74',
-    title: 'A single row whose transaction fails for any reason becomes a dead letter',
-    edits: [{ file: DRIVER, find: "? 'topic' : 'other'", replace: "? 'topic' : 'row'" }],
+    foundBy: 'outbox seed 1',
+    title: 'The first row of a rejected batch becomes a dead letter',
+    edits: [{ file: CORE, find: 'if (effect.rows.length > 1) return recover', replace: '' }],
   },
 ]

@@ -38,8 +38,8 @@ class OutboxRun {
   readonly #reader: SimNode
   readonly #machines: readonly SimNode[]
   readonly #relays = new Map<SimNode, Relay>()
-  /** Called once, just before a relay sends a commit. */
-  #onCheckpointStored: ((relay: SimNode) => void) | null = null
+  /** Called once, when a relay has stored rows. It usually sends its commit next. */
+  #onRowsStored: ((relay: SimNode) => void) | null = null
 
   constructor(cluster: SimCluster, plan: OutboxPlan) {
     const { world, bootstrap } = cluster
@@ -85,7 +85,7 @@ class OutboxRun {
         return this.#cutOff(relay, durationMs)
       case 'lose-commit-response':
         // By then the commit has reached the coordinator, which has yet to flush it.
-        this.#onCheckpointStored = (machine) =>
+        this.#onRowsStored = (machine) =>
           this.#after(0.5, () => this.#cutOff(machine, Math.max(durationMs, 3000)))
         return
       case 'reset-connections':
@@ -172,9 +172,9 @@ class OutboxRun {
     const { batchSize, hasBadRows, apiTimeoutMs } = this.#plan
     const onFailure = hasBadRows ? 'dead-letter' : 'retry'
     const onEvent = (event: ClientEvent): void => {
-      if (event.name !== 'produce' || !event.topic.startsWith('millrace-outbox.')) return
-      this.#onCheckpointStored?.(machine)
-      this.#onCheckpointStored = null
+      if (event.name !== 'produce' || event.topic.startsWith('millrace-outbox.')) return
+      this.#onRowsStored?.(machine)
+      this.#onRowsStored = null
     }
     machine.start(async (env) => {
       const relay = new Relay('shop', this.#database.connect(machine), {

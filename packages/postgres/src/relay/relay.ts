@@ -175,11 +175,12 @@ export class Relay {
     })
     // The member only holds the partition, so its loop gets no batch, and ends only with an error.
     member.pause()
-    let failure: { readonly error: unknown } | null = null
-    member
-      .batches()
-      .next()
-      .catch((error: unknown) => void ((failure = { error }), deposed.abort()))
+    const failures: unknown[] = []
+    const onFailure = (error: unknown): void => {
+      failures.push(error)
+      deposed.abort()
+    }
+    member.batches().next().catch(onFailure)
     await abortable(member.connect(), closing)
     this.#hasJoined = true
     const ended = AbortSignal.any([closing, deposed.signal])
@@ -192,7 +193,7 @@ export class Relay {
       if (!standbyEnded.aborted) isClaimed ||= await this.#isClaimedBy(outboxId)
     }
     if (!ended.aborted) await this.#lead(outboxId, ended)
-    if (failure !== null) throw (failure as { readonly error: unknown }).error
+    if (failures.length > 0) throw failures[0]
   }
 
   /** @returns false if there is no checkpoint yet @throws MillraceError `OUTBOX_MISMATCH` */
