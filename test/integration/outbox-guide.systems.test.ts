@@ -1,5 +1,5 @@
 /** Runs the code of docs/build/outbox.md from the tarballs: with `pg`, Drizzle, Kysely and Prisma, its ACLs, its SQL and its alert. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import pg from 'pg'
@@ -146,6 +146,21 @@ describe.skipIf(programs === null)('docs/build/outbox.md', () => {
       await relay.stop()
     },
   )
+
+  it('without pg, the command says how to install it', async () => {
+    const driver = join(folder, 'node_modules/pg')
+    renameSync(driver, `${driver}-hidden`)
+    onTestFinished(() => renameSync(`${driver}-hidden`, driver))
+    const relaying = run(
+      process.execPath,
+      [millrace(), 'outbox', 'relay', 'shop', '--bootstrap', cluster.bootstrap],
+      { env: { DATABASE_URL: url } },
+    )
+    await expect(relaying).rejects.toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('npm install pg'),
+    })
+  })
 
   it('the ACLs are enough for a relay, and the SQL sends a dead letter again', async () => {
     const secured = await startCluster({ secure: true })

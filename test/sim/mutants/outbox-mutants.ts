@@ -34,7 +34,7 @@ export const outboxMutants: readonly Mutant[] = [
   {
     id: 'outbox-unknown-commit-repeated',
     trap: 99,
-    foundBy: 'outbox seed 16',
+    foundBy: 'outbox seed 7',
     title: 'After a failed transaction, a relay fences and goes on without reading the checkpoint',
     edits: [
       {

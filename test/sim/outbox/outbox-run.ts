@@ -38,7 +38,7 @@ class OutboxRun {
   readonly #reader: SimNode
   readonly #machines: readonly SimNode[]
   readonly #relays = new Map<SimNode, Relay>()
-  /** Called once, when a relay has stored rows. It usually sends its commit next. */
+  /** Called once, when a relay has stored a whole batch, and is about to commit it. */
   #onRowsStored: ((relay: SimNode) => void) | null = null
 
   constructor(cluster: SimCluster, plan: OutboxPlan) {
@@ -171,8 +171,13 @@ class OutboxRun {
     const { bootstrap, checks } = this.#cluster
     const { batchSize, hasBadRows, apiTimeoutMs } = this.#plan
     const onFailure = hasBadRows ? 'dead-letter' : 'retry'
+    let storedCount = 0
     const onEvent = (event: ClientEvent): void => {
-      if (event.name !== 'produce' || event.topic.startsWith('millrace-outbox.')) return
+      if (event.name === 'request' && event.api === 'EndTxn') storedCount = 0
+      if (event.name !== 'produce') return
+      storedCount += event.recordCount
+      // The checkpoint is one more record.
+      if (storedCount === 1 || storedCount !== this.#database.lastReadCount + 1) return
       this.#onRowsStored?.(machine)
       this.#onRowsStored = null
     }

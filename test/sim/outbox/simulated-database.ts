@@ -23,6 +23,8 @@ export class SimulatedDatabase {
   /** Called once, when a relay is about to delete rows that exist, or has got rows. */
   readonly traps = new Map<'delete' | 'read', (relay: SimNode) => void>()
   isWriting = true
+  /** The size of the batch that was read last, apart from read-ahead. */
+  lastReadCount = 0
   readonly #world: World
   readonly #rng: Rng
   readonly #hasBadRows: boolean
@@ -72,6 +74,7 @@ export class SimulatedDatabase {
       readRows: (limit) =>
         run(() => {
           if (this.rows.length > 0) spring('read')
+          this.lastReadCount = Math.min(limit, this.rows.length)
           return this.#lowest(limit, () => true)
         }),
       readAhead: (limit, sending) => run(() => this.#lowest(limit, (row) => !isListed(sending, row))),
