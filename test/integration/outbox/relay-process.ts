@@ -42,6 +42,6 @@ await new Outbox({ name: 'ledger' }).relay({
   sessionTimeoutMs: 4000,
   requestTimeoutMs: 5000,
   pollIntervalMs: 50,
-  // Small enough that a backlog makes it read ahead.
-  batchSize: 100,
+  // A backlog of 100 rows makes it read ahead. The rows that a planted bug skips stay in the table, and must not fill a batch.
+  batchSize: process.env['SIM_MUTANT'] === undefined ? 100 : 20_000,
 }).done

@@ -13,8 +13,8 @@ export const outboxMutants: readonly Mutant[] = [
     edits: [
       {
         file: CORE,
-        find: 'return this.#onRowsRead(event.rows)',
-        replace: 'return this.#onRowsRead(event.rows.filter(({ seq }) => seq > this.#checkpoint.lastSeq))',
+        find: 'const [first] = rows',
+        replace: 'rows = rows.filter(({ seq }) => seq > this.#checkpoint.lastSeq)\nconst [first] = rows',
       },
     ],
   },
