@@ -131,7 +131,10 @@ export async function runLedger(trial: Trial): Promise<Outcome> {
   await writers
   for (let partition = 0; partition < PARTITIONS; partition++) await progress('end', partition)
   const { rows } = await pool.query('SELECT key, value FROM entries ORDER BY version')
-  return compare(rows, await eventually(() => readTopic(trial)))
+  const read = await eventually(() => readTopic(trial))
+  const outcome = compare(rows, read)
+  if (outcome.lost > 0 && trial.mutant === undefined) await explainLoss(trial, pool, rows, read)
+  return outcome
 }
 
 /** Holds each transaction open for a while, so that rows commit out of the order of their numbers. */
@@ -167,6 +170,20 @@ async function readTopic({ kcat, brokers }: Trial): Promise<Entry[]> {
   return lines
     .map((line) => line.split(' '))
     .flatMap(([key, value]) => (key === 'probe' ? [] : [{ key: key!, value: value! }]))
+}
+
+/** Prints where the lost rows are: still in the table, in an aborted transaction, or nowhere. */
+async function explainLoss(trial: Trial, pool: pg.Pool, committed: readonly Entry[], read: readonly Entry[]) {
+  const found = new Set(read.map(({ value }) => value))
+  const args = ['-b', trial.brokers.bootstrap, '-C', '-e', '-q', '-t', TOPIC, '-f', '%s %p@%o %T\n']
+  const { stdout } = await runTool(trial.kcat, [...args, '-X', 'isolation.level=read_uncommitted'])
+  const lines = stdout.toString().split('\n')
+  const lost = committed.filter(({ value }) => !found.has(value))
+  console.log('in the table:', (await pool.query('SELECT seq, created_at FROM ledger_outbox')).rows)
+  console.log(
+    'with read_uncommitted:',
+    lost.map(({ key, value }) => `${key} ${lines.filter((line) => line.startsWith(value)).join()}`),
+  )
 }
 
 function compare(committed: readonly Entry[], read: readonly Entry[]): Outcome {
