@@ -21,6 +21,7 @@ const FOR_APPLICATIONS = {
   schemas: 'Avro, Protobuf and JSON Schema for those two clients',
   feed: 'a live feed of a topic for browsers',
   webhook: 'signed delivery to a URL, for the consumer',
+  postgres: 'a transactional outbox for PostgreSQL',
   kafkajs: 'a replacement for kafkajs',
   nestjs: 'a NestJS transport',
   testkit: 'clusters for tests',

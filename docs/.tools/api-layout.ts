@@ -10,13 +10,18 @@ export interface ApiName {
 /** The packages that applications install. */
 export const PACKAGES: readonly { folder: string; name: string }[] = [
   { folder: 'cli', name: 'millrace' },
-  ...['producer-client', 'consumer-client', 'client', 'schemas', 'feed', 'testkit', 'nestjs', 'kafkajs'].map(
-    (folder) => ({
-      folder,
-      name: `@millrace/${folder}`,
-    }),
-  ),
-  { folder: 'webhook', name: '@millrace/webhook' },
+  ...[
+    'producer-client',
+    'consumer-client',
+    'client',
+    'schemas',
+    'postgres',
+    'feed',
+    'webhook',
+    'testkit',
+    'nestjs',
+    'kafkajs',
+  ].map((folder) => ({ folder, name: `@millrace/${folder}` })),
 ]
 
 export const PAGES = {
@@ -27,6 +32,7 @@ export const PAGES = {
   schemas: ['Schemas API', '`SchemaRegistry`, and its serdes for Avro, Protobuf and JSON Schema.'],
   feed: ['Feed API', '`Feed`, which serves a topic to browsers.'],
   webhook: ['Webhook API', 'The handler that delivers messages to a URL.'],
+  postgres: ['PostgreSQL API', '`Outbox`, its relay, and `once`.'],
   server: ['Server API', 'Servers and clusters in your own process.'],
   testkit: ['Testkit API', 'Clusters and simulations for tests.'],
   nestjs: ['NestJS API', 'The transport and the module for NestJS.'],

@@ -15,9 +15,16 @@ import { WAIT_MS } from '../rig/time-limits.ts'
 
 const OLDEST = '20.18.0'
 const NODE = `node-${process.platform}-${process.arch}`
-const CLIENTS = ['client', 'producer-client', 'consumer-client', 'schemas', 'feed', 'webhook', 'nestjs'].map(
-  (name) => `@millrace/${name}`,
-)
+const CLIENTS = [
+  'client',
+  'producer-client',
+  'consumer-client',
+  'schemas',
+  'postgres',
+  'feed',
+  'webhook',
+  'nestjs',
+].map((name) => `@millrace/${name}`)
 /** Newer names that the bundles may use, because they first check that Node has them. */
 const GUARDED = /^(node:zlib:zstd\w+|SuppressedError)$/
 /** Arrays have most of the names of the iterator helpers, so only the call before one gives it away. */

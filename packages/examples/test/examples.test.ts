@@ -5,6 +5,7 @@ import { broadcast } from '../src/broadcast.ts'
 import { decoupling } from '../src/decoupling.ts'
 import { peakShaving } from '../src/peak-shaving.ts'
 import { sharing } from '../src/sharing.ts'
+import { shop } from '../src/shop.ts'
 import { unpaidOrders } from '../src/unpaid-orders.ts'
 
 async function printed(example: (print: (line: string) => void) => Promise<void>): Promise<string> {
@@ -20,6 +21,12 @@ describe('examples', () => {
     expect(graces).toEqual(['↻ #2', '↻ #2', '✓ #2', '✓ #5', '✓ #8', '✓ #11'])
     expect(text).toMatch(/✗ #6[^]*Linus's order at offset 5: RangeError: no rate for CHF[^]*✓ #6/)
     expect(text).toContain('12 of 12 orders are charged, 0 twice.')
+  })
+
+  it("the shop's page shows an order, and then its one receipt", async () => {
+    const text = await printed(shop)
+    expect(text.match(/(?<=shows ").*(?=")/g)).toEqual(['placed', 'receipt sent'])
+    expect(text.match(/sends the receipt/g)).toHaveLength(1)
   })
 
   it('peak shaving bills every order, after the burst', async () => {
