@@ -1,4 +1,8 @@
-/** Runs one of the programs of packages/examples, or the README's: `pnpm example NAME`. `shop --serve` runs until Ctrl-C. */
+/**
+ * Runs one of the programs of packages/examples, or the README's. With `--serve`, the shop runs until Ctrl-C.
+ *
+ *   pnpm example NAME [--serve]
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
