@@ -16,6 +16,7 @@ import { findKcat } from '../rig/tool.ts'
 import { EXACT, runLedger, startMillrace } from './outbox/ledger.ts'
 
 const [programs, kcat] = [findPostgres(), findKcat()]
+const log = { debug() {}, info() {}, warn() {}, error() {} }
 let postgres: Postgres
 
 function openPool(options: pg.PoolConfig = {}): pg.Pool {
@@ -77,10 +78,9 @@ describe.skipIf(programs === null || kcat === null)('on PostgreSQL', () => {
     expect(await ended).toEqual({ code: 0, errors: expect.not.stringMatching(/warning|error/i) })
   })
 
-  it('a relay sends nothing from a read-only server, and returns the connections of statements that hang', async () => {
+  it('a relay sends nothing from a read-only server, and leaves at most one statement waiting for a lock', async () => {
     await using cluster = await startCluster()
     const [pool, outbox] = [openPool(), new Outbox({ name: 'stuck' })]
-    const log = { debug() {}, info() {}, warn() {}, error() {} }
     const options = { ...PATIENT_CLIENT, bootstrap: cluster.bootstrap, log }
     await pool.query(outbox.ddl())
     await pool.query("INSERT INTO stuck_outbox (topic, value) VALUES ('orders', 'a')")
@@ -96,9 +96,57 @@ describe.skipIf(programs === null || kcat === null)('on PostgreSQL', () => {
     await locker.query('BEGIN; LOCK stuck_outbox')
     const small = openPool({ max: 1 })
     await using relay = outbox.relay({ ...options, pool: small, requestTimeoutMs: 2000 })
-    await Promise.race([event(small, 'remove'), relay.done])
+    await expect.poll(async () => (await relay.status().catch(String)).toString()).toContain('lock timeout')
+    const countWaiting = async () => (await pool.query('SELECT FROM pg_locks WHERE NOT granted')).rows.length
+    const abandoned = await countWaiting()
+    for (let i = 0; i < 4; i++) await expect(relay.status()).rejects.toThrow(/timeout/i)
+    expect(await countWaiting()).toBeLessThanOrEqual(abandoned + 1)
     await locker.query('COMMIT').finally(() => locker.release())
     expect(await cluster.waitForRecords('orders', 1, { timeoutMs: WAIT_MS })).toMatchObject([{ value: 'a' }])
+  })
+
+  it('a relay waits only briefly for a locked row, and does not send it again', async () => {
+    await using cluster = await startCluster()
+    const [pool, outbox] = [openPool(), new Outbox({ name: 'held' })]
+    await pool.query(`${outbox.ddl()} INSERT INTO held_outbox (topic, value) VALUES ('orders', 'a')`)
+    const locker = await pool.connect()
+    await locker.query('BEGIN; SELECT FROM held_outbox FOR UPDATE')
+    await using relay = outbox.relay({ ...PATIENT_CLIENT, bootstrap: cluster.bootstrap, log, pool })
+    await expect.poll(async () => (await relay.status()).error?.message).toContain('lock timeout')
+    await locker.query('COMMIT').finally(() => locker.release())
+    await expect.poll(async () => (await relay.status()).backlog).toBe(0)
+    expect(await cluster.records('orders')).toMatchObject([{ value: 'a' }])
+  })
+
+  it('a relay from which row-level security could hide rows says so, and reports no backlog', async () => {
+    await using cluster = await startCluster()
+    const [pool, outbox] = [openPool(), new Outbox({ name: 'hidden' })]
+    await pool.query(`${outbox.ddl()} CREATE USER app; GRANT USAGE ON SCHEMA public TO app;
+      GRANT ALL ON ALL TABLES IN SCHEMA public TO app`)
+    const warnings: string[] = []
+    const options = {
+      ...PATIENT_CLIENT,
+      bootstrap: cluster.bootstrap,
+      pool: openPool({ user: 'app', database: 'postgres' }),
+      pollIntervalMs: 20,
+      log: { ...log, warn: (_, text) => void warnings.push(text) },
+    }
+    await using running = outbox.relay(options)
+    await expect.poll(() => running.status()).toMatchObject({ isActive: true })
+    await pool.query('ALTER TABLE hidden_outbox ENABLE ROW LEVEL SECURITY')
+    await expect(running.metrics()).rejects.toThrow('row-level security')
+    await expect.poll(() => warnings.join()).toContain('row-level security')
+    await expect(outbox.relay(options).done).rejects.toThrow('row-level security')
+  })
+
+  it('several instances can run the DDL at once, and its tables work under a publication', async () => {
+    const [pool, outbox] = [openPool(), new Outbox({ name: 'racing' })]
+    await Promise.all(Array.from({ length: 8 }, () => pool.query('SELECT pg_sleep(0.1)')))
+    await Promise.all(Array.from({ length: 8 }, () => pool.query(outbox.ddl())))
+    const tables = ['racing_outbox', 'racing_outbox_id', 'racing_outbox_dead_letters']
+    await pool.query(`CREATE PUBLICATION racing FOR TABLE ${tables.join()}`)
+    for (const table of tables)
+      expect(await pool.query(`DELETE FROM ${table}`)).toMatchObject({ command: 'DELETE' })
   })
 
   it('once commits durably, runs concurrent calls once, and reports a rollback and a broken connection', async () => {

@@ -103,8 +103,8 @@ export const CLIENT_ERROR_CODES = {
     'Send it again if a duplicate does no harm; the producer stays usable.',
   ],
   OUTBOX_BLOCKED: [
-    'The brokers reject a row of an [outbox](../build/outbox.md#rejected-rows), so the rows after it wait. The relay keeps trying.',
-    'Correct what `cause` names, or delete the row.',
+    'The brokers reject a row of an [outbox](../build/outbox.md#rejected-rows), so the rows after it wait. The relay keeps trying. On a standby: rows have waited for a minute.',
+    "Correct what `cause` names, or delete the row. On a standby, read the active relay's log.",
   ],
   OUTBOX_DATABASE: [
     "A relay can't read or change its [outbox](../build/outbox.md) table.",

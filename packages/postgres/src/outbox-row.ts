@@ -16,17 +16,16 @@ export interface OutboxRow {
   readonly value: Buffer<ArrayBuffer> | null
   /** A JSON list of `[name, value]` pairs, in which a value is a string, null or `{ "base64": "…" }`. */
   readonly headers: string | null
-  /** The record's timestamp in milliseconds since 1970. Null means the time of the `INSERT`. */
+  /** The record's timestamp in milliseconds since 1970. Null means the time of its publication. */
   readonly timestamp: number | null
 }
 
 /** A row as the relay reads it. */
-export interface StoredRow extends Omit<OutboxRow, 'key' | 'value' | 'timestamp'> {
+export interface StoredRow extends Omit<OutboxRow, 'key' | 'value'> {
   readonly seq: number
   readonly id: string
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
-  readonly timestamp: number
 }
 
 type StoredHeader = readonly [name: string, value: string | null | { readonly base64: string }]
@@ -78,7 +77,7 @@ export function toRecord(row: StoredRow): ProducerRecord<Uint8Array | null, Uint
   // All occurrences of a recurring schedule would have this id, and look like duplicates.
   if (targetOfScheduleTopic(row.topic) === null) headers.push({ key: ID_HEADER, value: row.id })
   const { key, value, partition, timestamp } = row
-  return { key, value, headers, partition: partition ?? undefined, timestamp }
+  return { key, value, headers, partition: partition ?? undefined, timestamp: timestamp ?? undefined }
 }
 
 function toHeader(pair: StoredHeader): { readonly key: string; readonly value: HeaderValue } {

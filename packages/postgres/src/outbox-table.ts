@@ -18,6 +18,7 @@ import {
 } from './database.ts'
 import type { Database, Sql } from './database.ts'
 import type { OutboxRow, StoredRow } from './outbox-row.ts'
+import { MESSAGE_BYTES_LIMIT } from './relay/relay-options.ts'
 
 export interface TableNames {
   readonly rows: string
@@ -51,6 +52,10 @@ export interface OutboxTable {
 /** A batch ends with the row that reaches this size. */
 const BATCH_BYTES = 4 * 1024 * 1024
 const MESSAGE_COLUMNS = 'topic, "partition", key, value, headers, "timestamp"'
+const ROW_BYTES =
+  'coalesce(octet_length(key), 0) + coalesce(octet_length(value), 0) + coalesce(octet_length(headers), 0)'
+/** PostgreSQL lets a statement wait for a lock even after its client has left, so such statements could use up its connections. */
+const LIMIT_LOCK_WAIT = "set_config('lock_timeout', '1s', true)"
 /** Matches a checkpoint's rows. PostgreSQL 14 and newer hash a constant array. With a cast from text, they would parse it for each row. */
 const IS_LISTED = 'seq BETWEEN $1 AND $2 AND id = ANY ($3::uuid[])'
 /** The SQLSTATE classes for wrong credentials, database, schema, table and privileges. */
@@ -74,16 +79,20 @@ export function ddlOf({ rows, identity, deadLetters }: TableNames): string {
   "timestamp" bigint,
   created_at timestamptz NOT NULL DEFAULT clock_timestamp()`
   // With a larger CACHE, each connection would take its own range of numbers, and a later row could get a lower one.
-  return `CREATE TABLE IF NOT EXISTS ${rows} (
+  // Without the lock, concurrent runs fail in spite of IF NOT EXISTS. Without a primary key, logical replication forbids deletions.
+  return `DO 'BEGIN PERFORM pg_advisory_xact_lock(hashtext(''millrace-outbox'')); END';
+CREATE TABLE IF NOT EXISTS ${rows} (
   seq bigint GENERATED ALWAYS AS IDENTITY (CACHE 1) PRIMARY KEY,
   id uuid NOT NULL DEFAULT gen_random_uuid(),
-  ${message}
+  ${message},
+  CONSTRAINT at_most_32_mib CHECK (${ROW_BYTES} <= ${MESSAGE_BYTES_LIMIT})
 ) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000, autovacuum_vacuum_cost_delay = 0, vacuum_truncate = false);
 CREATE TABLE IF NOT EXISTS ${deadLetters} (
   seq bigint NOT NULL,
   id uuid NOT NULL,
   ${message},
-  error text NOT NULL
+  error text NOT NULL,
+  PRIMARY KEY (seq, id)
 );
 CREATE TABLE IF NOT EXISTS ${identity} (
   is_only_row boolean PRIMARY KEY DEFAULT true CHECK (is_only_row),
@@ -106,6 +115,8 @@ export async function insertRow(sql: Sql, names: TableNames, row: OutboxRow): Pr
 export class PostgresTable implements OutboxTable {
   readonly names: TableNames
   readonly #database: Database
+  /** Whether a statement has timed out, and may still wait for a lock on the table. */
+  #mayBeLocked = false
 
   constructor(database: Database, names: TableNames) {
     this.#database = database
@@ -114,8 +125,8 @@ export class PostgresTable implements OutboxTable {
 
   async readId(signal: AbortSignal): Promise<string> {
     const { identity } = this.names
-    const [row] = await this.#query<{ id: string }>(`SELECT id FROM ${identity}`, [], signal)
-    if (row !== undefined) return row.id
+    const { id } = await this.#inspect<{ id: string | null }>(`(SELECT id FROM ${identity}) AS id`, signal)
+    if (id !== null) return id
     throw new MillraceError('OUTBOX_DATABASE', `${identity} is empty: run all the SQL of outbox.ddl()`)
   }
 
@@ -137,11 +148,9 @@ export class PostgresTable implements OutboxTable {
     // The empty DELETE fails on a replica, which could still have sent rows, and without the privilege to delete them later.
     // PGlite has one connection. If the application has a transaction open on it, this statement would see uncommitted rows.
     const text = `WITH writable AS (DELETE FROM ${this.names.rows} WHERE false)
-      SELECT seq::float8, id, topic, "partition", key, value, headers,
-        coalesce("timestamp"::float8, floor(date_part('epoch', created_at) * 1000)) AS "timestamp"
+      SELECT seq::float8, id, topic, "partition", key, value, headers, "timestamp"::float8
       FROM (
-        SELECT *, sum(coalesce(octet_length(key), 0) + coalesce(octet_length(value), 0) + coalesce(octet_length(headers), 0))
-          OVER (ORDER BY seq ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
+        SELECT *, sum(${ROW_BYTES}) OVER (ORDER BY seq ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
         FROM (SELECT * FROM ${this.names.rows} ${lowest}) AS lowest
       ) AS sized
       WHERE coalesce(bytes_before, 0) < ${BATCH_BYTES} AND (SELECT pg_current_xact_id_if_assigned()) IS NULL
@@ -152,10 +161,11 @@ export class PostgresTable implements OutboxTable {
   async deleteRows(checkpoint: Checkpoint, signal: AbortSignal): Promise<number> {
     const { rows, deadLetters } = this.names
     const values = valuesOf(checkpoint)
-    let steps = `deleted AS (DELETE FROM ${rows} WHERE ${IS_LISTED} RETURNING seq)`
+    const deletion = `DELETE FROM ${rows} WHERE ${IS_LISTED} AND (SELECT ${LIMIT_LOCK_WAIT}) IS NOT NULL`
+    let steps = `deleted AS (${deletion} RETURNING seq)`
     if (checkpoint.rejection !== undefined) {
       const columns = `seq, id, ${MESSAGE_COLUMNS}, created_at`
-      steps = `deleted AS (DELETE FROM ${rows} WHERE ${IS_LISTED} RETURNING *),
+      steps = `deleted AS (${deletion} RETURNING *),
         moved AS (INSERT INTO ${deadLetters} (${columns}, error) SELECT ${columns}, $4::text FROM deleted)`
       values.push(checkpoint.rejection.replaceAll('\0', ''))
     }
@@ -163,20 +173,39 @@ export class PostgresTable implements OutboxTable {
     return (await this.#query<{ count: number }>(text, values, signal))[0]!.count
   }
 
-  async readBacklog(signal: AbortSignal): Promise<Backlog> {
-    const text = `SELECT count(*)::float8 AS backlog,
+  readBacklog(signal: AbortSignal): Promise<Backlog> {
+    const selection = `count(*)::float8 AS backlog,
         greatest(0, round(date_part('epoch', clock_timestamp() - min(created_at)) * 1000)) AS "oldestAgeMs",
         (SELECT count(*)::float8 FROM ${this.names.deadLetters}) AS "deadLetters"
       FROM ${this.names.rows}`
-    return (await this.#query<Backlog>(text, [], signal))[0]!
+    return this.#inspect(selection, signal)
+  }
+
+  /** Selects one row. Fails if the table's rows may be hidden, because a full outbox would then look empty. */
+  async #inspect<Row>(selection: string, signal: AbortSignal): Promise<Row> {
+    const { rows } = this.names
+    const text = `SELECT row_security_active($1::text) AS "isFiltered", ${selection}`
+    const [found] = await this.#query<Row & { isFiltered: boolean }>(text, [rows], signal)
+    const { isFiltered, ...row } = found!
+    if (!isFiltered) return row as Row
+    const problem = `row-level security can hide rows of ${rows} from the relay. Connect it as the table's owner, or as a role with BYPASSRLS`
+    throw new MillraceError('OUTBOX_DATABASE', problem)
   }
 
   async #query<Row>(text: string, values: unknown[], signal: AbortSignal): Promise<readonly Row[]> {
     const database = this.#database
-    const run = async (sql: Sql): Promise<readonly Row[]> => (await query<Row>(sql, text, values)).rows
+    const run = async (sql: Sql): Promise<readonly Row[]> => {
+      // A statement locks its tables before it can set its own limit, so this takes two of them.
+      if (this.#mayBeLocked) {
+        await query(sql, `SELECT ${LIMIT_LOCK_WAIT}; DELETE FROM ${this.names.rows} WHERE false`)
+        this.#mayBeLocked = false
+      }
+      return (await query<Row>(sql, text, values)).rows
+    }
     try {
       return await (isPool(database) ? withClient(database, signal, run) : run(database))
     } catch (error) {
+      this.#mayBeLocked ||= signal.aborted && isPool(database)
       const reason = isMissingTable(error)
         ? describeMissingTable(error)
         : messageOf(error) || sqlStateOf(error)

@@ -366,6 +366,63 @@ describe('relay', () => {
     expect(await values(2)).toEqual(['a', 'b'])
   })
 
+  it('a row that has waited for longer than the retention gets the time of its publication', async () => {
+    const { name, start, records, send } = await setUp()
+    await send('a')
+    await db.exec(`UPDATE ${name}_outbox SET created_at = now() - interval '8 days'`)
+    const startedAt = Date.now()
+    start()
+    await records(1)
+    expect((await readAll(name))[0]!.timestamp).toBeGreaterThan(startedAt - 3_600_000)
+  })
+
+  it('a deleted checkpoint topic comes back compacted, and a missing target is created', async () => {
+    const { name, outbox, start, values, send } = await setUp()
+    const first = start({ unknownTopicTimeoutMs: 100 })
+    await send('a')
+    await expect.poll(async () => (await first.status()).backlog).toBe(0)
+    await using admin = new Admin({ ...PATIENT_CLIENT, bootstrap: cluster.bootstrap })
+    await admin.deleteTopics([`millrace-outbox.${name}`])
+    await send('b')
+    await values(2)
+    await first.close()
+    const { done } = start()
+    await outbox.send(db, `${name}-new`, { value: 'c' })
+    await Promise.race([done, cluster.waitForRecords(`${name}-new`, 1, { timeoutMs: WAIT_MS })])
+    expect(await values(2)).toEqual(['a', 'b'])
+  })
+
+  it('a standby says that the relay of a copy is active, and a new id in the copy stops that relay', async () => {
+    const { name, start, values, send } = await setUp()
+    const staging = new Outbox({ name, schema: 'copy' })
+    await db.exec(`CREATE SCHEMA copy; ${staging.ddl()}`)
+    await db.exec(`UPDATE copy.${name}_outbox_id SET id = (SELECT id FROM public.${name}_outbox_id)`)
+    const { bootstrap } = cluster
+    const ofCopy = staging.relay({
+      ...PATIENT_CLIENT,
+      bootstrap,
+      pool: db,
+      pollIntervalMs: 20,
+      clientId: 'a',
+    })
+    await staging.send(db, name, { value: 'of the copy' })
+    await values(1)
+    const relay = start({ clientId: 'b' })
+    await send('a')
+    await db.exec(`UPDATE ${name}_outbox SET created_at = now() - interval '100 seconds'`)
+    await expect.poll(async () => (await relay.status()).error?.message).toContain('a copy of this database')
+    await db.exec(`UPDATE copy.${name}_outbox_id SET id = gen_random_uuid()`)
+    await expect(ofCopy.done).rejects.toMatchObject({ code: 'OUTBOX_MISMATCH' })
+    expect(await values(2)).toEqual(['of the copy', 'a'])
+    await expect.poll(() => relay.status()).toMatchObject({ isActive: true, error: null })
+  })
+
+  it('a row that no relay could send is rejected at its insert', async () => {
+    const { name } = await setUp()
+    const insert = `INSERT INTO ${name}_outbox (topic, value) VALUES ('t', repeat('a', 34000000)::bytea)`
+    await expect(db.query(insert)).rejects.toThrow('at_most_32_mib')
+  })
+
   it('does not start without its tables, with a single client, or with a topic that retention empties', async () => {
     const { name, start } = await setUp()
     const { done } = new Outbox({ name: 'none' }).relay({ bootstrap: cluster.bootstrap, pool: db })
@@ -389,6 +446,23 @@ describe('once', () => {
     await expect(once(db, 'c', (sql) => sql.query('SELECT 1 / 0').catch(() => {}))).rejects.toThrow(/./)
     expect(await charge('c', 4)).toBe(true)
     expect((await db.query('SELECT sum(cents)::int FROM charges')).rows).toEqual([{ sum: 8 }])
+  })
+
+  it.each(['BEGIN', ' start transaction', 'commit;', '/* a */ END', '-- a\nRollback', { text: 'abort' }])(
+    'rejects %j in an effect, which would part the effect from its key',
+    async (statement) => {
+      await db.exec('CREATE TABLE IF NOT EXISTS parted (key text PRIMARY KEY)')
+      const calling = once(db, 'a', (sql) => sql.query(statement as string), { table: 'parted' })
+      await expect(calling).rejects.toThrow('savepoint')
+      expect((await db.query('SELECT FROM parted')).rows).toEqual([])
+    },
+  )
+
+  it('allows savepoints in an effect', async () => {
+    await db.exec('CREATE TABLE saved (key text PRIMARY KEY)')
+    const statements = ['SAVEPOINT a', 'ROLLBACK TO a', 'rollback  work to savepoint a', 'RELEASE a']
+    const effect = (sql) => Promise.all(statements.map((text) => sql.query(text)))
+    expect(await once(db, 'a', effect, { table: 'saved' })).toBe(true)
   })
 
   it.each(['', undefined, '\ud800', 'a\0'])('rejects the key %j', async (key) => {

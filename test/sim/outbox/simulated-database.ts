@@ -5,7 +5,6 @@ import { EventKind, type SimNode, type World } from '@millrace/sim'
 import type { Checkpoint } from '../../../packages/postgres/src/core/checkpoint.ts'
 import type { StoredRow } from '../../../packages/postgres/src/outbox-row.ts'
 import { type OutboxTable, tableNamesOf } from '../../../packages/postgres/src/outbox-table.ts'
-import { WALL_START_MS } from '../cluster/cluster-target.ts'
 import { pick } from '../rude/plan.ts'
 
 export const TOPICS = ['orders', 'payments'] as const
@@ -129,7 +128,7 @@ export class SimulatedDatabase {
       key: Buffer.from(key),
       value: Buffer.from(id),
       headers: null,
-      timestamp: Math.floor(WALL_START_MS + this.#world.nowMs),
+      timestamp: null,
     }
   }
 

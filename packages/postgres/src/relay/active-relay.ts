@@ -40,9 +40,15 @@ const TOPIC_REJECTIONS: ReadonlySet<string> = new Set([
 ])
 
 export function producerOptionsOf({ clientOptions, settings, topic }: RelayContext): ProducerOptions {
-  const { compression, allowAutoTopicCreation } = settings
-  const limits = { transactionTimeoutMs: TRANSACTION_TIMEOUT_MS, requestBytesMax: MESSAGE_BYTES_LIMIT }
-  return { ...clientOptions, ...limits, compression, allowAutoTopicCreation, transactionalId: topic.name }
+  return {
+    ...clientOptions,
+    transactionalId: topic.name,
+    transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+    requestBytesMax: MESSAGE_BYTES_LIMIT,
+    compression: settings.compression,
+    // It would create a deleted checkpoint topic again, without compaction.
+    allowAutoTopicCreation: false,
+  }
 }
 
 /** Runs one call of the table within `requestTimeoutMs`, so that a frozen database can't hold the relay for good. */
@@ -60,8 +66,8 @@ export class ActiveRelay {
   readonly #context: RelayContext
   readonly #core: RelayCore<StoredRow>
   #producer: Producer | null = null
-  /** The schedule topics that have been checked since the last recovery. */
-  readonly #scheduleTopics = new Set<string>()
+  /** The rows' topics that have been checked since the last recovery. */
+  readonly #checkedTopics = new Set<string>()
   #lastError: Error | null = null
   /** Aborted by `wake`. Replaced before each read, so that a call during the read is not lost. */
   #woken = new AbortController()
@@ -145,7 +151,7 @@ export class ActiveRelay {
   async #fence(): Promise<number> {
     const { cluster, topic, signal } = this.#context
     await this.#closeProducer()
-    this.#scheduleTopics.clear()
+    this.#checkedTopics.clear()
     await topic.ensure(cluster.scope({ signal }))
     this.#producer = new Producer(producerOptionsOf(this.#context))
     return (await this.#producer.transaction((transaction) => topic.sendMarker(transaction), { signal }))
@@ -166,7 +172,7 @@ export class ActiveRelay {
   async #publish(rows: readonly StoredRow[], checkpoint: Checkpoint): Promise<void> {
     const { cluster, table, topic, signal } = this.#context
     const byTopic = Map.groupBy(rows, (row) => row.topic)
-    for (const name of byTopic.keys()) await this.#maybeEnsureScheduleTopic(name)
+    await this.#ensureTopics([...byTopic.keys()].filter((name) => !this.#checkedTopics.has(name)))
     await this.#producer!.transaction(
       (transaction) => {
         for (const [name, own] of byTopic) void transaction.sendMany(name, own.map(toRecord))
@@ -179,17 +185,22 @@ export class ActiveRelay {
     cluster.warnings.warn(`outbox:dead-letter:${checkpoint.ids[0]}`, text)
   }
 
-  /** Creates the target as `Producer.schedule` does, so it needs a client that may create topics. */
-  async #maybeEnsureScheduleTopic(name: string): Promise<void> {
-    const target = targetOfScheduleTopic(name)
-    if (target === null || this.#scheduleTopics.has(name)) return
+  /** Creates missing topics as `Producer.send` and `Producer.schedule` do. */
+  async #ensureTopics(names: readonly string[]): Promise<void> {
+    if (names.length === 0) return
     const { clientOptions, settings, signal } = this.#context
     const { allowAutoTopicCreation } = settings
     const cluster = new BaseCluster({ ...clientOptions, kind: 'producer', allowAutoTopicCreation })
     try {
-      const { retentionProblem } = await ensureScheduleTopic(cluster, target, cluster.scope({ signal }))
-      if (retentionProblem !== null) throw new MillraceError('CONFIG', retentionProblem)
-      this.#scheduleTopics.add(name)
+      for (const name of names) {
+        const [target, scope] = [targetOfScheduleTopic(name), cluster.scope({ signal })]
+        if (target === null) await cluster.topic(name, scope)
+        else {
+          const { retentionProblem } = await ensureScheduleTopic(cluster, target, scope)
+          if (retentionProblem !== null) throw new MillraceError('CONFIG', retentionProblem)
+        }
+        this.#checkedTopics.add(name)
+      }
     } finally {
       cluster.close()
     }

@@ -30,7 +30,7 @@ import type { RelayOptions } from './relay-options.ts'
 export interface RelayStatus extends Backlog {
   /** Whether this relay is the one that publishes. */
   readonly isActive: boolean
-  /** Why this relay's last attempt has failed; null once it works again. */
+  /** Why this relay's last attempt has failed, or a standby's warning of old rows; null once it works again. */
   readonly error: Error | null
 }
 
@@ -39,6 +39,10 @@ const DRAIN_MS = 5000
 /** How long a relay stays out of the group after it has resigned, so that another one gets the partition. */
 const REJOIN_MS = 3000
 const CLAIM_CHECK_MS = 2000
+/** The pause between two checks of the table is this many times `pollIntervalMs`, and at most `STALLED_MS`. */
+const POLLS_PER_CHECK = 10
+/** A standby warns of rows that are this old. */
+const STALLED_MS = 60_000
 
 /** Publishes an outbox's rows. Get it from `outbox.relay`. It retries through outages, and reports them as warnings. */
 export class Relay {
@@ -185,15 +189,43 @@ export class Relay {
     this.#hasJoined = true
     const ended = AbortSignal.any([closing, deposed.signal])
     const standbyEnded = AbortSignal.any([ended, elected.signal])
-    while (!standbyEnded.aborted) {
-      this.#report(null)
-      // The wait rejects only when the signal aborts, which ends the loop.
-      await delay(cluster.env.timers, CLAIM_CHECK_MS, standbyEnded).catch(() => undefined)
-      // The relays of two databases can join together, before either has claimed the topic.
-      if (!standbyEnded.aborted) isClaimed ||= await this.#isClaimedBy(outboxId)
+    this.#report(null)
+    this.#watchTable(outboxId, ended).then(() => deposed.abort(), onFailure)
+    try {
+      while (!standbyEnded.aborted) {
+        // The wait rejects only when the signal aborts, which ends the loop.
+        await delay(cluster.env.timers, CLAIM_CHECK_MS, standbyEnded).catch(() => undefined)
+        // The relays of two databases can join together, before either has claimed the topic.
+        if (!standbyEnded.aborted) isClaimed ||= await this.#isClaimedBy(outboxId)
+      }
+      if (!ended.aborted) await this.#lead(outboxId, ended)
+    } finally {
+      deposed.abort()
     }
-    if (!ended.aborted) await this.#lead(outboxId, ended)
     if (failures.length > 0) throw failures[0]
+  }
+
+  /** Resolves when the membership ends, or the table gets another id. @throws errors that a retry won't cure */
+  async #watchTable(outboxId: string, ended: AbortSignal): Promise<void> {
+    const context = this.#context
+    const { cluster, table, settings } = context
+    const pauseMs = Math.min(POLLS_PER_CHECK * settings.pollIntervalMs, STALLED_MS)
+    while (!ended.aborted) {
+      let problem: Error | null = null
+      try {
+        await delay(cluster.env.timers, pauseMs, ended)
+        if ((await withinSqlTimeout(context, (signal) => table.readId(signal))) !== outboxId) return
+        if (this.#active === null && (await this.status()).oldestAgeMs > STALLED_MS) {
+          const text = `rows wait in ${table.names.rows} while another relay is active. See that relay's log. If it serves a copy of this database, run UPDATE ${table.names.identity} SET id = gen_random_uuid() in the copy`
+          problem = new MillraceError('OUTBOX_BLOCKED', text)
+        }
+      } catch (error) {
+        if (!ended.aborted && !isRetriable(error)) throw error
+        problem = error as Error
+      }
+      // The active relay reports its own problems.
+      if (this.#active === null && !ended.aborted) this.#report(problem)
+    }
   }
 
   /** @returns false if there is no checkpoint yet @throws MillraceError `OUTBOX_MISMATCH` */
