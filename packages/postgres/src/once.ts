@@ -19,13 +19,17 @@ export interface OnceOptions {
   readonly schema?: string | undefined
 }
 
+/** Matches a statement that begins or ends a transaction, after any comments. */
+const TRANSACTION_CONTROL =
+  /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(BEGIN|START|COMMIT|END|ABORT|ROLLBACK(?!\s+(?:\w+\s+)?TO\b))\b/i
+
 /**
  * Runs `effect` in a SQL transaction that also stores `key`, unless that key is stored already. Concurrent calls with one key wait for
  * each other. If `effect` throws, the transaction is rolled back, and a later call runs it again.
  *
  * @returns false if the key was stored, so that `effect` was not called
- * @throws ConfigError for an invalid key or a missing table; MillraceError `TRANSACTION_ABORTED` if `effect` has caught a SQL error;
- * the errors of `effect` and of the driver
+ * @throws ConfigError for an invalid key, a missing table, or a `BEGIN`, `COMMIT` or `ROLLBACK` in `effect`; MillraceError
+ * `TRANSACTION_ABORTED` if `effect` has caught a SQL error; the errors of `effect` and of the driver
  */
 export function once<Client extends SqlPoolClient>(
   pool: SqlPool<Client>,
@@ -54,7 +58,7 @@ export async function once(
   const name = quoteTable(schema, table)
   const runUnlessStored = async (sql: Sql): Promise<boolean> => {
     const isNew = await insertKey(sql, name, key)
-    if (isNew) await effect(sql as never)
+    if (isNew) await effect(withoutTransactionControl(sql) as never)
     return isNew
   }
   if (!isPool(pool)) return await pool.transaction(runUnlessStored)
@@ -65,6 +69,22 @@ export async function once(
     if ((await query(sql, 'COMMIT')).command !== 'ROLLBACK') return isNew
     const text = `the transaction of once was rolled back, because its effect has caught a SQL error. Let the error pass, or use a savepoint`
     throw new MillraceError('TRANSACTION_ABORTED', text)
+  })
+}
+
+/** An ORM's own transaction on this connection would commit the key too early, or roll it back and go on without it. */
+function withoutTransactionControl(sql: Sql): Sql {
+  const guardedQuery = (...args: Parameters<Sql['query']>): PromiseLike<unknown> => {
+    // `pg` also takes an object with the text.
+    const { text = args[0] } = Object(args[0]) as { readonly text?: string }
+    const word = TRANSACTION_CONTROL.exec(text)?.[1]
+    if (word === undefined) return sql.query(...args)
+    throw new ConfigError(
+      `the effect of once runs in a transaction already, and can't run ${word.toUpperCase()}: run its statements without a transaction of their own, or use a savepoint`,
+    )
+  }
+  return new Proxy(sql, {
+    get: (_, name): unknown => (name === 'query' ? guardedQuery : Reflect.get(sql, name)),
   })
 }
 
