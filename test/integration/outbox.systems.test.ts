@@ -39,8 +39,14 @@ describe.skipIf(programs === null || kcat === null)(
       },
     )
 
-    it('the topic has exactly the committed rows on Apache Kafka', async () => {
-      await using kafka = await KafkaCluster.start({ name: 'outbox', nodes: 1, settings: BROKER_SETTINGS })
+    // Kafka 4.4.0 loses a committed transaction if its broker is killed before it has written the markers (KAFKA-20734).
+    it('the topic has exactly the committed rows on Apache Kafka 4.2', async () => {
+      await using kafka = await KafkaCluster.start({
+        name: 'outbox',
+        nodes: 1,
+        version: '4.2',
+        settings: BROKER_SETTINGS,
+      })
       const brokers = {
         bootstrap: `127.0.0.1:${kafka.port(1)}`,
         count: 1,
