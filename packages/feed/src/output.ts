@@ -1,5 +1,6 @@
 /** Where a response goes: a Fetch `Response`, or the response of `node:http`. After `closed`, all methods do nothing. */
 import type { ServerResponse } from 'node:http'
+import type { Writable } from 'node:stream'
 import type { ResponseHeaders, WholeResponse } from './core/protocol.ts'
 
 export interface Output {
@@ -28,30 +29,40 @@ export class NodeOutput implements Output {
     this.#response = response
     response.on('drain', () => this.#onDrain?.()).on('close', () => this.#onClosed())
     // The client may have gone while the application checked its session.
-    if (response.destroyed) this.#onClosed()
+    if (this.#isOver) this.#onClosed()
   }
 
   send({ status, headers, body }: WholeResponse): void {
-    this.#response.writeHead(status, headers).end(body ?? '')
+    if (this.#isOver) return
+    // With the application's status and headers, the client would take any body for a success.
+    if (this.#response.headersSent) this.disconnect()
+    else this.#response.writeHead(status, headers).end(body ?? '')
   }
 
   open(headers: ResponseHeaders): void {
-    this.#response.writeHead(200, headers)
+    if (!this.#isOver) this.#response.writeHead(200, headers)
   }
 
   write(text: string): Promise<void> | null {
-    if (this.#response.destroyed || this.#response.write(text)) return null
+    if (this.#isOver || this.#response.write(text)) return null
     return new Promise((resolve) => (this.#onDrain = resolve))
   }
 
   end(text: string): void {
-    this.#response.end(text)
+    if (!this.#isOver) this.#response.end(text)
   }
 
   disconnect(): void {
     this.#response.destroy()
     // A pipelined response that has not got its socket yet emits no `close`.
     this.#onClosed()
+  }
+
+  /** The application can end the response too, for example in a timeout middleware. Writing to it would then throw. */
+  get #isOver(): boolean {
+    // A response of `node:http2` has no `destroyed`, but its stream has.
+    const { destroyed, writableEnded, stream } = this.#response as ServerResponse & { stream?: Writable }
+    return destroyed || writableEnded || stream?.destroyed === true
   }
 
   #onClosed(): void {

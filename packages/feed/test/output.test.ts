@@ -1,8 +1,10 @@
 /** `serve`, with real sockets and a real broker. */
 import { once } from 'node:events'
 import { get } from 'node:http'
+import { connect, createServer as createHttp2Server } from 'node:http2'
 import { startCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { freePort } from '../../../test/rig/free-port.ts'
 import { checkFeed, serveFeed } from './served-feed.ts'
 
 let cluster
@@ -30,6 +32,42 @@ it('a client that has gone frees its place, even if it went before serve was cal
   response.destroy()
   await once(get(`${app.url}?live=sse&early`), 'error')
   await expect.poll(() => served.length).toBe(2)
+})
+
+it('a client that has gone frees its place over HTTP/2 too', async () => {
+  await cluster.createTopic('gone-http2')
+  await using app = await serveFeed(cluster.bootstrap, 'gone-http2')
+  let servedCount = 0
+  await using server = createHttp2Server(async (request, response) => {
+    await once(response.stream.destroy(), 'close')
+    await app.feed.serve(request, response, { key: 'ada' })
+    servedCount++
+  })
+  const port = await freePort()
+  await once(server.listen(port, '127.0.0.1'), 'listening')
+  const session = connect(`http://127.0.0.1:${port}`)
+  await app.feed.cursor()
+  const paths = ['/', '/?live=sse', '/?live=long-poll']
+  await Promise.all(paths.map((path) => once(session.request({ ':path': path }).resume(), 'close')))
+  session.close()
+  await expect.poll(() => servedCount, { timeout: 10_000 }).toBe(paths.length)
+})
+
+it.each([
+  ['has responded', (response) => response.writeHead(503).end()],
+  ['has sent the headers', (response) => response.flushHeaders()],
+])('serve resolves if the application %s meanwhile', async (title, interfere) => {
+  const name = title.replaceAll(' ', '-')
+  await cluster.createTopic(name)
+  const served = []
+  await using app = await serveFeed(cluster.bootstrap, name, (feed, request, response) => {
+    served.push(Promise.allSettled([feed.serve(request, response, { key: 'ada' })]))
+    interfere(response)
+  })
+  await app.feed.cursor()
+  for (const query of ['offset=now', 'offset=now&live=sse'])
+    await Promise.allSettled([fetch(`${app.url}?${query}`)])
+  expect((await Promise.all(served)).flat()).toMatchObject([{ status: 'fulfilled' }, { status: 'fulfilled' }])
 })
 
 it('a client that reads nothing holds back the feed for it, and does not hold up close', async () => {
