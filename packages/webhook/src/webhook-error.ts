@@ -31,15 +31,16 @@ export class WebhookError extends MillraceError {
   readonly [FAILURE_KIND]: FailureKind | undefined
 
   /** @internal @unpublished */
-  constructor(text: string, status: number | null, retryAfter: string | null = null) {
+  constructor(text: string, status: number | null, headers?: Headers) {
     const kind = failureKindOf(status)
     const code =
       kind === 'fatal' ? 'WEBHOOK_GONE' : kind === 'outage' ? 'WEBHOOK_UNAVAILABLE' : 'WEBHOOK_FAILED'
     super(code, `${text}. ${remedyFor(status)}`, kind !== 'fatal')
     this.status = status
     this[FAILURE_KIND] = kind
+    const retryAfter = headers?.get('retry-after') ?? null
     const asksForPause = status === 429 || (status === 503 && retryAfter !== null)
-    this.retryAfterMs = asksForPause ? parseRetryAfter(retryAfter ?? '') : undefined
+    this.retryAfterMs = asksForPause ? parseRetryAfter(retryAfter ?? '', receiverTimeOf(headers)) : undefined
   }
 }
 
@@ -56,8 +57,13 @@ function remedyFor(status: number | null): string {
   return OUTAGES.get(status) ?? "See the receiver's log"
 }
 
+/** The receiver's clock, or this machine's if the response has no valid `Date`. */
+function receiverTimeOf(headers: Headers | undefined): number {
+  return Date.parse(headers?.get('date') ?? '') || Date.now()
+}
+
 /** @param text seconds or a date (RFC 9110, section 10.2.3) */
-function parseRetryAfter(text: string): number {
-  const delayMs = /^[\d.]+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now()
+function parseRetryAfter(text: string, receiverTimeMs: number): number {
+  const delayMs = /^[\d.]+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - receiverTimeMs
   return delayMs > RETRY_AFTER_MS_MIN ? delayMs : RETRY_AFTER_MS_MIN
 }

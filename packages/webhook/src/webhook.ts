@@ -94,7 +94,7 @@ async function post(endpoint: Endpoint, id: string, body: Uint8Array, signal: Ab
   // The other responses say nothing about the message, and one to a failed authentication may quote what it expected.
   const detail = failureKindOf(status) === undefined ? quote(text, secrets) : ''
   const summary = `${url.origin} has responded with status ${status}${detail && `: ${detail}`}`
-  throw new WebhookError(summary, status, response.headers.get('retry-after'))
+  throw new WebhookError(summary, status, response.headers)
 }
 
 /** Never rejects, because the status has decided the result. */

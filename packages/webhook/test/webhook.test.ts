@@ -302,8 +302,23 @@ describe('Retry-After', () => {
     )
   })
 
+  it.each([-1_800_000, 1_800_000])(
+    "as a date is read by the receiver's clock, if that is %i ms off",
+    async (skewMs) => {
+      const nowMs = Date.now() + skewMs
+      const [date, later] = [nowMs, nowMs + 120_000].map((ms) => new Date(ms).toUTCString())
+      const { url } = await startReceiver(
+        (_, response) => void response.writeHead(429, { date, 'retry-after': later }).end(),
+      )
+      const { until, errors } = deliver(await topicWith('a=1'), { url })
+      await until('failed', 1)
+      expect(errors()[0]!.retryAfterMs).toBe(120_000)
+    },
+  )
+
   it('may be a date, and is at least a second', () => {
-    const delayOf = (text: string | null, status = 429) => new WebhookError('', status, text).retryAfterMs
+    const delayOf = (text: string | null, status = 429) =>
+      new WebhookError('', status, new Headers(text === null ? {} : { 'retry-after': text })).retryAfterMs
     expect(delayOf(new Date(Date.now() + 86_400_000).toUTCString())).toBeGreaterThan(80_000_000)
     expect([null, '0', 'soon', '1.2.3', new Date(0).toUTCString()].map((text) => delayOf(text))).toEqual(
       Array(5).fill(1000),
