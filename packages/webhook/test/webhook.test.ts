@@ -281,12 +281,13 @@ it.each(['dead-letter', 'skip'] as const)(
 )
 
 describe('Retry-After', () => {
-  it.each([429, 503])('with %i pauses the whole run', async (status) => {
+  it.each([429, 503])('with %i pauses the whole run, and a long pause is logged', async (status) => {
     const { url, requests } = await startReceiver(
       (_, response) => void response.writeHead(status, { 'retry-after': '3000' }).end(),
     )
-    const { run, until, errors } = deliver(await topicWith('a=1', 'b=2'), { url }, { concurrency: 1 })
+    const { run, until, errors, logged } = deliver(await topicWith('a=1', 'b=2'), { url }, { concurrency: 1 })
     await until('failed', 1)
+    expect(logged.join()).toMatch(new RegExp(`holds a message back for 30\\d\\d s .*status ${status}`))
     expect([run.status().brake?.reason, errors()[0]!.retryAfterMs, requests.length]).toEqual([
       'retry-after',
       3_000_000,

@@ -81,6 +81,11 @@ function configure(command: Command): void {
       'how often to try a message, besides outages (default: 10)',
       integerParser(1),
     )
+    .option(
+      '--retry-delays <durations>',
+      'then retry through retry topics, such as 5s,5m,2h, while later messages of the key pass',
+      (text: string) => text.split(',').map(parseDurationOption),
+    )
     .addOption(
       new Option('--on-failure <action>', 'what follows the last attempt (default: dead-letter)').choices([
         'dead-letter',

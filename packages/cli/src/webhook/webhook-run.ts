@@ -21,6 +21,7 @@ export interface WebhookCommandOptions extends RegistryOptions, WebhookSettings 
   readonly rateLimit?: number
   readonly requestTimeout?: number
   readonly attempts?: number
+  readonly retryDelays?: readonly number[]
   readonly onFailure?: 'dead-letter' | 'stop'
 }
 
@@ -41,7 +42,7 @@ export async function runWebhook(invocation: Invocation<WebhookCommandOptions>):
         onFailure,
         signal,
         timeoutMs: options.requestTimeout,
-        retry: { attempts },
+        retry: { attempts, delaysMs: options.retryDelays },
         rateLimit: max === undefined ? undefined : { max, perMs: 1000 },
       })
       output.info(`Delivering ${topics.join(', ')} as group ${group}. Ctrl-C stops.`)
@@ -77,7 +78,7 @@ function stopForRegistry(error: unknown): never {
   throw Object.assign(failure, { [FAILURE_KIND]: 'fatal' })
 }
 
-/** The run's warnings leave out pauses, and all dead letters but the first. */
+/** The run's warnings leave out short pauses, and all dead letters but the first. */
 function reportTo(output: Output): Pick<ConsumerOptions, 'log' | 'onEvent'> {
   const warn = (_fields: object, message: string): void => output.warn(message)
   return {

@@ -73,6 +73,17 @@ test('a bad message becomes a dead letter, and no secret is printed or stored', 
   }
 })
 
+test('with --retry-delays, a failing message lets the next one of its key pass, and is tried again', async () => {
+  const receiver = await startReceiver(({ event }) => {
+    if (event.data !== 'bad') return 200
+    return receiver.accepted().includes('next') ? 410 : 422
+  })
+  const [, command] = await topicWith(receiver.url, 'a=bad', 'b=good', 'a=next')
+  await fails(1, `${command} ${KEY} --attempts 1 --concurrency 1 --retry-delays 1s,1s,1m`)
+  expect(receiver.accepted()).toEqual(['good', 'next'])
+  expect(await fails(2, `${command} ${KEY} --retry-delays 5`)).toContain('with its unit')
+})
+
 test('--decode sends records with a schema as JSON, and stops while the registry is unavailable', async () => {
   const receiver = await startReceiver(() => 410)
   const schemas = [

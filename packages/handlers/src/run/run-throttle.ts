@@ -30,7 +30,7 @@ export interface RunThrottleOptions {
 }
 
 const CHECK_TIMEOUT_MS = 10_000
-/** The warning about an open circuit breaker is repeated after this long. */
+/** A warning is repeated after this long. `retry.afterMs` causes one only if it holds a message back for as long. */
 const WARNING_INTERVAL_MS = 60_000
 
 export class RunThrottle {
@@ -70,6 +70,11 @@ export class RunThrottle {
     this.#errors.set('retry-after', error)
     const atMs = this.core.onRetryAfter(task, delayMs, this.#nowMs)
     this.core.update(this.#nowMs)
+    const heldMs = (atMs ?? 0) - (task.jobs[0]!.failedAtMs ?? Infinity)
+    if (heldMs >= WARNING_INTERVAL_MS && this.#mayWarn) {
+      const text = `group ${this.#options.group} pauses for Retry-After (retry.afterMs), which holds a message back for ${Math.round(heldMs / 1000)} s in all: ${describeError(error).message}`
+      this.#warn(text, error)
+    }
     return atMs
   }
 
@@ -91,7 +96,7 @@ export class RunThrottle {
     core.update(nowMs)
     const reason = core.reasonAt(nowMs)
     if (reason !== this.#reason) this.#setReason(reason, nowMs)
-    if (reason === 'breaker' && nowMs - this.#warnedAtMs >= WARNING_INTERVAL_MS) this.#warnOfBreaker(nowMs)
+    if (reason === 'breaker' && this.#mayWarn) this.#warnOfBreaker(nowMs)
     const atMs = Math.min(core.nextReasonChangeAtMs(nowMs), core.breaker?.nextHealthCheckAtMs ?? Infinity)
     if (atMs < this.#timerAtMs) this.#setTimer(atMs, nowMs)
   }
@@ -105,6 +110,10 @@ export class RunThrottle {
 
   get #nowMs(): number {
     return this.#options.cluster.env.clock.monoMs()
+  }
+
+  get #mayWarn(): boolean {
+    return this.#nowMs - this.#warnedAtMs >= WARNING_INTERVAL_MS
   }
 
   #setTimer(atMs: number, nowMs: number): void {
@@ -129,7 +138,7 @@ export class RunThrottle {
   }
 
   #warnOfBreaker(nowMs: number): void {
-    const { cluster, group, settings } = this.#options
+    const { group, settings } = this.#options
     const error = this.#errors.get('breaker')
     const seconds = Math.round((nowMs - this.#sinceMs) / 1000)
     const state = seconds === 0 ? 'is open' : `has been open for ${seconds} s`
@@ -138,9 +147,14 @@ export class RunThrottle {
         ? 'an attempt succeeds. If a bad message has no other beside it, this looks the same: set breaker.check to tell them apart'
         : 'breaker.check passes'
     const text = `the circuit breaker of group ${group} ${state}: ${describeError(error).message}. The run waits until ${until}`
-    this.#warnedAtMs = nowMs
+    this.#warn(text, error)
+  }
+
+  #warn(text: string, error: unknown): void {
+    const { cluster, group } = this.#options
+    this.#warnedAtMs = this.#nowMs
     // Use a unique key, because without a logger only the first warning for each key is printed.
-    cluster.warnings.warn(`run:breaker:${group}:${nowMs}`, text, { group, error })
+    cluster.warnings.warn(`run:breaker:${group}:${this.#warnedAtMs}`, text, { group, error })
   }
 
   /** Calls the application's `retry.afterMs`. Returns null if that throws or gives no valid delay. */
