@@ -19,9 +19,11 @@ export interface OnceOptions {
   readonly schema?: string | undefined
 }
 
+/** The methods of `pg` and PGlite that run a statement. */
+const STATEMENT_METHODS: ReadonlySet<string | symbol> = new Set(['query', 'exec', 'sql', 'rollback'])
 /** Matches a statement that begins or ends a transaction, after any comments. */
 const TRANSACTION_CONTROL =
-  /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(BEGIN|START|COMMIT|END|ABORT|ROLLBACK(?!\s+(?:\w+\s+)?TO\b))\b/i
+  /^(?:\s|--[^\n]*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(BEGIN|START|COMMIT|END|ABORT|ROLLBACK(?!\s+(?:\w+\s+)?TO\b))\b/i
 
 /**
  * Runs `effect` in a SQL transaction that also stores `key`, unless that key is stored already. Concurrent calls with one key wait for
@@ -74,18 +76,20 @@ export async function once(
 
 /** An ORM's own transaction on this connection would commit the key too early, or roll it back and go on without it. */
 function withoutTransactionControl(sql: Sql): Sql {
-  const guardedQuery = (...args: Parameters<Sql['query']>): PromiseLike<unknown> => {
-    // `pg` also takes an object with the text.
-    const { text = args[0] } = Object(args[0]) as { readonly text?: string }
-    const word = TRANSACTION_CONTROL.exec(text)?.[1]
-    if (word === undefined) return sql.query(...args)
-    throw new ConfigError(
-      `the effect of once runs in a transaction already, and can't run ${word.toUpperCase()}: run its statements without a transaction of their own, or use a savepoint`,
-    )
+  const get = (_: Sql, name: string | symbol): unknown => {
+    const member: unknown = Reflect.get(sql, name)
+    if (typeof member !== 'function' || !STATEMENT_METHODS.has(name)) return member
+    return (...args: unknown[]): unknown => {
+      // `pg` also takes an object with the text, and PGlite a template.
+      const { text = String(args[0]) } = Object(args[0]) as { readonly text?: string }
+      const word = name === 'rollback' ? name : TRANSACTION_CONTROL.exec(text)?.[1]
+      if (word === undefined) return member.apply(sql, args)
+      throw new ConfigError(
+        `the effect of once runs in a transaction already, and can't run ${word.toUpperCase()}: run its statements without a transaction of their own, or use a savepoint`,
+      )
+    }
   }
-  return new Proxy(sql, {
-    get: (_, name): unknown => (name === 'query' ? guardedQuery : Reflect.get(sql, name)),
-  })
+  return new Proxy(sql, { get })
 }
 
 async function insertKey(sql: Sql, table: string, key: string): Promise<boolean> {

@@ -35,11 +35,18 @@ export interface Backlog {
   readonly deadLetters: number
 }
 
+export interface OutboxState {
+  /** The random id that the DDL has given this outbox. */
+  readonly outboxId: string
+  /** The age of the row with the lowest `seq`; 0 if there is none. */
+  readonly firstAgeMs: number
+}
+
 /** What a relay does with the database. The simulator supplies its own. Methods reject with `OUTBOX_DATABASE`. */
 export interface OutboxTable {
   readonly names: TableNames
-  /** The random id that the DDL has given this outbox. */
-  readId(signal: AbortSignal): Promise<string>
+  /** Unlike `readBacklog`, this does not scan the table. */
+  readState(signal: AbortSignal): Promise<OutboxState>
   /** The committed rows with the lowest `seq`, in that order. */
   readRows(limit: number, signal: AbortSignal): Promise<readonly StoredRow[]>
   /** Like `readRows`, but leaves out the checkpoint's rows. May return none, if that is no faster. */
@@ -115,7 +122,7 @@ export async function insertRow(sql: Sql, names: TableNames, row: OutboxRow): Pr
 export class PostgresTable implements OutboxTable {
   readonly names: TableNames
   readonly #database: Database
-  /** Whether a statement has timed out, and may still wait for a lock on the table. */
+  /** Whether a statement has timed out, and may still wait for a lock on a table. */
   #mayBeLocked = false
 
   constructor(database: Database, names: TableNames) {
@@ -123,10 +130,12 @@ export class PostgresTable implements OutboxTable {
     this.names = names
   }
 
-  async readId(signal: AbortSignal): Promise<string> {
-    const { identity } = this.names
-    const { id } = await this.#inspect<{ id: string | null }>(`(SELECT id FROM ${identity}) AS id`, signal)
-    if (id !== null) return id
+  async readState(signal: AbortSignal): Promise<OutboxState> {
+    const { rows, identity } = this.names
+    const selection = `coalesce((SELECT id::text FROM ${identity}), '') AS "outboxId",
+      ${ageMsOf(`(SELECT created_at FROM ${rows} ORDER BY seq LIMIT 1)`)} AS "firstAgeMs"`
+    const state = await this.#inspect<OutboxState>(selection, signal)
+    if (state.outboxId !== '') return state
     throw new MillraceError('OUTBOX_DATABASE', `${identity} is empty: run all the SQL of outbox.ddl()`)
   }
 
@@ -166,7 +175,7 @@ export class PostgresTable implements OutboxTable {
     if (checkpoint.rejection !== undefined) {
       const columns = `seq, id, ${MESSAGE_COLUMNS}, created_at`
       steps = `deleted AS (${deletion} RETURNING *),
-        moved AS (INSERT INTO ${deadLetters} (${columns}, error) SELECT ${columns}, $4::text FROM deleted)`
+        moved AS (INSERT INTO ${deadLetters} (${columns}, error) SELECT ${columns}, $4::text FROM deleted ON CONFLICT DO NOTHING)`
       values.push(checkpoint.rejection.replaceAll('\0', ''))
     }
     const text = `WITH ${steps} SELECT count(*)::float8 AS count, ${COMMIT_DURABLY} FROM deleted`
@@ -174,8 +183,7 @@ export class PostgresTable implements OutboxTable {
   }
 
   readBacklog(signal: AbortSignal): Promise<Backlog> {
-    const selection = `count(*)::float8 AS backlog,
-        greatest(0, round(date_part('epoch', clock_timestamp() - min(created_at)) * 1000)) AS "oldestAgeMs",
+    const selection = `count(*)::float8 AS backlog, ${ageMsOf('min(created_at)')} AS "oldestAgeMs",
         (SELECT count(*)::float8 FROM ${this.names.deadLetters}) AS "deadLetters"
       FROM ${this.names.rows}`
     return this.#inspect(selection, signal)
@@ -197,7 +205,11 @@ export class PostgresTable implements OutboxTable {
     const run = async (sql: Sql): Promise<readonly Row[]> => {
       // A statement locks its tables before it can set its own limit, so this takes two of them.
       if (this.#mayBeLocked) {
-        await query(sql, `SELECT ${LIMIT_LOCK_WAIT}; DELETE FROM ${this.names.rows} WHERE false`)
+        const { rows, identity, deadLetters } = this.names
+        await query(
+          sql,
+          `SELECT ${LIMIT_LOCK_WAIT}; DELETE FROM ${rows} USING ${identity}, ${deadLetters} WHERE false`,
+        )
         this.#mayBeLocked = false
       }
       return (await query<Row>(sql, text, values)).rows
@@ -218,6 +230,10 @@ export class PostgresTable implements OutboxTable {
       )
     }
   }
+}
+
+function ageMsOf(time: string): string {
+  return `greatest(0, round(date_part('epoch', clock_timestamp() - ${time}) * 1000))`
 }
 
 function valuesOf({ firstSeq, lastSeq, ids }: Checkpoint): unknown[] {

@@ -352,6 +352,14 @@ describe('relay', () => {
     )
   })
 
+  it('a restored row that is a dead letter already holds up nothing', async () => {
+    const { name, start, values, send } = await setUp({}, { 'max.message.bytes': '1000' })
+    await send('a'.repeat(2000), 'b')
+    await db.exec(`INSERT INTO ${name}_outbox_dead_letters SELECT *, 'old' FROM ${name}_outbox WHERE seq = 1`)
+    start({ onFailure: 'dead-letter' })
+    expect(await values(1)).toEqual(['b'])
+  })
+
   it('the relay of another database with the same name stops, and sends nothing', async () => {
     const { name, start, values, send } = await setUp()
     start()
@@ -448,7 +456,7 @@ describe('once', () => {
     expect((await db.query('SELECT sum(cents)::int FROM charges')).rows).toEqual([{ sum: 8 }])
   })
 
-  it.each(['BEGIN', ' start transaction', 'commit;', '/* a */ END', '-- a\nRollback', { text: 'abort' }])(
+  it.each(['BEGIN', ' start transaction', 'commit;', '/** a */ END', '-- a\r\nRollback', { text: 'abort' }])(
     'rejects %j in an effect, which would part the effect from its key',
     async (statement) => {
       await db.exec('CREATE TABLE IF NOT EXISTS parted (key text PRIMARY KEY)')
@@ -457,6 +465,13 @@ describe('once', () => {
       expect((await db.query('SELECT FROM parted')).rows).toEqual([])
     },
   )
+
+  it("rejects PGlite's other ways to end the transaction", async () => {
+    await db.exec('CREATE TABLE ended (key text PRIMARY KEY)')
+    for (const effect of [(sql) => sql.exec('COMMIT'), (sql) => sql.sql`COMMIT`, (sql) => sql.rollback()])
+      await expect(once(db, 'a', effect, { table: 'ended' })).rejects.toThrow('savepoint')
+    expect(await once(db, 'a', (sql) => sql.sql`SELECT ${1}::int`, { table: 'ended' })).toBe(true)
+  })
 
   it('allows savepoints in an effect', async () => {
     await db.exec('CREATE TABLE saved (key text PRIMARY KEY)')

@@ -69,7 +69,7 @@ export class SimulatedDatabase {
     }
     return {
       names: tableNamesOf('shop', undefined),
-      readId: () => run(() => 'the-outbox'),
+      readState: () => run(() => ({ outboxId: 'the-outbox', firstAgeMs: 0 })),
       readRows: (limit) =>
         run(() => {
           if (this.rows.length > 0) spring('read')

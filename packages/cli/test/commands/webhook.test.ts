@@ -44,8 +44,14 @@ test.each([
   expect(requests[0]!.headers).toMatchObject({ authorization: 'Bearer a:b', 'x-tenant': 'acme' })
 })
 
-test('outages, redirects, timeouts and 429 use up no attempt, and are reported', async () => {
-  const script = [429, 'silence', 401, 403, 404, 307, 410]
+test('a 429 uses up no attempt, and is reported', async () => {
+  const { url, requests } = await startReceiver(() => (requests.length === 1 ? 429 : 410))
+  const [, command] = await topicWith(url, 'a=1')
+  expect(await fails(1, `${command} ${KEY} --attempts 1`)).toMatch(/pausing: .* status 429/)
+})
+
+test('outages, redirects and timeouts use up no attempt, and are reported', async () => {
+  const script = ['silence', 401, 403, 404, 307, 410]
   const { url, requests } = await startReceiver((_request, response) => {
     const status = script[requests.length - 1] ?? 410
     if (typeof status === 'number') response.writeHead(status, { location: '/moved' }).end()
@@ -53,7 +59,6 @@ test('outages, redirects, timeouts and 429 use up no attempt, and are reported',
   const [name, command] = await topicWith(url, 'a=1')
   const stderr = await fails(1, `${command} ${KEY} --attempts 1 --request-timeout 1s`)
   expect(stderr).toMatch(/circuit breaker of group .* is open/)
-  expect(stderr).toMatch(/pausing: .* status 429/)
   expect(new Set(requests.map(({ path, headers }) => `${path} ${headers['webhook-id']}`)).size).toBe(1)
   expect(await succeeds(`consume dlq.${name} --exit-at-end`)).toBe('')
 })
@@ -95,7 +100,7 @@ test('--decode sends records with a schema as JSON, and stops while the registry
   await succeeds(`produce avro --key-separator = --file ${file('in', 'al={"cents":9007199254740993}')}`)
   const command = `webhook avro --group avro --url ${receiver.url} ${KEY}`
   const registry = await startReceiver(() => 503)
-  expect(await fails(1, `${command} --decode --registry ${registry.url} --timeout 1000`)).toContain(
+  expect(await fails(1, `${command} --decode --registry ${registry.url} --timeout 8000`)).toContain(
     'stopped at offset 0',
   )
   await fails(1, `${command} --decode`)

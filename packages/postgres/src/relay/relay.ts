@@ -160,8 +160,8 @@ export class Relay {
     const context = this.#context
     const { cluster, table, topic } = context
     const closing = this.#closing.signal
-    const outboxId = await abortable(
-      withinSqlTimeout(context, (signal) => table.readId(signal)),
+    const { outboxId } = await abortable(
+      withinSqlTimeout(context, (signal) => table.readState(signal)),
       closing,
     )
     await topic.ensure(cluster.scope({ signal: closing }))
@@ -214,8 +214,9 @@ export class Relay {
       let problem: Error | null = null
       try {
         await delay(cluster.env.timers, pauseMs, ended)
-        if ((await withinSqlTimeout(context, (signal) => table.readId(signal))) !== outboxId) return
-        if (this.#active === null && (await this.status()).oldestAgeMs > STALLED_MS) {
+        const state = await withinSqlTimeout(context, (signal) => table.readState(signal))
+        if (state.outboxId !== outboxId) return
+        if (state.firstAgeMs > STALLED_MS) {
           const text = `rows wait in ${table.names.rows} while another relay is active. See that relay's log. If it serves a copy of this database, run UPDATE ${table.names.identity} SET id = gen_random_uuid() in the copy`
           problem = new MillraceError('OUTBOX_BLOCKED', text)
         }
