@@ -48,7 +48,7 @@ export const outboxMutants: readonly Mutant[] = [
   {
     id: 'outbox-relays-unfenced',
     trap: 99,
-    foundBy: 'outbox seed 1',
+    foundBy: 'outbox seed 10',
     title: 'Each relay has its own transactional id, and trusts the election',
     edits: [
       {
