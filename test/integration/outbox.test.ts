@@ -96,7 +96,7 @@ describe.skipIf(programs === null || kcat === null)('on PostgreSQL', () => {
     await locker.query('BEGIN; LOCK stuck_outbox')
     const small = openPool({ max: 1 })
     await using relay = outbox.relay({ ...options, pool: small, requestTimeoutMs: 2000 })
-    await expect.poll(async () => (await relay.status().catch(String)).toString()).toContain('lock timeout')
+    await expect.poll(() => relay.status().then(() => '', String)).toContain('lock timeout')
     const countWaiting = async () => (await pool.query('SELECT FROM pg_locks WHERE NOT granted')).rows.length
     const abandoned = await countWaiting()
     for (let i = 0; i < 4; i++) await expect(relay.status()).rejects.toThrow(/timeout/i)

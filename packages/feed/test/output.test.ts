@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { get } from 'node:http'
 import { connect, createServer as createHttp2Server } from 'node:http2'
 import { startCluster } from '@millrace/testkit'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { freePort } from '../../../test/rig/free-port.ts'
 import { checkFeed, serveFeed } from './served-feed.ts'
 
@@ -37,12 +37,14 @@ it('a client that has gone frees its place, even if it went before serve was cal
 it('a client that has gone frees its place over HTTP/2 too', async () => {
   await cluster.createTopic('gone-http2')
   await using app = await serveFeed(cluster.bootstrap, 'gone-http2')
-  let servedCount = 0
-  await using server = createHttp2Server(async (request, response) => {
+  const writeCounts: number[] = []
+  const serveLate = async (request, response) => {
     await once(response.stream.destroy(), 'close')
+    const writeHead = vi.spyOn(response, 'writeHead')
     await app.feed.serve(request, response, { key: 'ada' })
-    servedCount++
-  })
+    writeCounts.push(writeHead.mock.calls.length)
+  }
+  await using server = createHttp2Server((request, response) => void serveLate(request, response))
   const port = await freePort()
   await once(server.listen(port, '127.0.0.1'), 'listening')
   const session = connect(`http://127.0.0.1:${port}`)
@@ -50,7 +52,9 @@ it('a client that has gone frees its place over HTTP/2 too', async () => {
   const paths = ['/', '/?live=sse', '/?live=long-poll']
   await Promise.all(paths.map((path) => once(session.request({ ':path': path }).resume(), 'close')))
   session.close()
-  await expect.poll(() => servedCount, { timeout: 10_000 }).toBe(paths.length)
+  await expect.poll(() => writeCounts).toHaveLength(paths.length)
+  // A response that had begun would keep its place until it is disconnected as slow.
+  expect(writeCounts).toEqual([0, 0, 0])
 })
 
 it.each([
