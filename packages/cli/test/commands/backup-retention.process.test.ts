@@ -155,6 +155,8 @@ test('backup delete shows what is lost, deletes only with --yes, and backups res
   await using server = await startEmbeddedServer({ settings })
   const { cli, list, backUp, write } = commandsOf(server)
   await write('orders', 'needed')
+  // The first scheduled backup could otherwise end after the requested one, and be the newest.
+  await expect.poll(async () => (await list()).length).toBeGreaterThan(0)
   await write('debug', 'junk')
   const id = await backUp()
   await cli('topic delete debug')
