@@ -87,7 +87,8 @@ const TABLE = {
   },
   jobs: {
     about: 'job queues with default settings, long jobs, long waits and deploys',
-    known: [],
+    // A worker is killed while it has a job of a partition that it no longer fetches from.
+    known: [180868502],
     // 12 has a long job, hours and cron, 26 a crash, and 37 a poison job and a broker's restart. All have deploys.
     checked: [12, 26, 37],
     load: async () => ({

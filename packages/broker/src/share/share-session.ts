@@ -29,6 +29,8 @@ export interface ShareSession {
   readonly countedFor: string
   /** By `partitionKey`. */
   readonly partitions: Map<string, SessionPartition>
+  /** The partitions that it has left, oldest first. Its member may still have locks on them. */
+  readonly forgotten: Map<string, TopicIdPartition>
   nextEpoch: number
   fetchCount: number
   fetch: ActiveFetch | null

@@ -41,6 +41,8 @@ export interface ShareSessionsOptions {
 const SESSION_BYTES = 2000
 /** It includes what a waiting fetch needs for the partition. */
 const PARTITION_BYTES = 400
+/** How many forgotten partitions a session remembers. If its connection closes, locks on earlier ones must expire instead. */
+const FORGOTTEN_MAX = 256
 const EPOCH_MAX = 0x7fffffff
 const COUNT_NAME = 'share sessions'
 
@@ -115,6 +117,7 @@ export class ShareSessions {
       holder,
       countedFor,
       partitions: new Map(),
+      forgotten: new Map(),
       nextEpoch: 0,
       fetchCount: 0,
       fetch: null,
@@ -140,6 +143,7 @@ export class ShareSessions {
     for (const { topicId, partition } of added) {
       const key = partitionKey({ topicId, partition })
       if (session.partitions.has(key)) continue
+      this.#dropForgotten(session, key)
       if (!this.#hasMemory(session.holder, PARTITION_BYTES)) {
         this.close(session, 'replaced')
         return this.#reject(session.holder, NO_MEMORY)
@@ -153,22 +157,31 @@ export class ShareSessions {
   /** The member keeps its locks on these partitions, and may still acknowledge the records. */
   forget(session: ShareSession, forgotten: readonly TopicIdPartition[]): void {
     const removed = forgotten.filter((id) => session.partitions.delete(partitionKey(id)))
-    this.#bytes.add(session.holder, -removed.length * PARTITION_BYTES)
+    for (const id of removed) {
+      session.forgotten.set(partitionKey(id), id)
+      if (session.forgotten.size > FORGOTTEN_MAX)
+        this.#dropForgotten(session, session.forgotten.keys().next().value!)
+    }
     this.#leave(session, removed, false)
   }
 
   close(session: ShareSession, state: 'replaced' | 'released'): void {
     if (session.state !== 'open') return
-    const { key, identity, connection, partitions } = session
+    const { key, identity, connection, partitions, forgotten } = session
     session.state = state
     session.fetch?.stop()
     this.#byKey.delete(key)
     this.#options.counts.remove(COUNT_NAME, session.countedFor)
     this.#byId.delete(identity.sessionId)
     this.#sessionsOf(connection).delete(session)
-    this.#bytes.add(session.holder, -sessionBytes(key) - partitions.size * PARTITION_BYTES)
+    this.#bytes.add(session.holder, -sessionBytes(key) - (partitions.size + forgotten.size) * PARTITION_BYTES)
     for (const peer of this.#options.peers.values()) peer.announce(key, null)
-    this.#leave(session, [...partitions.values()], state === 'released')
+    const releasesLocks = state === 'released'
+    this.#leave(
+      session,
+      [...partitions.values(), ...(releasesLocks ? forgotten.values() : [])],
+      releasesLocks,
+    )
   }
 
   /** Ends this shard's session with the key, unless the news is late and that session is the successor. */
@@ -198,6 +211,10 @@ export class ShareSessions {
   /** Completes all waiting fetches, because the shard is about to stop. */
   drain(): void {
     for (const { fetch } of this.#byKey.values()) fetch?.stop()
+  }
+
+  #dropForgotten({ forgotten, holder }: ShareSession, key: string): void {
+    if (forgotten.delete(key)) this.#bytes.add(holder, -PARTITION_BYTES)
   }
 
   #hasMemory(holder: string, bytes: number): boolean {

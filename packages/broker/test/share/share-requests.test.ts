@@ -82,6 +82,17 @@ describe.each([0, 1])('a member whose connection is on shard 0, with partition %
     expect(await a.acknowledge([[0, 0, ACCEPT]])).toBe(ErrorCode.INVALID_RECORD_STATE)
   })
 
+  it('releases the records of a forgotten partition with its connection too', async () => {
+    await using rig = await ShareRig.open()
+    await rig.produce([2], partition)
+    const a = rig.member('a', [partition])
+    await a.fetch()
+    await a.fetch({ forgottenTopicsData: [{ topicId: rig.topicId, partitions: [partition] }] })
+    a.connection.close('test')
+    await rig.settle()
+    expect(await rig.member('b', [partition]).fetch()).toBe(on('0-1x2'))
+  })
+
   it('releases its records with its connection, and leaves nothing behind', async () => {
     await using rig = await ShareRig.open()
     await rig.produce([2], partition)
