@@ -305,8 +305,8 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/storage/src/log/retention.ts',
-        find: 'nowWallMs - youngestMs > config.retentionMs',
-        replace: 'nowWallMs - youngestMs > config.retentionMs / 2',
+        find: 'nowWallMs - timestampMs > config.retentionMs',
+        replace: 'nowWallMs - timestampMs > config.retentionMs / 2',
       },
     ],
   },

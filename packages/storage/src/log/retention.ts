@@ -93,10 +93,19 @@ function isBelowStart(
 
 function isExpired(segment: RetainedSegment, limits: RetentionLimits): boolean {
   const { config, nowWallMs, isLocal, machineBehindMs = 0 } = limits
-  if (!hasDeletePolicy(config) || config.retentionMs < 0) return false
+  if (!expiresByTime(config)) return false
   const isDated = segment.maxTimestamp >= 0 && !(isLocal === true && segment.maxTimestamp > nowWallMs)
   const youngestMs = isDated ? segment.maxTimestamp : segment.modifiedMs() + machineBehindMs
-  return nowWallMs - youngestMs > config.retentionMs
+  return isPastRetention(youngestMs, config, nowWallMs)
+}
+
+/** Whether `retention.ms` deletes a segment whose newest record has this time. */
+export function isPastRetention(timestampMs: number, config: LogConfig, nowWallMs: number): boolean {
+  return nowWallMs - timestampMs > config.retentionMs && expiresByTime(config)
+}
+
+function expiresByTime(config: LogConfig): boolean {
+  return hasDeletePolicy(config) && config.retentionMs >= 0
 }
 
 /**
