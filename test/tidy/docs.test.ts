@@ -77,7 +77,7 @@ describe('documents', () => {
   })
 
   it("open the site with the README's introduction and its tested example", () => {
-    const [opening] = /^.*?\n```\n/s.exec(read('README.md'))!
+    const [opening] = /^.*?\n```ts\n.*?\n```\n/s.exec(read('README.md'))!
     expect(read('docs/README.md').slice(0, opening.length)).toBe(opening)
   })
 
