@@ -1,6 +1,6 @@
 /** What `Consumer.jobs` returns. It joins no group and acquires no record, so it needs no worker and disturbs none. */
 import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
-import { BrokerError, ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
+import { BrokerError, ConfigError, listOffsetsOfGroup, requireBetween } from '@millrace/client'
 import { warnOfUnknownOptions, withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import {
@@ -197,7 +197,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   ): Promise<Result> {
     const { cluster } = this.#host
     const createError = (): Error =>
-      new TimeoutError(`the queue ${this.topic} of group ${this.group} did not respond in time`)
+      cluster.waits.createTimeoutError(`the queue ${this.topic} of group ${this.group} did not respond in time`)
     return withinScope(cluster.env, cluster.scope(options), createError, (signal) =>
       work(new UnfinishedRecords(this.#host, this.group, signal), signal),
     )

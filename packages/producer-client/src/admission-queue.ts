@@ -53,9 +53,9 @@ export class AdmissionQueue {
     return this.#size > 0 && this.#queues.has(topic)
   }
 
-  /** Whether the topic's queue waits for the validator of its first record. */
-  isValidating(topic: string): boolean {
-    return this.#queues.get(topic)?.[0]?.record.check?.verdict === false
+  /** The first waiting record of each topic. */
+  firstRecords(): [topic: string, record: PendingRecord][] {
+    return [...this.#queues].map(([topic, queue]) => [topic, queue[0]!.record])
   }
 
   enqueue(topic: string, record: PendingRecord, deadlineMs: number): void {
@@ -87,11 +87,11 @@ export class AdmissionQueue {
     }
   }
 
-  failExpired(nowMs: number, errorFor: (topic: string) => Error): void {
+  failExpired(nowMs: number, errorFor: (topic: string, first: PendingRecord) => Error): void {
     for (const [topic, queue] of this.#queues) {
       const alive = queue.findIndex(({ deadlineMs }) => deadlineMs > nowMs)
       const expired = alive === -1 ? queue.length : alive
-      if (expired > 0) this.#failOldest(topic, queue, expired, errorFor(topic))
+      if (expired > 0) this.#failOldest(topic, queue, expired, errorFor(topic, queue[0]!.record))
     }
   }
 

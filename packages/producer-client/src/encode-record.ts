@@ -16,11 +16,22 @@ export function encodeField<Input>(
   try {
     encoded = (serde.validation ?? serde).encode(value)
   } catch (error) {
-    throw new SerdeError('encode', `${field} for topic ${topic}`, error)
+    throw createEncodeError(error, value, field, topic)
   }
   if (typeof encoded === 'string' && !encoded.isWellFormed()) warnOfSurrogate(field, topic)
   if (isRecordData(encoded)) return encoded
-  throw new SerdeError('encode', `${field} for topic ${topic}`, createDataTypeError(encoded))
+  const advice =
+    encoded === undefined
+      ? ''
+      : `. Convert it, as with JSON.stringify, or send to a typed topic: topic('${topic}', { ${field}: json() })`
+  throw createEncodeError(createDataTypeError(encoded, advice), value, field, topic)
+}
+
+/** @param given the application's key or value */
+export function createEncodeError(cause: unknown, given: unknown, field: 'key' | 'value', topic: string): SerdeError {
+  const error = new SerdeError('encode', `${field} for topic ${topic}`, cause)
+  if (given === undefined) error.message += '. The record has no value: a record is { key, value }, as in send(topic, { value: data })'
+  return error
 }
 
 /** @throws SerdeError naming header and topic, because an invalid value would corrupt the whole batch */
@@ -63,8 +74,8 @@ function isRecordData(data: unknown): data is RecordData {
   return data === null || typeof data === 'string' || isBytes(data)
 }
 
-function createDataTypeError(data: unknown): TypeError {
-  return new TypeError(`expected a string, bytes or null, got ${typeof data}`)
+function createDataTypeError(data: unknown, advice = ''): TypeError {
+  return new TypeError(`expected a string, bytes or null, got ${typeof data}${advice}`)
 }
 
 function isIterable(headers: HeadersInput): headers is Iterable<HeaderEntry> {

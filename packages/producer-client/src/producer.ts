@@ -5,16 +5,17 @@
  */
 import { BufferPool } from '@millrace/base'
 import {
+  addForeignMethods,
   BaseCluster,
   ClosedError,
   ConfigError,
   MessagingTracer,
-  TimeoutError,
   warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, Cluster, RawInput } from '@millrace/client'
 import { checkCompressionSupport, CompressionType } from '@millrace/record'
+import { trackOpenProducer } from './open-producers.ts'
 import { SendPipeline } from './send-pipeline.ts'
 import type { SendPipelineOptions } from './send-pipeline.ts'
 import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
@@ -29,6 +30,22 @@ import { type EncodedRecord, encodeForLater, type ProducedTopic, SendHandler } f
 
 /** The fraction of `bufferBytes` that the pool keeps for reuse. */
 const POOLED_BUFFER_FRACTION = 0.5
+
+const USE_SEND_MANY = 'sendMany(topic, [{ key, value }]), once for each topic'
+
+/** Methods of kafkajs's and librdkafka's producers, BullMQ's queue and event emitters. */
+const FOREIGN_METHODS = {
+  disconnect(this: Producer): Promise<void> {
+    return Producer.disconnect(this)
+  },
+  sendBatch: USE_SEND_MANY,
+  addBulk: USE_SEND_MANY,
+  add: 'send(topic, { value }), or schedule(topic, { value }, { delayMs }) for a delayed job',
+  produce: 'send(topic, { key, value })',
+  emit: 'send(topic, { key, value })',
+  upsertJobScheduler: 'schedule(topic, { value }, { cron, id })',
+  removeJobScheduler: 'cancelScheduled(topic, id)',
+}
 
 /**
  * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
@@ -54,6 +71,7 @@ export class Producer {
    * that never uses transactions.
    */
   readonly #transactionOptions: TransactionOptions
+  readonly #onClosed: (() => void) | undefined
   #transactions: TransactionRunner | null = null
   #scheduleHandler: ScheduleHandler | null = null
   #closing: Promise<void> | null = null
@@ -77,6 +95,13 @@ export class Producer {
       ...this.#pipelineOptions,
       adaptsLinger: typeof lingerMs !== 'number',
     })
+    // Leave out the producers that a simulation, a consumer or a Cloudflare Worker's request owns.
+    if (options.env === undefined && options.sharing === undefined && this.#cluster.requestGuard === null) {
+      const { bootstrap, clientId } = options
+      const identity = JSON.stringify([bootstrap, clientId, transactionalId, this.#cluster.needs('write').user])
+      this.#onClosed = trackOpenProducer(this.#pipeline, identity, this.#cluster.warnings)
+    }
+    addForeignMethods(Producer, 'Producer', FOREIGN_METHODS)
     this.#cluster.requestGuard?.guardAsyncMethods(this, Producer)
   }
 
@@ -268,7 +293,7 @@ export class Producer {
     const longestMs = maxBlockMs + deliveryTimeoutMs + this.#cluster.options.requestTimeoutMs
     const scope = this.#cluster.scope({ timeoutMs: timeoutMs ?? longestMs, signal })
     const error = (): Error =>
-      new TimeoutError(`flush: ${this.bufferedBytes} bytes are not acknowledged in time`)
+      this.#cluster.waits.createTimeoutError(`flush: ${this.bufferedBytes} bytes are not acknowledged in time`, this.#pipeline.findCause() ?? this.#transactions?.findCause())
     await withinScope(this.#cluster.env, scope, error, () =>
       Promise.all([this.#pipeline.drain(), transactions()]),
     )
@@ -301,6 +326,7 @@ export class Producer {
       this.#transactions?.stop(error)
       this.#sendHandler.stop(error)
       this.#cluster.close()
+      this.#onClosed?.()
     }
   }
 }

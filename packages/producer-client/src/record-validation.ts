@@ -1,6 +1,6 @@
 /** Runs the validators of a record's key and value, and keeps the result of asynchronous ones. */
-import { SerdeError } from '@millrace/client'
-import type { Serde, Topic } from '@millrace/client'
+import type { Serde, SerdeError, Topic } from '@millrace/client'
+import { createEncodeError } from './encode-record.ts'
 
 export class RecordValidation {
   /** False while a validator runs; then true if the record is valid, or else the validation error. */
@@ -37,23 +37,20 @@ function validateField<Input>(
   if (validation === undefined) return null
   try {
     const pending = validation.check(value)
-    return pending === null ? null : awaitValidationError(pending, field, topic)
+    return pending === null ? null : awaitValidationError(pending, value, field, topic)
   } catch (error) {
-    throw createEncodeError(error, field, topic)
+    throw createEncodeError(error, value, field, topic)
   }
 }
 
 function awaitValidationError(
   check: Promise<unknown>,
-  field: string,
+  value: unknown,
+  field: 'key' | 'value',
   topic: string,
 ): Promise<SerdeError | null> {
   return check.then(
     () => null,
-    (error: unknown) => createEncodeError(error, field, topic),
+    (error: unknown) => createEncodeError(error, value, field, topic),
   )
-}
-
-function createEncodeError(cause: unknown, field: string, topic: string): SerdeError {
-  return new SerdeError('encode', `${field} for topic ${topic}`, cause)
 }

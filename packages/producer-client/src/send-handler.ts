@@ -13,7 +13,6 @@ import {
   MessagingTracer,
   rawTopic,
   schemaWaits,
-  TimeoutError,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, RawInput, SchemaWait, Topic } from '@millrace/client'
@@ -53,7 +52,8 @@ export interface EncodedRecord {
 /** The approximate memory overhead of the objects that wrap an encoded record. */
 const OBJECT_OVERHEAD_BYTES = 200
 
-const SEND_USAGE = "send takes a topic and a record: send('orders', { key, value })"
+const SEND_MANY_CALL = "sendMany('orders', [{ key, value }])"
+const SEND_USAGE = `send takes a topic and a record: send('orders', { key, value }). For several messages, use ${SEND_MANY_CALL}`
 
 export class SendHandler {
   readonly #cluster: Cluster
@@ -79,7 +79,7 @@ export class SendHandler {
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
-    if (topic === undefined || record === undefined) return Promise.reject(new ConfigError(SEND_USAGE))
+    if (topic === undefined || record === undefined || record === null) return Promise.reject(new ConfigError(SEND_USAGE))
     if (Array.isArray(record))
       return Promise.reject(
         new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
@@ -95,6 +95,7 @@ export class SendHandler {
     records: BulkRecords<Key, Value>,
     signal: AbortSignal | undefined,
   ): Promise<SendManyResult> {
+    if (!isIterable(records)) throw new ConfigError(`sendMany takes a topic and a list of records: ${SEND_MANY_CALL}`)
     const typed = resolveTopic(topic)
     const send = (all: BulkRecords<Key, Value>): Promise<SendManyResult> =>
       this.#sendMany(pipeline, typed, all, signal)
@@ -310,7 +311,7 @@ export class SendHandler {
     const timeoutMs = options.timeoutMs ?? deliveryTimeoutMs + maxBlockMs
     const scope = this.#cluster.scope({ timeoutMs, signal: options.signal })
     const error = (): Error =>
-      new TimeoutError(`send to topic ${topic} was not acknowledged in ${timeoutMs} ms; it may still be`)
+      this.#cluster.waits.createTimeoutError(`send to topic ${topic} was not acknowledged in ${timeoutMs} ms; it may still be`, pipeline.findCause(topic))
     try {
       return await withinScope(this.#cluster.env, scope, error, () => promise)
     } catch (reason) {
@@ -327,7 +328,7 @@ export function encodeForLater(
   record: ProducerRecord<RawInput, RawInput>,
   cluster: Cluster | undefined,
 ): EncodedRecord {
-  if (topic === undefined || record === undefined) throw new ConfigError(SEND_USAGE)
+  if (topic === undefined || record === undefined || record === null) throw new ConfigError(SEND_USAGE)
   if (Array.isArray(record))
     throw new ConfigError('output.send takes one record, not a list: call it once for each')
   const ids = cluster && SchemaIds.forTopic(cluster, resolveTopic(topic))
@@ -370,6 +371,10 @@ function createSchemaIdResolver(
     while ((outcome = ids.writeIds(fields)) === false) await ids.lookUp(fields, wait)
     if (outcome !== true) throw outcome
   }
+}
+
+function isIterable(records: unknown): boolean {
+  return typeof records === 'object' && records !== null && (Symbol.iterator in records || Symbol.asyncIterator in records)
 }
 
 function parseTimestamp({ timestamp }: { readonly timestamp?: number | Date | undefined }): number | null {

@@ -5,7 +5,7 @@
 import { NO_NODE, TopicMap } from '@millrace/base'
 import type { BufferPool, TimerId } from '@millrace/base'
 import { BrokerError, ConfigError, MillraceError, schemaWaits, TimeoutError } from '@millrace/client'
-import type { Cluster } from '@millrace/client'
+import type { Cluster, Wait } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { CompressionType, RecordData, RecordHeaderInput } from '@millrace/record'
 import { Accumulator } from './accumulator/accumulator.ts'
@@ -85,7 +85,10 @@ export class SendPipeline {
       compression,
       onBatchDone,
       onFirstRecord: adaptsLinger === true ? () => this.#sender.onFirstRecord() : undefined,
-      onChanged: (queue) => this.#sender.onQueueChanged(queue),
+      onChanged: (queue) => {
+        cluster.waits.watch(this.#listWaits)
+        this.#sender.onQueueChanged(queue)
+      },
     })
     this.#sender = new Sender({
       cluster,
@@ -102,14 +105,40 @@ export class SendPipeline {
     return this.#accumulator.bufferedBytes
   }
 
-  /** The last send, schema lookup or metadata error that is delaying a record; undefined if there is none. */
-  get lastError(): Error | undefined {
-    const batches = [...this.#accumulator.activeQueues].flatMap((queue) => queue.batches)
-    return (
-      batches.find(({ lastError }) => lastError !== null)?.lastError ??
-      this.#schemaLookups.lastError ??
-      this.#lookupErrors.values().next().value
-    )
+  /** Whether some record is neither delivered nor failed. */
+  get hasPendingRecords(): boolean {
+    return this.#admission.size > 0 || this.#accumulator.activeQueues.size > 0
+  }
+
+  /** What delays the records of `topic`, or of any topic; undefined if nothing is known to. */
+  findCause(topic?: string): Error | undefined {
+    return this.#findFirstCause(this.#listWaits(topic))
+  }
+
+  #findFirstCause(waits: readonly Wait[]): Error | undefined {
+    for (const wait of waits) {
+      const cause = this.#cluster.waits.findCause(wait)
+      if (cause !== undefined) return cause
+    }
+    return undefined
+  }
+
+  /** The oldest queued record of each topic, and the oldest batch of each partition. */
+  readonly #listWaits = (only?: string): Wait[] => [
+    ...this.#admission
+      .firstRecords()
+      .filter(([topic]) => (only ?? topic) === topic)
+      .map(([topic, record]) => ({ item: record, error: this.#findAdmissionCause(topic, record) })),
+    ...this.#listBatchWaits(only),
+  ]
+
+  #listBatchWaits(only?: string): Wait[] {
+    const lingeringSinceMs = this.#cluster.env.clock.monoMs() - this.#options.lingerMs
+    return [...this.#accumulator.activeQueues].flatMap(({ topic, batches: [batch] }) => {
+      if (batch === undefined || (only ?? topic) !== topic) return []
+      const wait = this.#sender.describeWait(batch)
+      return batch.attempts === 0 && batch.createdMs > lingeringSinceMs ? { ...wait, isExpected: true } : wait
+    })
   }
 
   wakeSender(): void {
@@ -182,12 +211,14 @@ export class SendPipeline {
     this.#sender.stop()
     this.#cancelTimer()
     this.#onFatal(error)
+    this.#cluster.waits.unwatch(this.#listWaits)
   }
 
   /** Cancels timers whose records are already done, because they would keep the process alive. */
   cancelIdleTimers(): void {
     if (this.#admission.size === 0) this.#cancelTimer()
     if (this.bufferedBytes === 0) this.#sender.cancelTimer()
+    if (!this.hasPendingRecords) this.#cluster.waits.unwatch(this.#listWaits)
   }
 
   #cancelTimer(): void {
@@ -284,6 +315,7 @@ export class SendPipeline {
     const deadlineMs = this.#cluster.env.clock.monoMs() + maxBlockMs
     this.#admission.enqueue(topic, copyRecordBytes(record), deadlineMs)
     this.#scheduleExpiry(deadlineMs)
+    this.#cluster.waits.watch(this.#listWaits)
     void record.check?.settled.then(() => this.#scheduleAdmission())
     if (this.#isFull) this.#sender.wake()
     return false
@@ -347,7 +379,7 @@ export class SendPipeline {
     this.#timer = timers.after(Math.max(0, atMs - clock.monoMs()), () => {
       this.#timer = null
       this.#timerAtMs = Infinity
-      this.#admission.failExpired(clock.monoMs(), (topic) => this.#createMaxBlockError(topic))
+      this.#admission.failExpired(clock.monoMs(), (topic, first) => this.#createMaxBlockError(topic, first))
       this.#scheduleAdmission()
       const nextMs = this.#admission.nextDeadlineMs()
       if (nextMs !== Infinity) this.#scheduleExpiry(nextMs)
@@ -382,25 +414,27 @@ export class SendPipeline {
     this.#nextCleanupTopicCount = Math.max(TOPIC_CLEANUP_THRESHOLD, 2 * this.#partitioners.size)
   }
 
-  #createMaxBlockError(topic: string): TimeoutError {
-    const { maxBlockMs, bufferBytes } = this.#options
-    const what = `no record of topic ${topic} was accepted within ${maxBlockMs} ms`
-    if (this.#admission.isValidating(topic))
-      return new TimeoutError(`${what}: its validator has not returned`)
-    const schema = this.#schemaLookups.getPending(topic)
-    if (schema !== undefined)
-      return new TimeoutError(
-        `${what}: ${schema.error?.message ?? 'the schema registry has not responded'}`,
-        schema.error,
+  #createMaxBlockError(topic: string, first: PendingRecord): TimeoutError {
+    const cause = this.#findAdmissionCause(topic, first) ?? this.#cluster.waits.findCause()
+    const what = `no record of topic ${topic} was accepted within ${this.#options.maxBlockMs} ms`
+    return new TimeoutError(`${what}: ${cause?.message ?? 'its partitions could not be looked up'}`, cause)
+  }
+
+  /** Why a queued record can't enter a batch; undefined if it waits for a lookup that has not failed. */
+  #findAdmissionCause(topic: string, { check, late }: PendingRecord): Error | undefined {
+    // The check of a scheduled message also waits for lookups.
+    if (check?.verdict === false)
+      return (
+        (late && this.#cluster.waits.findCause()) ??
+        new Error(`the validator of topic ${topic} has not returned`)
       )
-    if (this.#topicsBeingLookedUp.has(topic)) {
-      const error = this.#lookupErrors.get(topic)
-      return new TimeoutError(`${what}: ${error?.message ?? 'its partitions could not be looked up'}`, error)
-    }
-    const { bufferedBytes } = this.#accumulator
-    return new TimeoutError(
-      `${what}: ${bufferedBytes} of ${bufferBytes} buffered bytes wait for acknowledgement`,
-    )
+    const schema = this.#schemaLookups.getPending(topic)
+    if (schema !== undefined) return schema.error ?? new Error('the schema registry has not responded')
+    if (this.#topicsBeingLookedUp.has(topic)) return this.#lookupErrors.get(topic)
+    if (!this.#isFull) return undefined
+    const cause = this.#findFirstCause(this.#listBatchWaits())
+    const text = `${this.bufferedBytes} of ${this.#options.bufferBytes} buffered bytes wait for acknowledgement`
+    return new MillraceError('BUFFER_FULL', cause === undefined ? text : `${text}: ${cause.message}`, true, cause)
   }
 }
 

@@ -1,5 +1,4 @@
 /** How long a reader waits when brokers don't respond. By default, a reader without `until` waits forever, with a warning. */
-import { messageOf } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
 import type { CallScope, Cluster } from '@millrace/client'
 import type { ReaderWait } from './reader-status.ts'
@@ -25,14 +24,14 @@ export class WaitTimeout {
     const { clock, timers } = cluster.env
     const sinceMs = clock.monoMs()
     const previousWait = this.wait
-    const reportWait = (message: string): void => {
-      this.wait = { for: 'broker', sinceMs, message }
-      cluster.warnings.warn('outage', `the consumer is waiting: ${message}`)
+    const reportWait = (error: Error): void => {
+      this.wait = { for: 'broker', sinceMs, message: error.message }
+      cluster.waits.warn(error)
     }
     // Don't warn about unresponsive brokers if the reader is waiting for a topic to be created. That call may take long even
     // though the brokers respond.
     const timer = timers.after(WARN_AFTER_MS + 1_000, () => {
-      if (previousWait === null) reportWait('no broker has responded')
+      if (previousWait === null) reportWait(cluster.waits.findCause() ?? new TimeoutError('no broker has responded'))
     })
     try {
       for (;;) {
@@ -40,7 +39,7 @@ export class WaitTimeout {
           return await call(cluster.scope({ signal }))
         } catch (error) {
           if (!(error instanceof TimeoutError) || this.giveUpMs !== Infinity || signal.aborted) throw error
-          reportWait(messageOf(error.cause ?? error))
+          reportWait((error.cause as Error | undefined) ?? error)
         }
       }
     } finally {

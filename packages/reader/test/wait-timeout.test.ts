@@ -4,7 +4,7 @@ import { VirtualWorld } from '../../net/test/virtual/world.ts'
 import { WaitTimeout } from '../src/wait-timeout.ts'
 
 const { signal } = new AbortController()
-const clusterOf = (env) => ({ env, warnings: { warn() {} }, scope() {} })
+const clusterOf = (env) => ({ env, waits: { warn() {}, findCause() {} }, scope() {} })
 
 it('a patient reader outlasts timeouts, and shows what it waits for until the call succeeds', async () => {
   const [world, waitTimeout] = [new VirtualWorld(), new WaitTimeout(Infinity)]

@@ -5,6 +5,7 @@ import { Cluster } from '../cluster/cluster.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-offsets.ts'
 import type { TopicPartition } from '../cluster/topic-partition.ts'
+import { addForeignMethods } from '../observe/foreign-methods.ts'
 import { warnOfUnknownOptions } from '../observe/warnings.ts'
 import type { CallOptions } from '../retry/call-scope.ts'
 import { createAcls, deleteAcls, describeAcls } from './acl-operations.ts'
@@ -35,6 +36,7 @@ import { alterOffsetsOfGroup, deleteOffsetsOfGroup, listOffsetsOfGroup } from '.
 import type { GroupOffsetOptions } from './group-offsets.ts'
 import { deleteGroups, findPendingOffsets, listGroups, removeGroupMembers } from './group-operations.ts'
 import type { CommittedOffset, GroupListing } from './group-operations.ts'
+import { KAFKAJS_ADMIN_METHODS } from './kafkajs-methods.ts'
 import type { OffsetTarget } from './offset-target.ts'
 import { addVoter, describeQuorum, removeVoter } from './quorum-operations.ts'
 import type { NewVoter, QuorumDescription, VoterKey } from './quorum-operations.ts'
@@ -92,6 +94,12 @@ export class Admin {
   constructor(options: ClientOptions) {
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
     warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
+    addForeignMethods(Admin, 'Admin', {
+      ...KAFKAJS_ADMIN_METHODS,
+      async disconnect() {
+        this.#cluster.disconnect()
+      },
+    })
     this.#cluster.requestGuard?.guardAsyncMethods(this, Admin)
   }
 

@@ -3,7 +3,7 @@
  * pool and the metadata cache. Metadata is the only API that it interprets.
  */
 import { formatEndpoint, messageOf, OPTION_PHRASES } from '@millrace/base'
-import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
+import type { ClientEnv, Endpoint } from '@millrace/base'
 import { nodeClientEnv, nodeProducerEnv, silentLog } from '@millrace/base/node'
 import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
@@ -18,7 +18,8 @@ import { Warnings } from '../observe/warnings.ts'
 import { abortable, createCallScope, delay } from '../retry/call-scope.ts'
 import type { CallOptions, CallScope } from '../retry/call-scope.ts'
 import { runWithRetries } from '../retry/run-with-retries.ts'
-import { whenAborted } from '../retry/when-aborted.ts'
+import { Waits } from '../retry/waits.ts'
+import { withinRunningTime } from '../retry/within-running-time.ts'
 import { detectMissingSasl } from '../security/detect-missing-sasl.ts'
 import { ClientSecurity } from '../security/client-security.ts'
 import { BootstrapAddresses } from './bootstrap-addresses.ts'
@@ -80,8 +81,6 @@ const DIRECT_BACKOFF_MAX_MS = 3_600_000
 const DIRECT_CONNECT_TIMEOUT_MS = 1000
 /** Kept short, because any other broker can serve a Metadata request if this broker is slow. */
 const METADATA_TIMEOUT_MS = 3000
-/** If a timer fires this late, the process was stalled. */
-const STALL_THRESHOLD_MS = 500
 
 /** A `Cluster` whose default env has no heartbeat thread. Producers use it, so that their bundles don't contain that thread. */
 export class BaseCluster {
@@ -91,6 +90,8 @@ export class BaseCluster {
   readonly metadata = new MetadataCache()
   readonly events: ClientEvents
   readonly warnings: Warnings
+  /** Finds the cause of a timeout, and warns of long waits. @unpublished */
+  readonly waits: Waits
   readonly retryPause: ClientOptions['retryPause']
   /** Null except in Cloudflare Workers. @unpublished */
   readonly requestGuard: RequestGuard | null = RequestGuard.ofThisRequest()
@@ -140,6 +141,14 @@ export class BaseCluster {
       wire,
       connectTimeoutMs,
       onSilent: (endpoint) => void this.#onSilent(endpoint),
+    })
+    this.waits = new Waits({
+      env: this.env,
+      warnings: this.warnings,
+      subject: this.kind === 'admin' ? 'admin client' : this.kind,
+      pool: this.#pool,
+      findUnreachedBroker: () =>
+        this.metadata.brokers.filter((broker) => this.#pool.isUnreached(broker)).map(formatEndpoint)[0],
     })
     this.#candidates = new BrokerCandidates({
       bootstrap,
@@ -215,19 +224,25 @@ export class BaseCluster {
     const what = `look up topic ${name}`
     const { unknownTopicTimeoutMs, retryBackoffMs } = this.options
     const unknownUntilMs = this.env.clock.monoMs() + unknownTopicTimeoutMs
-    for (;;) {
-      await this.retrying(what, scope, () => this.refresh([name]))
-      const found = this.metadata.topic(name)
-      if (found !== undefined) return found
-      const error = this.#createMissingTopicError(name)
-      // If the topic is being created, wait for it until the call's deadline.
-      const isBeingCreated = error.errorCode === ErrorCode.LEADER_NOT_AVAILABLE
-      const giveUpMs = isBeingCreated ? Math.max(unknownUntilMs, scope.deadlineMs) : unknownUntilMs
-      if (!error.retriable || this.env.clock.monoMs() + retryBackoffMs >= giveUpMs) {
-        this.#refresher.removeTopic(name)
-        throw error
+    const call: { error?: Error } = {}
+    const unwatch = this.waits.watchCall(call)
+    try {
+      for (;;) {
+        await this.retrying(what, scope, () => this.refresh([name]))
+        const found = this.metadata.topic(name)
+        if (found !== undefined) return found
+        const error = (call.error = this.#createMissingTopicError(name))
+        // If the topic is being created, wait for it until the call's deadline.
+        const isBeingCreated = error.errorCode === ErrorCode.LEADER_NOT_AVAILABLE
+        const giveUpMs = isBeingCreated ? Math.max(unknownUntilMs, scope.deadlineMs) : unknownUntilMs
+        if (!error.retriable || this.env.clock.monoMs() + retryBackoffMs >= giveUpMs) {
+          this.#refresher.removeTopic(name)
+          throw error
+        }
+        await delay(this.env.timers, retryBackoffMs, scope.signal)
       }
-      await delay(this.env.timers, retryBackoffMs, scope.signal)
+    } finally {
+      unwatch()
     }
   }
 
@@ -360,23 +375,31 @@ export class BaseCluster {
       backoff,
       pause: this.retryPause,
       noControllerTimeoutMs,
+      findCause: () => this.waits.findCause(),
       closed: this.#closing.signal,
     }
-    let lastError: unknown
+    const call: { error?: Error } = {}
     const run = (limits: CallScope): Promise<T> =>
       runWithRetries(context, what, limits, async (signal) => {
         if (this.#closed) throw new ClosedError('client')
         try {
           return await attempt(signal)
         } catch (error) {
-          lastError = error
+          call.error = error as Error
           if (needsRefresh(error)) void this.refreshSoon()
           throw error
         }
       })
-    return this.#pool.hasConnected
+    const findNoBroker = (): Error | null =>
+      this.#pool.hasConnected || this.#security.hasStartedAuth
+        ? null
+        : this.#createNoBrokerError(what, call.error)
+    const unwatch = this.waits.watchCall(call)
+    const running = this.#pool.hasConnected
       ? run(scope)
-      : this.#withNoBrokerTimeout(scope, run, () => this.#createNoBrokerError(what, lastError))
+      : withinRunningTime(this.env, scope, this.options.noBrokerTimeoutMs, findNoBroker, run)
+    running.then(unwatch, unwatch)
+    return running
   }
 
   /** Closes the connections that were opened for `lane`. */
@@ -396,39 +419,6 @@ export class BaseCluster {
     this.#closing.abort(new ClosedError('client'))
     this.#pool.close()
     this.events.publish('close', {})
-  }
-
-  /** Aborts `run` if no broker has responded within `noBrokerTimeoutMs`. */
-  async #withNoBrokerTimeout<T>(
-    scope: CallScope,
-    run: (scope: CallScope) => Promise<T>,
-    noBroker: () => Error,
-  ): Promise<T> {
-    const { signal } = scope
-    signal?.throwIfAborted()
-    const { timers } = this.env
-    const limit = new AbortController()
-    const stopWaiting = signal && whenAborted(signal, () => limit.abort(signal.reason))
-    const arm = (restMs: number): TimerId => {
-      const stepMs = Math.min(restMs, STALL_THRESHOLD_MS)
-      const dueAtMs = this.env.clock.monoMs() + stepMs
-      return timers.after(stepMs, () => {
-        // A late timer means that the process was stalled, so don't count this step against the timeout.
-        if (this.env.clock.monoMs() - dueAtMs > STALL_THRESHOLD_MS) timer = arm(restMs)
-        else if (restMs > stepMs) timer = arm(restMs - stepMs)
-        else
-          timers.endOfTurn(() => {
-            if (!this.#pool.hasConnected && !this.#security.hasStartedAuth) limit.abort(noBroker())
-          })
-      })
-    }
-    let timer = arm(this.options.noBrokerTimeoutMs)
-    try {
-      return await run({ ...scope, signal: limit.signal })
-    } finally {
-      timers.cancel(timer)
-      stopWaiting?.()
-    }
   }
 
   #createNoBrokerError(what: string, lastError: unknown): ConnectionError {

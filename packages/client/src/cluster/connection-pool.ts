@@ -8,7 +8,7 @@
  * Must not know: topics, retries of requests.
  */
 import { backoffMs, type BackoffOptions, type ClientEnv, type Endpoint, formatEndpoint } from '@millrace/base'
-import { ClosedError, ConnectionError } from '../errors.ts'
+import { ClosedError, ConnectionError, TimeoutError } from '../errors.ts'
 import type { ClientEvents } from '../observe/client-events.ts'
 import { LinkEvents } from '../observe/link-events.ts'
 import { delay } from '../retry/call-scope.ts'
@@ -33,7 +33,11 @@ interface AcquireOptions {
   readonly trafficClass?: TrafficClass | undefined
 }
 
+/** A failed connection attempt explains a wait until the next attempt has been due for this long. */
+const DIAL_FAILURE_AGE_MS_MAX = 2000
+
 interface ConnectionSlot {
+  readonly endpoint: Endpoint
   readonly watch: SilenceDetector
   link: WatchedLink | null
   opening: Promise<Link> | null
@@ -41,6 +45,8 @@ interface ConnectionSlot {
   dialling: AbortController | null
   /** Consecutive failed connection attempts. */
   failures: number
+  /** The error of the last connection attempt; undefined if it succeeded. */
+  dialError?: Error | undefined
   /** After a failure, the earliest time for the next dial. */
   retryAtMs: number
 }
@@ -92,6 +98,33 @@ export class ConnectionPool {
     return this.#slotsForEndpoint(endpoint).some(({ watch }) => watch.isSilent)
   }
 
+  /** Describes the longest silence of at least `silentMsMin`, at `endpoint` or at any address. */
+  findSilence(silentMsMin: number, endpoint?: Endpoint): Error | undefined {
+    const [slot] = this.#slotsForEndpoint(endpoint)
+      .filter(({ watch }) => watch.silentMs >= silentMsMin)
+      .toSorted((one, other) => other.watch.silentMs - one.watch.silentMs)
+    if (slot === undefined) return undefined
+    const awaited = slot.dialling === null ? 'a request' : 'an attempt to connect'
+    return new TimeoutError(
+      `${formatEndpoint(slot.endpoint)} has not responded to ${awaited} for ${Math.round(slot.watch.silentMs)} ms`,
+    )
+  }
+
+  /** The error of a connection attempt that has just failed, at `endpoint` or at any address. */
+  findDialFailure(endpoint?: Endpoint): Error | undefined {
+    const sinceMs = this.#options.env.clock.monoMs() - DIAL_FAILURE_AGE_MS_MAX
+    return this.#slotsForEndpoint(endpoint).find(({ dialError, retryAtMs }) => dialError && retryAtMs > sinceMs)
+      ?.dialError
+  }
+
+  /** Whether connecting to this address fails or hangs, and has never succeeded. */
+  isUnreached(endpoint: Endpoint): boolean {
+    const slots = this.#slotsForEndpoint(endpoint)
+    return (
+      slots.every(({ link }) => link === null) && slots.some(({ failures, watch }) => failures > 0 || watch.isSilent)
+    )
+  }
+
   /** Whether a new request would wait for throttling to end or, on Kafka's in-order protocol, for earlier responses. */
   isBlocked(lane: string, endpoint: Endpoint): boolean {
     const slot = this.#slots.get(slotKey(lane, endpoint))
@@ -138,14 +171,15 @@ export class ConnectionPool {
     if (slot === undefined) {
       const { env, onSilent } = this.#options
       const watch = new SilenceDetector(env, () => onSilent(endpoint))
-      slot = { watch, link: null, opening: null, dialling: null, failures: 0, retryAtMs: 0 }
+      slot = { endpoint, watch, link: null, opening: null, dialling: null, failures: 0, retryAtMs: 0 }
       this.#slots.set(key, slot)
     }
     return slot
   }
 
-  #slotsForEndpoint(endpoint: Endpoint): ConnectionSlot[] {
-    const suffix = slotKey('', endpoint)
+  /** @param endpoint undefined for all addresses */
+  #slotsForEndpoint(endpoint: Endpoint | undefined): ConnectionSlot[] {
+    const suffix = endpoint === undefined ? '' : slotKey('', endpoint)
     return [...this.#slots].flatMap(([key, slot]) => (key.endsWith(suffix) ? [slot] : []))
   }
 
@@ -175,12 +209,14 @@ export class ConnectionPool {
       this.#hasConnected = true
       slot.link = new WatchedLink(link, slot.watch, events)
       slot.failures = 0
+      slot.dialError = undefined
       events.onOpen(link)
       return slot.link
     } catch (error) {
       // Renegotiate the protocol next time: the broker may have been upgraded, or the address may be different.
       this.#wire = null
       slot.failures++
+      slot.dialError = error as Error
       slot.retryAtMs = env.clock.monoMs() + backoffMs(reconnectBackoff, slot.failures, env.rng.u32())
       if (!signal.aborted) events.onDialFailed(error as Error)
       throw error

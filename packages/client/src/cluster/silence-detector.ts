@@ -42,7 +42,7 @@ export class SilenceDetector {
   }
 
   get isSilent(): boolean {
-    return this.isWaiting && this.#silenceDurationMs() >= SILENCE_THRESHOLD_MS
+    return this.silentMs >= SILENCE_THRESHOLD_MS
   }
 
   /** Expects no response before `atMs`, so silence counts only from then. −Infinity cancels this. */
@@ -101,7 +101,7 @@ export class SilenceDetector {
   }
 
   /** For how long the peer has sent nothing although a response is due. Negative if no response is due yet. */
-  #silenceDurationMs(): number {
+  get silentMs(): number {
     let dueMs = Infinity
     for (const waiting of this.#waiting) dueMs = Math.min(dueMs, waiting.dueMs)
     return this.#env.clock.monoMs() - Math.max(this.#lastResponseMs, this.#throttledUntilMs, dueMs)
@@ -114,7 +114,7 @@ export class SilenceDetector {
       this.#timer = null
       this.#timerAtMs = Infinity
       if (this.#waiting.length === 0) return
-      const silentMs = this.#silenceDurationMs()
+      const silentMs = this.silentMs
       if (silentMs >= SILENCE_THRESHOLD_MS) this.#onSilent()
       this.#startTimer(
         silentMs >= SILENCE_THRESHOLD_MS ? REPEAT_INTERVAL_MS : SILENCE_THRESHOLD_MS - silentMs,

@@ -18,6 +18,8 @@ export interface RetryContext {
   readonly pause?: RetryPause | undefined
   /** How long to retry while there is no active controller. */
   readonly noControllerTimeoutMs: number
+  /** Explains a timeout that comes before any attempt has failed. Only the message uses it, because it may concern another call. */
+  readonly findCause?: () => Error | undefined
   /** Aborts when the client is closed, which ends a backoff at once. */
   readonly closed?: AbortSignal
 }
@@ -28,7 +30,7 @@ export interface RetryContext {
  * @throws TimeoutError with the last failure as its cause, the caller's abort reason, or what the last attempt threw
  */
 export async function runWithRetries<T>(
-  { env, events, backoff, pause, noControllerTimeoutMs, closed }: RetryContext,
+  { env, events, backoff, pause, noControllerTimeoutMs, findCause, closed }: RetryContext,
   what: string,
   scope: CallScope,
   attempt: (signal: AbortSignal) => Promise<T>,
@@ -37,7 +39,7 @@ export async function runWithRetries<T>(
   let attempts = 0
   let lastError: unknown
   const timedOut = (): TimeoutError =>
-    createTimeoutError(what, env.clock.monoMs() - startMs, attempts, lastError)
+    createTimeoutError(what, env.clock.monoMs() - startMs, attempts, lastError, findCause)
   return await withinScope(env, scope, timedOut, async (signal) => {
     for (;;) {
       attempts++
@@ -87,8 +89,9 @@ function isNotControllerError(error: unknown): boolean {
   return error instanceof BrokerError && error.errorCode === ErrorCode.NOT_CONTROLLER
 }
 
-function createTimeoutError(what: string, elapsedMs: number, attempts: number, error: unknown): TimeoutError {
+function createTimeoutError(what: string, elapsedMs: number, attempts: number, error: unknown, findCause: RetryContext['findCause']): TimeoutError {
   const tries = attempts === 1 ? 'one try' : `${attempts} tries`
-  const last = error === undefined ? 'No broker has answered' : `Last: ${messageOf(error)}`
+  const reason = error ?? findCause?.()
+  const last = reason === undefined ? 'No broker has responded' : `Last: ${messageOf(reason)}`
   return new TimeoutError(`${what} did not succeed in ${Math.round(elapsedMs)} ms (${tries}). ${last}`, error)
 }

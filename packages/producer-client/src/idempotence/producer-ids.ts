@@ -46,7 +46,7 @@ export class ProducerIds {
     return this.#current
   }
 
-  /** The last retriable error of an InitProducerId request. */
+  /** The last retriable error of the running InitProducerId request. */
   get lastError(): Error | null {
     return this.#lastError
   }
@@ -79,6 +79,7 @@ export class ProducerIds {
       .then(
         (identity) => {
           this.#current = identity
+          this.#lastError = null
           this.#options.onReady()
         },
         (error: unknown) => {

@@ -16,7 +16,7 @@ import {
   TimeoutError,
   withinScope,
 } from '@millrace/client'
-import type { Cluster, Link } from '@millrace/client'
+import type { Cluster, Link, Wait } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { Accumulator } from '../accumulator/accumulator.ts'
@@ -145,6 +145,27 @@ export class Sender {
     return used !== null
   }
 
+  /** What an unfinished batch waits for. */
+  describeWait(batch: ProducerBatch): Wait {
+    const { topic, partition } = batch
+    const endpoint = this.#cluster.route(topic, partition)
+    if (endpoint === undefined) {
+      const isMissing = this.#cluster.metadata.isMissing(topic, partition)
+      const errorCode = isMissing ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.LEADER_NOT_AVAILABLE
+      const detail = isMissing ? 'the partition does not exist' : 'the partition has no leader'
+      return { item: batch, error: new BrokerError(errorCode, describeProduce(batch), detail) }
+    }
+    if (this.#leaders.getOrCreate(endpoint).mutedUntilMs > this.#env.clock.monoMs()) {
+      const detail = `${formatEndpoint(endpoint)} throttles this producer, which exceeds its quota`
+      const error = new BrokerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, describeProduce(batch), detail)
+      return { item: batch, error, isExpected: true }
+    }
+    const error = batch.lastError ?? undefined
+    // An unsent batch may wait for a producer id, or to be added to a transaction, instead of for its leader.
+    if (error === undefined && batch.attempts === 0) return { item: batch, error: this.#producerIds?.lastError ?? undefined }
+    return { item: batch, error, endpoint }
+  }
+
   stop(): void {
     this.#stopped = true
     this.#producerIds?.stop()
@@ -183,9 +204,11 @@ export class Sender {
 
   #failExpiredBatches(nowMs: number): void {
     const expired = this.#accumulator.takeExpired(nowMs)
+    let first: ProducerBatch | undefined
     for (const batch of expired) {
-      batch.lastError ??= this.#producerIds?.lastError ?? null
-      batch.fail(createExpiredError(batch, nowMs))
+      // The later batches of a partition have waited for its first one.
+      if (first?.topic !== batch.topic || first.partition !== batch.partition) first = batch
+      batch.fail(createExpiredError(batch, nowMs, this.#cluster.waits.findCause(this.describeWait(first))))
     }
     if (expired.length > 0) this.#onProgress()
   }
@@ -454,7 +477,7 @@ export class Sender {
       }
       // The failed batch leaves a gap in the sequence numbers, so the following batches start a new epoch.
       if (batch.sequence !== null) queue.sequence.onGap()
-      if (shouldRetry) this.#accumulator.failBatch(queue, batch, createExpiredError(batch, nowMs))
+      if (shouldRetry) this.#accumulator.failBatch(queue, batch, createExpiredError(batch, nowMs, error))
       else this.#accumulator.failBatch(queue, batch, createRecordErrors(batch, error, failure.answer))
     })
   }
@@ -523,13 +546,10 @@ function createRecordErrors(
   }
 }
 
-function createExpiredError(batch: ProducerBatch, nowMs: number): TimeoutError {
-  const waitedMs = Math.round(nowMs - batch.createdMs)
-  const last = batch.lastError === null ? 'It was never sent' : `Last: ${batch.lastError.message}`
-  return new TimeoutError(
-    `${describeProduce(batch)} did not succeed in ${waitedMs} ms. ${last}`,
-    batch.lastError ?? undefined,
-  )
+function createExpiredError(batch: ProducerBatch, nowMs: number, cause: Error | undefined): TimeoutError {
+  const text = `${describeProduce(batch)} did not succeed in ${Math.round(nowMs - batch.createdMs)} ms`
+  const unsent = batch.lastError === null ? '. It was never sent' : ''
+  return new TimeoutError(`${text}${unsent}${cause === undefined ? '' : `. Last: ${cause.message}`}`, cause)
 }
 
 function describeProduce(batch: ProducerBatch): string {

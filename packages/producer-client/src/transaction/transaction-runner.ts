@@ -11,7 +11,6 @@ import {
   ConfigError,
   MillraceError,
   requireBetween,
-  TimeoutError,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, Cluster, TopicPartition } from '@millrace/client'
@@ -89,6 +88,11 @@ export class TransactionRunner implements TransactionHooks {
     return this.#pipeline?.bufferedBytes ?? 0
   }
 
+  /** What delays the records of the open transaction. */
+  findCause(): Error | undefined {
+    return this.#pipeline?.findCause()
+  }
+
   async whenIdle(): Promise<void> {
     await this.#lastTransaction
   }
@@ -121,8 +125,8 @@ export class TransactionRunner implements TransactionHooks {
       return running
     }
     const createTimeoutError = (): Error =>
-      new TimeoutError(
-        `the transaction of ${this.transactionalId} did not end in ${timeoutMs} ms (timeoutMs)`,
+      this.#cluster.waits.createTimeoutError(
+        `the transaction of ${this.transactionalId} did not end in ${timeoutMs} ms (timeoutMs)`, this.findCause(),
       )
     try {
       if (timeoutMs === undefined) return await abortable(enqueue(signal), signal)
@@ -210,7 +214,7 @@ export class TransactionRunner implements TransactionHooks {
       createTimedOutError(
         this.transactionalId,
         this.#timeoutMs,
-        session.lastError ?? intake.lastError,
+        session.lastError ?? intake.findCause(),
         hasReturned,
       )
     this.#openTransaction = open

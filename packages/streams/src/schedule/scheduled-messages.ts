@@ -6,7 +6,7 @@ import {
   SCHEDULE_STORES,
   sumField,
 } from '@millrace/base'
-import { ConfigError, requireBetween, TimeoutError, withinScope } from '@millrace/client'
+import { ConfigError, requireBetween, withinScope } from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
 import { pickClientOptions } from '@millrace/handlers'
 import type { DeadLetterHost } from '@millrace/handlers'
@@ -265,7 +265,7 @@ export class ScheduledMessages {
   ): Promise<Result> {
     const { cluster } = this.#host
     const createError = (): Error =>
-      new TimeoutError(`the scheduled messages of topic ${this.topic} were not read or changed in time`)
+      cluster.waits.createTimeoutError(`the scheduled messages of topic ${this.topic} were not read or changed in time`)
     return withinScope(cluster.env, cluster.scope(options), createError, async (signal) => {
       const reader = new ScheduleReader(this.#host, this.topic, signal)
       return await read(reader, await reader.describe(reader.name), signal)
