@@ -197,7 +197,9 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   ): Promise<Result> {
     const { cluster } = this.#host
     const createError = (): Error =>
-      cluster.waits.createTimeoutError(`the queue ${this.topic} of group ${this.group} did not respond in time`)
+      cluster.waits.createTimeoutError(
+        `the queue ${this.topic} of group ${this.group} did not respond in time`,
+      )
     return withinScope(cluster.env, cluster.scope(options), createError, (signal) =>
       work(new UnfinishedRecords(this.#host, this.group, signal), signal),
     )

@@ -28,9 +28,16 @@ export function encodeField<Input>(
 }
 
 /** @param given the application's key or value */
-export function createEncodeError(cause: unknown, given: unknown, field: 'key' | 'value', topic: string): SerdeError {
+export function createEncodeError(
+  cause: unknown,
+  given: unknown,
+  field: 'key' | 'value',
+  topic: string,
+): SerdeError {
   const error = new SerdeError('encode', `${field} for topic ${topic}`, cause)
-  if (given === undefined) error.message += '. The record has no value: a record is { key, value }, as in send(topic, { value: data })'
+  if (given === undefined)
+    error.message +=
+      '. The record has no value: a record is { key, value }, as in send(topic, { value: data })'
   return error
 }
 

@@ -122,6 +122,8 @@ const INT32_MAX = 2 ** 31 - 1
 
 /** @throws ConfigError naming the option and what it accepts */
 export function resolveProducerOptions(options: ProducerOptions): ResolvedProducerOptions {
+  if (typeof options !== 'object')
+    throw new ConfigError("Producer takes options: new Producer({ bootstrap: '127.0.0.1:9092' })")
   const idempotent = options.enableIdempotence ?? (options.acks ?? DEFAULTS.acks) === 'all'
   const resolved = { ...withDefaults(adjustDefaultSizes(options), options), enableIdempotence: idempotent }
   requireBetween('lingerMs', resolved.lingerMs, 0, INT32_MAX)

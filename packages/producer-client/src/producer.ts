@@ -98,7 +98,12 @@ export class Producer {
     // Leave out the producers that a simulation, a consumer or a Cloudflare Worker's request owns.
     if (options.env === undefined && options.sharing === undefined && this.#cluster.requestGuard === null) {
       const { bootstrap, clientId } = options
-      const identity = JSON.stringify([bootstrap, clientId, transactionalId, this.#cluster.needs('write').user])
+      const identity = JSON.stringify([
+        bootstrap,
+        clientId,
+        transactionalId,
+        this.#cluster.needs('write').user,
+      ])
       this.#onClosed = trackOpenProducer(this.#pipeline, identity, this.#cluster.warnings)
     }
     addForeignMethods(Producer, 'Producer', FOREIGN_METHODS)
@@ -293,7 +298,10 @@ export class Producer {
     const longestMs = maxBlockMs + deliveryTimeoutMs + this.#cluster.options.requestTimeoutMs
     const scope = this.#cluster.scope({ timeoutMs: timeoutMs ?? longestMs, signal })
     const error = (): Error =>
-      this.#cluster.waits.createTimeoutError(`flush: ${this.bufferedBytes} bytes are not acknowledged in time`, this.#pipeline.findCause() ?? this.#transactions?.findCause())
+      this.#cluster.waits.createTimeoutError(
+        `flush: ${this.bufferedBytes} bytes are not acknowledged in time`,
+        this.#pipeline.findCause() ?? this.#transactions?.findCause(),
+      )
     await withinScope(this.#cluster.env, scope, error, () =>
       Promise.all([this.#pipeline.drain(), transactions()]),
     )

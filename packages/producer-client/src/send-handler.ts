@@ -79,7 +79,7 @@ export class SendHandler {
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
-    if (topic === undefined || record === undefined || record === null) return Promise.reject(new ConfigError(SEND_USAGE))
+    if (lacksTopicOrRecord(topic, record)) return Promise.reject(new ConfigError(SEND_USAGE))
     if (Array.isArray(record))
       return Promise.reject(
         new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
@@ -95,7 +95,8 @@ export class SendHandler {
     records: BulkRecords<Key, Value>,
     signal: AbortSignal | undefined,
   ): Promise<SendManyResult> {
-    if (!isIterable(records)) throw new ConfigError(`sendMany takes a topic and a list of records: ${SEND_MANY_CALL}`)
+    if (!isIterable(records))
+      throw new ConfigError(`sendMany takes a topic and a list of records: ${SEND_MANY_CALL}`)
     const typed = resolveTopic(topic)
     const send = (all: BulkRecords<Key, Value>): Promise<SendManyResult> =>
       this.#sendMany(pipeline, typed, all, signal)
@@ -307,11 +308,19 @@ export class SendHandler {
     waiting: DeliverySink | null,
     options: CallOptions,
   ): Promise<RecordResult> {
+    if (typeof options === 'function')
+      this.#cluster.warnings.warn(
+        'send:callback',
+        'send never calls a callback: await the promise that it returns',
+      )
     const { deliveryTimeoutMs, maxBlockMs } = this.#options
     const timeoutMs = options.timeoutMs ?? deliveryTimeoutMs + maxBlockMs
     const scope = this.#cluster.scope({ timeoutMs, signal: options.signal })
     const error = (): Error =>
-      this.#cluster.waits.createTimeoutError(`send to topic ${topic} was not acknowledged in ${timeoutMs} ms; it may still be`, pipeline.findCause(topic))
+      this.#cluster.waits.createTimeoutError(
+        `send to topic ${topic} was not acknowledged in ${timeoutMs} ms; it may still be`,
+        pipeline.findCause(topic),
+      )
     try {
       return await withinScope(this.#cluster.env, scope, error, () => promise)
     } catch (reason) {
@@ -328,7 +337,7 @@ export function encodeForLater(
   record: ProducerRecord<RawInput, RawInput>,
   cluster: Cluster | undefined,
 ): EncodedRecord {
-  if (topic === undefined || record === undefined || record === null) throw new ConfigError(SEND_USAGE)
+  if (lacksTopicOrRecord(topic, record)) throw new ConfigError(SEND_USAGE)
   if (Array.isArray(record))
     throw new ConfigError('output.send takes one record, not a list: call it once for each')
   const ids = cluster && SchemaIds.forTopic(cluster, resolveTopic(topic))
@@ -373,8 +382,17 @@ function createSchemaIdResolver(
   }
 }
 
+/** kafkajs's `{ topic, messages }` is no topic either. */
+function lacksTopicOrRecord(topic: string | { readonly name: string } | undefined, record: unknown): boolean {
+  return record === undefined || record === null || (typeof topic !== 'string' && topic?.name === undefined)
+}
+
 function isIterable(records: unknown): boolean {
-  return typeof records === 'object' && records !== null && (Symbol.iterator in records || Symbol.asyncIterator in records)
+  return (
+    typeof records === 'object' &&
+    records !== null &&
+    (Symbol.iterator in records || Symbol.asyncIterator in records)
+  )
 }
 
 function parseTimestamp({ timestamp }: { readonly timestamp?: number | Date | undefined }): number | null {

@@ -426,7 +426,7 @@ export class SendPipeline {
     if (check?.verdict === false)
       return (
         (late && this.#cluster.waits.findCause()) ??
-        new Error(`the validator of topic ${topic} has not returned`)
+        new Error(`a record for topic ${topic} is queued, and its validator has not returned`)
       )
     const schema = this.#schemaLookups.getPending(topic)
     if (schema !== undefined) return schema.error ?? new Error('the schema registry has not responded')
@@ -434,7 +434,12 @@ export class SendPipeline {
     if (!this.#isFull) return undefined
     const cause = this.#findFirstCause(this.#listBatchWaits())
     const text = `${this.bufferedBytes} of ${this.#options.bufferBytes} buffered bytes wait for acknowledgement`
-    return new MillraceError('BUFFER_FULL', cause === undefined ? text : `${text}: ${cause.message}`, true, cause)
+    return new MillraceError(
+      'BUFFER_FULL',
+      cause === undefined ? text : `${text}: ${cause.message}`,
+      true,
+      cause,
+    )
   }
 }
 

@@ -18,8 +18,10 @@ function recordWarnings() {
 const record = { value: 'x' }
 const send: Call = (producer) => producer.send('flights', record)
 const leaveUnsent = (producer: Producer): void => void send(producer).catch(() => undefined)
-const rejectProduce = (errorCode: number): Fault => (cluster) =>
-  cluster.intercept('Produce', (request) => produceAnswer(request, { errorCode }))
+const rejectProduce =
+  (errorCode: number): Fault =>
+  (cluster) =>
+    cluster.intercept('Produce', (request) => produceAnswer(request, { errorCode }))
 
 const FAULTS: [name: string, fault: Fault, cause: string][] = [
   ['has died', (cluster) => cluster.killBroker(1), '127.0.0.1:9001'],

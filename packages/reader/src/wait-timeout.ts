@@ -31,7 +31,8 @@ export class WaitTimeout {
     // Don't warn about unresponsive brokers if the reader is waiting for a topic to be created. That call may take long even
     // though the brokers respond.
     const timer = timers.after(WARN_AFTER_MS + 1_000, () => {
-      if (previousWait === null) reportWait(cluster.waits.findCause() ?? new TimeoutError('no broker has responded'))
+      if (previousWait === null)
+        reportWait(cluster.waits.findCause() ?? new TimeoutError('no broker has responded'))
     })
     try {
       for (;;) {

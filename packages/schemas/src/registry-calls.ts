@@ -76,26 +76,33 @@ export class RegistryCalls {
     const { clock, timers, rng } = this.#env
     const request = { method, path, body: body === undefined ? '' : JSON.stringify(body) }
     const deadlineMs = clock.monoMs() + (options.timeoutMs ?? this.#limits.timeoutMs ?? 30_000)
-    for (let attempts = 1; ; attempts++) {
-      const { name, addressCount } = this.#transport
-      try {
-        return parseResponse(await this.#send(request, deadlineMs, options.signal), name, options) as T
-      } catch (error) {
-        if (!(error instanceof RegistryError) || !error.retriable) throw error
-        if (
-          options.acceptsDoubt === true &&
-          (isOwnerUnknown(error) || error.errorCode === REGISTRY_NOT_OFFERED)
-        )
-          throw error
-        this.#transport.onFailed?.(name)
-        const hasOther = attempts < addressCount
-        const waitMs = hasOther ? 0 : backoffMs(BACKOFF, attempts, rng.u32())
-        const shouldRetry = hasOther || (this.#limits.retries !== false && isTransient(error))
-        // Don't retry a DELETE that may have succeeded: deleting `latest` twice would remove two versions.
-        const isSafe = method !== 'DELETE' || !mayHaveSucceeded(error)
-        if (!shouldRetry || !isSafe || clock.monoMs() + waitMs >= deadlineMs) throw error
-        await delay(timers, waitMs, options.signal)
+    const call: { error?: Error | undefined } = {}
+    const unwatch = this.#transport.watchCall?.(call)
+    try {
+      for (let attempts = 1; ; attempts++) {
+        const { name, addressCount } = this.#transport
+        try {
+          return parseResponse(await this.#send(request, deadlineMs, options.signal), name, options) as T
+        } catch (error) {
+          if (!(error instanceof RegistryError) || !error.retriable) throw error
+          if (
+            options.acceptsDoubt === true &&
+            (isOwnerUnknown(error) || error.errorCode === REGISTRY_NOT_OFFERED)
+          )
+            throw error
+          call.error = error.cause instanceof ConnectionError ? error.cause : undefined
+          this.#transport.onFailed?.(name)
+          const hasOther = attempts < addressCount
+          const waitMs = hasOther ? 0 : backoffMs(BACKOFF, attempts, rng.u32())
+          const shouldRetry = hasOther || (this.#limits.retries !== false && isTransient(error))
+          // Don't retry a DELETE that may have succeeded: deleting `latest` twice would remove two versions.
+          const isSafe = method !== 'DELETE' || !mayHaveSucceeded(error)
+          if (!shouldRetry || !isSafe || clock.monoMs() + waitMs >= deadlineMs) throw error
+          await delay(timers, waitMs, options.signal)
+        }
       }
+    } finally {
+      unwatch?.()
     }
   }
 

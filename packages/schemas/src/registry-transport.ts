@@ -16,6 +16,8 @@ export interface RegistryResponse {
 }
 
 export interface RegistryTransport {
+  /** Lets the client warn if the call waits long for a broker. @returns the function to call when the call has ended */
+  watchCall?(call: { error?: Error | undefined }): (() => void) | undefined
   /** The destination of the next request, for error messages. */
   readonly name: string
   readonly addressCount: number
@@ -29,6 +31,7 @@ export interface RegistryTransport {
 export interface RegistryCluster {
   readonly env: Pick<ClientEnv, 'clock' | 'timers' | 'rng'>
   scope(options: CallOptions): CallScope
+  readonly waits?: Pick<RegistryTransport, 'watchCall'>
   callRegistry(request: RegistryRequest, scope: CallScope): Promise<RegistryResponse>
 }
 
@@ -36,6 +39,7 @@ export function clusterTransport(cluster: RegistryCluster): RegistryTransport {
   return {
     name: "the cluster's schema registry",
     addressCount: 1,
+    watchCall: (call) => cluster.waits?.watchCall?.(call),
     send: (request, signal) => cluster.callRegistry(request, cluster.scope({ signal })),
   }
 }

@@ -8,6 +8,7 @@ import type { TopicPartition } from '../cluster/topic-partition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { resultOrError } from '../cluster/batch-operation.ts'
 import type { CallScope } from '../retry/call-scope.ts'
+import { requireArray } from './require-list.ts'
 
 export interface DeleteRecordsTarget extends TopicPartition {
   /** Records below this offset are deleted. `end` deletes all current records. */
@@ -30,6 +31,7 @@ export async function deleteRecords(
   targets: readonly DeleteRecordsTarget[],
   scope: CallScope,
 ): Promise<DeletedRecords[]> {
+  requireArray('deleteRecords', targets, { topic: 'orders', partition: 0, before: 42 })
   // Reject negative offsets: on the wire −1 means the end, so an off-by-one mistake would delete all records.
   for (const { before } of targets)
     if (before !== 'end') requireBetween('before', before, 0, Number.MAX_SAFE_INTEGER)

@@ -12,6 +12,7 @@ import { isUnsupportedVersion } from '../cluster/older-brokers.ts'
 import { REQUEST_ITEMS_MAX } from '../cluster/request-chunks.ts'
 import { ConnectionError, TimeoutError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
+import { requireArray } from './require-list.ts'
 
 export interface ReplicaDescription extends TopicPartition {
   readonly broker: NodeId
@@ -53,6 +54,7 @@ export async function describeReplicas(
   topics: readonly string[] | null,
   scope: CallScope,
 ): Promise<ReplicaDescriptions> {
+  requireArray('describeReplicas', topics ?? [], 'orders')
   return await cluster.retrying('describe replicas', scope, async (signal) => {
     await cluster.refresh(topics ?? [])
     const { brokers } = cluster.metadata

@@ -10,6 +10,7 @@ import { PartialFailureError } from '../cluster/batch-operation.ts'
 import { BrokerError } from '../errors.ts'
 import type { RequiredAcls } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
+import { requireArray } from './require-list.ts'
 
 /**
  * `preferred`: the first replica leads if it is live and in sync. `unclean`: a partition without a leader gets a live
@@ -39,6 +40,7 @@ export async function electLeaders(
   partitions: readonly TopicPartition[] | null,
   scope: CallScope,
 ): Promise<ElectionOutcome[]> {
+  requireArray('electLeaders', partitions ?? [], { topic: 'orders', partition: 0 })
   const chunkResults: ElectionResults[] = []
   for (const part of partitions === null ? [null] : splitIntoRequests(partitions))
     chunkResults.push(await sendElectLeaders(cluster, type, part, scope))

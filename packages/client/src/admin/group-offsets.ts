@@ -5,7 +5,7 @@
 import { PartialFailureError } from '../cluster/batch-operation.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { TopicPartition } from '../cluster/topic-partition.ts'
-import { BrokerError } from '../errors.ts'
+import { BrokerError, ConfigError } from '../errors.ts'
 import type { CallOptions, CallScope } from '../retry/call-scope.ts'
 import { isShareGroup } from './describe-groups.ts'
 import { alterGroupOffsets, deleteGroupOffsets, listGroupOffsets } from './group-operations.ts'
@@ -13,6 +13,7 @@ import type { CommittedOffset } from './group-operations.ts'
 import type { OffsetTarget } from './offset-target.ts'
 import { alterShareOffsets, deleteShareOffsets, listShareOffsets } from './share-offsets.ts'
 import type { ShareOffsetFilter } from './share-offsets.ts'
+import { requireArray } from './require-list.ts'
 
 /** Options of the calls that read or change a group's offsets. */
 export interface GroupOffsetOptions extends CallOptions {
@@ -26,6 +27,8 @@ export async function listOffsetsOfGroup(
   group: string,
   options: GroupOffsetOptions & ShareOffsetFilter,
 ): Promise<CommittedOffset[]> {
+  if (typeof group !== 'string')
+    throw new ConfigError("listGroupOffsets takes a group's name, such as 'billing'")
   const { type, includeNegative = false } = options
   const scope = cluster.scope(options)
   // OffsetFetch reports no error for a share group, only no offsets.
@@ -51,14 +54,15 @@ export function alterOffsetsOfGroup(
   })
 }
 
-export function deleteOffsetsOfGroup(
+export async function deleteOffsetsOfGroup(
   cluster: Cluster,
   group: string,
   partitions: readonly TopicPartition[],
   options: GroupOffsetOptions,
 ): Promise<void> {
+  requireArray('deleteGroupOffsets', partitions, { topic: 'orders', partition: 0 })
   const scope = cluster.scope(options)
-  return changeByType(cluster, group, options.type, scope, {
+  await changeByType(cluster, group, options.type, scope, {
     consumer: () => deleteGroupOffsets(cluster, group, partitions, scope),
     share: () => deleteShareOffsets(cluster, group, partitions, scope),
   })

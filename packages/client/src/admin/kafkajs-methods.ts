@@ -1,5 +1,4 @@
 /** The methods of kafkajs's admin client that `Admin` has under another name, each with the call to use instead. */
-const LIST_OFFSETS = "listOffsets([{ topic, partition, at: 'end' }])"
 const ALTER_GROUP_OFFSETS = 'alterGroupOffsets(group, [{ topic, partition, offset }])'
 
 export const KAFKAJS_ADMIN_METHODS = {
@@ -8,8 +7,8 @@ export const KAFKAJS_ADMIN_METHODS = {
   deleteTopicRecords: 'deleteRecords([{ topic, partition, before }])',
   fetchOffsets: 'listGroupOffsets(group)',
   fetchTopicMetadata: "describeTopics(['orders'])",
-  fetchTopicOffsets: LIST_OFFSETS,
-  fetchTopicOffsetsByTimestamp: `${LIST_OFFSETS}, with a time as at`,
+  fetchTopicOffsets: "listOffsets([{ topic, partition, at: 'end' }])",
+  fetchTopicOffsetsByTimestamp: 'listOffsets([{ topic, partition, at: { timestamp } }])',
   resetOffsets: ALTER_GROUP_OFFSETS,
   setOffsets: ALTER_GROUP_OFFSETS,
 }

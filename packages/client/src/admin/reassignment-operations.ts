@@ -12,7 +12,7 @@ import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
 import type { ItemOutcome } from '../cluster/batch-operation.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayHaveTakenEffect } from '../retry/retry-policy.ts'
-import { warnOfUnknownFields } from './require-list.ts'
+import { requireArray, warnOfUnknownFields } from './require-list.ts'
 import { requireSuccess } from './quorum-operations.ts'
 
 export interface PartitionReassignment extends TopicPartition {
@@ -40,6 +40,11 @@ export async function alterPartitionReassignments(
   allowReplicationFactorChange: boolean,
   scope: CallScope,
 ): Promise<void> {
+  requireArray('alterPartitionReassignments', reassignments, {
+    topic: 'orders',
+    partition: 0,
+    replicas: [1, 2],
+  })
   const what = 'reassign partitions'
   // An item without `replicas` cancels the reassignment. Warn about unknown fields in such an item, because one of them may be a
   // misspelling of `replicas`. Items that have `replicas` are not checked, because they may come from the result of another call
@@ -98,6 +103,7 @@ export async function listPartitionReassignments(
   partitions: readonly TopicPartition[] | null,
   scope: CallScope,
 ): Promise<OngoingReassignment[]> {
+  requireArray('listPartitionReassignments', partitions ?? [], { topic: 'orders', partition: 0 })
   const what = 'list reassignments'
   const topicLists: ResponseOf<'ListPartitionReassignments'>['topics'][] = []
   for (const part of partitions === null ? [null] : splitIntoRequests(partitions)) {

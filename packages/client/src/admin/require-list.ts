@@ -2,12 +2,21 @@
 import { ConfigError } from '../errors.ts'
 import { type Warnings, warnOfUnknownOptions } from '../observe/warnings.ts'
 
-type ExampleItem = string | Readonly<Record<string, string | number>>
+type ExampleItem = string | Readonly<Record<string, string | number | number[]>>
 
 /** @param example an item with the required fields only @throws ConfigError unless each item has the example's types */
 export function requireList(method: string, list: unknown, example: ExampleItem): void {
-  if (Array.isArray(list) && list.every((item) => matchesExampleTypes(item, example))) return
-  throw new ConfigError(`${method} takes a list such as [${formatExample(example)}]`)
+  if (!Array.isArray(list) || !list.every((item) => matchesExampleTypes(item, example)))
+    throw createListError(method, example)
+}
+
+/** Like `requireList`, but leaves the items to the caller. */
+export function requireArray(method: string, list: unknown, example: ExampleItem): void {
+  if (!Array.isArray(list)) throw createListError(method, example)
+}
+
+function createListError(method: string, example: ExampleItem): ConfigError {
+  return new ConfigError(`${method} takes a list such as [${formatExample(example)}]`)
 }
 
 export function requireKnownFields(what: string, value: unknown, fields: readonly string[]): void {
@@ -35,8 +44,9 @@ function matchesExampleTypes(item: unknown, example: ExampleItem): boolean {
   return Object.entries(example).every(([name, value]) => typeof fields[name] === typeof value)
 }
 
-function formatExample(example: ExampleItem | number): string {
+function formatExample(example: ExampleItem | number | number[]): string {
+  if (Array.isArray(example)) return `[${example.join(', ')}]`
   if (typeof example !== 'object') return typeof example === 'string' ? `'${example}'` : String(example)
   const fields = Object.entries(example).map(([name, value]) => `${name}: ${formatExample(value)}`)
-  return `{ ${fields.join(', ')} }`
+  return fields.length === 0 ? '{ … }' : `{ ${fields.join(', ')} }`
 }

@@ -113,15 +113,17 @@ export class ConnectionPool {
   /** The error of a connection attempt that has just failed, at `endpoint` or at any address. */
   findDialFailure(endpoint?: Endpoint): Error | undefined {
     const sinceMs = this.#options.env.clock.monoMs() - DIAL_FAILURE_AGE_MS_MAX
-    return this.#slotsForEndpoint(endpoint).find(({ dialError, retryAtMs }) => dialError && retryAtMs > sinceMs)
-      ?.dialError
+    return this.#slotsForEndpoint(endpoint).find(
+      ({ dialError, retryAtMs }) => dialError && retryAtMs > sinceMs,
+    )?.dialError
   }
 
   /** Whether connecting to this address fails or hangs, and has never succeeded. */
   isUnreached(endpoint: Endpoint): boolean {
     const slots = this.#slotsForEndpoint(endpoint)
     return (
-      slots.every(({ link }) => link === null) && slots.some(({ failures, watch }) => failures > 0 || watch.isSilent)
+      slots.every(({ link }) => link === null) &&
+      slots.some(({ failures, watch }) => failures > 0 || watch.isSilent)
     )
   }
 

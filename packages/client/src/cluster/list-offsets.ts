@@ -9,6 +9,7 @@ import type { TopicPartition } from './topic-partition.ts'
 import type { Cluster } from './cluster.ts'
 import { versionOf } from './link.ts'
 import { resultOrError } from './batch-operation.ts'
+import { requireArray } from '../admin/require-list.ts'
 
 /**
  * `read_committed` ignores the records of open and aborted transactions. The log then ends at its last stable offset,
@@ -84,6 +85,7 @@ export async function listOffsets(
   scope: CallScope,
   isolationLevel: IsolationLevel = 'read_committed',
 ): Promise<FoundOffset[]> {
+  requireArray('listOffsets', queries, { topic: 'orders', partition: 0, at: 'end' })
   const isolation = isolationLevelId(isolationLevel)
   if (queries.some(({ at }) => at === undefined || !Number.isSafeInteger(toWireTimestamp(at))))
     throw new ConfigError("at must be 'beginning', 'end', 'maxTimestamp' or { timestamp } with a valid time")

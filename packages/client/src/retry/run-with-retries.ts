@@ -89,7 +89,13 @@ function isNotControllerError(error: unknown): boolean {
   return error instanceof BrokerError && error.errorCode === ErrorCode.NOT_CONTROLLER
 }
 
-function createTimeoutError(what: string, elapsedMs: number, attempts: number, error: unknown, findCause: RetryContext['findCause']): TimeoutError {
+function createTimeoutError(
+  what: string,
+  elapsedMs: number,
+  attempts: number,
+  error: unknown,
+  findCause: RetryContext['findCause'],
+): TimeoutError {
   const tries = attempts === 1 ? 'one try' : `${attempts} tries`
   const reason = error ?? findCause?.()
   const last = reason === undefined ? 'No broker has responded' : `Last: ${messageOf(reason)}`

@@ -46,7 +46,7 @@ export class Waits {
   readonly #options: WaitsOptions
   readonly #sources = new Set<WaitSource>()
   /** The running calls, each with its last failure. */
-  readonly #calls = new Set<{ error?: Error }>()
+  readonly #calls = new Set<{ error?: Error | undefined }>()
   readonly #listCalls: WaitSource = () => [...this.#calls].map((item) => ({ item, error: item.error }))
   /** The causes to clear when no wait is overdue any more. */
   readonly #warned = new Set<string>()
@@ -72,7 +72,7 @@ export class Waits {
   }
 
   /** Watches a call until the returned function is called. The caller keeps `call.error` current. */
-  watchCall(call: { error?: Error }): () => void {
+  watchCall(call: { error?: Error | undefined }): () => void {
     this.#calls.add(call)
     this.watch(this.#listCalls)
     return () => {

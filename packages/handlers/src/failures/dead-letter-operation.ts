@@ -1,5 +1,5 @@
 /** The context of one dead-letter API call: its timeout, abort signal, topic lookups and reads. It never joins a group. */
-import { BrokerError, ClosedError, describeTopics, listOffsets, TimeoutError } from '@millrace/client'
+import { BrokerError, ClosedError, describeTopics, listOffsets } from '@millrace/client'
 import type { CallOptions, Cluster } from '@millrace/client'
 import type { ConsumerOptions, Message, Reader, ReadOptions, ResolvedConsumerOptions } from '@millrace/reader'
 import type { OffsetRange } from './offset-set.ts'
@@ -52,7 +52,9 @@ export class DeadLetterOperation {
       own.abort(signal?.aborted === true ? signal.reason : new ClosedError('consumer'))
     const onTimeout = (): void =>
       own.abort(
-        new TimeoutError(`the dead letters in ${topic} took more than ${timeoutMs} ms: raise timeoutMs`),
+        host.cluster.waits.createTimeoutError(
+          `the dead letters in ${topic} took more than ${timeoutMs} ms: raise timeoutMs`,
+        ),
       )
     const timer =
       timeoutMs === undefined || timeoutMs === Infinity ? null : timers.after(timeoutMs, onTimeout)

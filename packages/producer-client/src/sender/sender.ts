@@ -162,7 +162,8 @@ export class Sender {
     }
     const error = batch.lastError ?? undefined
     // An unsent batch may wait for a producer id, or to be added to a transaction, instead of for its leader.
-    if (error === undefined && batch.attempts === 0) return { item: batch, error: this.#producerIds?.lastError ?? undefined }
+    if (error === undefined && batch.attempts === 0)
+      return { item: batch, error: this.#producerIds?.lastError ?? undefined }
     return { item: batch, error, endpoint }
   }
 

@@ -126,7 +126,8 @@ export class TransactionRunner implements TransactionHooks {
     }
     const createTimeoutError = (): Error =>
       this.#cluster.waits.createTimeoutError(
-        `the transaction of ${this.transactionalId} did not end in ${timeoutMs} ms (timeoutMs)`, this.findCause(),
+        `the transaction of ${this.transactionalId} did not end in ${timeoutMs} ms (timeoutMs)`,
+        this.findCause(),
       )
     try {
       if (timeoutMs === undefined) return await abortable(enqueue(signal), signal)

@@ -3,7 +3,7 @@ import { messageOf } from '@millrace/base'
 import { BrokerError, type Cluster, MillraceError, partitionName, TimeoutError } from '@millrace/client'
 import type { MemberFailure } from '@millrace/member'
 
-/** @param cluster if given, an authorization error names the missing ACL */
+/** @param cluster if given, an authorization error names the missing ACL, and a timeout names a silent broker */
 export function memberFailureToError(problem: MemberFailure, cluster?: Cluster): Error {
   switch (problem.kind) {
     case 'refused':
@@ -26,7 +26,8 @@ export function memberFailureToError(problem: MemberFailure, cluster?: Cluster):
     }
     case 'timeout': {
       const last = problem.last && memberFailureToError(problem.last)
-      const reason = last === null ? 'No response has arrived' : `Last: ${messageOf(last)}`
+      const cause = last ?? cluster?.waits.findCause()
+      const reason = cause === undefined ? 'No response has arrived' : `Last: ${messageOf(cause)}`
       return new TimeoutError(
         `${problem.what} did not succeed in ${problem.afterMs} ms. ${reason}`,
         last ?? undefined,

@@ -265,7 +265,9 @@ export class ScheduledMessages {
   ): Promise<Result> {
     const { cluster } = this.#host
     const createError = (): Error =>
-      cluster.waits.createTimeoutError(`the scheduled messages of topic ${this.topic} were not read or changed in time`)
+      cluster.waits.createTimeoutError(
+        `the scheduled messages of topic ${this.topic} were not read or changed in time`,
+      )
     return withinScope(cluster.env, cluster.scope(options), createError, async (signal) => {
       const reader = new ScheduleReader(this.#host, this.topic, signal)
       return await read(reader, await reader.describe(reader.name), signal)

@@ -143,7 +143,8 @@ async function queryTask<Value>(
   const stateKey = await stateKeyOf(cluster, scope, stage, keySerde, key)
   if (stateKey === null)
     throw new ConfigError('query needs a key, because messages without one have no state')
-  const createTimeoutError = (): Error => cluster.waits.createTimeoutError(`the state of group ${group} is not restored yet`)
+  const createTimeoutError = (): Error =>
+    cluster.waits.createTimeoutError(`the state of group ${group} is not restored yet`)
   const partitionCount = await withinScope(cluster.env, scope, createTimeoutError, () =>
     host.partitionCountOf(stage),
   )
