@@ -46,8 +46,22 @@ function block(title: string, index = 0): string {
   return code
 }
 
-const RUNS_PREAMBLE = block('Consuming')
-const LOOPS_PREAMBLE = block('Consumer loops')
+/**
+ * A page's first program, as JavaScript, without the last three lines, which each example replaces. The tests bring their own
+ * address and records, which have no keys. first-pages.test.ts runs the whole program.
+ */
+function preambleOf(title: string): string {
+  return block(title)
+    .split('\n')
+    .slice(0, -3)
+    .filter((line) => !/^(const bootstrap|await producer)/.test(line))
+    .join('\n')
+    .replace(/^import .*/, 'const { Consumer, json, onClientEvent, Producer, SerdeError, string, topic } = millrace')
+    .replace(/\{ key: string\(\), value: json<.*>\(\) \}/, '{ value: json() }')
+}
+
+const RUNS_PREAMBLE = preambleOf('Consuming')
+const LOOPS_PREAMBLE = preambleOf('Consumer loops')
 const GO_ON = block('Manual commits')
 
 /** The first lines of the current example's page. */
@@ -123,8 +137,7 @@ const hasBilled =
 function example(title: string, index: number, claim: string, test: (code: string) => Promise<void>): void {
   const code = block(title, index)
   it(`${title}: ${claim}`, () => {
-    const lines = RUNS.has(title) ? RUNS_PREAMBLE : LOOPS_PREAMBLE
-    preamble = lines.replace(/^import (.*) from 'millrace'$/m, 'const $1 = millrace')
+    preamble = RUNS.has(title) ? RUNS_PREAMBLE : LOOPS_PREAMBLE
     return test(code)
   })
 }
@@ -266,6 +279,11 @@ example('Invalid values in tables', 0, 'a bad value spoils only its key', async 
 })
 
 /* ------------------------------------------------ docs/build/loops.md */
+
+example('Read without a group', 0, 'a replay ends, and commits nothing', async (code) => {
+  await run(code)
+  expect([printed, await committed()]).toEqual([['1', '2', '3'], undefined])
+})
 
 example('Automatic commits', 0, 'the message in hand is not committed', async (code) => {
   const bill = async (value: number): Promise<void> => {

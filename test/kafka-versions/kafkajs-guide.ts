@@ -40,10 +40,10 @@ export function kafkajsGuide(broker: () => BrokerUnderTest): void {
   })
 }
 
-/** The sections that have code. */
+/** The sections that have code. The program before the first section is run by test/integration/first-pages.test.ts. */
 function sections(): Section[] {
   const page = readFileSync(join(root, 'docs/build/from-kafkajs.md'), 'utf8')
-  return page.split(/^## /m).flatMap((text) => {
+  return page.split(/^## /m).slice(1).flatMap((text) => {
     const title = text.slice(0, text.indexOf('\n'))
     const [theirs, ours, printed = ''] = Array.from(
       text.matchAll(/^```\w+\n(.*?)\n```$/gms),
