@@ -56,7 +56,10 @@ function preambleOf(title: string): string {
     .slice(0, -3)
     .filter((line) => !/^(const bootstrap|await producer)/.test(line))
     .join('\n')
-    .replace(/^import .*/, 'const { Consumer, json, onClientEvent, Producer, SerdeError, string, topic } = millrace')
+    .replace(
+      /^import .*/,
+      'const { Consumer, json, onClientEvent, Producer, SerdeError, string, topic } = millrace',
+    )
     .replace(/\{ key: string\(\), value: json<.*>\(\) \}/, '{ value: json() }')
 }
 

@@ -38,7 +38,17 @@ const guides = [
   { name: 'admin', sample: blocks('docs/build/admin.md', 'ts') },
 ]
 /** The complete programs with which the pages on building begin. Those on choosing.md are one for each method. */
-const programs = ['choosing', 'clients', 'consuming', 'dead-letters', 'from-kafkajs', 'group-protocols', 'loops', 'queues', 'scheduling']
+const programs = [
+  'choosing',
+  'clients',
+  'consuming',
+  'dead-letters',
+  'from-kafkajs',
+  'group-protocols',
+  'loops',
+  'queues',
+  'scheduling',
+]
   .flatMap((name) => blockList(`docs/build/${name}.md`, 'ts').map((sample) => ({ name, sample })))
   .filter(({ sample }) => sample.startsWith('import '))
   .concat({
@@ -66,12 +76,15 @@ it.each(guides)('the guide $name prints what its comments say', async ({ name, s
   expect(code, stderr).toBe(0)
 })
 
-it.each(programs)('program %#, of the guide $name, prints what its comment says', async ({ name, sample }) => {
-  await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
-  const program = save(`${name}-first.ts`, sample.replaceAll('127.0.0.1:9092', broker.bootstrap))
-  await using member = new GroupMember([process.execPath, '--conditions=source', program])
-  await expect.poll(() => member.values).toContain(/(?<=console\.log.* \/\/ ).*/.exec(sample)![0])
-})
+it.each(programs)(
+  'program %#, of the guide $name, prints what its comment says',
+  async ({ name, sample }) => {
+    await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
+    const program = save(`${name}-first.ts`, sample.replaceAll('127.0.0.1:9092', broker.bootstrap))
+    await using member = new GroupMember([process.execPath, '--conditions=source', program])
+    await expect.poll(() => member.values).toContain(/(?<=console\.log.* \/\/ ).*/.exec(sample)![0])
+  },
+)
 
 it.each(simulations.map((code, index) => ({ code, index })))(
   'simulation $index of docs/build/testing.md passes',

@@ -43,16 +43,19 @@ export function kafkajsGuide(broker: () => BrokerUnderTest): void {
 /** The sections that have code. The program before the first section is run by test/integration/first-pages.test.ts. */
 function sections(): Section[] {
   const page = readFileSync(join(root, 'docs/build/from-kafkajs.md'), 'utf8')
-  return page.split(/^## /m).slice(1).flatMap((text) => {
-    const title = text.slice(0, text.indexOf('\n'))
-    const [theirs, ours, printed = ''] = Array.from(
-      text.matchAll(/^```\w+\n(.*?)\n```$/gms),
-      ([, code]) => code,
-    )
-    if (theirs === undefined) return []
-    if (ours === undefined) throw new Error(`"${title}" shows only one client`)
-    return [{ title, kafkajs: theirs, millrace: ours, printed }]
-  })
+  return page
+    .split(/^## /m)
+    .slice(1)
+    .flatMap((text) => {
+      const title = text.slice(0, text.indexOf('\n'))
+      const [theirs, ours, printed = ''] = Array.from(
+        text.matchAll(/^```\w+\n(.*?)\n```$/gms),
+        ([, code]) => code,
+      )
+      if (theirs === undefined) return []
+      if (ours === undefined) throw new Error(`"${title}" shows only one client`)
+      return [{ title, kafkajs: theirs, millrace: ours, printed }]
+    })
 }
 
 async function prepare(bootstrap: string, topic: string, group: string): Promise<void> {
