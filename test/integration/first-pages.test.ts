@@ -39,20 +39,20 @@ const guides = [
 ]
 /** The complete programs with which the pages on building begin. Those on choosing.md are one for each method. */
 const programs = [
-  'choosing',
-  'clients',
-  'consuming',
-  'dead-letters',
-  'from-kafkajs',
-  'group-protocols',
-  'loops',
-  'queues',
-  'scheduling',
+  'docs/build/choosing.md',
+  'docs/build/clients.md',
+  'docs/build/consuming.md',
+  'docs/build/dead-letters.md',
+  'docs/build/from-kafkajs.md',
+  'docs/build/group-protocols.md',
+  'docs/build/loops.md',
+  'docs/build/queues.md',
+  'docs/build/scheduling.md',
 ]
-  .flatMap((name) => blockList(`docs/build/${name}.md`, 'ts').map((sample) => ({ name, sample })))
+  .flatMap((name) => blockList(name, 'ts').map((sample) => ({ name, sample })))
   .filter(({ sample }) => sample.startsWith('import '))
   .concat({
-    name: 'kafkajs',
+    name: 'docs/build/kafkajs.md',
     sample: blocks('docs/build/kafkajs.md', 'js').replace("'kafkajs'", "'@millrace/kafkajs'"),
   })
 const simulations = blockList('docs/build/testing.md', 'ts').filter((code) => code.includes('simulate('))
