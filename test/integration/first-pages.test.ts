@@ -1,6 +1,6 @@
 /** The TypeScript on the pages that a newcomer reads first does what the pages say. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess, root } from '../rig/broker-process.ts'
 import { GroupMember } from '../rig/group-member.ts'
@@ -80,7 +80,7 @@ it.each(programs)(
   'program %#, of the guide $name, prints what its comment says',
   async ({ name, sample }) => {
     await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
-    const program = save(`${name}-first.ts`, sample.replaceAll('127.0.0.1:9092', broker.bootstrap))
+    const program = save(`${basename(name)}-first.ts`, sample.replaceAll('127.0.0.1:9092', broker.bootstrap))
     await using member = new GroupMember([process.execPath, '--conditions=source', program])
     await expect.poll(() => member.values).toContain(/(?<=console\.log.* \/\/ ).*/.exec(sample)![0])
   },
