@@ -1,6 +1,6 @@
 /** The TypeScript on the pages that a newcomer reads first does what the pages say. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess, root } from '../rig/broker-process.ts'
 import { GroupMember } from '../rig/group-member.ts'
@@ -37,6 +37,24 @@ const guides = [
   { name: 'producing', sample: blocks('docs/build/producing.md', 'ts') },
   { name: 'admin', sample: blocks('docs/build/admin.md', 'ts') },
 ]
+/** The complete programs with which the pages on building begin. Those on choosing.md are one for each method. */
+const programs = [
+  'docs/build/choosing.md',
+  'docs/build/clients.md',
+  'docs/build/consuming.md',
+  'docs/build/dead-letters.md',
+  'docs/build/from-kafkajs.md',
+  'docs/build/group-protocols.md',
+  'docs/build/loops.md',
+  'docs/build/queues.md',
+  'docs/build/scheduling.md',
+]
+  .flatMap((name) => blockList(name, 'ts').map((sample) => ({ name, sample })))
+  .filter(({ sample }) => sample.startsWith('import '))
+  .concat({
+    name: 'docs/build/kafkajs.md',
+    sample: blocks('docs/build/kafkajs.md', 'js').replace("'kafkajs'", "'@millrace/kafkajs'"),
+  })
 const simulations = blockList('docs/build/testing.md', 'ts').filter((code) => code.includes('simulate('))
 
 it('the order arrives, the program ends and no files are left, in the example of README.md', async () => {
@@ -57,6 +75,16 @@ it.each(guides)('the guide $name prints what its comments say', async ({ name, s
   )
   expect(code, stderr).toBe(0)
 })
+
+it.each(programs)(
+  'program %#, of the guide $name, prints what its comment says',
+  async ({ name, sample }) => {
+    await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
+    const program = save(`${basename(name)}-first.ts`, sample.replaceAll('127.0.0.1:9092', broker.bootstrap))
+    await using member = new GroupMember([process.execPath, '--conditions=source', program])
+    await expect.poll(() => member.values).toContain(/(?<=console\.log.* \/\/ ).*/.exec(sample)![0])
+  },
+)
 
 it.each(simulations.map((code, index) => ({ code, index })))(
   'simulation $index of docs/build/testing.md passes',
