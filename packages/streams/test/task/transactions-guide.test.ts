@@ -13,7 +13,9 @@ const page = readFileSync(join(import.meta.dirname, '../../../../docs/build/tran
 const blocks = Array.from(page.matchAll(/^```ts\n(.*?)\n```$/gms), ([, code]) =>
   code.replace(/^import .*/, ''),
 )
-const [PREAMBLE, TRANSFORM, TRANSACTION, OFFSETS, FENCE] = blocks
+// test/integration/opening-programs.test.ts runs the first block. The others use its topics.
+const [OPENING, TRANSFORM, TRANSACTION, OFFSETS, FENCE] = blocks
+const TOPICS = OPENING.match(/^const \w+ = topic\(.*/gm).join('\n')
 
 function withBank(test) {
   return withInvoices(async (rig) => {
@@ -31,7 +33,7 @@ function withBank(test) {
         bootstrap: sim.bootstrap,
         ...names,
       }
-      const program = stripTypeScriptTypes(`(async () => {${PREAMBLE}\n${code}\n})()`)
+      const program = stripTypeScriptTypes(`(async () => {${TOPICS}\n${code}\n})()`)
       return compileFunction(`return ${program}`, Object.keys(scope))(...Object.values(scope))
     }
     const transfer = (cents) =>
