@@ -68,7 +68,10 @@ it.each([
 it.each(['compaction', 'connecting'])('%s prints what the page shows, and ends', async (place) => {
   const { code, output } = programAt(place)
   await using cluster = await startCluster()
-  const [node, ...args] = commandFor(code, code.includes('startCluster') ? {} : { [BOOTSTRAP]: cluster.bootstrap })
+  const [node, ...args] = commandFor(
+    code,
+    code.includes('startCluster') ? {} : { [BOOTSTRAP]: cluster.bootstrap },
+  )
   const result = await runTool(node, args)
   expect(result.stdout.toString().trimEnd().split('\n'), result.stderr).toEqual(output)
   expect(result.code, result.stderr).toBe(0)
@@ -85,22 +88,28 @@ describe('the web application', () => {
   async function application(bootstrap: string) {
     const port = await freePort()
     const replacements = { [BOOTSTRAP]: bootstrap, 'listen(3000': `listen(${port}` }
-    const post = async (body: string) => (await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body })).status
+    const post = async (body: string) =>
+      (await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body })).status
     return { command: commandFor(programAt('web-applications').code, replacements), post }
   }
 
-  it.runIf(hasPosixShell)('finishes its running job at SIGTERM, and does not repeat it after a restart', async () => {
-    await using cluster = await startCluster()
-    const { command, post } = await application(cluster.bootstrap)
-    for (const name of ['ada', 'grace']) {
-      await using program = new GroupMember(command)
-      await expect.poll(() => program.values).toContain('listening')
-      expect(await post(name)).toBe(202)
-      await expect.poll(() => program.values).toContain(`sending to ${name}`)
-      await program.stop()
-      await expect.poll(() => program.values).toEqual(['listening', `sending to ${name}`, `sent to ${name}`])
-    }
-  })
+  it.runIf(hasPosixShell)(
+    'finishes its running job at SIGTERM, and does not repeat it after a restart',
+    async () => {
+      await using cluster = await startCluster()
+      const { command, post } = await application(cluster.bootstrap)
+      for (const name of ['ada', 'grace']) {
+        await using program = new GroupMember(command)
+        await expect.poll(() => program.values).toContain('listening')
+        expect(await post(name)).toBe(202)
+        await expect.poll(() => program.values).toContain(`sending to ${name}`)
+        await program.stop()
+        await expect
+          .poll(() => program.values)
+          .toEqual(['listening', `sending to ${name}`, `sent to ${name}`])
+      }
+    },
+  )
 
   it('responds with 503 while the broker is down, and recovers without a restart', async () => {
     await using cluster = await startCluster()
