@@ -1,13 +1,25 @@
 /** Converts dates and times, as people and spreadsheets write them, to ISO 8601. Pure. */
 import { parseDateTime } from '../records/date-time.ts'
-import { CellError } from './cell-error.ts'
+import { CellError, type GuessListener } from './cell-error.ts'
+import { choiceHint } from './csv-options.ts'
 
 export type DateOrder = 'dmy' | 'mdy'
 
 export interface DateStyle {
-  /** Null if neither the file nor an option tells the order. */
-  readonly dateOrder: DateOrder | null
+  /** The order of dates with the year last, by their separator. It is missing if neither the file nor an option tells it. */
+  readonly dateOrders: ReadonlyMap<string, { readonly order: DateOrder; readonly isGuess: boolean }>
   readonly twoDigitYearStart: number | null
+  readonly onGuess?: GuessListener
+}
+
+/** How dates with the year last are written, as far as their cells show it. */
+export interface DateFormat {
+  readonly separator: string
+  readonly yearDigits: number
+  /** Whether a day or month below 10 has a leading zero. */
+  readonly isPadded: boolean | null
+  /** The order that a cell proves, as 31/01/2024 does. */
+  readonly order: DateOrder | null
 }
 
 interface DateTime {
@@ -27,15 +39,27 @@ const TIME = /^(\d\d?):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9}))?)?(?:\s?([ap])m)?
 const ZONE = /\s?(?:Z|UTC|GMT|([+-]\d\d)(?::?(\d\d))?)$/i
 /** Seconds, milliseconds, microseconds or nanoseconds since 1970. The length tells the unit for the years 2001 to 2033. */
 const EPOCH_TIME = /^(1\d{9})((?:\d{3}){0,3})$/
+const ORDER_HINT = choiceHint('--date-order', ['dmy', 'mdy'])
 
 export function looksLikeDate(cell: string): boolean {
   return [YEAR_FIRST, YEAR_LAST, DAY_AND_NAME, NAME_AND_DAY].some((pattern) => pattern.test(cell))
 }
 
-/** Returns the order that this cell proves, as 31/01/2024 does. */
-export function provenDateOrder(cell: string): DateOrder | null {
-  const [, first, , second] = YEAR_LAST.exec(cell) ?? []
-  return Number(first) > 12 ? 'dmy' : Number(second) > 12 ? 'mdy' : null
+/** @returns null unless the cell is a date with the year last */
+export function dateFormatOf(cell: string): DateFormat | null {
+  const [, first, separator, second, year] = YEAR_LAST.exec(cell) ?? []
+  if (year === undefined) return null
+  const small = [first!, second!].find((part) => Number(part) < 10)
+  return {
+    separator: separator!,
+    yearDigits: year.length,
+    isPadded: small === undefined ? null : small.length === 2,
+    order: provenOrder(Number(first), Number(second)),
+  }
+}
+
+function provenOrder(first: number, second: number): DateOrder | null {
+  return first > 12 ? 'dmy' : second > 12 ? 'mdy' : null
 }
 
 /** @throws CellError */
@@ -66,11 +90,11 @@ export function readTime(cell: string): string {
 }
 
 function readDateTime(cell: string, style: DateStyle): DateTime {
-  const { length, year, month, day } = splitDate(cell, style)
+  const { length, year, month, day, order } = splitDate(cell, style)
   const date = `${fullYear(year, style)}-${twoDigits(month)}-${twoDigits(day)}`
   if (parseDateTime(date) === null) {
-    const order = YEAR_LAST.test(cell) ? ` with the ${style.dateOrder === 'mdy' ? 'month' : 'day'} first` : ''
-    throw new CellError(`is not a day of the calendar${order}`, 'Write dates as 2024-12-31.')
+    const reading = order === undefined ? '' : ` with the ${order === 'mdy' ? 'month' : 'day'} first`
+    throw new CellError(`is not a day of the calendar${reading}`, 'Write dates as 2024-12-31.')
   }
   if (length === cell.length) return { date, time: null, zone: null }
   const rest = cell.slice(length).replace(/^(?:T|,? +)/i, '')
@@ -84,8 +108,8 @@ function readDateTime(cell: string, style: DateStyle): DateTime {
 
 function splitDate(
   cell: string,
-  { dateOrder }: DateStyle,
-): { length: number; year: string; month: number; day: number } {
+  { dateOrders, onGuess }: DateStyle,
+): { length: number; year: string; month: number; day: number; order?: DateOrder } {
   const iso = YEAR_FIRST.exec(cell)
   if (iso !== null) {
     const [text, year = iso[5]!, , month = iso[6], day = iso[7]] = iso
@@ -93,13 +117,18 @@ function splitDate(
   }
   const [text, first, separator, second, year] = YEAR_LAST.exec(cell) ?? []
   if (text !== undefined) {
+    const [known, proven] = [dateOrders.get(separator!), provenOrder(Number(first), Number(second))]
+    const isSymmetric = Number(first) === Number(second)
     // Dates with points have the day first wherever they are in use.
-    const isDayFirst = separator === '.' || Number(first) === Number(second)
-    const order = dateOrder ?? provenDateOrder(cell) ?? (isDayFirst ? 'dmy' : null)
-    if (order === null)
-      throw new CellError('can have the day or the month first', 'Add --date-order dmy or --date-order mdy.')
+    const order = known?.order ?? proven ?? (separator === '.' || isSymmetric ? 'dmy' : null)
+    if (order === null) throw new CellError('can have the day or the month first', ORDER_HINT)
+    if (known?.isGuess === true && proven === null && !isSymmetric)
+      onGuess?.(
+        `is read with the ${order === 'dmy' ? 'day' : 'month'} first, but no date of the same format proves that`,
+        ORDER_HINT,
+      )
     const [day, month] = order === 'dmy' ? [first, second] : [second, first]
-    return { length: text.length, year: year!, month: Number(month), day: Number(day) }
+    return { length: text.length, year: year!, month: Number(month), day: Number(day), order }
   }
   const named = DAY_AND_NAME.exec(cell) ?? NAME_AND_DAY.exec(cell)
   const { name, day, year: namedYear } = named?.groups ?? {}

@@ -11,6 +11,9 @@ export class CellError extends Error {
   }
 }
 
+/** Is told that a cell has two readings, and that the file does not prove the one that is stored. */
+export type GuessListener = (problem: string, hint: (column: string) => string) => void
+
 const QUOTED_CHARACTERS_MAX = 60
 
 export function quoteCell(cell: string): string {

@@ -7,10 +7,11 @@ import {
   type DecimalSeparator,
   isShortenedInteger,
   isUnsafeInteger,
+  looksLikeList,
   readNumber,
   withoutExponent,
 } from './cell-number.ts'
-import { type ColumnType, formatOption } from './csv-options.ts'
+import { choiceHint, type ColumnType, formatOption } from './csv-options.ts'
 import { TEXT_MARK } from './exported-cell.ts'
 
 /** How the cells of one column are read. */
@@ -22,6 +23,10 @@ export interface CellStyle extends DateStyle {
   readonly decimalSeparator: DecimalSeparator | null
   /** If `decimalSeparator` is null, a cell such as 1.234 is a fraction if it has this separator, and otherwise an error. */
   readonly likelySeparator: DecimalSeparator | null
+  /** Whether the reading of a cell such as 1.234 is a guess. */
+  readonly isSeparatorGuess: boolean
+  /** Whether nothing shows that a cell such as 1,3 is a fraction and not a list. */
+  readonly mayHaveLists: boolean
   readonly isExported: boolean
 }
 
@@ -30,13 +35,16 @@ export const SHORTENED_PROBLEM = 'looks like a long number that a spreadsheet ha
 export const SHORTENED_HINT =
   'Format the column as text in the spreadsheet, and fill it again from its source.'
 
-const EXPORTED_STYLE = { dateOrder: null, twoDigitYearStart: null, isExported: true }
+const EXPORTED_STYLE = { dateOrders: new Map(), twoDigitYearStart: null, isExported: true }
 const TRUE = /^(?:true|t|yes|y|on|1|wahr|ja|vrai|oui|verdadero)$/i
 const FALSE = /^(?:false|f|no|n|off|0|falsch|nein|faux|non|falso)$/i
 const CELL_HINT = (column: string): string =>
   `Correct the cell. If such text means "no value", name it with --null. ${formatOption('--ignore-column', column)} leaves the column out.`
 const INFERRED_HINT = (column: string): string =>
   `The type comes from the first rows. Add ${formatOption('--column-type', `${column}=string`)}, or use --file, which reads all rows first.`
+const SEPARATOR_HINT = choiceHint('--decimal-separator', ['.', ','])
+const LIST_HINT = (column: string): string =>
+  `Add ${formatOption('--column-type', `${column}=string`)} to store text, or ${formatOption('--column-type', `${column}=number`)} for numbers.`
 
 export function isNullable(shape: ValueShape): boolean {
   return shape.kind === 'null' || (shape.kind === 'union' && shape.branches.some(isNullable))
@@ -112,6 +120,8 @@ function convertUntyped(cell: string, style: CellStyle): string {
       const number = toNumber(text, style, !style.isTypeInferred)
       if (!style.isTypeInferred) return number
       if (isUnsafeInteger(number)) throw new CellError('is too long for a column of numbers', INFERRED_HINT)
+      if (style.mayHaveLists && number.includes('.') && looksLikeList(text))
+        style.onGuess?.(`is read as the number ${number}, but may be a list`, LIST_HINT)
       return number
     }
     case 'boolean':
@@ -160,23 +170,24 @@ function isNumber(text: string): boolean {
 function toNumber(text: string, style: CellStyle, isDeclared: boolean): string {
   const { decimalSeparator: separator } = style
   const number = readNumber(text, separator ?? '.', isDeclared)
-  if (number !== null && separator !== null) return number
+  if (number !== null && separator !== null && !style.isSeparatorGuess) return number
   const other = readNumber(text, separator === ',' ? '.' : ',', isDeclared)
   if (number === null && other === null)
     throw new CellError('is not a number', isDeclared ? CELL_HINT : INFERRED_HINT)
-  if (separator !== null) {
+  if (number === null && separator !== null) {
     throw new CellError(
       `is not a number with the decimal separator "${separator}", which the other numbers have`,
       'Write all numbers in the same way, or name their separator with --decimal-separator.',
     )
   }
   if (number === null || other === null || number === other) return (number ?? other)!
-  if (style.likelySeparator !== null && text.includes(style.likelySeparator))
-    return style.likelySeparator === '.' ? number : other
-  throw new CellError(
-    `can mean ${number} or ${other}`,
-    `Add --decimal-separator . for ${number}, or --decimal-separator , for ${other}.`,
-  )
+  const likely =
+    style.likelySeparator !== null && text.includes(style.likelySeparator) ? style.likelySeparator : null
+  if ((separator ?? likely) === null) throw new CellError(`can mean ${number} or ${other}`, SEPARATOR_HINT)
+  const [chosen, rejected] = separator === null && likely === ',' ? [other, number] : [number, other]
+  if (style.isSeparatorGuess)
+    style.onGuess?.(`is read as ${chosen}, but can also mean ${rejected}`, SEPARATOR_HINT)
+  return chosen
 }
 
 function toExactNumber(text: string, kind: 'integer' | 'decimal', style: CellStyle): string {

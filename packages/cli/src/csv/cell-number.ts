@@ -32,6 +32,11 @@ export function readNumber(cell: string, separator: DecimalSeparator, isDeclared
   return `${sign === '' || sign === '+' ? '' : '-'}${digits}${fraction === undefined ? '' : `.${fraction}`}${exponent}`
 }
 
+/** Whether the cell can also be a list of two whole numbers, as 1,3 can. */
+export function looksLikeList(cell: string): boolean {
+  return /^(?:0,[1-9]|[1-9]\d*,[1-9]\d*)$/.test(cell)
+}
+
 /** Writes a JSON number without an exponent. */
 export function withoutExponent(number: string): string {
   const [, sign, whole, fraction = '', exponent] = /^(-?)(\d+)(?:\.(\d+))?[eE](.+)$/.exec(number) ?? []

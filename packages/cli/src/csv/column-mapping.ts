@@ -3,10 +3,12 @@ import { nearestName } from '@millrace/base'
 import type { ValueShape } from '@millrace/schemas/tools'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { type RecordEncoders, schemaNameOf } from '../records/record-encoding.ts'
+import type { DateOrder } from './cell-date.ts'
 import { quoteCell } from './cell-error.ts'
 import { ANY_SHAPE } from './cell-json.ts'
+import type { DecimalSeparator } from './cell-number.ts'
 import type { CsvLayout } from './csv-layout.ts'
-import { type ColumnType, type CsvOptions, formatOption } from './csv-options.ts'
+import { ALL_COLUMNS, type ColumnType, type CsvOptions, formatOption } from './csv-options.ts'
 import { isExportedHeader, isRecordColumn, RECORD_COLUMNS, toFieldPath } from './exported-cell.ts'
 import {
   addColumn,
@@ -25,6 +27,12 @@ export interface Column {
   readonly isNamed: boolean
   /** The type from `--column-type`. */
   type: ColumnType | null
+  /** The separator from `--decimal-separator`. */
+  decimalSeparator: DecimalSeparator | null
+  /** The order from `--date-order`. */
+  dateOrder: DateOrder | null
+  /** The shape that the column has in the value, or that `--column-type` gives to a column that is only the key. */
+  valueShape: ValueShape | null
   /** The shapes of the fields that the column fills; empty if it fills none. */
   readonly shapes: ValueShape[]
   isIgnored: boolean
@@ -50,6 +58,9 @@ export class ColumnMapping {
       name: name || `column${index + 1}`,
       isNamed: name !== '',
       type: null,
+      decimalSeparator: options.decimalSeparator?.get(ALL_COLUMNS) ?? null,
+      dateOrder: options.dateOrder?.get(ALL_COLUMNS) ?? null,
+      valueShape: null,
       shapes: [],
       isIgnored: false,
     }))
@@ -57,6 +68,11 @@ export class ColumnMapping {
       this.columns[this.#indexOf(name, '--ignore-column')]!.isIgnored = true
     for (const [name, type] of options.columnType ?? [])
       this.columns[this.#indexOf(name, '--column-type')]!.type = type
+    for (const [name, separator] of options.decimalSeparator ?? [])
+      if (name !== ALL_COLUMNS)
+        this.columns[this.#indexOf(name, '--decimal-separator')]!.decimalSeparator = separator
+    for (const [name, order] of options.dateOrder ?? [])
+      if (name !== ALL_COLUMNS) this.columns[this.#indexOf(name, '--date-order')]!.dateOrder = order
     const find = (wanted: string): number =>
       this.columns.findIndex(({ name, isIgnored }) => name === wanted && !isIgnored)
     const { key, value, headers, timestamp } = RECORD_COLUMNS
@@ -66,6 +82,10 @@ export class ColumnMapping {
       (find(key) < 0 ? [] : [find(key)])
     this.key = keyColumns.length === 0 ? null : this.#mapKey(keyColumns)
     this.value = this.#mapValue(keyColumns)
+    for (const column of keyColumns.map((index) => this.columns[index]!)) {
+      if (column.type !== null && column.shapes.length === 0)
+        column.shapes.push((column.valueShape = ANY_SHAPE))
+    }
     const typed = this.columns.find(
       ({ type, shapes }) => type !== null && shapes.length > 0 && !shapes.some(({ kind }) => kind === 'any'),
     )
@@ -129,12 +149,13 @@ export class ColumnMapping {
         throw this.#headerError(problem, 'Leave the others out with --ignore-column.')
       }
       this.columns[only]!.shapes.push(root.shape)
+      this.columns[only]!.valueShape = root.shape
       return createRoot(shape, only)
     }
     const unknown: string[] = []
     for (const index of indexes) {
       const steps = this.#findField(root, index)
-      if (steps !== null) this.#add(root, steps, index)
+      if (steps !== null) this.columns[index]!.valueShape = this.#add(root, steps, index)
       else if (this.columns[index]!.isNamed && !keyColumns.includes(index))
         unknown.push(this.columns[index]!.name)
     }
@@ -149,7 +170,7 @@ export class ColumnMapping {
     return findField(root.shape, this.isExported ? toFieldPath(name) : name.split('.'), this.isExported)
   }
 
-  #add(root: FieldNode, steps: NonNullable<ReturnType<typeof findField>>, index: number): void {
+  #add(root: FieldNode, steps: NonNullable<ReturnType<typeof findField>>, index: number): ValueShape {
     const node = addColumn(root, steps, index)
     if (node.column !== index) {
       throw this.#headerError(
@@ -158,6 +179,7 @@ export class ColumnMapping {
       )
     }
     this.columns[index]!.shapes.push(node.shape)
+    return node.shape
   }
 
   #requireFields(root: FieldNode, part: keyof RecordEncoders, hint: string): void {

@@ -1,8 +1,14 @@
 /**
  * Collects what the cells of a column show about its type, its decimal separator and its date order, in constant memory. Pure.
  */
-import { type DateOrder, provenDateOrder } from './cell-date.ts'
-import { type DecimalSeparator, isShortenedInteger, isUnsafeInteger, readNumber } from './cell-number.ts'
+import { type DateFormat, dateFormatOf } from './cell-date.ts'
+import {
+  type DecimalSeparator,
+  isShortenedInteger,
+  isUnsafeInteger,
+  looksLikeList,
+  readNumber,
+} from './cell-number.ts'
 
 interface LocatedCell {
   readonly line: number
@@ -21,6 +27,9 @@ export class ColumnProfile {
   #scale: number | null = null
   #hasTrailingZero = false
   #hasBothSeparators = false
+  #hasSmallInteger = false
+  /** The separator of the first cell that has two readings and ends with a zero. */
+  #separatorBeforeZero: DecimalSeparator | null = null
   #firstShortened: LocatedCell | null = null
   #sum = 0
   #lineOfSum: number | null = null
@@ -29,7 +38,12 @@ export class ColumnProfile {
   firstText: LocatedCell | null = null
   /** The separator of the first cell that can be read with only one. */
   decimalSeparator: DecimalSeparator | null = null
-  dateOrder: DateOrder | null = null
+  /** Whether a cell with three digits after a separator proves `decimalSeparator`, as 0.125 and 1,234.5 do. */
+  provesGroups = false
+  /** Whether a cell proves `decimalSeparator`, and can't be a list. */
+  provesFractions = false
+  /** The formats of the dates with the year last, by their separator. */
+  readonly dateFormats = new Map<string, DateFormat>()
 
   /** @param isDeclared whether a schema or an option gives the column's type */
   constructor(isDeclared: boolean) {
@@ -47,6 +61,12 @@ export class ColumnProfile {
       if (withPoint === null || withComma === null) {
         const separator = withPoint === null ? ',' : '.'
         this.#hasBothSeparators ||= separator !== (this.decimalSeparator ??= separator)
+        this.provesGroups ||= /[.,]\d{3}(?!\d)/.test(cell)
+        this.provesFractions ||= !looksLikeList(cell)
+      } else if (withPoint !== withComma) {
+        if (cell.endsWith('0')) this.#separatorBeforeZero ??= cell.includes('.') ? '.' : ','
+      } else {
+        this.#hasSmallInteger ||= cell.length <= 3 && cell !== '0'
       }
       this.#addNumber(number, withPoint === withComma || withPoint === null || withComma === null, {
         line,
@@ -57,7 +77,7 @@ export class ColumnProfile {
     } else {
       this.texts += 1
       this.firstText ??= { line, cell }
-      if (mayBeNumber) this.dateOrder ??= provenDateOrder(cell)
+      if (mayBeNumber) this.#addDate(cell)
     }
   }
 
@@ -70,6 +90,11 @@ export class ColumnProfile {
     return this.#hasUnsafeInteger || this.#hasBothSeparators || mayBeVersions ? 'string' : 'number'
   }
 
+  /** The likely thousands separator of cells such as 1.500 and 250. As fractions, they would be 1.5 and 250, or 1.500 and 250.000. */
+  get groupSeparator(): DecimalSeparator | null {
+    return this.#hasSmallInteger ? this.#separatorBeforeZero : null
+  }
+
   /** A cell such as 1.23457E+18 in a column without fractions, which suggests ids that have lost digits. */
   get shortenedInteger(): LocatedCell | null {
     return this.#hasOtherFraction ? null : this.#firstShortened
@@ -78,6 +103,17 @@ export class ColumnProfile {
   /** The last line whose number is the sum of the numbers above it. */
   get lineOfSum(): number | null {
     return this.#lineOfSum
+  }
+
+  #addDate(cell: string): void {
+    const format = dateFormatOf(cell)
+    if (format === null) return
+    const known = this.dateFormats.get(format.separator) ?? format
+    this.dateFormats.set(format.separator, {
+      ...known,
+      isPadded: known.isPadded ?? format.isPadded,
+      order: known.order ?? format.order,
+    })
   }
 
   #addNumber(number: string, isClear: boolean, located: LocatedCell): void {

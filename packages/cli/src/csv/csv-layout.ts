@@ -39,6 +39,7 @@ interface Candidate {
   /** The number of rows that have `width` cells. */
   readonly regularRows: number
   readonly error: CliError | null
+  readonly isTooWide: boolean
 }
 
 const DELIMITERS = [',', ';', '\t', '|']
@@ -46,7 +47,6 @@ const SAMPLE_ROWS = 200
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLE_LINES_MIN = 20
 const TITLE_ROWS_MAX = 10
-const COLUMNS_MAX = 16_384
 const EMAIL_OR_UUID =
   /^(?:[\w.+-]{1,64}@[\w-]{1,63}\.[\w.-]{2,190}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i
 const COMMON_NAME =
@@ -74,15 +74,20 @@ export function detectLayout(
       'Use --json-array for an array, and no option for JSON lines.',
     )
   const given = options.delimiter ?? declared
+  const hasQuoting = options.quoting !== 'none'
+  // The comma stays a candidate, because it is the delimiter of a file with one column.
+  const delimiters =
+    given === undefined ? DELIMITERS.filter((each) => each === ',' || sample.includes(each)) : [given]
   const table = chooseCandidate(
-    (given === undefined ? DELIMITERS : [given]).map((delimiter) =>
-      parseSample(sample, delimiter, firstLine),
+    delimiters.map((delimiter) =>
+      parseSample(sample, { delimiter, keepsSpaces: false, hasQuoting }, firstLine),
     ),
   )
   const { delimiter, rows, width: rowWidth } = table
-  if (rows.length === 0 && table.error !== null) throw table.error
+  // Without a row of several cells before it, a row that is too wide may be the header.
+  if (table.error !== null && (rows.length === 0 || (table.isTooWide && rowWidth === 1))) throw table.error
   if (rows.length === 0) return null
-  const dialect = { delimiter, keepsSpaces: options.keepSpaces === true, rowWidth }
+  const dialect = { delimiter, keepsSpaces: options.keepSpaces === true, hasQuoting, rowWidth }
   if (options.columns !== undefined)
     return {
       ...dialect,
@@ -94,7 +99,6 @@ export function detectLayout(
     }
   const isFirst = options.headerLine !== undefined || isExportedHeader(rows[0]!.cells)
   const { line, cells } = isFirst ? rows[0]! : findHeader(table, isFieldName)
-  if (cells.length > COLUMNS_MAX) throw badLineError(line, `has more than ${COLUMNS_MAX} columns`)
   const title = line === rows[0]!.line ? null : rows[0]!
   const names = cells.map((name) => name.trim())
   const guess = isFirst || title !== null || names.some(isFieldName) ? null : guessOf(rows)
@@ -109,8 +113,8 @@ export function sampleOf(text: Buffer): Buffer {
   )
 }
 
-function parseSample(sample: Buffer, delimiter: string, firstLine: number): Candidate {
-  const parser = new CsvRowParser({ delimiter, keepsSpaces: false }, firstLine)
+function parseSample(sample: Buffer, dialect: CsvDialect, firstLine: number): Candidate {
+  const parser = new CsvRowParser(dialect, firstLine)
   const rows = parser
     .push(sample)
     .filter(({ cells }) => cells.some(isFilled))
@@ -120,14 +124,20 @@ function parseSample(sample: Buffer, delimiter: string, firstLine: number): Cand
   // The table is the group of rows with the most cells, because a short table can have fewer rows than its title.
   for (const [length, group] of Map.groupBy(rows, ({ cells }) => cells.length))
     if (length * group.length > width * regularRows) [width, regularRows] = [length, group.length]
-  return { delimiter, rows, width, regularRows, error: parser.error }
+  const { error, isTooWide } = parser
+  return { delimiter: dialect.delimiter, rows, width, regularRows, error, isTooWide }
 }
 
 function chooseCandidate(candidates: readonly Candidate[]): Candidate {
   const [best, second] = candidates
     .filter(({ width }) => width > 1)
     .toSorted((a, b) => b.regularRows - a.regularRows || b.width - a.width)
-  if (best === undefined) return candidates.find(({ rows }) => rows[0]?.cells.length !== 1) ?? candidates[0]!
+  if (best === undefined)
+    return (
+      candidates.find(({ isTooWide }) => isTooWide) ??
+      candidates.find(({ rows }) => rows[0]?.cells.length !== 1) ??
+      candidates[0]!
+    )
   // A list in each cell of one column, such as a|b|c, does not make its separator the delimiter of a file with a broken row.
   const [ofFirstRow, other] = candidates.filter(({ rows }) => (rows[0]?.cells.length ?? 0) > 1)
   if (
@@ -238,7 +248,7 @@ function dataTextOf({ cells }: CsvRow, next: CsvRow | undefined): string | undef
   )
 }
 
-function kindOf(cell: string): 'number' | 'date' | 'text' {
+export function kindOf(cell: string): 'number' | 'date' | 'text' {
   if ((readNumber(cell, '.', true) ?? readNumber(cell, ',', true)) !== null) return 'number'
   return looksLikeDate(cell) ? 'date' : 'text'
 }

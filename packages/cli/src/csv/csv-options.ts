@@ -6,6 +6,7 @@ import type { DecimalSeparator } from './cell-number.ts'
 
 const COLUMN_TYPES = ['string', 'number', 'boolean', 'date', 'timestamp', 'json'] as const
 export type ColumnType = (typeof COLUMN_TYPES)[number]
+export const ALL_COLUMNS = ''
 
 interface SkippedLines {
   /** Inclusive ranges of line numbers. */
@@ -21,8 +22,12 @@ export interface CsvOptions {
   readonly ignoreColumn?: readonly string[]
   readonly columnType?: ReadonlyMap<string, ColumnType>
   readonly skipLines?: SkippedLines
-  readonly decimalSeparator?: DecimalSeparator
-  readonly dateOrder?: DateOrder
+  /** By column; `ALL_COLUMNS` stands for the others. */
+  readonly decimalSeparator?: ReadonlyMap<string, DecimalSeparator>
+  /** By column; `ALL_COLUMNS` stands for the others. */
+  readonly dateOrder?: ReadonlyMap<string, DateOrder>
+  readonly quoting?: 'double' | 'none'
+  readonly keyText?: 'cell' | 'value'
   readonly twoDigitYearStart?: number
   readonly allowShortRows?: true
   readonly keepSpaces?: true
@@ -37,9 +42,17 @@ function csvOptions(): Option[] {
       'the column, or field of --json-array, that is the key; repeatable',
     ).argParser(collect),
     option(
+      '--key-text <source>',
+      "whether a key is the cell as it is written, or the column's typed value",
+    ).choices(['cell', 'value']),
+    option(
       '--delimiter <character>',
       'between cells (default: detects comma, semicolon, tab and |)',
     ).argParser(parseDelimiter),
+    option('--quoting <style>', 'with none, a quote is an ordinary character (default: double)').choices([
+      'double',
+      'none',
+    ]),
     option('--header-line <number>', 'the line with the column names (default: detected)').argParser(
       integerParser(1, 1000),
     ),
@@ -54,11 +67,14 @@ function csvOptions(): Option[] {
     option('--skip-lines <list>', 'rows that are not records, such as 2,10-12,last, or none').argParser(
       parseSkippedLines,
     ),
-    option('--decimal-separator <character>', 'whether 1.234 or 1,234 is a fraction').choices(['.', ',']),
-    option('--date-order <order>', 'whether 01/02/2024 has the day or the month first').choices([
-      'dmy',
-      'mdy',
-    ]),
+    option(
+      '--decimal-separator <[name=]character>',
+      '. or , as in the fraction 1.234 or 1,234, for all columns or one; repeatable',
+    ).argParser(choiceCollector(['.', ','])),
+    option(
+      '--date-order <[name=]order>',
+      'dmy or mdy, for dates such as 01/02/2024, in all columns or one; repeatable',
+    ).argParser(choiceCollector(['dmy', 'mdy'])),
     option('--two-digit-year-start <year>', 'with 1950, 50 is 1950 and 49 is 2049').argParser(
       integerParser(1000, 9900),
     ),
@@ -82,6 +98,28 @@ export function givenCsvFlags(options: CsvOptions): string[] {
 /** Formats an option for a hint, so that it can be pasted into a shell. */
 export function formatOption(flag: string, value: string): string {
   return `${flag} ${/^[\w.=-]+$/.test(value) ? value : `'${value.replaceAll("'", String.raw`'\''`)}'`}`
+}
+
+/** Returns the hint for an option that has two choices, and that applies to all columns or to one. */
+export function choiceHint(
+  flag: string,
+  [first, second]: readonly [string, string],
+): (column: string) => string {
+  return (column) =>
+    `Add ${flag} ${first} or ${flag} ${second}. For this column alone, write it as ${formatOption(flag, `${column}=${first}`)}.`
+}
+
+function choiceCollector<Choice extends string>(
+  choices: readonly Choice[],
+): (text: string, before?: ReadonlyMap<string, Choice>) => Map<string, Choice> {
+  return (text, before = new Map()) => {
+    const at = text.lastIndexOf('=')
+    const choice = choices.find((name) => name === text.slice(at + 1))
+    if (choice !== undefined) return new Map([...before, [at < 0 ? ALL_COLUMNS : text.slice(0, at), choice]])
+    throw new InvalidArgumentError(
+      `Give ${choices.map((name) => `"${name}"`).join(' or ')}, with NAME= before it for one column.`,
+    )
+  }
 }
 
 function collect(text: string, before: readonly string[] = []): string[] {

@@ -57,7 +57,8 @@ export class CsvReader {
     if (table === null) return
     const profile = new TableProfile(table.layout, table.mapping, this.#options)
     const styles = table.headProfile.styles()
-    const converter = this.#createConverter(table, styles)
+    // Later rows may prove what the first ones leave open, so only the pass that stores the records reports on their cells.
+    const converter = this.#createConverter(table, styles, IGNORED_NOTICES)
     let failure: CliError | null = null
     for await (const batch of table.batches) {
       for (const row of batch) {
@@ -86,20 +87,21 @@ export class CsvReader {
     if (types.length > 0) this.#notices.info('types', `columns: ${shown.join(', ')}`)
     this.#reportGuess(table.layout)
     for (const warning of warnings) this.#notices.warn(warning, warning)
-    const converter = this.#createConverter(table, styles)
+    const converter = this.#createConverter(table, styles, this.#notices)
     function* convert(rows: Iterable<CsvRow>): Generator<LineRecord> {
       for (const row of rows) yield checkRecordSize(converter.convert(row), row.line)
     }
     for await (const batch of table.batches) yield convert(batch)
   }
 
-  #createConverter({ mapping }: Table, styles: readonly CellStyle[]): RowConverter {
+  #createConverter({ mapping }: Table, styles: readonly CellStyle[], notices: Notices): RowConverter {
     return new RowConverter({
       mapping,
       styles,
       encoders: this.#encoders,
       nullText: this.#options.null,
-      notices: this.#notices,
+      keyText: this.#options.keyText,
+      notices,
     })
   }
 

@@ -1,5 +1,5 @@
-/** Splits CSV text into rows with their line numbers. `csv-parse` does the parsing. Pure. */
-import { CsvError, type Options, parse } from 'csv-parse/sync'
+/** Splits CSV text into rows with their line numbers, and limits a row's size and cells. `csv-parse` does the parsing. Pure. */
+import { type CastingFunction, CsvError, type Options, parse } from 'csv-parse/sync'
 import type { CliError } from '../program/cli-error.ts'
 import { badLineError, RECORD_BYTES_MAX } from '../records/record-line.ts'
 import { countLineBreaks, skipLines } from '../records/text-blocks.ts'
@@ -14,11 +14,18 @@ export interface CsvRow {
 export interface CsvDialect {
   readonly delimiter: string
   readonly keepsSpaces: boolean
+  /** False if a quote is an ordinary character. */
+  readonly hasQuoting: boolean
 }
 
+/** A spreadsheet has this many columns. A delimiter at the end of a row may add one empty cell. */
+const CELLS_MAX = 16_384
+/** Above this size, cells are counted while they are parsed. That is slower, but one row can't fill the heap. */
+const UNCOUNTED_BYTES_MAX = 2 * 1024 * 1024
 /** An unfinished row above this size is parsed again only when it has grown fourfold, which keeps the time linear. */
 const EAGER_BYTES_MAX = 16 * 1024
-const QUOTE_HINT = 'Put the whole cell in quotes, and double each quote in it: "5"" disk".'
+const QUOTE_HINT =
+  'If quotes are ordinary characters in this file, add --quoting none. Otherwise put the whole cell in quotes, and double each quote in it: "5"" disk".'
 
 export class CsvRowParser {
   readonly #options: Options
@@ -29,11 +36,14 @@ export class CsvRowParser {
   #retryBytes = 0
   /** Set once the text is invalid. The rows before that place are still returned. */
   error: CliError | null = null
+  /** Whether `error` is about a row with too many cells. */
+  isTooWide = false
 
-  constructor({ delimiter, keepsSpaces }: CsvDialect, firstLine: number) {
+  constructor({ delimiter, keepsSpaces, hasQuoting }: CsvDialect, firstLine: number) {
     this.#line = firstLine
     this.#options = {
       delimiter,
+      quote: hasQuoting,
       record_delimiter: ['\r\n', '\n', '\r'],
       relax_column_count: true,
       trim: !keepsSpaces,
@@ -57,13 +67,16 @@ export class CsvRowParser {
     const text = Buffer.concat(this.#pending)
     this.#pending = []
     this.#pendingBytes = this.#retryBytes = 0
+    const options = text.length > UNCOUNTED_BYTES_MAX ? { ...this.#options, cast: countCell } : this.#options
     try {
-      return this.#numberRows(parse(text, this.#options))
+      return this.#numberRows(parse(text, options))
     } catch (error) {
       if (!(error instanceof CsvError)) throw error
       const firstLine = this.#line
       const count = Number(error['records'])
       const rows = count === 0 ? [] : this.#numberRows(parse(text, { ...this.#options, to: count }))
+      if (Number(error['index']) > CELLS_MAX) this.#rejectWideRow()
+      if (this.isTooWide) return rows
       const rest = skipLines(text, this.#line - firstLine)
       if (error.code !== 'CSV_QUOTE_NOT_CLOSED') {
         const problem = 'has a quote that is not closed, or text after a closing quote'
@@ -85,12 +98,32 @@ export class CsvRowParser {
   }
 
   #numberRows(records: string[][]): CsvRow[] {
-    return records.map((cells) => {
-      const line = this.#line++
+    const rows: CsvRow[] = []
+    for (const cells of records) {
+      if (cells.length > CELLS_MAX + (cells.at(-1) === '' ? 1 : 0)) {
+        this.#rejectWideRow()
+        break
+      }
+      rows.push({ line: this.#line++, cells })
       for (const cell of cells) this.#line += countLineBreaks(cell)
-      return { line, cells }
-    })
+    }
+    return rows
   }
+
+  #rejectWideRow(): void {
+    this.isTooWide = true
+    this.error = badLineError(
+      this.#line,
+      `has more than ${CELLS_MAX} cells`,
+      'Check the line breaks and --delimiter, or put quotes around a cell that contains the delimiter.',
+    )
+  }
+}
+
+/** Stops the parser in a row with too many cells. The error has the same position fields as the parser's own. */
+const countCell: CastingFunction = (cell, position) => {
+  if (position.index <= CELLS_MAX) return cell
+  throw new CsvError('CSV_MAX_RECORD_SIZE', 'too many cells', undefined, position)
 }
 
 /** @param previous the last row before `row` that has text */

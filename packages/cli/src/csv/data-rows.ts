@@ -2,14 +2,16 @@
 import { plural } from '@millrace/base'
 import type { Notices } from '../records/notices.ts'
 import { badLineError } from '../records/record-line.ts'
+import { countLineBreaks } from '../records/text-blocks.ts'
 import { quoteCell } from './cell-error.ts'
-import type { CsvLayout } from './csv-layout.ts'
+import { type CsvLayout, kindOf } from './csv-layout.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { type CsvRow, CsvRowParser, isFilled } from './csv-rows.ts'
 import { isExportedHeader } from './exported-cell.ts'
 
 const TOTAL_LABEL =
   /^(?:(?:grand |sub-?)?totals?|sum|summe|gesamt(?:summe|ergebnis)?|totale|totaal|somme|suma|итого|合计|合計)\s?:?$/i
+const COMPARED_LINES_MAX = 20
 
 export class DataRows {
   readonly #layout: CsvLayout
@@ -19,6 +21,7 @@ export class DataRows {
   /** The number of columns up to the last one with a name. */
   readonly #namedWidth: number
   readonly #detectsTotals: boolean
+  #detectsStrayQuotes: boolean
   /** A row that is not a record if it turns out to be the last one. */
   #held: CsvRow | null = null
 
@@ -29,6 +32,8 @@ export class DataRows {
     this.#parser = new CsvRowParser(layout, layout.firstLine)
     this.#namedWidth = layout.names.findLastIndex(isFilled) + 1
     this.#detectsTotals = options.skipLines === undefined && !isExportedHeader(layout.names)
+    this.#detectsStrayQuotes =
+      options.quoting === undefined && layout.names.length > 1 && !isExportedHeader(layout.names)
   }
 
   /** @param block whole lines; null at the end of the text @throws CliError after the rows before the problem */
@@ -36,6 +41,7 @@ export class DataRows {
     const { ranges = [], hasLastRow = false } = this.#options.skipLines ?? {}
     for (const row of block === null ? this.#parser.end() : this.#parser.push(block)) {
       const { line, cells } = row
+      if (this.#detectsStrayQuotes) this.#warnOfStrayQuote(row)
       if (line === this.#layout.headerLine || !cells.some(isFilled) || this.#isRepeatedHeader(row)) continue
       if (ranges.some(([first, last]) => line >= first && line <= last)) continue
       if (this.#held !== null) yield this.#checkWidth(this.#held)
@@ -45,6 +51,21 @@ export class DataRows {
     if (this.#parser.error !== null) throw this.#parser.error
     if (block !== null || this.#held === null || hasLastRow) return
     throw totalsError(this.#held.line, `starts with ${quoteCell(this.#held.cells.find(isFilled)!)}`)
+  }
+
+  /** In text without quoting, a quote at the start of a cell and one at the end of a later cell join the rows between them. */
+  #warnOfStrayQuote({ line, cells }: CsvRow): void {
+    const { delimiter, names, rowWidth } = this.#layout
+    const index = cells.findIndex((cell) => cell.includes('\n') || cell.includes('\r'))
+    if (index < 0) return
+    const text = cells.join(delimiter)
+    if (!looksLikeRows(text, delimiter, [names.length, rowWidth])) return
+    this.#detectsStrayQuotes = false
+    const column = line === this.#layout.headerLine || !names[index] ? index + 1 : quoteCell(names[index])
+    this.#notices.warn(
+      'stray quote',
+      `line ${line} has a quote in column ${column} that makes one row of the lines up to ${line + countLineBreaks(text)}, although they look like several. Add --quoting none if quotes are ordinary characters in this file, or else --quoting double.`,
+    )
   }
 
   /** Files that were joined with `cat` repeat their header. */
@@ -60,19 +81,24 @@ export class DataRows {
     const { names, rowWidth, delimiter } = this.#layout
     if (cells.length === names.length) return row
     const problem = `has ${plural(cells.length, 'cell')}, but there ${names.length === 1 ? 'is' : 'are'} ${plural(names.length, 'column')}`
+    const lastLine = line + countLineBreaks(cells.join())
+    const quoteHint =
+      lastLine === line
+        ? ''
+        : ` A quote continues this row to line ${lastLine}; if it is an ordinary character, add --quoting none.`
     if (cells.length > names.length) {
       if (cells.length === rowWidth && !cells.slice(names.length).some(isFilled)) return row
       throw badLineError(
         line,
         problem,
-        `Put quotes around cells that contain ${JSON.stringify(delimiter)}, or check --delimiter and --header-line.`,
+        `Put quotes around cells that contain ${JSON.stringify(delimiter)}, or check --delimiter and --header-line.${quoteHint}`,
       )
     }
     if (cells.length >= this.#namedWidth || this.#options.allowShortRows === true) return row
     throw badLineError(
       line,
       `${problem}; it starts with ${quoteCell(cells[0]!)}`,
-      `Add --skip-lines ${line} if it is not a record, or --allow-short-rows if its last cells are empty.`,
+      `Add --skip-lines ${line} if it is not a record, or --allow-short-rows if its last cells are empty.${quoteHint}`,
     )
   }
 }
@@ -83,6 +109,24 @@ export function totalsError(line: number, reason: string): Error {
     `${reason}, so it looks like a row of totals`,
     'Add --skip-lines last to leave it out, or --skip-lines none to store it.',
   )
+}
+
+/** Whether most of the first lines of the text have a row's number of cells, and are not sentences or addresses. */
+function looksLikeRows(text: string, delimiter: string, widths: readonly number[]): boolean {
+  const lines = text
+    .split(/[\r\n]+/, COMPARED_LINES_MAX)
+    .map((line) => line.split(delimiter, Math.max(...widths) + 1))
+  const [first = []] = lines
+  const isRow = (cells: readonly string[]): boolean =>
+    widths.includes(cells.length) &&
+    // In prose, a space or a line break follows a comma. A number or date below another one still shows a row.
+    (delimiter === '\t' ||
+      !(cells.some((cell) => cell.startsWith(' ')) || cells.at(-1) === '') ||
+      cells.some(
+        (cell, at) =>
+          kindOf(cell.trim()) !== 'text' && kindOf(cell.trim()) === kindOf(first[at]?.trim() ?? ''),
+      ))
+  return lines.filter(isRow).length > lines.length / 2
 }
 
 /** A row of totals has a label, and otherwise no words. */

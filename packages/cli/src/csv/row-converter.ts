@@ -1,5 +1,5 @@
 /** Turns the rows of a CSV file into records. Pure. */
-import type { Notices } from '../records/notices.ts'
+import { type Notices, warnOfUnknownField } from '../records/notices.ts'
 import { encodeFirstValid, type RecordEncoders } from '../records/record-encoding.ts'
 import {
   badLineError,
@@ -10,10 +10,11 @@ import {
 } from '../records/record-line.ts'
 import { compactJson, isJson } from '../records/json-text.ts'
 import { readTimestamp } from './cell-date.ts'
-import { CellError, quoteCell } from './cell-error.ts'
+import { CellError, type GuessListener, quoteCell } from './cell-error.ts'
 import { type CellStyle, cellToJson, SHORTENED_PROBLEM } from './cell-json.ts'
 import { isShortenedInteger } from './cell-number.ts'
 import type { ColumnMapping } from './column-mapping.ts'
+import type { CsvOptions } from './csv-options.ts'
 import type { CsvRow } from './csv-rows.ts'
 import { BYTES_PREFIX, RECORD_COLUMNS, withoutTextMark } from './exported-cell.ts'
 import {
@@ -32,19 +33,36 @@ interface ConverterOptions {
   readonly styles: readonly CellStyle[]
   readonly encoders: RecordEncoders
   readonly nullText: string | undefined
+  readonly keyText: CsvOptions['keyText']
   readonly notices: Notices
 }
+
+const WHOLE_FRACTION = /^(-?\d+)\.0+$/
 
 export class RowConverter implements FieldSource {
   readonly #options: ConverterOptions
   /** The columns without a name that the schema has no field for. They must be empty. */
   readonly #unusedColumns: readonly number[]
+  readonly #styles: readonly CellStyle[]
+  readonly #reportedKeys = new Set<number>()
   #row: CsvRow = { line: 0, cells: [] }
   #part: Part = 'value'
 
   constructor(options: ConverterOptions) {
     this.#options = options
     const { columns, key } = options.mapping
+    this.#styles = options.styles.map((style, index) => {
+      let isReported = false
+      const onGuess: GuessListener = (problem, hint) => {
+        if (isReported) return
+        isReported = true
+        options.notices.warn(
+          `guess ${index}`,
+          `${this.#lineWith(index)} ${problem}. ${hint(columns[index]!.name)}`,
+        )
+      }
+      return { ...style, onGuess }
+    })
     this.#unusedColumns = columns.flatMap(({ isNamed, isIgnored, shapes }, index) =>
       isNamed || isIgnored || shapes.length > 0 || key?.column === index ? [] : index,
     )
@@ -78,7 +96,7 @@ export class RowConverter implements FieldSource {
     const column = node.column!
     const cell = this.#cell(column)
     const { kind } = node.shape
-    const style = this.#options.styles[column]!
+    const style = this.#styles[column]!
     const isText =
       kind === 'string' ||
       kind === 'bytes' ||
@@ -87,6 +105,9 @@ export class RowConverter implements FieldSource {
       if (!this.isEmpty(column) && (isText || cell.trim() !== '')) {
         // Without a schema, `TableProfile` rejects such a cell, but an export may really have that number.
         if (kind === 'string' || (kind === 'any' && style.isExported)) this.#warnIfShortened(column)
+        const typed =
+          this.#part === 'key' && (kind === 'string' || kind === 'any') ? this.#typedKey(column, kind) : null
+        if (typed !== null) return kind === 'any' ? typed.json : JSON.stringify(typed.text)
         return cellToJson(cell, node.shape, style)
       }
       if (!this.#options.mapping.columns[column]!.isNamed && kind === 'any') return undefined
@@ -125,7 +146,46 @@ export class RowConverter implements FieldSource {
     if (key.column === null) return this.#encode(buildObject(key, this))
     if (encoders.key === null) this.#warnIfShortened(key.column)
     if (isRecordColumn) return this.#wholeCell(key)
-    return encoders.key === null ? this.#text(key.column) : this.#encode(this.jsonOf(key) ?? 'null')
+    if (encoders.key !== null) return this.#encode(this.jsonOf(key) ?? 'null')
+    try {
+      return this.#typedKey(key.column, 'string')?.text ?? this.#text(key.column)
+    } catch (error) {
+      throw this.#locate(key.column, error)
+    }
+  }
+
+  /**
+   * Returns the typed value of a key column, so that the cell 1001.0 of an integer field gives the key that other producers write.
+   * @param kind that of the key, or of the key's field
+   * @returns null if the cell is the key as it is written
+   * @throws CellError
+   */
+  #typedKey(column: number, kind: 'string' | 'any'): { readonly json: string; readonly text: string } | null {
+    const { mapping, keyText, notices } = this.#options
+    const { name, valueShape } = mapping.columns[column]!
+    const cell = this.#text(column)
+    if (keyText === 'cell' || name === RECORD_COLUMNS.key || cell.trim() === '') return null
+    // An open field of a key is converted as an open field of the value is.
+    if (kind === 'any' && (valueShape?.kind ?? kind) === kind) return null
+    const json =
+      valueShape === null ? cell : cellToJson(this.#cell(column), valueShape, this.#styles[column]!)
+    if (/^(?:[[{]|null$)/.test(json)) return null
+    const text =
+      valueShape !== null && json.startsWith('"')
+        ? (JSON.parse(json) as string)
+        : json.replace(WHOLE_FRACTION, '$1')
+    if (text === cell) return null
+    if (keyText === 'value') return { json, text }
+    // Other producers may use a code such as 007 or 20241231 as the key, or a version such as 1.0.
+    const isKept = json === cell || /^\+?\d+$/.test(cell)
+    if (!this.#reportedKeys.has(column)) {
+      this.#reportedKeys.add(column)
+      const outcome = isKept
+        ? `is the key as it is written, although it means ${quoteCell(text)}. Add --key-text value for that key, or else --key-text cell.`
+        : `gives the key ${quoteCell(text)}, as in the value; --key-text cell keeps it as it is written`
+      notices[isKept ? 'warn' : 'info'](`key ${column}`, `${this.#lineWith(column)} ${outcome}`)
+    }
+    return isKept ? null : { json, text }
   }
 
   #value(): LineRecord['value'] {
@@ -175,16 +235,17 @@ export class RowConverter implements FieldSource {
 
   #headers(column: number): NonNullable<LineRecord['headers']> {
     const cell = this.#cell(column)
-    if (isJson(cell)) return parseHeaders(JSON.parse(cell), cell, this.#row.line)
+    if (isJson(cell))
+      return parseHeaders(JSON.parse(cell), cell, this.#row.line, (name, line) =>
+        warnOfUnknownField(this.#options.notices, name, line),
+      )
     throw this.#locate(column, new CellError('is not JSON', 'Write headers as {"name":"value"}.'))
   }
 
   #timestamp(column: number): number {
     const cell = this.#cell(column)
     try {
-      const given = /^\d+$/.test(cell)
-        ? Number(cell)
-        : readTimestamp(cell, this.#options.styles[column]!, false)
+      const given = /^\d+$/.test(cell) ? Number(cell) : readTimestamp(cell, this.#styles[column]!, false)
       return parseTimestamp(given, this.#row.line)
     } catch (error) {
       throw this.#locate(column, error)
@@ -209,10 +270,11 @@ export class RowConverter implements FieldSource {
 
   #warnIfShortened(column: number): void {
     if (!isShortenedInteger(this.#cell(column))) return
-    this.#options.notices.warn(
-      'shortened',
-      `line ${this.#row.line} ${this.#describe(column)} ${SHORTENED_PROBLEM}`,
-    )
+    this.#options.notices.warn('shortened', `${this.#lineWith(column)} ${SHORTENED_PROBLEM}`)
+  }
+
+  #lineWith(column: number): string {
+    return `line ${this.#row.line} ${this.#describe(column)}`
   }
 
   #describe(column: number): string {

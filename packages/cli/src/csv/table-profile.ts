@@ -8,6 +8,7 @@ import type { CsvLayout } from './csv-layout.ts'
 import { type CsvOptions, formatOption } from './csv-options.ts'
 import type { CsvRow } from './csv-rows.ts'
 import { totalsError } from './data-rows.ts'
+import { FileEvidence } from './file-evidence.ts'
 import { FooterFinder } from './footer-finder.ts'
 
 interface ProfiledColumn {
@@ -25,7 +26,7 @@ const NO_VALUE = /^(?:n\/?a|null|none|nan|unknown|[-?])$/i
 export class TableProfile {
   readonly #options: CsvOptions
   readonly #isExported: boolean
-  readonly #isCommaDelimited: boolean
+  readonly #delimiter: string
   readonly #columns: readonly ProfiledColumn[]
   #lastRow: CsvRow | null = null
   #rowsWithoutFirstCell = 0
@@ -36,13 +37,14 @@ export class TableProfile {
   constructor(layout: CsvLayout, mapping: ColumnMapping, options: CsvOptions) {
     this.#options = options
     this.#isExported = mapping.isExported
-    this.#isCommaDelimited = layout.delimiter === ','
-    this.#columns = mapping.columns.map((column) => {
+    this.#delimiter = layout.delimiter
+    this.#columns = mapping.columns.map((column, index) => {
       const isOpen = column.shapes.some(({ kind }) => kind === 'any')
       const isInferred = isOpen && column.type === null
       const isText = isOpen
         ? column.type === 'string'
-        : column.shapes.every(({ kind }) => kind === 'string' || kind === 'bytes')
+        : index !== mapping.recordColumns.timestamp &&
+          column.shapes.every(({ kind }) => kind === 'string' || kind === 'bytes')
       return { column, profile: new ColumnProfile(!isInferred), isInferred, isText }
     })
   }
@@ -61,35 +63,20 @@ export class TableProfile {
     }
   }
 
-  /** What a column's own cells prove counts first, and then what the other columns agree on. */
   styles(): CellStyle[] {
-    const options = this.#options
-    const numeric = this.#columns.filter(
-      ({ profile, isInferred }) => !isInferred || profile.type === 'number',
+    const typed = this.#columns.filter(({ profile, isInferred }) => !isInferred || profile.type === 'number')
+    const evidence = new FileEvidence(
+      typed.map(({ profile }) => profile),
+      this.#delimiter,
     )
-    const separators = new Set(numeric.flatMap(({ profile }) => profile.decimalSeparator ?? []))
-    const orders = new Set(
-      this.#columns.flatMap(({ profile, isInferred }) => (isInferred ? [] : (profile.dateOrder ?? []))),
-    )
-    const [separator = null] = separators.size === 1 ? separators : []
-    const [order = null] = orders.size === 1 ? orders : []
-    // In a file with both separators, the one that is unusual for its delimiter may belong to versions or lists.
-    const usual =
-      options.decimalSeparator ?? (separators.size < 2 ? null : this.#isCommaDelimited ? '.' : ',')
-    // Files with decimal commas rarely have commas between their cells. In such a file, 1.234 is a fraction, unless another column
-    // has a cell such as "38,40". That may also be a list, so it leaves 1.234 in doubt.
-    const likelySeparator = this.#isCommaDelimited ? (separator ?? '.') : null
-    const proven = likelySeparator === ',' ? null : separator
     return this.#columns.map(({ column, profile, isInferred }) => {
-      const isUnusual = usual !== null && (profile.decimalSeparator ?? usual) !== usual
+      const isText = !isInferred || evidence.hasUnusualSeparator(profile, column.decimalSeparator)
       return {
-        type:
-          column.type ?? (this.#isExported ? 'exported' : !isInferred || isUnusual ? 'string' : profile.type),
+        type: column.type ?? (this.#isExported ? 'exported' : isText ? 'string' : profile.type),
         isTypeInferred: isInferred,
-        decimalSeparator: options.decimalSeparator ?? profile.decimalSeparator ?? proven,
-        dateOrder: options.dateOrder ?? profile.dateOrder ?? order,
-        twoDigitYearStart: options.twoDigitYearStart ?? null,
-        likelySeparator,
+        ...evidence.numberStyle(profile, column.decimalSeparator),
+        dateOrders: evidence.dateOrders(profile, column.dateOrder),
+        twoDigitYearStart: this.#options.twoDigitYearStart ?? null,
         isExported: this.#isExported,
       }
     })

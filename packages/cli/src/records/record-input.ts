@@ -15,7 +15,7 @@ import { InputFile, openInput } from './input-file.ts'
 import { formatHint, requireText } from './input-format.ts'
 import { type ArrayElement, JsonArraySplitter } from './json-array.ts'
 import { CARRIAGE_RETURN, readLineBatches, NEWLINE } from './line-reader.ts'
-import { createNotices, type Notices } from './notices.ts'
+import { createNotices, type Notices, warnOfUnknownField } from './notices.ts'
 import { NO_ENCODERS, schemaNameOf } from './record-encoding.ts'
 import {
   badLineError,
@@ -104,11 +104,7 @@ export class RecordInput {
       keySeparator,
       json,
       nullText,
-      onUnknownField: (name, lineNumber) =>
-        this.#notices.info(
-          `field ${name}`,
-          `line ${lineNumber}: unknown field ${JSON.stringify(name)} is ignored`,
-        ),
+      onUnknownField: (name, lineNumber) => warnOfUnknownField(this.#notices, name, lineNumber),
       onUnencoded: (part, lineNumber) =>
         this.#notices.warn(
           `plain ${part}`,

@@ -151,7 +151,7 @@ function parseJsonRecord(line: Buffer, lineNumber: number, format: LineFormat): 
   const record = {
     key: parseBytesField(key, rawJson.get('key') ?? '', 'key', lineNumber),
     value: parseBytesField(value, rawJson.get('value') ?? '', 'value', lineNumber),
-    headers: parseHeaders(headers, rawJson.get('headers') ?? '[]', lineNumber),
+    headers: parseHeaders(headers, rawJson.get('headers') ?? '[]', lineNumber, format.onUnknownField),
     ...(partition === undefined ? {} : { partition: requireWholeNumber(partition, 'partition', lineNumber) }),
     ...(hasTimestamp ? { timestamp: parseTimestamp(timestamp, lineNumber) } : {}),
   }
@@ -271,6 +271,7 @@ export function parseHeaders(
   given: unknown,
   rawJson: string,
   lineNumber: number,
+  onUnknownField: LineFormat['onUnknownField'],
 ): [string, Uint8Array | string | null][] {
   if (typeof given !== 'object' || given === null)
     throw badLineError(lineNumber, 'has "headers" that are not an object')
@@ -284,6 +285,8 @@ export function parseHeaders(
   return Array.from(jsonArrayElements(rawJson), (element, index) => {
     const header = given[index] as { key?: unknown; value?: unknown } | null
     if (typeof header?.key !== 'string') throw badLineError(lineNumber, 'has a header without "key"')
+    for (const name of Object.keys(header))
+      if (name !== 'key' && name !== 'value') onUnknownField?.(`headers.${name}`, lineNumber)
     const text = new Map(jsonObjectEntries(element)).get('value') ?? ''
     return [header.key, parseBytesField(header.value ?? null, text, `header ${header.key}`, lineNumber)]
   })

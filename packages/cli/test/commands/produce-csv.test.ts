@@ -132,6 +132,21 @@ test('times, local timestamps and maps are read, and survive an export', async (
   expect(second).toBe(first)
 })
 
+test.each([
+  ['no key schema', null, 'orderId', '1001'],
+  ['a key schema of text', '"string"', 'orderId', '"1001"'],
+  ['several columns', null, 'orderId --key-column day', '{"orderId":1001,"day":"2024-12-31"}'],
+])('with %s, a key has the typed value of its column', async (_form, keySchema, columns, key) => {
+  const topic = `t${topics++}`
+  await succeeds(`topic create ${topic} --partitions 1`)
+  await succeeds(`schema register ${file(`${topic}-value.avsc`, SCHEMAS.avsc)}`)
+  if (keySchema !== null) await succeeds(`schema register ${file(`${topic}-key.avsc`, keySchema)}`)
+  await succeeds(
+    `produce ${topic} --csv --key-column ${columns} --file ${file('in', `${HEADER}\n1001.0,a,1,12/31/2024`)}`,
+  )
+  expect((await recordsOf(topic)).split('\t')[0]).toBe(key)
+})
+
 test('a header that does not fit the schema is rejected', async () => {
   const produce = (header: string): Promise<string> =>
     fails(1, `produce ${untouched} --csv --file ${file('in', header)}`)

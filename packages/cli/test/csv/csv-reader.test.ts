@@ -148,6 +148,105 @@ describe('a table without a schema', () => {
   })
 })
 
+describe('a cell with two readings', () => {
+  const DATES = '--column-type a=date --column-type b=date'
+
+  test.each([
+    ['a,b\n03/14/2024,04.03.2024', DATES, '2024-03-04', '--date-order b=dmy'],
+    ['a,b\n03/14/2024,04-03-2024', DATES, '2024-04-03', '--date-order b=mdy'],
+    ['a,b\n3/14/2024,04/03/2024', DATES, '2024-04-03', '--date-order mdy'],
+    ['a;b\n1.1;1.500', '', 1.5, '--decimal-separator b=.'],
+    ['a\tb\n1.1\t1.500', '', 1.5, '--decimal-separator .'],
+    ['a,b\nx,1.500\ny,250', '', 1.5, '--decimal-separator .'],
+    ['a,b\nx,"1,3"\ny,2', '', 1.3, '--column-type b=number'],
+    ['a|b\nx|1,3\ny|2', '', 1.3, '--decimal-separator ,'],
+  ])('in %j is stored with a warning, until an option settles it', async (content, flags, value, option) => {
+    const [guessed, settled] = [await readCsv(content, flags), await readCsv(content, `${flags} ${option}`)]
+    expect(JSON.parse(guessed.values[0]!).b).toBe(value)
+    expect(guessed.remarks).toMatch(/line 2 has .* in column "b", which is read .*Add --/)
+    expect(settled.values).toEqual(guessed.values)
+    expect(settled.remarks).not.toContain('is read')
+  })
+
+  test.each([
+    ['a,b\n03/14/2024,04/03/2024', DATES, '2024-04-03'],
+    ['a,b\n03/14/2024,04/03/2024\n03/14/2024,25/03/2024', DATES, '2024-03-04'],
+    ['a,b\n03/14/2024,04/03/2024', `${DATES} --date-order b=dmy`, '2024-03-04'],
+    ['a,b\n14/03/2024,04.03.2024', DATES, '2024-03-04'],
+    ['a;b\n0,5;1.500', '', 1500],
+    ['a;b\n1.1;1.500', '--decimal-separator b=,', 1500],
+    ['a;b\n0.125;1.500', '', 1.5],
+    ['a,b\n2.5,1.500', '', 1.5],
+    ['a,b\n2.5,"1,500"\n2.5,250', '', 1500],
+    ['a;b\nx;1,3', '', 1.3],
+    ['a,b\nx,"1,3"\ny,"0,05"', '', 1.3],
+    [`a,b\nx,"1,3"\n${`${'y'.repeat(2000)},2\n`.repeat(600)}z,"0,05"`, '', 1.3],
+  ])('is read without a warning if the file or an option proves one (%#)', async (content, flags, value) => {
+    const { values, remarks } = await readCsv(content, flags)
+    expect(JSON.parse(values[0]!).b).toBe(value)
+    expect(remarks).not.toContain('is read')
+  })
+})
+
+describe('a key', () => {
+  test.each([
+    ['1.001,0', '', '1001', /gives the key "1001"/],
+    ['TRUE', '', 'true', /gives the key/],
+    ['31.12.2024', '--column-type k=date', '2024-12-31', /gives the key/],
+    ['31.12.2024', '--column-type k=date --ignore-column k', '2024-12-31', /gives the key/],
+    ['007', '--column-type k=number', '007', /as it is written.*--key-text value/],
+    ['1001.0', '', '1001.0', /as it is written.*--key-text value/],
+    ['1001.0', '--key-text value', '1001', /^columns.*$/],
+    ['TRUE', '--key-text cell', 'TRUE', /^columns.*$/],
+    ['1001', '', '1001', /^columns.*$/],
+  ])('from the cell %s with %j is %s', async (cell, flags, key, remark) => {
+    const { records, remarks } = await readCsv(`k;n\n${cell};1\n`, `--key-column k ${flags}`)
+    expect(records[0]!.key).toBe(key)
+    expect(remarks).toMatch(remark)
+  })
+})
+
+describe('a quote', () => {
+  test.each(['\t', ',', ';', '|'])(
+    'that joins rows with the delimiter %j gets a warning',
+    async (delimiter) => {
+      const content = 'id,title\nA,"Live\nB,Plain\nC,Single 12"\nD,Last\n'.replaceAll(',', delimiter)
+      expect((await readCsv(content)).remarks).toMatch(
+        /line 2 has a quote in column "title".* 4.*--quoting none/,
+      )
+      expect((await readCsv(content, '--quoting double')).remarks).not.toContain('quote')
+      expect((await readCsv(content, '--quoting none')).values).toHaveLength(4)
+    },
+  )
+
+  test.each(['Main St 1\nBerlin, DE', 'Dear Ann,\nthanks,\nBob', 'one\ntwo', '1\n2'])(
+    'around the text %j gets none',
+    async (text) => expect((await readCsv(`id,note\n1,"${text}"\n`)).remarks).not.toContain('quote'),
+  )
+})
+
+describe('a row with too many cells', () => {
+  const rowsOf = (count: number): string => `1,${'x'.repeat(1000)}\n`.repeat(count)
+
+  test.each<[string, (row: string) => string, number]>([
+    ['the header', (row) => `${row}\n1,2\n`, 1],
+    ['the header below a title', (row) => `Sales\n${row}\n`, 2],
+    ['the first row', (row) => `a,b\n${row}\n`, 2],
+    ['the last row', (row) => `a,b\n${rowsOf(1100)}${row}`, 1102],
+  ])('is rejected as %s', async (_place, fileWith, line) => {
+    const rows = [`x${','.repeat(16_385)}`, `x${','.repeat(3_000_000)}`, '"\n",,,,'.repeat(5000)]
+    for (const [index, row] of rows.entries()) {
+      const content = fileWith(row).replaceAll(',', [';', '\t', ','][index]!)
+      await expect(readCsv(content)).rejects.toThrow(`line ${line} has more than 16384 cells`)
+    }
+  })
+
+  test('is one with more than 16,384, not counting a delimiter at its end', async () => {
+    const names = Array.from({ length: 16_384 }, (_, index) => `c${index}`)
+    expect((await readCsv(`${names.join()}\n${'1,'.repeat(16_384)}\n`)).values).toHaveLength(1)
+  })
+})
+
 describe('a stream', () => {
   async function* valuesOf(chunks: Iterable<Buffer>): AsyncGenerator<unknown> {
     const reader = new CsvReader({}, NO_ENCODERS, { info() {}, warn() {} })
