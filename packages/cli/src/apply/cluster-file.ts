@@ -3,7 +3,6 @@ import { dirname, resolve } from 'node:path'
 import type { Acl, NewTopic } from '@millrace/client'
 import { createConfigFiles } from '@millrace/credentials/node'
 import { InvalidArgumentError } from 'commander'
-import { parseDocument } from 'yaml'
 import { CliError, ExitCode } from '../program/cli-error.ts'
 import { parseHostAddress, buildAcls } from '../security/acl-change.ts'
 import { parseOperationList, toPrincipal } from '../security/acl-options.ts'
@@ -14,6 +13,8 @@ import { YamlNode } from './yaml-node.ts'
 export interface TopicSpec extends NewTopic {
   /** Topic config overrides. A null value resets the config to its default. */
   readonly configs: Readonly<Record<string, string | null>>
+  /** Where each key of `configs` is in the file. */
+  readonly configNodes: ReadonlyMap<string, YamlNode>
 }
 
 export interface UserSpec {
@@ -28,6 +29,7 @@ export interface UserSpec {
 interface ClusterFile {
   readonly topics: readonly TopicSpec[]
   readonly users: readonly UserSpec[]
+  readonly warnings: readonly string[]
 }
 
 /** Maps each option of `acl add` to the equivalent key in the YAML file. */
@@ -66,7 +68,9 @@ const files = createConfigFiles(
 
 /** @throws CliError FILE, INVALID_FILE */
 export async function readClusterFile(path: string): Promise<ClusterFile> {
-  const fields = parseYamlFile(path).asObject(['topics', 'users'])
+  const warnings: string[] = []
+  const root = YamlNode.parse(files.text(files.read(path, path), path), path, warnings)
+  const fields = root.asObject(['topics', 'users'], { topics: 'accept', users: 'accept' })
   const topics = new Map<string, TopicSpec>()
   for (const item of fields.topics?.asList() ?? []) {
     const topic = parseTopic(item)
@@ -79,45 +83,30 @@ export async function readClusterFile(path: string): Promise<ClusterFile> {
     if (users.has(user.principal)) throw item.createError(`user ${user.name} is listed twice`)
     users.set(user.principal, user)
   }
-  return { topics: [...topics.values()], users: [...users.values()] }
-}
-
-function parseYamlFile(path: string): YamlNode {
-  const whole = new YamlNode(null, path)
-  const document = parseDocument(files.text(files.read(path, path), path), { intAsBigInt: true, merge: true })
-  const [problem] = document.errors
-  if (problem?.code === 'MULTIPLE_DOCS')
-    throw whole.createError('it has several documents', 'Join them into one.')
-  // Keep only the first line of the parser's message, because the others quote the file.
-  if (problem !== undefined) throw whole.createError(problem.message.replace(/:?\n[^]*/, ''))
-  try {
-    return new YamlNode(document.toJS({ mapAsMap: true }), path)
-  } catch (error) {
-    // `toJS` can still fail, because it is what resolves YAML aliases and merge keys.
-    throw whole.createError((error as Error).message, 'Put a string that begins with * in quotes.')
-  }
+  return { topics: [...topics.values()], users: [...users.values()], warnings }
 }
 
 function parseTopic(item: YamlNode): TopicSpec {
-  const fields = item.asObject(['name', 'partitions', 'replicationFactor', 'config'])
+  const fields = item.asObject(['name', 'partitions', 'replicationFactor', 'config'], {
+    name: 'reject',
+    config: 'accept',
+  })
   if (fields.name === undefined) throw item.createError('the name is missing')
+  const configs = fields.config?.entries() ?? []
   return {
     name: fields.name.asString(),
     partitions: fields.partitions?.asPositiveInt(100_000),
     replicationFactor: fields.replicationFactor?.asPositiveInt(32_767),
-    configs: Object.fromEntries(
-      fields.config?.entries().map(([key, value]) => [key, value.asConfigValue()]) ?? [],
-    ),
+    configs: Object.fromEntries(configs.map(([key, value]) => [key, value.asConfigValue()])),
+    configNodes: new Map(configs),
   }
 }
 
 async function parseUser(item: YamlNode, directory: string): Promise<UserSpec> {
-  const { passwordFile, passwordEnv, ...fields } = item.asObject([
-    'name',
-    'passwordFile',
-    'passwordEnv',
-    'acls',
-  ])
+  const { passwordFile, passwordEnv, ...fields } = item.asObject(
+    ['name', 'passwordFile', 'passwordEnv', 'acls'],
+    { name: 'reject', acls: 'accept' },
+  )
   if (fields.name === undefined) throw item.createError('the name is missing')
   if (passwordFile && passwordEnv) throw item.createError('passwordFile and passwordEnv exclude each other')
   const name = fields.name.asString()
@@ -125,9 +114,15 @@ async function parseUser(item: YamlNode, directory: string): Promise<UserSpec> {
     ? { passwordFile: resolve(directory, passwordFile.asString()) }
     : passwordEnv && { passwordEnv: passwordEnv.asString() }
   if (source !== undefined) validateUserName(name)
-  const rules = await Promise.all(
-    (fields.acls?.asList() ?? []).map((rule) => withYamlErrorContext(rule, () => parseAclRule(name, rule))),
-  )
+  const rules: ReturnType<typeof buildAcls>[] = []
+  const seen = new Set<string>()
+  for (const node of fields.acls?.asList() ?? []) {
+    const rule = await withYamlErrorContext(node, () => parseAclRule(name, node))
+    const text = JSON.stringify(rule.acls)
+    if (seen.has(text)) node.warn('the rule is listed twice')
+    seen.add(text)
+    rules.push(rule)
+  }
   return {
     name,
     principal: toPrincipal(name),
@@ -138,7 +133,10 @@ async function parseUser(item: YamlNode, directory: string): Promise<UserSpec> {
 }
 
 function parseAclRule(user: string, rule: YamlNode): ReturnType<typeof buildAcls> {
-  const fields = rule.asObject(Object.values(RULE_KEYS))
+  // Ignoring `deny` or `hosts` would allow more than the rule seems to.
+  const fields = rule.asObject(Object.values(RULE_KEYS), { deny: 'reject', hosts: 'reject' })
+  if (fields.retries?.asBoolean() === false && fields.consumer?.asBoolean() !== true)
+    fields.retries.warn('the key has no effect without `consumer`')
   if (fields.hosts?.asList().length === 0)
     throw fields.hosts.createError('the list is empty', 'Leave it out for any host.')
   return buildAcls(user, {

@@ -4,15 +4,20 @@
  * applied again.
  */
 import { plural } from '@millrace/base'
-import type { Admin, ConfigEntry, TopicDescription } from '@millrace/client'
-import { KEYLESS_RECORDS_NOTE, requireKnownConfigs } from '../cluster/topic-configs.ts'
+import type { Admin, Cluster, ConfigEntry, NewTopic, TopicDescription } from '@millrace/client'
+import { KEYLESS_RECORDS_NOTE } from '../cluster/topic-configs.ts'
 import type { TopicSpec } from './cluster-file.ts'
+import { checkConfigKeys, type KnownConfigs } from './config-check.ts'
 import type { Change, Plan } from './plan.ts'
 
-export async function planTopics(admin: Admin, topics: readonly TopicSpec[]): Promise<Plan[]> {
+export async function planTopics(
+  admin: Admin,
+  cluster: Cluster,
+  topics: readonly TopicSpec[],
+): Promise<Plan[]> {
   const existing = new Set((await admin.listTopics()).map(({ name }) => name))
   const missing = topics.filter(({ name }) => !existing.has(name))
-  const plans = missing.length === 0 ? [] : [await planCreation(admin, missing)]
+  const plans = missing.length === 0 ? [] : [await planCreation(admin, cluster, missing)]
   for (const topic of topics.filter(({ name }) => existing.has(name))) {
     const [[found], [described]] = await Promise.all([
       admin.describeTopics([topic.name]),
@@ -26,8 +31,20 @@ export async function planTopics(admin: Admin, topics: readonly TopicSpec[]): Pr
   return plans
 }
 
-async function planCreation(admin: Admin, wanted: readonly TopicSpec[]): Promise<Plan> {
-  const topics = wanted.map((topic) => ({ ...topic, configs: Object.fromEntries(configsToSet(topic)) }))
+async function planCreation(admin: Admin, cluster: Cluster, wanted: readonly TopicSpec[]): Promise<Plan> {
+  const topics = wanted.map((topic) => toNewTopic(topic, Object.fromEntries(configsToSet(topic))))
+  const warnings: string[] = []
+  let defaults: KnownConfigs = new Map()
+  for (const topic of wanted.filter(({ configNodes }) => configNodes.size > 0)) {
+    const validate = (configs: Record<string, string>): Promise<unknown> =>
+      admin.createTopics([toNewTopic(topic, configs)], { validateOnly: true })
+    if (defaults.size === 0) {
+      // `Admin` retries, and explains why a topic can't be created.
+      await validate({})
+      defaults = await fetchDefaults(cluster, topic)
+    }
+    warnings.push(...(await checkConfigKeys(topic, defaults, validate)))
+  }
   const changes = (await admin.createTopics(topics, { validateOnly: true })).map(
     ({ name, partitions, replicationFactor }) =>
       topicChange(
@@ -35,7 +52,24 @@ async function planCreation(admin: Admin, wanted: readonly TopicSpec[]): Promise
         `create with ${plural(partitions, 'partition')}, ${plural(replicationFactor, 'replica')} each`,
       ),
   )
-  return { steps: [{ changes, run: () => admin.createTopics(topics) }], warnings: [] }
+  return { steps: [{ changes, run: () => admin.createTopics(topics) }], warnings }
+}
+
+function toNewTopic(
+  { name, partitions, replicationFactor }: TopicSpec,
+  configs: Record<string, string>,
+): NewTopic {
+  return { name, partitions, replicationFactor, configs }
+}
+
+/** Returns the configs that a new topic would have, or none if the caller may not describe them. */
+async function fetchDefaults(cluster: Cluster, topic: TopicSpec): Promise<KnownConfigs> {
+  const { name, partitions: numPartitions = -1, replicationFactor = -1 } = topic
+  const timeoutMs = cluster.options.requestTimeoutMs
+  const topics = [{ name, numPartitions, replicationFactor, assignments: [], configs: [] }]
+  const request = { topics, timeoutMs, validateOnly: true }
+  const response = await cluster.requestController('CreateTopics', request, AbortSignal.timeout(timeoutMs))
+  return new Map(response.topics[0]?.configs?.map((config) => [config.name, config.value]))
 }
 
 async function planConfigs(admin: Admin, topic: TopicSpec, found: readonly ConfigEntry[]): Promise<Plan> {
@@ -44,9 +78,12 @@ async function planConfigs(admin: Admin, topic: TopicSpec, found: readonly Confi
     found.filter(({ source }) => source === 'dynamic-topic').map((entry) => [entry.name, entry]),
   )
   const set = configsToSet(topic).filter(([key, value]) => !hasValue(own.get(key), value))
-  const unset = Object.keys(configs).filter((key) => configs[key] === null)
-  if (unset.length > 0) await requireKnownConfigs(admin, name, unset)
-  const remove = unset.filter((key) => own.has(key))
+  const ineffective = await checkConfigKeys(
+    topic,
+    new Map(found.map((entry) => [entry.name, entry.value])),
+    (one) => admin.alterConfigs([{ type: 'topic', name, set: one }], { validateOnly: true }),
+  )
+  const remove = Object.keys(configs).filter((key) => configs[key] === null && own.has(key))
   const alteration = { type: 'topic', name, set: Object.fromEntries(set), remove } as const
   const changes = [
     ...set.map(([key, value]) => topicChange(name, `set ${key} to ${value}`)),
@@ -57,6 +94,7 @@ async function planConfigs(admin: Admin, topic: TopicSpec, found: readonly Confi
   const warnings = [...own.keys()]
     .filter((key) => !Object.hasOwn(configs, key) && !key.endsWith('.throttled.replicas'))
     .map((key) => `topic ${name} keeps its own ${key}; for the default, set it to null`)
+  warnings.push(...ineffective)
   if (alteration.set['cleanup.policy']?.includes('compact'))
     warnings.push(`topic ${name}: ${KEYLESS_RECORDS_NOTE}`)
   const guarded = { action: 'configure', topic: name, set: alteration.set, remove } as const

@@ -19,7 +19,7 @@ interface Options extends WaitOptions, ForceOption {
 const HELP = `
 The file has two lists. A topic has name, partitions, replicationFactor and config. A user has name, passwordFile or passwordEnv, and acls, such as \`{ consumer: true, topics: [orders], groups: [billing] }\`.
 
-Everything is checked before the first change. A listed user loses the ACLs that the file does not give. No topic or user is deleted.`
+Everything is checked before the first change, and an unknown key is an error. A listed user loses the ACLs that the file does not give. No topic or user is deleted.`
 
 export default defineCommand<Options>({
   examples: ['millrace cluster apply cluster.yaml --dry-run', 'millrace cluster apply cluster.yaml'],
@@ -36,7 +36,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args, options, output }) {
-    const { topics, users } = await readClusterFile(args[0]!)
+    const { topics, users, warnings: fileWarnings } = await readClusterFile(args[0]!)
     const needed = options.waitForBrokers
     const retry = { waitMs: options.waitTimeout, output }
     const apply = async (cluster: Cluster, admin: Admin): Promise<void> => {
@@ -44,7 +44,7 @@ export default defineCommand<Options>({
         await awaitBrokers(admin, retry, ({ length }) =>
           length < needed ? `${length} of ${needed} brokers are up` : null,
         )
-      const plans = await planTopics(admin, topics)
+      const plans = await planTopics(admin, cluster, topics)
       // Change passwords last, because this command's own password may be one of them.
       if (users.length > 0)
         plans.push(await planAcls(admin, cluster, users), await planPasswords(admin, users, options))
@@ -55,7 +55,7 @@ export default defineCommand<Options>({
         options,
         output,
       )
-      const warnings = plans.flatMap((plan) => plan.warnings)
+      const warnings = [...fileWarnings, ...plans.flatMap((plan) => plan.warnings)]
       const executed = options.dryRun === undefined
       for (const warning of warnings) output.info(`warning: ${escapeControls(warning)}`)
       for (const { run, changes } of steps) {

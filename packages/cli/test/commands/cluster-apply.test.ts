@@ -146,6 +146,22 @@ test.for([
   ['- { name: b, partitions: 0 }', /a whole number from 1/],
   ['- { name: b, replicationFactor: 2 }', /more replicas than there are brokers/],
   ['- { name: b, config: { retention.mss: 1 } }', /retention.mss/],
+  ['- { name: b, config: { retention.mss: null } }', /cluster.yaml:3: .*Did you mean retention.ms\?/s],
+  ['- name: b\n  config:\n    retention.mss: 1', /cluster.yaml:5: topics\[1\].config.retention.mss: /],
+  ['- { name: b, config: { retention.ms:-1 } }', /no such config.*`retention.ms: -1`/s],
+  ['- { name: b, config: { retention.ms=1 } }', /no such config.*`retention.ms: 1`/s],
+  ['- { name: b, config: { cleanup.policy: compact,delete } }', /config.delete: .*\[one, other\]/s],
+  ['- name: b\n  config:\n    retention.ms:-1', /:4: .*a colon and a space/s],
+  ['- { name: b, partitions:3 }', /`partitions: 3`/],
+  ['- { name: b, partitions }', /partitions: the key has no value/],
+  ['- name: b\n  <<:\n    config:\n      segmnt.ms:', /:6: .*Did you mean segment.ms/s],
+  ['- { name: b, config: { &k flush.ms: 1, *k : 2 } }', /:3: the key flush.ms is there twice/],
+  ['topics: []', /:3: the key topics is there twice/],
+  ['quotas:', /:3: quotas: there is no such key/],
+  [
+    'users:\n- name: a\n  acls:\n  - operations: [read]\n    topics: [a]\n    deny:',
+    /:8: .*deny: the key has no value/,
+  ],
   ['- { name: early }', /listed twice/],
   ['- { name: 007 }', /Put it in quotes/],
   ['- { name: b', /at line 3/],
@@ -166,6 +182,52 @@ test.for([
   expect(stderr).toMatch(message)
   expect(code).not.toBe(0)
   expect(await topicNames()).not.toContain('early')
+})
+
+test.for([[[]], [['--dry-run']]])(
+  'rejects an unknown config of an existing topic, also in JSON, with %j',
+  async ([flags]) => {
+    await apply('topics: [{ name: kept }]')
+    for (const value of [null, 1]) {
+      const file = JSON.stringify({ topics: [{ name: 'kept', config: { 'retention.mss': value } }] }, null, 1)
+      expect(await apply(file, ...flags!)).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/cluster.yaml:6: .*Did you mean retention.ms/s),
+      })
+    }
+  },
+)
+
+test('accepts null for a real key, empty lists and merge keys without a warning', async () => {
+  const file = `
+topics:
+  - &base
+    name: first
+    replicationFactor: null
+    config: { retention.ms: null, segment.ms: , cleanup.policy: compact, retention.bytes: -1 }
+  - { <<: *base, name: second }
+users:`
+  expect(await apply(file)).toMatchObject({ code: 0, stderr: '' })
+  expect(await ownConfigs('second')).toEqual({ 'cleanup.policy': 'compact', 'retention.bytes': '-1' })
+})
+
+test.for([
+  ['topics:\n- name: w\n  partitions:', /:3: topics\[0\].partitions: the key has no value/],
+  ['topics: [{ name: !env w }]', /:1: Unresolved tag/],
+  [
+    'topics: [{ name: w, config: { cleanup.policy: compact, retention.ms: 5 } }]',
+    /retention.ms: .*no effect/,
+  ],
+  ['topics: [{ name: w, config: { min.compaction.lag.ms: 5 } }]', /while cleanup.policy is delete/],
+  ['topics: [{ name: w, config: { local.retention.ms: 5 } }]', /while remote.storage.enable is false/],
+  ['users: [{ name: w, acls: [{ producer: true, topics: [a], retries: false }] }]', /retries: .*no effect/],
+  ['users: [{ name: w, acls: [{ producer: true, topics: [a, a] }] }]', /a is listed twice/],
+  [
+    'users: [{ name: w, acls: [&r { producer: true, topics: [a] }, *r] }]',
+    /acls\[1\]: the rule is listed twice/,
+  ],
+] as const)('warns of the part without effect in %j', async ([file, warning]) => {
+  expect(await apply(file, '--dry-run')).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) })
 })
 
 test('waits for brokers, but not for ever', async () => {
