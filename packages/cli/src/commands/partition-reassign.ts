@@ -100,7 +100,7 @@ function checkCancelOrVerifyOptions(options: Options): void {
 
 async function reassign(admin: Admin, options: Options, output: Output, signal: AbortSignal): Promise<void> {
   const { concurrency, throttle, wait: completed = false } = options
-  const moves = await resolveMoves(admin, options)
+  const moves = await resolveMoves(admin, options, output)
   const throttled = throttle === undefined ? [] : await setThrottles(admin, moves, throttle)
   if (throttle !== undefined) output.info(formatAppliedThrottle(throttled, throttle))
   try {
@@ -135,16 +135,20 @@ function topicsOf(selected: readonly TopicPartition[]): string[] {
 
 /** Prints the state of the moves and removes finished moves' throttles. With --all, it does so for every topic. */
 async function verifyMoves(admin: Admin, options: Options, output: Output): Promise<void> {
-  const selected = await partitionsToVerify(admin, options)
+  const selected = await partitionsToVerify(admin, options, output)
   const partitions = await verifyReassignments(admin, selected)
   const throttles = await clearThrottles(admin, options.all === true ? null : topicsOf(selected))
   output.printResult({ partitions, throttles }, () => formatReassignments(partitions))
   printClearedThrottles(throttles, output)
 }
 
-async function partitionsToVerify(admin: Admin, options: Options): Promise<ReassignmentTarget[]> {
+async function partitionsToVerify(
+  admin: Admin,
+  options: Options,
+  output: Output,
+): Promise<ReassignmentTarget[]> {
   const { replicas, file } = options
-  if (file !== undefined || replicas !== undefined) return await resolveMoves(admin, options)
+  if (file !== undefined || replicas !== undefined) return await resolveMoves(admin, options, output)
   return (
     (await resolveSelection(admin, options)) ??
     (await admin.listPartitionReassignments()).map(toTopicPartition)
@@ -155,8 +159,8 @@ function toTopicPartition({ topic, partition }: TopicPartition): TopicPartition 
   return { topic, partition }
 }
 
-async function resolveMoves(admin: Admin, options: Options): Promise<Reassignment[]> {
-  if (options.file !== undefined) return readReassignments(options.file)
+async function resolveMoves(admin: Admin, options: Options, output: Output): Promise<Reassignment[]> {
+  if (options.file !== undefined) return readReassignments(options.file, (text) => output.warn(text))
   const { replicas = [] } = options
   const selected = (await resolveSelection(admin, options)) ?? []
   return selected.map((topicPartition) => ({ ...topicPartition, replicas }))
@@ -165,7 +169,9 @@ async function resolveMoves(admin: Admin, options: Options): Promise<Reassignmen
 /** Cancels only the partitions that are moving, because the cluster would reject the others. */
 async function cancelSelectedMoves(admin: Admin, options: Options, output: Output): Promise<void> {
   const selected =
-    options.file === undefined ? await resolveSelection(admin, options) : readReassignments(options.file)
+    options.file === undefined
+      ? await resolveSelection(admin, options)
+      : readReassignments(options.file, (text) => output.warn(text))
   const cancelled = (await admin.listPartitionReassignments(selected)).map(toTopicPartition)
   await admin.alterPartitionReassignments(
     cancelled.map((topicPartition) => ({ ...topicPartition, replicas: null })),

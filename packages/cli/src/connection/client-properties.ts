@@ -8,6 +8,7 @@ import { withoutMark } from '@millrace/base'
 import { createConfigFiles, ConfigProviders, parsePropertyEntries } from '@millrace/credentials/node'
 import dotProperties from 'dot-properties'
 import { CliError, ExitCode } from '../program/cli-error.ts'
+import { findIntendedKey } from './misspelled-keys.ts'
 
 /** Matches lines with librdkafka-only keys. librdkafka has no escapes, so a backslash in these values is literal. */
 const LIBRDKAFKA_LINES =
@@ -84,6 +85,18 @@ export class ClientProperties {
 
   hasKeyWithPrefix(prefix: string): boolean {
     return this.#sources.some((source) => [...source.keys()].some((key) => key.startsWith(prefix)))
+  }
+
+  /** Returns a warning for each key that looks like a misspelling of one that is not set. */
+  misspellings(): string[] {
+    return this.#sources.flatMap((source) =>
+      [...source].flatMap(([key, { origin }]) => {
+        const intended = findIntendedKey(key)
+        return intended === null || this.has(intended)
+          ? []
+          : `${origin} is ignored; did you mean ${intended}?`
+      }),
+    )
   }
 
   /** Called per lookup rather than at load time, because unused keys may refer to files that this machine lacks. */

@@ -1,4 +1,4 @@
-/** Reads bootstrap, TLS and SASL settings from the --config file and the environment. Other keys are ignored. */
+/** Reads bootstrap, TLS and SASL settings from the --config file and the environment. Other keys are ignored, with a warning if they look misspelled. */
 import type { ClientOptions } from '@millrace/client'
 import { ClientProperties, parseChoice } from './client-properties.ts'
 import { readSaslSettings } from './sasl-settings.ts'
@@ -14,8 +14,11 @@ interface ConnectionSettings extends Pick<ClientOptions, 'tls' | 'sasl'> {
 export function readConnectionSettings(
   file: string | undefined,
   variables: readonly (readonly [string, string])[],
+  warn?: (text: string) => void,
 ): ConnectionSettings {
   const properties = new ClientProperties(file, variables)
+  // Warn first, because a misspelled key may be the cause of an error below.
+  if (warn !== undefined) for (const text of properties.misspellings()) warn(text)
   const named = properties.find('security.protocol')
   const protocol = named && parseChoice(named, PROTOCOLS)
   const hasTls =

@@ -64,7 +64,9 @@ async function applyClientConfig(command: Command): Promise<void> {
     )
   }
   const { readConnectionSettings } = await import('../connection/connection-settings.ts')
-  const { bootstrap, tls, sasl } = readConnectionSettings(file, variables)
+  const { Output } = await import('../terminal/output.ts')
+  const output = new Output(command.optsWithGlobals()['output'] === 'json' ? 'json' : 'text')
+  const { bootstrap, tls, sasl } = readConnectionSettings(file, variables, (text) => output.warn(text))
   command.setOptionValue('tls', tls).setOptionValue('sasl', sasl)
   // The config file's address overrides MILLRACE_BOOTSTRAP, so that a stale variable can't send the file's credentials to another
   // cluster.

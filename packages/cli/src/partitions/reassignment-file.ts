@@ -1,16 +1,17 @@
 /** Kafka's file of reassignments: `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}`. */
 import { readFileSync } from 'node:fs'
-import { decodeText, isObject, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
+import { decodeText, isObject, nearestName, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
 import type { Reassignment } from '@millrace/operations/reassignment'
 import { CliError } from '../program/cli-error.ts'
+import { compactJson, jsonArrayElements, jsonObjectEntries } from '../records/json-text.ts'
 
 const FORMAT_HINT =
   'Use Kafka\'s format: {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2,3]}]}.'
 
 /** @throws CliError if the file cannot be read, or is not a valid reassignment plan */
-export function readReassignments(path: string): Reassignment[] {
+export function readReassignments(path: string, warn: (text: string) => void): Reassignment[] {
   try {
-    return parseReassignments(decodeText(readFileSync(path)), path)
+    return parseReassignments(decodeText(readFileSync(path)), path, warn)
   } catch (error) {
     if (error instanceof CliError) throw error
     if (error instanceof TextEncodingError)
@@ -26,17 +27,34 @@ export function readReassignments(path: string): Reassignment[] {
   }
 }
 
-export function parseReassignments(text: string, path: string): Reassignment[] {
+export function parseReassignments(text: string, path: string, warn: (text: string) => void): Reassignment[] {
   const createError = (what: string): CliError =>
     new CliError('INVALID_FILE', `${path}: ${what}`, FORMAT_HINT)
   const plan = parseJson(text, createError)
   if (!isObject(plan) || plan.version !== 1) throw createError('its version is not the number 1')
   if (!Array.isArray(plan.partitions) || plan.partitions.length === 0)
     throw createError('it names no partitions')
+  const reported = new Set<string>()
+  const warnOfIgnoredKeys = (json: string, location: string, names: readonly string[]): void => {
+    const keys = Array.from(jsonObjectEntries(json), ([key]) => key)
+    for (const [at, key] of keys.entries()) {
+      if (reported.has(key) || (names.includes(key) && keys.indexOf(key) === at)) continue
+      reported.add(key)
+      const nearest = nearestName(key, names)
+      const problem = names.includes(key)
+        ? 'twice, and only the last one counts'
+        : `that is ignored${nearest === null ? '' : `; did you mean ${nearest}?`}`
+      warn(`${path}: ${location} has a key ${JSON.stringify(key)} ${problem}`)
+    }
+  }
+  const json = compactJson(text)
+  warnOfIgnoredKeys(json, 'the plan', ['version', 'partitions'])
+  const entryTexts = [...jsonArrayElements(new Map(jsonObjectEntries(json)).get('partitions')!)]
   const seen = new Set<string>()
   return plan.partitions.map((entry: unknown, at) => {
     const location = `entry ${at + 1} of partitions`
     if (!isObject(entry)) throw createError(`${location} is not an object`)
+    warnOfIgnoredKeys(entryTexts[at]!, location, ['topic', 'partition', 'replicas', 'log_dirs'])
     const { topic, partition, replicas, log_dirs: directories } = entry
     if (typeof topic !== 'string' || topic === '') throw createError(`${location} has no topic`)
     const text = [partition, ...(Array.isArray(replicas) ? replicas : [])].find((id) => isNumericString(id))

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parseReassignments, readReassignments } from '../../src/partitions/reassignment-file.ts'
 
-const parse = (plan: unknown) => parseReassignments(JSON.stringify(plan), 'plan.json')
+const parse = (plan: unknown) => parseReassignments(JSON.stringify(plan), 'plan.json', expect.unreachable)
 
 describe("Kafka's file of reassignments", () => {
   test('says which brokers are to have which partitions', () => {
@@ -48,21 +48,38 @@ describe("Kafka's file of reassignments", () => {
     )
   })
 
+  test('is read with one warning for each key that is ignored', () => {
+    const warnings: string[] = []
+    const entry = (partition: number): string =>
+      `{ "topic": "t", "partition": ${partition}, "replicas": [1], "replicas": [2], "logdirs": [] }`
+    const text = ` { "version": 1, "throttle": 5, "partitions": [${entry(0)}, ${entry(1)}] }`
+    expect(parseReassignments(text, 'plan.json', (warning) => warnings.push(warning))).toHaveLength(2)
+    expect(warnings).toEqual([
+      'plan.json: the plan has a key "throttle" that is ignored',
+      'plan.json: entry 1 of partitions has a key "replicas" twice, and only the last one counts',
+      'plan.json: entry 1 of partitions has a key "logdirs" that is ignored; did you mean log_dirs?',
+    ])
+  })
+
   test('is read in the encodings that editors save it in, or refused with the cause', () => {
     const folder = mkdtempSync(join(tmpdir(), 'millrace-plan-'))
     const path = join(folder, 'plan.json')
     const text = JSON.stringify({ version: 1, partitions: [one] })
     for (const bytes of [Buffer.from(`\ufeff${text}\r\n`), Buffer.from(`\ufeff${text}`, 'utf16le')]) {
       writeFileSync(path, bytes)
-      expect(readReassignments(path)).toEqual([one])
+      expect(readReassignments(path, expect.unreachable)).toEqual([one])
     }
     writeFileSync(path, Buffer.from(text.replace('"t"', '"tö"'), 'latin1'))
-    expect(() => readReassignments(path)).toThrow(/plan\.json, line 1: the file is not UTF-8/)
+    expect(() => readReassignments(path, expect.unreachable)).toThrow(
+      /plan\.json, line 1: the file is not UTF-8/,
+    )
     rmSync(folder, { recursive: true })
   })
 
   test('is refused when it is no JSON, or not there', () => {
-    expect(() => parseReassignments('{', 'plan.json')).toThrow(/^plan\.json: not JSON/)
-    expect(() => readReassignments('/nowhere/plan.json')).toThrow(/^cannot read \/nowhere\/plan\.json/)
+    expect(() => parseReassignments('{', 'plan.json', expect.unreachable)).toThrow(/^plan\.json: not JSON/)
+    expect(() => readReassignments('/nowhere/plan.json', expect.unreachable)).toThrow(
+      /^cannot read \/nowhere\/plan\.json/,
+    )
   })
 })
