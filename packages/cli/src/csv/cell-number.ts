@@ -47,6 +47,12 @@ export function withoutExponent(number: string): string {
   return `${sign}${digits.slice(0, at).replace(/^0+(?=\d)/, '')}${at < digits.length ? '.' : ''}${digits.slice(at)}`
 }
 
+/** Writes a JSON number such as 1001.0 or 1e+05 as an integer. Returns any other text as it is. */
+export function plainNumber(text: string): string {
+  if (!/^-?\d+(?:\.\d+)?(?:[eE]\+\d\d?)?$/.test(text)) return text
+  return /^(-?\d+)(?:\.0+)?$/.exec(withoutExponent(text))?.[1] ?? text
+}
+
 /** Whether this is how a spreadsheet shortens a number of 12 to 21 digits, such as 1.23457E+18 for an id. */
 export function isShortenedInteger(cell: string): boolean {
   const [, fraction = '', exponent] = /^-?\d(?:[.,](\d+))?[eE]\+(1[1-9]|20)$/.exec(cell) ?? []

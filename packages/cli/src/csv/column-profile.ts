@@ -28,6 +28,7 @@ export class ColumnProfile {
   #hasTrailingZero = false
   #hasBothSeparators = false
   #hasSmallInteger = false
+  #hasGroupOfThree = false
   /** The separator of the first cell that has two readings and ends with a zero. */
   #separatorBeforeZero: DecimalSeparator | null = null
   #firstShortened: LocatedCell | null = null
@@ -38,8 +39,6 @@ export class ColumnProfile {
   firstText: LocatedCell | null = null
   /** The separator of the first cell that can be read with only one. */
   decimalSeparator: DecimalSeparator | null = null
-  /** Whether a cell with three digits after a separator proves `decimalSeparator`, as 0.125 and 1,234.5 do. */
-  provesGroups = false
   /** Whether a cell proves `decimalSeparator`, and can't be a list. */
   provesFractions = false
   /** The formats of the dates with the year last, by their separator. */
@@ -61,13 +60,13 @@ export class ColumnProfile {
       if (withPoint === null || withComma === null) {
         const separator = withPoint === null ? ',' : '.'
         this.#hasBothSeparators ||= separator !== (this.decimalSeparator ??= separator)
-        this.provesGroups ||= /[.,]\d{3}(?!\d)/.test(cell)
         this.provesFractions ||= !looksLikeList(cell)
       } else if (withPoint !== withComma) {
         if (cell.endsWith('0')) this.#separatorBeforeZero ??= cell.includes('.') ? '.' : ','
       } else {
         this.#hasSmallInteger ||= cell.length <= 3 && cell !== '0'
       }
+      this.#hasGroupOfThree ||= /[.,]\d{3}(?!\d)/.test(cell)
       this.#addNumber(number, withPoint === withComma || withPoint === null || withComma === null, {
         line,
         cell,
@@ -88,6 +87,11 @@ export class ColumnProfile {
     // Prices have a fixed number of decimals. Beside 1.9, the cell 1.10 may be a version.
     const mayBeVersions = this.#hasTrailingZero && this.#scale === -1
     return this.#hasUnsafeInteger || this.#hasBothSeparators || mayBeVersions ? 'string' : 'number'
+  }
+
+  /** Whether the column shows what three digits after a separator mean, as 0.125 or 1,234.5 does. */
+  get provesGroups(): boolean {
+    return this.#hasGroupOfThree && this.decimalSeparator !== null
   }
 
   /** The likely thousands separator of cells such as 1.500 and 250. As fractions, they would be 1.5 and 250, or 1.500 and 250.000. */

@@ -118,8 +118,9 @@ function parseSample(sample: Buffer, dialect: CsvDialect, firstLine: number): Ca
   const rows = parser
     .push(sample)
     .filter(({ cells }) => cells.some(isFilled))
+    .toArray()
     .slice(0, SAMPLE_ROWS)
-  if (rows.length === 0 && parser.error === null) parser.end()
+  if (rows.length === 0 && parser.error === null) parser.end().toArray()
   let [width, regularRows] = [1, 0]
   // The table is the group of rows with the most cells, because a short table can have fewer rows than its title.
   for (const [length, group] of Map.groupBy(rows, ({ cells }) => cells.length))

@@ -106,7 +106,7 @@ export function choiceHint(
   [first, second]: readonly [string, string],
 ): (column: string) => string {
   return (column) =>
-    `Add ${flag} ${first} or ${flag} ${second}. For this column alone, write it as ${formatOption(flag, `${column}=${first}`)}.`
+    `Add ${flag} ${first} or ${flag} ${second} for all columns, or an option such as ${formatOption(flag, `${column}=${first}`)} for this one.`
 }
 
 function choiceCollector<Choice extends string>(

@@ -166,7 +166,7 @@ export class CsvReader {
     if (keepsSpaces) return
     const sample = sampleOf(text)
     const [trimmed = [], kept = []] = [false, true].map((keeps) =>
-      new CsvRowParser({ ...layout, keepsSpaces: keeps }, firstLine).push(sample),
+      new CsvRowParser({ ...layout, keepsSpaces: keeps }, firstLine).push(sample).toArray(),
     )
     if (
       kept.some((row, index) => index > 0 && row.cells.length > 1 && !isDeepStrictEqual(row, trimmed[index]))

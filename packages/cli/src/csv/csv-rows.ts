@@ -20,8 +20,9 @@ export interface CsvDialect {
 
 /** A spreadsheet has this many columns. A delimiter at the end of a row may add one empty cell. */
 const CELLS_MAX = 16_384
-/** Above this size, cells are counted while they are parsed. That is slower, but one row can't fill the heap. */
-const UNCOUNTED_BYTES_MAX = 2 * 1024 * 1024
+/** A text above this size has a long row. It is parsed in small batches that count their cells, which is slower but limits memory. */
+const ONE_BATCH_BYTES_MAX = 2 * 1024 * 1024
+const BATCH_ROWS = 200
 /** An unfinished row above this size is parsed again only when it has grown fourfold, which keeps the time linear. */
 const EAGER_BYTES_MAX = 16 * 1024
 const QUOTE_HINT =
@@ -53,21 +54,31 @@ export class CsvRowParser {
   }
 
   /** @param block whole lines */
-  push(block: Buffer): CsvRow[] {
+  *push(block: Buffer): Generator<CsvRow> {
     this.#pending.push(block)
     this.#pendingBytes += block.length
-    return this.#pendingBytes < this.#retryBytes ? [] : this.#parsePending(false)
+    if (this.#pendingBytes >= this.#retryBytes) yield* this.#parsePending(false)
   }
 
-  end(): CsvRow[] {
+  end(): Generator<CsvRow> {
     return this.#parsePending(true)
   }
 
-  #parsePending(isEnd: boolean): CsvRow[] {
-    const text = Buffer.concat(this.#pending)
+  *#parsePending(isEnd: boolean): Generator<CsvRow> {
+    let text: Buffer = Buffer.concat(this.#pending)
     this.#pending = []
     this.#pendingBytes = this.#retryBytes = 0
-    const options = text.length > UNCOUNTED_BYTES_MAX ? { ...this.#options, cast: countCell } : this.#options
+    while (text.length > ONE_BATCH_BYTES_MAX) {
+      const firstLine = this.#line
+      const rows = this.#parse(text, { ...this.#options, cast: countCell, to: BATCH_ROWS }, isEnd)
+      yield* rows
+      if (rows.length < BATCH_ROWS) return
+      text = skipLines(text, this.#line - firstLine)
+    }
+    yield* this.#parse(text, this.#options, isEnd)
+  }
+
+  #parse(text: Buffer, options: Options, isEnd: boolean): CsvRow[] {
     try {
       return this.#numberRows(parse(text, options))
     } catch (error) {

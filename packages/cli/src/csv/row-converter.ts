@@ -12,7 +12,7 @@ import { compactJson, isJson } from '../records/json-text.ts'
 import { readTimestamp } from './cell-date.ts'
 import { CellError, type GuessListener, quoteCell } from './cell-error.ts'
 import { type CellStyle, cellToJson, SHORTENED_PROBLEM } from './cell-json.ts'
-import { isShortenedInteger } from './cell-number.ts'
+import { isShortenedInteger, plainNumber } from './cell-number.ts'
 import type { ColumnMapping } from './column-mapping.ts'
 import type { CsvOptions } from './csv-options.ts'
 import type { CsvRow } from './csv-rows.ts'
@@ -36,8 +36,6 @@ interface ConverterOptions {
   readonly keyText: CsvOptions['keyText']
   readonly notices: Notices
 }
-
-const WHOLE_FRACTION = /^(-?\d+)\.0+$/
 
 export class RowConverter implements FieldSource {
   readonly #options: ConverterOptions
@@ -171,9 +169,7 @@ export class RowConverter implements FieldSource {
       valueShape === null ? cell : cellToJson(this.#cell(column), valueShape, this.#styles[column]!)
     if (/^(?:[[{]|null$)/.test(json)) return null
     const text =
-      valueShape !== null && json.startsWith('"')
-        ? (JSON.parse(json) as string)
-        : json.replace(WHOLE_FRACTION, '$1')
+      valueShape !== null && json.startsWith('"') ? (JSON.parse(json) as string) : plainNumber(json)
     if (text === cell) return null
     if (keyText === 'value') return { json, text }
     // Other producers may use a code such as 007 or 20241231 as the key, or a version such as 1.0.

@@ -196,6 +196,7 @@ describe('a key', () => {
     ['31.12.2024', '--column-type k=date --ignore-column k', '2024-12-31', /gives the key/],
     ['007', '--column-type k=number', '007', /as it is written.*--key-text value/],
     ['1001.0', '', '1001.0', /as it is written.*--key-text value/],
+    ['1e+05', '--key-text value', '100000', /^columns.*$/],
     ['1001.0', '--key-text value', '1001', /^columns.*$/],
     ['TRUE', '--key-text cell', 'TRUE', /^columns.*$/],
     ['1001', '', '1001', /^columns.*$/],
@@ -262,6 +263,14 @@ describe('a stream', () => {
       '{"n":3,"text":"c"}',
       '{"n":4,"text":"d"}',
     ])
+  })
+
+  test('gives the rows that follow a long row in the same chunk', async () => {
+    const rows = Array.from({ length: 450 }, (_, n) => `${n},a\n`).join('')
+    const chunk = Buffer.from(`${rows}2,"${'x\n'.repeat(1_100_000)}"\n${rows}`)
+    const values = await Array.fromAsync(valuesOf([HEAD, chunk]))
+    expect(values).toHaveLength(1100 + 901)
+    expect(values.slice(-450)).toEqual(values.slice(1100, 1550))
   })
 
   test('is read no faster than its records are taken', async () => {
