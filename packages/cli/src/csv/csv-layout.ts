@@ -115,12 +115,8 @@ export function sampleOf(text: Buffer): Buffer {
 
 function parseSample(sample: Buffer, dialect: CsvDialect, firstLine: number): Candidate {
   const parser = new CsvRowParser(dialect, firstLine)
-  const rows = parser
-    .push(sample)
-    .filter(({ cells }) => cells.some(isFilled))
-    .toArray()
-    .slice(0, SAMPLE_ROWS)
-  if (rows.length === 0 && parser.error === null) parser.end().toArray()
+  const rows = [...parser.push(sample)].filter(({ cells }) => cells.some(isFilled)).slice(0, SAMPLE_ROWS)
+  if (rows.length === 0 && parser.error === null) Array.from(parser.end())
   let [width, regularRows] = [1, 0]
   // The table is the group of rows with the most cells, because a short table can have fewer rows than its title.
   for (const [length, group] of Map.groupBy(rows, ({ cells }) => cells.length))

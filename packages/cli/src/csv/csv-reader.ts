@@ -71,7 +71,8 @@ export class CsvReader {
     if (isDeepStrictEqual(styles, profile.styles())) {
       if (failure !== null) throw failure
     } else {
-      for await (const batch of this.read(open(), false)) Array.from(batch)
+      // Conversion is lazy, so iterate over each batch to check its rows.
+      for await (const batch of this.read(open(), false)) for (const _ of batch);
     }
   }
 
@@ -166,7 +167,7 @@ export class CsvReader {
     if (keepsSpaces) return
     const sample = sampleOf(text)
     const [trimmed = [], kept = []] = [false, true].map((keeps) =>
-      new CsvRowParser({ ...layout, keepsSpaces: keeps }, firstLine).push(sample).toArray(),
+      Array.from(new CsvRowParser({ ...layout, keepsSpaces: keeps }, firstLine).push(sample)),
     )
     if (
       kept.some((row, index) => index > 0 && row.cells.length > 1 && !isDeepStrictEqual(row, trimmed[index]))
