@@ -66,7 +66,7 @@ export class ColumnProfile {
       } else {
         this.#hasSmallInteger ||= cell.length <= 3 && cell !== '0'
       }
-      this.#hasGroupOfThree ||= /[.,]\d{3}(?!\d)/.test(cell)
+      this.#hasGroupOfThree ||= withPoint !== withComma && /[.,]\d{3}(?!\d)/.test(cell)
       this.#addNumber(number, withPoint === withComma || withPoint === null || withComma === null, {
         line,
         cell,

@@ -72,7 +72,7 @@ export class CsvReader {
       if (failure !== null) throw failure
     } else {
       // Conversion is lazy, so iterate over each batch to check its rows.
-      for await (const batch of this.read(open(), false)) for (const _ of batch);
+      for await (const batch of this.read(open(), false)) for (const record of batch) void record
     }
   }
 

@@ -81,24 +81,19 @@ export class DataRows {
     const { names, rowWidth, delimiter } = this.#layout
     if (cells.length === names.length) return row
     const problem = `has ${plural(cells.length, 'cell')}, but there ${names.length === 1 ? 'is' : 'are'} ${plural(names.length, 'column')}`
-    const lastLine = line + countLineBreaks(cells.join())
-    const quoteHint =
-      lastLine === line
-        ? ''
-        : ` A quote continues this row to line ${lastLine}; if it is an ordinary character, add --quoting none.`
     if (cells.length > names.length) {
       if (cells.length === rowWidth && !cells.slice(names.length).some(isFilled)) return row
       throw badLineError(
         line,
         problem,
-        `Put quotes around cells that contain ${JSON.stringify(delimiter)}, or check --delimiter and --header-line.${quoteHint}`,
+        `Put quotes around cells that contain ${JSON.stringify(delimiter)}, or check --delimiter and --header-line.${quoteHint(row)}`,
       )
     }
     if (cells.length >= this.#namedWidth || this.#options.allowShortRows === true) return row
     throw badLineError(
       line,
       `${problem}; it starts with ${quoteCell(cells[0]!)}`,
-      `Add --skip-lines ${line} if it is not a record, or --allow-short-rows if its last cells are empty.${quoteHint}`,
+      `Add --skip-lines ${line} if it is not a record, or --allow-short-rows if its last cells are empty.${quoteHint(row)}`,
     )
   }
 }
@@ -109,6 +104,12 @@ export function totalsError(line: number, reason: string): Error {
     `${reason}, so it looks like a row of totals`,
     'Add --skip-lines last to leave it out, or --skip-lines none to store it.',
   )
+}
+
+function quoteHint({ line, cells }: CsvRow): string {
+  const lastLine = line + countLineBreaks(cells.join())
+  if (lastLine === line) return ''
+  return ` A quote continues this row to line ${lastLine}; if it is an ordinary character, add --quoting none.`
 }
 
 /** Whether most of the first lines of the text have a row's number of cells, and are not sentences or addresses. */
