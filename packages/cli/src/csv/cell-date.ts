@@ -1,9 +1,7 @@
 /** Converts dates and times, as people and spreadsheets write them, to ISO 8601. Pure. */
 import { parseDateTime } from '../records/date-time.ts'
 import { CellError, type GuessListener } from './cell-error.ts'
-import { choiceHint } from './csv-options.ts'
-
-export type DateOrder = 'dmy' | 'mdy'
+import { choiceHint, type DateOrder } from './csv-options.ts'
 
 export interface DateStyle {
   /** The order of dates with the year last, by their separator. It is missing if neither the file nor an option tells it. */

@@ -3,12 +3,11 @@ import { nearestName } from '@millrace/base'
 import type { ValueShape } from '@millrace/schemas/tools'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { type RecordEncoders, schemaNameOf } from '../records/record-encoding.ts'
-import type { DateOrder } from './cell-date.ts'
 import { quoteCell } from './cell-error.ts'
 import { ANY_SHAPE } from './cell-json.ts'
 import type { DecimalSeparator } from './cell-number.ts'
 import type { CsvLayout } from './csv-layout.ts'
-import { ALL_COLUMNS, type ColumnType, type CsvOptions, formatOption } from './csv-options.ts'
+import { ALL_COLUMNS, type ColumnType, type CsvOptions, type DateOrder, formatOption } from './csv-options.ts'
 import { isExportedHeader, isRecordColumn, RECORD_COLUMNS, toFieldPath } from './exported-cell.ts'
 import {
   addColumn,

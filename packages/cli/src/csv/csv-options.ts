@@ -1,11 +1,12 @@
 /** The options that describe a CSV file. Each one settles something that a file may leave open. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { integerParser, parseSeparator } from '../options/options.ts'
-import type { DateOrder } from './cell-date.ts'
 import type { DecimalSeparator } from './cell-number.ts'
 
 const COLUMN_TYPES = ['string', 'number', 'boolean', 'date', 'timestamp', 'json'] as const
 export type ColumnType = (typeof COLUMN_TYPES)[number]
+export type DateOrder = 'dmy' | 'mdy'
+
 export const ALL_COLUMNS = ''
 
 interface SkippedLines {

@@ -4,10 +4,11 @@
  * An option counts first, then the column's own cells, and then the cells of the same format in other columns, if they agree.
  * Cells of another format allow only a guess, which is reported for a cell that has two readings.
  */
-import type { DateFormat, DateOrder, DateStyle } from './cell-date.ts'
+import type { DateFormat, DateStyle } from './cell-date.ts'
 import type { CellStyle } from './cell-json.ts'
 import type { DecimalSeparator } from './cell-number.ts'
 import type { ColumnProfile } from './column-profile.ts'
+import type { DateOrder } from './csv-options.ts'
 
 type NumberStyle = Pick<
   CellStyle,
