@@ -32,6 +32,11 @@ export function readNumber(cell: string, separator: DecimalSeparator, isDeclared
   return `${sign === '' || sign === '+' ? '' : '-'}${digits}${fraction === undefined ? '' : `.${fraction}`}${exponent}`
 }
 
+/** Whether the cell can also be a list of two whole numbers, as 1,3 can. */
+export function looksLikeList(cell: string): boolean {
+  return /^(?:0,[1-9]|[1-9]\d*,[1-9]\d*)$/.test(cell)
+}
+
 /** Writes a JSON number without an exponent. */
 export function withoutExponent(number: string): string {
   const [, sign, whole, fraction = '', exponent] = /^(-?)(\d+)(?:\.(\d+))?[eE](.+)$/.exec(number) ?? []
@@ -40,6 +45,12 @@ export function withoutExponent(number: string): string {
   const digits = '0'.repeat(Math.max(0, 1 - point)) + (whole + fraction).padEnd(point, '0')
   const at = Math.max(1, point)
   return `${sign}${digits.slice(0, at).replace(/^0+(?=\d)/, '')}${at < digits.length ? '.' : ''}${digits.slice(at)}`
+}
+
+/** Writes a JSON number such as 1001.0 or 1e+05 as an integer. Returns any other text as it is. */
+export function plainNumber(text: string): string {
+  if (!/^-?\d+(?:\.\d+)?(?:[eE]\+\d\d?)?$/.test(text)) return text
+  return /^(-?\d+)(?:\.0+)?$/.exec(withoutExponent(text))?.[1] ?? text
 }
 
 /** Whether this is how a spreadsheet shortens a number of 12 to 21 digits, such as 1.23457E+18 for an id. */
