@@ -7,11 +7,15 @@ export interface ChaosTarget extends AsyncDisposable {
   /** Addresses of all brokers, as `host:port,…`. */
   readonly bootstrap: string
   /** The command that a client must run under, if it can't reach those addresses otherwise. */
-  readonly clientPrefix?: string
+  readonly clientPrefix?: string | undefined
   /** Names of all nodes, `broker-1`, `controller-101`, … */
   readonly nodes: readonly string[]
   /** What can't be done to this target, with the reason. */
   readonly missing: ReadonlyMap<FaultKind, string>
+  /** Whether the end of a node's process also ends the link faults that were injected at it, or aimed at it. */
+  readonly forgetsLinkFaults: { readonly ofSender: boolean; readonly ofReceiver: boolean }
+  /** Whether `wipe` also makes room on a full disk. */
+  readonly wipeFreesDisk: boolean
   states(): Promise<ReadonlyMap<string, NodeState>>
   /** One sentence for each node that exited unexpectedly. */
   crashes(): Promise<readonly string[]>

@@ -41,6 +41,9 @@ function targetOf(
     bootstrap: cluster.bootstrap,
     nodes: cluster.services,
     missing,
+    // Packet filter rules end with their container's process. A container that was taken off the network stays off.
+    forgetsLinkFaults: { ofSender: !missing.has('oneway'), ofReceiver: false },
+    wipeFreesDisk: true,
     states: () => cluster.states(),
     async crashes() {
       const crashed = [...(await cluster.restarts())].filter(([, restarts]) => restarts > 0)

@@ -1,6 +1,7 @@
 /** Manual faults for a running cluster. Each is started by one command and undone by another. */
-import { type ChaosTarget, isolateFromBrokers, restartAll } from './chaos-target.ts'
+import { isolateFromBrokers, restartAll } from './chaos-target.ts'
 import { type FaultKind, SLOW_SYNC_MS } from './fault.ts'
+import type { TrackedTarget } from './tracked-target.ts'
 
 /** Callbacks for recording manual faults in the history. */
 export interface HandEvents {
@@ -20,7 +21,7 @@ export class HandError extends Error {
 }
 
 export const HAND_COMMANDS = {
-  status: { takes: [], about: 'every node, and whether it runs' },
+  status: { takes: [], about: 'every node, whether it runs, and its active faults' },
   kill: { takes: ['NODE'], about: 'SIGKILL' },
   stop: { takes: ['NODE'], about: 'SIGTERM' },
   start: { takes: ['NODE'], about: 'starts it again' },
@@ -58,12 +59,12 @@ export function requireArguments(name: HandCommandName, args: readonly string[])
 }
 
 export class Hand {
-  readonly #target: ChaosTarget
+  readonly #target: TrackedTarget
   readonly #events: HandEvents
   /** What links suffer from at the moment. */
   readonly #onLinks = new Map<string, readonly [FaultKind, string]>()
 
-  constructor(target: ChaosTarget, events: HandEvents) {
+  constructor(target: TrackedTarget, events: HandEvents) {
     this.#target = target
     this.#events = events
   }
@@ -83,7 +84,7 @@ export class Hand {
     const [first = '', second = ''] = args
     this.#require(name, first, states.get(first))
     await this.#do(name, first, second)
-    return statusText(await this.#target.states())
+    return await statusText(this.#target)
   }
 
   #require(name: HandCommandName, node: string, state: string | undefined): void {
@@ -194,6 +195,11 @@ export class Hand {
   }
 }
 
-function statusText(states: ReadonlyMap<string, string>): string {
-  return [...states].map(([name, state]) => `${name} ${state}`).join('\n')
+async function statusText(target: TrackedTarget): Promise<string> {
+  return [...(await target.states())]
+    .flatMap(([name, state]) => [
+      `${name} ${state}`,
+      ...target.faultsOf(name).map(({ kind, detail }) => `  ${kind}: ${detail}`),
+    ])
+    .join('\n')
 }

@@ -36,6 +36,9 @@ class KubernetesTarget implements ChaosTarget {
   readonly clientPrefix = 'scripts/kubernetes exec'
   readonly nodes = NODES
   readonly missing = NOT_ON_KUBERNETES
+  /** A replacement pod has no packet filter rules, and a new address. */
+  readonly forgetsLinkFaults = { ofSender: true, ofReceiver: true }
+  readonly wipeFreesDisk = true
   readonly #release: ChartRelease
   readonly #links = new ContainerLinks()
   /** Ids of containers. */

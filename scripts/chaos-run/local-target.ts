@@ -37,6 +37,9 @@ function targetOf(cluster: Cluster, missing: ReadonlyMap<FaultKind, string>): Ch
     bootstrap: cluster.bootstrap,
     nodes: [...named.keys()],
     missing,
+    // The proxies outlive the nodes, and the file that fills a disk is outside the data directory.
+    forgetsLinkFaults: { ofSender: false, ofReceiver: false },
+    wipeFreesDisk: false,
     states: async () => new Map([...named].map(([name, node]) => [name, stateOf(node)])),
     crashes: async () => [...named].flatMap(([name, node]) => crashOf(name, node)),
     kill: (name) => on(name).kill(),

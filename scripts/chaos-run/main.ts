@@ -21,9 +21,9 @@
  * A run starts three controllers and three brokers, and stops them at the end. The target kubernetes has three pods with
  * both roles, always in the cluster of scripts/kubernetes.
  *
- * Exit code: 0 nothing is wrong; 1 an acknowledged record was lost, duplicated or reordered, a transaction was torn or did
- * not end, a node exited by itself, a trial failed, or a resource kept growing in a soak; 2 undecided, or invalid arguments;
- * 3 this machine can't run the chosen target.
+ * Exit code: 0 nothing is wrong, even if the verdict is partial; 1 an acknowledged record was lost, duplicated or reordered,
+ * a transaction was torn or did not end, a node exited by itself, a trial failed, or a resource kept growing in a soak;
+ * 2 undecided, or invalid arguments; 3 this machine can't run the chosen target.
  */
 import { createWriteStream, existsSync, mkdtempSync } from 'node:fs'
 import { once } from 'node:events'
@@ -48,6 +48,7 @@ import { command } from './control-socket.ts'
 import { type FaultKind, FAULTS } from './fault.ts'
 import { HAND_COMMANDS, HandError, isHandCommand, requireArguments } from './hand.ts'
 import { judgeHistory } from './judge-history.ts'
+import { TrackedTarget } from './tracked-target.ts'
 import { View } from './view.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
@@ -95,7 +96,7 @@ async function main([name, ...args]: string[]): Promise<number> {
 
 async function run(options: RunArguments): Promise<number> {
   if (options.target === 'kubernetes' && LOADED_IMAGE === undefined) {
-    possibleFaults((await import('./kubernetes-target.ts')).NOT_ON_KUBERNETES, options)
+    requireChosenFaults((await import('./kubernetes-target.ts')).NOT_ON_KUBERNETES, options)
     return await repeatInKubernetes()
   }
   const seed = options.seed ?? Math.floor(Math.random() * SEED_LIMIT)
@@ -108,11 +109,11 @@ async function run(options: RunArguments): Promise<number> {
   const { runChaos } = await import('./run.ts')
   let problems: readonly string[]
   {
-    await using target = await bringUp(options, options.faults)
-    const faults = possibleFaults(target.missing, options)
+    await using target = new TrackedTarget(await bringUp(options, options.faults))
+    requireChosenFaults(target.missing, options)
     view.say(`${target.nodes.join(', ')} at ${target.bootstrap}`)
     const durationMs = options.minutes * 60_000
-    const how = { ...options, faults, target, seed, durationMs, kcat, historyFile, view, signal }
+    const how = { ...options, target, seed, durationMs, kcat, historyFile, view, signal }
     const summary = await runChaos(how)
     problems = summary.problems
   }
@@ -143,7 +144,7 @@ async function up(args: readonly string[]): Promise<number> {
   if (options.target === 'kubernetes' && LOADED_IMAGE === undefined) return await repeatInKubernetes()
   const signal = interruption()
   const { holdUp } = await import('./up.ts')
-  await using target = await bringUp(options, Object.keys(FAULTS) as FaultKind[])
+  await using target = new TrackedTarget(await bringUp(options, Object.keys(FAULTS) as FaultKind[]))
   return (await holdUp(target, view, signal)) ? 0 : VerdictCode.undecided
 }
 
@@ -197,18 +198,14 @@ async function repeatInKubernetes(): Promise<number> {
   return code ?? INTERRUPTED
 }
 
-/** Reports unsupported faults before anything is broken. It is an error if the user named one explicitly. */
-function possibleFaults(
+/** A run leaves out the unsupported ones of the default faults, but it is an error if the user named one. */
+function requireChosenFaults(
   missing: ChaosTarget['missing'],
   { faults, areFaultsChosen }: RunArguments,
-): FaultKind[] {
-  return faults.filter((kind) => {
-    const reason = missing.get(kind)
-    if (reason === undefined) return true
-    if (areFaultsChosen) throw new UsageError(`--faults: ${kind} can't be done here: ${reason}`)
-    view.say(`NOT TESTED: ${kind}: ${reason}`)
-    return false
-  })
+): void {
+  const kind = faults.find((each) => missing.has(each))
+  if (areFaultsChosen && kind !== undefined)
+    throw new UsageError(`--faults: ${kind} can't be done here: ${missing.get(kind)}`)
 }
 
 async function requireWritable(file: string): Promise<void> {

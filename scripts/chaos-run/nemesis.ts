@@ -9,7 +9,7 @@ export interface NemesisEvents {
   /** @param node the affected node; null for all */
   onFault(fault: PlannedFault, node: string | null): void
   onHealed(fault: PlannedFault, node: string | null): void
-  onSkipped(fault: PlannedFault, reason: string): void
+  onSkipped(kind: FaultKind, reason: string): void
   /** A node has exited unexpectedly. */
   onCrash(crash: string): void
 }
@@ -50,12 +50,15 @@ export class Nemesis {
       const elapsedMs = (): number => performance.now() - startMs
       const isFirst = faults.find(({ kind }) => kind === fault.kind) === fault
       if (!isFirst && fault.atMs + lateMs + fault.durationMs > durationMs) {
-        this.#events.onSkipped(fault, 'too late')
+        this.leaveOut(
+          fault.kind,
+          'earlier faults took longer than planned, so there was no time to repeat it',
+        )
         continue
       }
       await pause(fault.atMs + lateMs - elapsedMs(), signal)
-      if (signal.aborted) return
-      await this.#one(fault, signal)
+      if (signal.aborted) this.leaveOut(fault.kind, 'the run was interrupted')
+      else await this.#one(fault, signal)
       lateMs = Math.max(lateMs, elapsedMs() - fault.atMs - fault.durationMs)
     }
   }
@@ -69,10 +72,16 @@ export class Nemesis {
     this.#recorder.record({ proc: PROC, f: 'nemesis', type: 'ok', mops: [['n', kind, node]] })
   }
 
+  /** Writes the omission to the history, so that a later check of the file also calls its verdict partial. */
+  leaveOut(kind: FaultKind, reason: string): void {
+    this.#recorder.record({ proc: PROC, f: 'nemesis', type: 'fail', mops: [['n', kind, null]], err: reason })
+    this.#events.onSkipped(kind, reason)
+  }
+
   async #one(fault: PlannedFault, signal: AbortSignal): Promise<void> {
     // The wiped disk must not hold the only good copy of a record.
     if (fault.kind === 'wipe' && !(await this.#eye.allInSync(IN_SYNC_MS, signal)))
-      return this.#events.onSkipped(fault, 'not all replicas are in sync')
+      return this.leaveOut(fault.kind, 'not all replicas are in sync')
     const node = fault.aim === null ? null : await this.#eye.nodeOf(fault.aim)
     this.#events.onFault(fault, node)
     this.began(fault.kind, node)
@@ -122,7 +131,7 @@ export class Nemesis {
         return target.freeDisk(node)
       case 'corrupt':
         if (await target.corruptSegment(node)) return wait()
-        return this.#events.onSkipped(fault, `${node} has no records`)
+        return this.leaveOut(kind, `${node} has no records`)
       case 'hung-disk':
       case 'slow-disk':
         await target.delaySyncs(node, kind === 'hung-disk' ? Infinity : SLOW_SYNC_MS)

@@ -4,7 +4,6 @@ import { finished } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HistoryRecorder } from '@millrace/checker'
 import { WAIT_MS } from '../../test/rig/time-limits.ts'
-import type { ChaosTarget } from './chaos-target.ts'
 import { ClusterEye } from './cluster-eye.ts'
 import { ControlSocket } from './control-socket.ts'
 import type { FaultKind, PlannedFault } from './fault.ts'
@@ -12,14 +11,16 @@ import { Hand } from './hand.ts'
 import { answerByHand } from './hand-answer.ts'
 import { Nemesis, type NemesisEvents } from './nemesis.ts'
 import { rest } from './rest.ts'
-import { schedule } from './schedule.ts'
+import { minutesForAllKinds, schedule } from './schedule.ts'
+import type { TrackedTarget } from './tracked-target.ts'
 import type { View } from './view.ts'
 import { Workload } from './workload.ts'
 
 export interface RunOptions {
-  readonly target: ChaosTarget
+  readonly target: TrackedTarget
   readonly seed: number
   readonly durationMs: number
+  /** Those that the target does not support are left out. */
   readonly faults: readonly FaultKind[]
   readonly replicationFactor: number
   readonly topics: number
@@ -77,7 +78,6 @@ class Run {
   readonly #topics: readonly string[]
   readonly #crashes = new Set<string>()
   #startMs = 0
-  #now = ''
   #isWriting = true
 
   constructor(options: RunOptions, recorder: HistoryRecorder) {
@@ -98,7 +98,7 @@ class Run {
   }
 
   async run(): Promise<RunSummary> {
-    const { target, seed, durationMs, faults, signal } = this.#options
+    const { target, durationMs, signal } = this.#options
     await this.#workload.createTopics()
     await using parts = new AsyncDisposableStack()
     const eye = parts.use(
@@ -107,8 +107,7 @@ class Run {
     const nemesis = new Nemesis({ target, recorder: this.#recorder, eye, events: this.#events() })
     parts.use(await this.#takeCommands(nemesis))
     this.#startMs = performance.now()
-    const planned = schedule({ seed, durationMs, faults, nodes: target.nodes })
-    this.#say(`faults planned by seed ${seed}: ${planned.length}`)
+    const planned = this.#plan(nemesis)
     const writing = this.#workload.run()
     const showing = this.#keepShowing()
     try {
@@ -127,6 +126,20 @@ class Run {
     this.#say('reading everything with fresh clients')
     await this.#workload.readAll()
     return { problems: [...this.#crashes, ...unsettled] }
+  }
+
+  #plan(nemesis: Nemesis): PlannedFault[] {
+    const { target, seed, durationMs, faults: wanted } = this.#options
+    const options = { seed, faults: wanted.filter((kind) => !target.missing.has(kind)), nodes: target.nodes }
+    const planned = schedule({ ...options, durationMs })
+    this.#say(`faults planned by seed ${seed}: ${planned.length}`)
+    for (const kind of wanted.filter((each) => planned.every((fault) => fault.kind !== each)))
+      nemesis.leaveOut(
+        kind,
+        target.missing.get(kind) ??
+          `the run is too short; this seed needs --minutes ${minutesForAllKinds(options)}`,
+      )
+    return planned
   }
 
   /** What is broken by hand still is. */
@@ -162,14 +175,10 @@ class Run {
   #events(): NemesisEvents {
     return {
       onFault: (fault, node) => {
-        this.#now = nameOf(fault, node)
-        this.#say(`✗ ${this.#now}${fault.skewMs === 0 ? '' : ` by ${fault.skewMs / 1000} s`}`)
+        this.#say(`✗ ${nameOf(fault, node)}${fault.skewMs === 0 ? '' : ` by ${fault.skewMs / 1000} s`}`)
       },
-      onHealed: (fault, node) => {
-        this.#now = ''
-        this.#say(`✓ ${nameOf(fault, node)} is over`)
-      },
-      onSkipped: (fault, reason) => this.#say(`– ${nameOf(fault, fault.aim)} left out: ${reason}`),
+      onHealed: (fault, node) => this.#say(`✓ ${nameOf(fault, node)} is over`),
+      onSkipped: (kind, reason) => this.#say(`– ${kind} left out: ${reason}`),
       onCrash: (crash) => {
         this.#crashes.add(crash)
         this.#say(`! ${crash}`)
@@ -192,10 +201,11 @@ class Run {
     const progress = `${this.#elapsed()} of ${total} s  ${acknowledged} acknowledged, ${uncertain} uncertain${silence}`
     if (!view.isLive) return view.status([progress])
     const states = await target.states()
+    const broken = target.nodes.flatMap((node) => target.faultsOf(node).map(({ kind }) => `${kind} ${node}`))
     view.status([
       progress,
       [...states].map(([name, state]) => `${MARKS[state]} ${name}`).join('  '),
-      this.#now === '' ? 'nothing is broken' : `broken: ${this.#now}`,
+      broken.length === 0 ? 'nothing is broken' : `broken: ${[...new Set(broken)].join(', ')}`,
     ])
   }
 

@@ -50,6 +50,14 @@ export function schedule({ seed, durationMs, faults, nodes }: ScheduleOptions): 
   return planned
 }
 
+/** The length of the shortest run with this seed that has every kind of fault, rounded up to a tenth of a minute. */
+export function minutesForAllKinds(options: Omit<ScheduleOptions, 'durationMs'>): number {
+  const { length } = options.faults
+  // No fault takes a minute, even with the pause after it.
+  const last = schedule({ ...options, durationMs: length * 60_000 })[length - 1]!
+  return Math.ceil((last.atMs + last.durationMs + LAST_CALM_MS + 1) / 6000) / 10
+}
+
 /** Nodes that matter most are hit most often. */
 function aimOf(rng: Rng, kind: FaultKind, nodes: readonly string[]): string | null {
   const { to } = FAULTS[kind]

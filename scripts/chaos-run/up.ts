@@ -1,13 +1,13 @@
 /** Runs a cluster without clients or scheduled faults until it is stopped, for injecting faults by hand. */
 import { once } from 'node:events'
-import type { ChaosTarget } from './chaos-target.ts'
 import { ControlSocket } from './control-socket.ts'
 import { Hand } from './hand.ts'
 import { answerByHand } from './hand-answer.ts'
+import type { TrackedTarget } from './tracked-target.ts'
 import type { View } from './view.ts'
 
 /** @returns whether it took commands */
-export async function holdUp(target: ChaosTarget, view: View, signal: AbortSignal): Promise<boolean> {
+export async function holdUp(target: TrackedTarget, view: View, signal: AbortSignal): Promise<boolean> {
   const hand = new Hand(target, { began: () => undefined, ended: () => undefined })
   const down = new AbortController()
   await using control = await ControlSocket.open(async (words) => {

@@ -13,7 +13,7 @@ import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { FROM_SOURCES } from '../rig/from-sources.ts'
 import { ControlSocket } from '../../scripts/chaos-run/control-socket.ts'
 import { FAULTS, type FaultKind } from '../../scripts/chaos-run/fault.ts'
-import { schedule } from '../../scripts/chaos-run/schedule.ts'
+import { minutesForAllKinds, schedule } from '../../scripts/chaos-run/schedule.ts'
 import { View } from '../../scripts/chaos-run/view.ts'
 import { root } from '../rig/broker-process.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
@@ -86,6 +86,15 @@ describe('a schedule', () => {
     }
   })
 
+  it('has every kind in the time that it asks for, and not in less', () => {
+    for (let seed = 0; seed < 50; seed++) {
+      const options = { seed, faults: ALL, nodes: NODES }
+      const durationMs = minutesForAllKinds(options) * MINUTE_MS
+      expect(schedule({ ...options, durationMs }).length).toBeGreaterThanOrEqual(ALL.length)
+      expect(schedule({ ...options, durationMs: durationMs - 6001 }).length).toBeLessThan(ALL.length)
+    }
+  })
+
   it('has no faults when none are asked for', () => {
     expect(of(7, [])).toEqual([])
   })
@@ -153,6 +162,17 @@ describe('a run of half a minute with a killed, a paused and a cut off node', ()
   })
 })
 
+it('a run that is too short for its faults names them in a partial verdict, and so does a later check', async () => {
+  const short = join(folder, 'short.ndjson')
+  const run = await chaos('run', '--minutes', '0.05', '--faults', 'kill,pause', '--history', short)
+  for (const { code, output } of [run, await chaos('check', short)]) {
+    expect(output).toMatch(
+      /^verdict: .* PARTIAL.*\n {2}kill, pause: the run is too short; .* --minutes 0\.\d$/m,
+    )
+    expect(code).toBe(0)
+  }
+})
+
 it('a cluster under load repairs damaged files by itself, on one node and on all replicas', async () => {
   const { code, output } = await chaos('trials', '--one-node', '5', '--all-replicas', '1', '--seed', '7')
   expect(output).toContain('verdict: all 6 trials passed')
@@ -166,16 +186,41 @@ describe('a cluster that is up', () => {
     await printed(up.stdout, 'takes commands')
     const hand = async (...args: string[]): Promise<string> => (await chaos(...args)).output
     expect(await hand('status')).toContain('broker-2 running')
-    expect(await hand('kill', 'broker-2')).toContain('broker-2 down')
+    expect(await hand('kill', 'broker-2')).toContain('broker-2 down\n  kill: ')
     expect(await hand('kill', 'broker-2')).toContain('broker-2 is down')
     expect(await hand('start', 'broker-2')).toContain('broker-2 running')
-    expect(await hand('pause', 'broker-1')).toContain('broker-1 paused')
+    expect(await hand('pause', 'broker-1')).toContain('broker-1 paused\n  pause: ')
     expect(await hand('resume', 'broker-1')).toContain('broker-1 running')
     expect((await chaos('cut', 'broker-1', 'broker-3')).code).toBe(0)
     for (const command of ['cut-brokers', 'hung-disk', 'slow-disk', 'heal-disk'])
       expect(await hand(command, 'broker-1')).toContain('broker-1 running')
     expect(await hand('corrupt', 'broker-1')).toContain('broker-1 has no records')
-    expect((await chaos('heal')).code).toBe(0)
+    await hand('clock', 'broker-2', '-60')
+    await hand('slow-disk', 'broker-2')
+    await hand('slow', 'controller-101')
+    await hand('cut-oneway', 'controller-102', 'broker-1')
+    expect((await hand('status')).trimEnd().split('\n')).toEqual([
+      'controller-101 running',
+      '  slow: its links to other nodes are slow and narrow',
+      'controller-102 running',
+      '  oneway: what it sends to broker-1 is lost',
+      'controller-103 running',
+      'broker-1 running',
+      '  partition: nothing passes between it and broker-2',
+      '  partition: nothing passes between it and broker-3',
+      'broker-2 running',
+      '  partition: nothing passes between it and broker-1',
+      '  clock: its clock is 60 s behind',
+      '  slow-disk: each of its syncs takes 800 ms',
+      'broker-3 running',
+      '  partition: nothing passes between it and broker-1',
+    ])
+    await hand('clock', 'broker-2', '0')
+    await hand('heal-disk', 'broker-2')
+    expect(await chaos('heal')).toEqual({
+      code: 0,
+      output: NODES.map((node) => `${node} running\n`).join(''),
+    })
     expect(await hand('kill', 'broker-9')).toContain("there is no node 'broker-9'")
     expect(await hand('down')).toContain('going down')
     expect((await exit)[0]).toBe(0)

@@ -70,6 +70,8 @@ class Trials {
     view.say(
       `verdict: ${failures > 0 ? `${failures} failed of ${length} trials` : `all ${length} trials passed`}`,
     )
+    if (length < this.#total)
+      view.say(`This verdict is PARTIAL, because only ${length} of ${this.#total} trials ran.`)
     if (failures > 0) return VerdictCode.wrong
     return length < this.#total ? VerdictCode.undecided : 0
   }

@@ -28,7 +28,7 @@ export type RecordValue = number | string
  * - `watch`: offsets that a broker reported to a client.
  * - `commit`, `committed`: a group's offsets.
  * - `own`: the partitions that a member owns.
- * - `nemesis`: a fault begins (`invoke`) or ends (any other type).
+ * - `nemesis`: a fault begins (`invoke`) or ends (any other type). A chaos run writes `fail` for a fault that it left out.
  * - `mode`: what the run promises.
  */
 export type OperationKind =
