@@ -1,5 +1,5 @@
 # Three controllers and three brokers on a private network, each with a volume of its own; clients on this machine
-# connect to 127.0.0.1:19091, :19092, :19093. See README.md beside this file.
+# connect to 127.0.0.1:19091, :19092, :19093, and the dashboard is at http://127.0.0.1:19090. See README.md beside this file.
 #
 # A broker has two listeners, and tells whoever came in by one of them the addresses of that one: PLAINTEXT is for the
 # other nodes and for clients in the network, HOST for clients on this machine, who need the published ports. Inside,
@@ -49,6 +49,8 @@ x-broker-environment: &broker-environment
   MILLRACE_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT
   # The engine publishes it on a free port, unless REGISTRY_1_PORT and so on name one.
   MILLRACE_SCHEMA_REGISTRY_LISTENERS: 0.0.0.0:8081
+  # The service `dashboard` forwards browsers to this port.
+  MILLRACE_HTTP_LISTENERS: 0.0.0.0:8092
   # The command line, in `docker-compose exec broker-1 millrace …`.
   MILLRACE_BOOTSTRAP: ${CLUSTER_NET:-10.213.7}.11:9092,${CLUSTER_NET:-10.213.7}.12:9092,${CLUSTER_NET:-10.213.7}.13:9092
 
@@ -106,6 +108,65 @@ services:
     ports: ['127.0.0.1:${BROKER_3_PORT:-19093}:9094', '127.0.0.1:${REGISTRY_3_PORT:-}:8081']
     networks: { cluster: { ipv4_address: '${CLUSTER_NET:-10.213.7}.13' } }
     volumes: ['broker-3:/var/lib/millrace']
+
+  # Every broker serves the dashboard. This service forwards one published port to a broker that responds, so that the URL
+  # works while any broker runs. It prints the URL once all brokers are ready.
+  dashboard:
+    <<: *node
+    # It does not wait for healthy brokers, because `up -d` would then block, and fail while one of them is broken.
+    depends_on: [broker-1, broker-2, broker-3]
+    ports: ['127.0.0.1:${DASHBOARD_PORT:-19090}:8092']
+    networks: [cluster]
+    # Otherwise each `up` would leave an unused volume behind.
+    tmpfs: /var/lib/millrace
+    environment:
+      NET: ${CLUSTER_NET:-10.213.7}
+      URL: http://127.0.0.1:${DASHBOARD_PORT:-19090}
+    entrypoint:
+      - node
+      - --input-type=module
+      - --eval
+      - |
+        import { get } from 'node:http'
+        import { connect, createServer } from 'node:net'
+        import { pipeline } from 'node:stream'
+        import { setTimeout as delay } from 'node:timers/promises'
+
+        const brokers = [11, 12, 13].map((last) => process.env.NET + '.' + last)
+        const upstreams = new Set()
+        let current = brokers[0]
+        let isAnnounced = false
+
+        // Resolves to 2 if the broker is ready, 1 if it only responds, and 0 otherwise.
+        const probe = (host) =>
+          new Promise((resolve) => {
+            get({ host, port: 8092, path: '/readyz', signal: AbortSignal.timeout(3000) }, (response) =>
+              resolve(response.resume().statusCode === 200 ? 2 : 1),
+            ).on('error', () => resolve(0))
+          })
+
+        createServer({ allowHalfOpen: true }, (browser) => {
+          const upstream = connect({ host: current, port: 8092, allowHalfOpen: true })
+          upstreams.add(upstream)
+          // An error closes both sockets, and the page reconnects by itself.
+          pipeline(browser, upstream, browser, () => upstreams.delete(upstream))
+        }).listen(8092, '0.0.0.0')
+        process.on('SIGTERM', () => process.exit())
+
+        for (;; await delay(1000)) {
+          const scores = await Promise.all(brokers.map(probe))
+          const best = Math.max(...scores)
+          // Stay with a broker as long as possible, because each keeps its own timeline of events.
+          if (scores[brokers.indexOf(current)] < best) {
+            current = brokers[scores.indexOf(best)]
+            for (const upstream of upstreams) upstream.destroy()
+          }
+          // A broker that is broken from the start must not hide the URL for ever.
+          if (!isAnnounced && (Math.min(...scores) === 2 || (best === 2 && process.uptime() > 30))) {
+            isAnnounced = true
+            console.log('The dashboard is at ' + process.env.URL)
+          }
+        }
 
 networks:
   cluster:

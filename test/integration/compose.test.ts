@@ -9,6 +9,8 @@ import { join } from 'node:path'
 import { VerdictCode } from '@millrace/checker'
 import { Admin } from '@millrace/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { actionPath } from '../../packages/dashboard/src/shared/action-view.ts'
+import { Visitor } from '../../packages/server/test/http/visitor.ts'
 import { root } from '../rig/broker-process.ts'
 import { ComposeCluster } from '../rig/compose-cluster.ts'
 import { DockerEngine } from '../rig/docker.ts'
@@ -77,6 +79,38 @@ describe('three controllers and three brokers in containers', () => {
     expect(JSON.parse(await cluster.exec('broker-3', 'node', '-e', program))).toEqual([1])
   })
 
+  it("print the dashboard's URL, whose page takes actions and suggests the host's addresses", async () => {
+    const url = cluster.dashboardUrl
+    await expect.poll(() => cluster.outputOf('dashboard')).toContain(`The dashboard is at ${url}\n`)
+    const visitor = new Visitor(url)
+    expect(await visitor.ask('/')).toEqual([200, expect.stringContaining('<html')])
+    expect((await visitor.watch()).at(-1)!.cluster.addresses).toEqual(cluster.bootstraps)
+    const create = (headers: object) =>
+      visitor.ask(
+        actionPath('create-topic'),
+        { topic: 'clicked', partitions: 1, replicationFactor: 3 },
+        headers,
+      )
+    expect((await create({ origin: 'http://other.example' }))[0]).toBe(403)
+    expect((await create({ origin: 'http://other.example', host: 'other.example' }))[0]).toBe(403)
+    expect((await create({}))[0]).toBe(200)
+  })
+
+  it('serve the dashboard at the same URL while any one broker is killed', async () => {
+    const visitor = new Visitor(cluster.dashboardUrl)
+    for (const id of [1, 2, 3]) {
+      await cluster.kill(`broker-${id}`)
+      try {
+        await expect
+          .poll(async () => (await visitor.watch()).at(-1)!.cluster.sentence)
+          .toContain(`Broker ${id} is gone`)
+      } finally {
+        await cluster.start(`broker-${id}`)
+        await cluster.healthy()
+      }
+    }
+  })
+
   it('create topics while the active controller is killed, and have every one that was acknowledged', async () => {
     const active = await cluster.activeController()
     await survives('controller-killed', active, async () => {
@@ -114,6 +148,7 @@ it('compose.secure.yaml prints lines that work on the host, and lets nobody else
     tls: { ca: join(clientFolder, 'ca.pem') },
   })
   await expect(stranger.listTopics()).rejects.toThrow('this port requires authentication')
+  await expect(new Visitor(secured.dashboardUrl).ask('/')).rejects.toThrow('ECONNREFUSED')
   const registry = `https://${await secured.registryOf('broker-2')}`
   const ca = readFileSync(join(clientFolder, 'ca.pem'), 'utf8')
   const auth = `admin:${/password (\w+);/.exec(printed)![1]}`

@@ -109,6 +109,7 @@ export class ComposeCluster implements AsyncDisposable {
       // Networks of one machine must not overlap.
       CLUSTER_NET: subnetOf(ports[0]!),
       ...Object.fromEntries(ports.map((port, i) => [`BROKER_${i + 1}_PORT`, String(port)])),
+      DASHBOARD_PORT: String(await freePort()),
       ...overrides,
     }
     const cluster = new ComposeCluster(engine, variables, ports)
@@ -133,7 +134,12 @@ export class ComposeCluster implements AsyncDisposable {
     return (await this.#compose('port', service, '8081')).trim()
   }
 
-  /** Names of all services, controllers first. */
+  /** compose.secure.yaml publishes nothing there. */
+  get dashboardUrl(): string {
+    return `http://127.0.0.1:${this.#variables['DASHBOARD_PORT']}`
+  }
+
+  /** Names of all nodes' services, controllers first. */
   get services(): readonly string[] {
     return [...CONTROLLERS, ...BROKERS]
   }
