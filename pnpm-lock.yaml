@@ -587,6 +587,9 @@ importers:
       '@millrace/credentials':
         specifier: workspace:*
         version: link:../credentials
+      '@millrace/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@millrace/operations':
         specifier: workspace:*
         version: link:../operations

@@ -21,6 +21,11 @@ const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 export interface DashboardOptions extends Pick<ClientOptions, 'tls' | 'sasl' | 'env'> {
   /** Bootstrap brokers, as `host:port,host:port`. */
   readonly bootstrap: string | readonly string[]
+  /**
+   * Returns the brokers' addresses for the commands and code that the page suggests, as `host:port`. Set it if visitors use
+   * another listener than the dashboard does. Default: the addresses that the brokers advertise to the dashboard.
+   */
+  readonly clientAddresses?: (() => readonly string[]) | undefined
   /** Whether all actions are forbidden, such as sending a record or deleting a topic. Default false. */
   readonly readOnly?: boolean | undefined
   /** Asks each visitor for a login, and acts with that user's permissions. Default: no login. */
@@ -64,11 +69,18 @@ export function createDashboard(options: DashboardOptions): Dashboard {
     env,
     login,
     schemaRegistry,
+    clientAddresses,
     readOnly: isReadOnly = false,
     log = SILENT_LOGGER,
   } = options
   parseBootstrap(bootstrap)
-  const shared = { connection: { bootstrap, tls, sasl, env }, schemaRegistry, isReadOnly, logger: log }
+  const shared = {
+    connection: { bootstrap, tls, sasl, env },
+    schemaRegistry,
+    clientAddresses,
+    isReadOnly,
+    logger: log,
+  }
   if (login === undefined) return withStaticFiles(new Workspace({ ...shared, user: null }))
   if (sasl !== undefined)
     throw new ConfigError('with login, each visitor brings a login of their own: leave out sasl')

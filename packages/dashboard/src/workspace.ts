@@ -23,6 +23,7 @@ import { ClusterWatch } from './watch/cluster-watch.ts'
 export interface WorkspaceOptions {
   readonly connection: ClusterConnectionOptions
   readonly schemaRegistry?: RegistryHttpOptions | undefined
+  readonly clientAddresses?: (() => readonly string[]) | undefined
   readonly isReadOnly: boolean
   readonly logger: Logger
   /** The logged-in user; null on a dashboard without logins. */
@@ -38,14 +39,20 @@ export class Workspace {
   readonly #responses = new Set<ServerResponse>()
 
   constructor(options: WorkspaceOptions) {
-    const { connection, isReadOnly, onRefused } = options
+    const { connection, clientAddresses, isReadOnly, onRefused } = options
     const onFailure = (error: unknown): void => {
       if (error instanceof AuthenticationError) onRefused?.()
     }
     this.#clients = new Clients(connection, options.schemaRegistry)
     const bootstrap = parseBootstrap(connection.bootstrap).map(formatEndpoint)
     const security = securityOf(options)
-    this.#watch = new ClusterWatch(this.#clients, { bootstrap, isReadOnly, security, onFailure })
+    this.#watch = new ClusterWatch(this.#clients, {
+      bootstrap,
+      clientAddresses,
+      isReadOnly,
+      security,
+      onFailure,
+    })
     this.#routes = new HttpRoutes(this.#dataRoutes(options), (call, error) => {
       respondError(call, error)
       onFailure(error)

@@ -17,6 +17,7 @@ export interface RunningNode {
 export interface ClusterReport {
   readonly brokers: readonly BrokerDescription[] | null
   readonly quorum: QuorumDescription | null
+  /** Its `topics` and `partitions` count only the topics that hold users' own records. */
   readonly partitions: PartitionCounts | null
 }
 

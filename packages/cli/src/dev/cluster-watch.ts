@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, type ClientOptions, MillraceError } from '@millrace/client'
 import { describeAllTopics, countPartitions } from '@millrace/operations'
+import { userTopics } from '@millrace/operations/applications'
 import type { ClusterReport } from './cluster-view.ts'
 
 const INTERVAL_MS = 1000
@@ -30,12 +31,17 @@ export async function watchCluster(
 
 async function fetchClusterReport(admin: Admin, signal: AbortSignal): Promise<ClusterReport> {
   const options = { timeoutMs: CALL_TIMEOUT_MS, signal }
-  const [brokers, quorum, topics] = await Promise.all([
+  const [brokers, quorum, topics, groups] = await Promise.all([
     nullOnFailure(admin.listBrokers(options), signal),
     nullOnFailure(admin.describeQuorum(options), signal),
     nullOnFailure(describeAllTopics(admin, options), signal),
+    nullOnFailure(admin.listGroups(options), signal),
   ])
-  return { brokers, quorum, partitions: topics === null ? null : countPartitions(topics) }
+  if (topics === null) return { brokers, quorum, partitions: null }
+  const own = countPartitions(userTopics(topics, groups ?? []))
+  // Leaders are counted over all topics, because an internal partition without a leader stops an application too.
+  const partitions = { ...countPartitions(topics), topics: own.topics, partitions: own.partitions }
+  return { brokers, quorum, partitions }
 }
 
 async function nullOnFailure<T>(response: Promise<T>, signal: AbortSignal): Promise<T | null> {

@@ -149,6 +149,10 @@ export const CLI_ERROR_CODES = {
   ],
   SECRETS_UNWRITABLE: ["The generated secrets can't be stored.", 'Choose a directory that you may write to.'],
   TOO_FEW_BROKERS: ['A topic has more replicas than there would be brokers left.', 'Add a broker first.'],
+  UNHEALTHY: [
+    '`cluster health` has found a problem, or could not complete its checks.',
+    'Follow the advice that it prints for each problem.',
+  ],
   UNKNOWN_ENDPOINT: ["The quorum does not know the new voter's address.", 'Name it, as the hint shows.'],
   UNKNOWN_OBSERVER: ['No such node follows the quorum.', 'Start the controller first.'],
   UNSAFE_TO_STOP: [

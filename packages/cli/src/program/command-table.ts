@@ -56,6 +56,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         load: () => import('../commands/cluster-describe.ts'),
       },
       {
+        name: 'health',
+        summary: "print the dashboard's verdict and problems, and fail if there are any",
+        load: () => import('../commands/cluster-health.ts'),
+      },
+      {
         name: 'rebalance',
         summary: 'spread replicas and leaders evenly over brokers and racks',
         load: () => import('../commands/cluster-rebalance.ts'),

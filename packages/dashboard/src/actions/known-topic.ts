@@ -1,9 +1,9 @@
 /** Looks up the topic that a dashboard action targets, and rejects missing, recreated or internal topics. */
 import { HttpError, type RequestFields } from '@millrace/http'
 import { type Admin, BrokerError, type TopicDescription } from '@millrace/client'
+import { isInternalTopic } from '@millrace/operations/applications'
 import type { TopicIdentity } from '../shared/action-view.ts'
 import { bidiIsolate } from '../shared/plain-text.ts'
-import { isInternalTopic } from '../watch/internal-topic.ts'
 
 export function parseTopicIdentity(fields: RequestFields): TopicIdentity {
   return { topic: fields.text('topic'), topicId: fields.text('topicId') }

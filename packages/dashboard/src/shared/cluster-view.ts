@@ -19,7 +19,7 @@ export type HealthLevel = 'good' | 'warning' | 'bad' | 'unknown'
 
 export interface ClusterView {
   readonly clusterId: string | null
-  /** The brokers' advertised addresses, as `host:port`. */
+  /** The addresses at which the viewer's clients reach the brokers, as `host:port`. */
   readonly addresses: readonly string[]
   readonly isReadOnly: boolean
   /** Null if the dashboard connects without TLS and without SASL. */
@@ -29,6 +29,8 @@ export interface ClusterView {
   readonly level: HealthLevel
   /** The cluster's state in one sentence. */
   readonly sentence: string
+  /** The write rate of the topics that hold users' own records. Null if there are none, or they are not known yet. */
+  readonly recordsPerSecond: number | null
   /** Worst first. */
   readonly problems: readonly ProblemView[]
   readonly brokers: readonly BrokerView[]

@@ -22,6 +22,11 @@ export function bidiIsolate(text: string): string {
   return `\u2068${escapeControls(text)}\u2069`
 }
 
+/** Removes the marks of `bidiIsolate`, which terminals and scripts don't expect. */
+export function withoutIsolates(text: string): string {
+  return text.replace(/[\u2068\u2069]/g, '')
+}
+
 function escapeCharacter(character: string): string {
   return SHORT_ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 }

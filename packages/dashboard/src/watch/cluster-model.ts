@@ -13,6 +13,7 @@ import {
   type ScrubDescription,
   type TopicDescription,
 } from '@millrace/client'
+import { isInternalTopic, userTopics } from '@millrace/operations/applications'
 import type { QueueReport } from '@millrace/operations/queues'
 import {
   type BrokerView,
@@ -29,13 +30,25 @@ import {
 import { balanceProblems } from './balance-problems.ts'
 import { type BackupsSnapshot, bucketProblems, toBucketView } from './bucket-state.ts'
 import { brokerChanges, type ClusterChange, controllerChange, groupChanges, topicChanges } from './changes.ts'
-import { type GroupSnapshot, type Offsets, partitionKey, type SizesSnapshot } from './cluster-reader.ts'
+import {
+  commitKey,
+  type GroupSnapshot,
+  type Offsets,
+  partitionKey,
+  type SizesSnapshot,
+  type SkippedByCommit,
+} from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
-import { isInternalTopic } from './internal-topic.ts'
 import { toNodeHealthView } from './node-health.ts'
 import { toNodeSecurityView, type SecurityReports } from './node-security.ts'
 import { ProblemStartTimes } from './problem-start-times.ts'
-import { type ObservedCluster, type Problem, findProblems, unresponsiveControllers } from './problems.ts'
+import {
+  type ObservedCluster,
+  type Problem,
+  findProblems,
+  needsMoreObservation,
+  unresponsiveControllers,
+} from './problems.ts'
 import {
   NOTHING_SKIPPED,
   type GroupSubscription,
@@ -59,6 +72,7 @@ const NORMAL_LAG_SECONDS = 10
 
 export interface ModelOptions {
   readonly bootstrap: readonly string[]
+  readonly clientAddresses?: (() => readonly string[]) | undefined
   readonly isReadOnly: boolean
   readonly security?: SecurityView | null
 }
@@ -80,6 +94,8 @@ export class ClusterModel {
    */
   #areEndsStale = false
   readonly #writeRates = new Map<string, TimeSeries>()
+  /** By topic, the transaction markers and aborted records seen so far, which the write rates leave out. */
+  readonly #skippedTotals = new Map<string, number>()
   readonly #lastRecordTimes = new Map<string, number>()
   #groups: readonly GroupSnapshot[] | null = null
   /** Groups that the last poll couldn't fetch. They stay listed, but without lag, because their commits are outdated. */
@@ -200,8 +216,11 @@ export class ClusterModel {
     this.#starts = new Map([...[...this.#starts].filter(([key]) => existing.has(key)), ...starts])
   }
 
-  /** Partitions missing from `ends` keep their previous end offset. */
-  onEndOffsets(now: number, ends: Offsets): void {
+  /**
+   * Partitions missing from `ends` keep their previous end offset.
+   * @param skipped the transaction markers and aborted records after the previous end offsets
+   */
+  onEndOffsets(now: number, ends: Offsets, skipped: SkippedByCommit = new Map()): void {
     const before = this.#ends
     this.#ends = before === null ? ends : new Map([...before, ...ends])
     for (const { name, partitions } of this.#topics?.values() ?? []) {
@@ -214,7 +233,15 @@ export class ClusterModel {
       // burst of writes. Restart the series instead.
       const keys = partitions.map(({ partition }) => partitionKey(name, partition))
       if (keys.some((key) => (ends.get(key) ?? 0) > 0 && before?.has(key) !== true)) series.clear()
-      series.add(now, sum)
+      const skippedTotal = partitions.reduce(
+        (total, { partition }) => {
+          const from = before?.get(partitionKey(name, partition)) ?? 0
+          return total + (skipped.get(commitKey(name, partition, from))?.count ?? 0)
+        },
+        this.#skippedTotals.get(name) ?? 0,
+      )
+      this.#skippedTotals.set(name, skippedTotal)
+      series.add(now, sum - skippedTotal)
       const hasGrown = partitions.some(
         ({ partition }) =>
           (ends.get(partitionKey(name, partition)) ?? 0) >
@@ -346,22 +373,23 @@ export class ClusterModel {
     })
     const isComplete =
       this.#cluster !== null && this.#topics !== null && this.#ends !== null && this.#groups !== null
-    const topics = [...(this.#topics?.values() ?? [])].filter(
-      (topic) => !isInternalTopic(topic) && !this.#owners.has(topic.name),
-    ).length
+    const topics = userTopics([...(this.#topics?.values() ?? [])], this.#groups ?? [])
+    const rates = topics.map(({ name }) => this.#writeRates.get(name)?.ratePerSecond() ?? 0)
+    const published = this.#options.clientAddresses?.() ?? []
     const numbers = {
       brokers: addresses.length,
-      topics,
+      topics: topics.length,
       isRestricted: !this.#permissions.isAllowedOnCluster('Alter'),
       groups: new Set(readings.map(({ group }) => group)).size,
     }
     return {
       clusterId: this.#cluster?.clusterId ?? null,
-      addresses: addresses.length > 0 ? addresses : this.#options.bootstrap,
+      addresses: [published, addresses].find((list) => list.length > 0) ?? this.#options.bootstrap,
       isReadOnly: this.#options.isReadOnly,
       security: this.#options.security ?? null,
       leftOut: this.#describeHiddenData(),
       ...summarizeHealth(problems, isComplete ? numbers : null),
+      recordsPerSecond: isComplete && topics.length > 0 ? rates.reduce((sum, rate) => sum + rate) : null,
       problems: this.#problemStartTimes.addStartTimes(problems, now, this.#pollingSince),
       brokers,
       controllers: this.#controllerViews(),
@@ -439,6 +467,19 @@ export class ClusterModel {
       }))
   }
 
+  /** The groups that may be stalled or falling behind, but have not been watched long enough to tell. */
+  undecidedGroups(): string[] {
+    const undecided = this.subscriptions().filter((subscription) =>
+      needsMoreObservation(subscription, this.#stalls.hasStoodSinceFirstPoll(subscription)),
+    )
+    return [...new Set(undecided.map(({ group }) => group))]
+  }
+
+  /** Why the last poll of the groups was incomplete; null if it was complete. */
+  get groupsFailure(): string | null {
+    return this.#groupFailures?.reason ?? null
+  }
+
   #balanceProblems(): readonly Problem[] {
     if (this.#cluster === null || this.#topics === null || this.#sizes === null) return []
     const facts = {
@@ -502,6 +543,7 @@ export class ClusterModel {
 
   #forgetTopic(name: string): void {
     this.#writeRates.delete(name)
+    this.#skippedTotals.delete(name)
     this.#lastRecordTimes.delete(name)
   }
 

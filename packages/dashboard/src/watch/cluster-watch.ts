@@ -9,6 +9,7 @@ import type { MillraceErrorCode, TopicDescription } from '@millrace/client'
 import { notDueTimestamp } from '@millrace/operations/lag'
 import {
   type ClusterUpdate,
+  type ClusterView,
   type DeadLettersView,
   subscriptionKey,
   type SubscriptionView,
@@ -41,6 +42,8 @@ const QUEUE_COUNT_COST = 20
 const SHOW_ACTION_MS = 1000
 
 type PollDefinition = [
+  /** What stays unchecked if the poll fails; null if the model reports the failure. */
+  subject: string | null,
   everyMs: number,
   run: (signal: AbortSignal) => Promise<number>,
   onFailure?: (error: unknown) => void,
@@ -55,6 +58,15 @@ export interface WatchOptions extends ModelOptions {
   readonly onFailure?: (error: unknown) => void
 }
 
+/** What the polls have found so far. */
+export interface Observation {
+  readonly cluster: ClusterView
+  /** The groups that may be stalled or falling behind, but have not been watched long enough to tell. */
+  readonly undecidedGroups: readonly string[]
+  /** The errors of the polls whose latest round failed, by what they would have checked. */
+  readonly failures: ReadonlyMap<string, unknown>
+}
+
 export class ClusterWatch {
   readonly #permissions: Permissions
   readonly #reader: ClusterReader
@@ -66,30 +78,47 @@ export class ClusterWatch {
   #previousEnds: Offsets | null = null
   /** Depends on the groups and topics, so the poll of the groups wakes it once it has found them. */
   readonly #queuePoll: Poll
+  /** Depends on the topics and their end offsets. */
+  readonly #transactionPoll: Poll
+  readonly #failures = new Map<string, unknown>()
   /** False while the model's groups are missing, or date from before a time without viewers. */
   #hasPolledGroups = false
   #timer: NodeJS.Timeout | null = null
   #isPublishScheduled = false
 
-  constructor(clients: WatchClients, options: WatchOptions) {
-    this.#permissions = new Permissions(options.security ? () => clients.cluster : null)
+  constructor(
+    clients: WatchClients,
+    options: WatchOptions,
+    permissions = new Permissions(options.security ? () => clients.cluster : null),
+  ) {
+    this.#permissions = permissions
     this.#reader = new ClusterReader(clients, this.#permissions)
     this.#model = new ClusterModel(options, this.#permissions)
     const queues: PollDefinition = [
+      'queues',
       4000,
       (signal) => this.#pollQueues(signal),
       (error) => this.#model.onQueues({ ...NO_QUEUES, problems: [(error as Error).message] }),
     ]
-    this.#polls = [queues, ...this.#definePolls()].map(
-      ([everyMs, run, onFailure = () => undefined]) =>
+    const transactions: PollDefinition = [
+      'transactions',
+      4000,
+      (signal) => this.#pollTransactions(signal),
+      // A failed poll clears the old result, because its transactions may have ended.
+      () => this.#model.onTransactions([]),
+    ]
+    this.#polls = [queues, transactions, ...this.#definePolls()].map(
+      ([subject, everyMs, run, onFailure = () => undefined]) =>
         new Poll({
           everyMs,
           run: async (signal) => {
             const responses = await run(signal)
+            if (subject !== null) this.#failures.delete(subject)
             this.#publishSoon()
             return responses
           },
           onFailure: (error) => {
+            if (subject !== null) this.#failures.set(subject, error)
             onFailure(error)
             options.onFailure?.(error)
             this.#publishSoon()
@@ -97,6 +126,7 @@ export class ClusterWatch {
         }),
     )
     this.#queuePoll = this.#polls[0]!
+    this.#transactionPoll = this.#polls[1]!
   }
 
   /** @returns a function that removes the viewer */
@@ -123,6 +153,19 @@ export class ClusterWatch {
     if (this.#viewers.size > 0) this.#publish()
   }
 
+  /** Resolves when every poll has run with the data that it depends on. There must be a viewer. */
+  async pollEverything(): Promise<void> {
+    await Promise.all(this.#polls.map((poll) => poll.pollNow()))
+    await Promise.all([this.#queuePoll.pollNow(), this.#transactionPoll.pollNow()])
+  }
+
+  observation(): Observation {
+    const model = this.#model
+    const failures = new Map(this.#failures)
+    if (model.groupsFailure !== null) failures.set('groups', model.groupsFailure)
+    return { cluster: model.clusterView(Date.now()), undecidedGroups: model.undecidedGroups(), failures }
+  }
+
   async close(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
@@ -135,6 +178,7 @@ export class ClusterWatch {
     const [reader, model] = [this.#reader, this.#model]
     return [
       [
+        null,
         2000,
         async (signal) => {
           model.onCluster(Date.now(), await reader.describeCluster(signal))
@@ -143,6 +187,7 @@ export class ClusterWatch {
         (error) => model.onUnreachable(Date.now(), (error as Error).message),
       ],
       [
+        null,
         4000,
         async (signal) => {
           await this.#permissions.refresh()
@@ -160,16 +205,16 @@ export class ClusterWatch {
           else if (this.#permissions.isAllowedOnCluster('Describe')) model.onQuorum(Date.now(), null)
         },
       ],
-      [2000, (signal) => this.#pollTopics(signal)],
+      ['topics', 2000, (signal) => this.#pollTopics(signal)],
       [
+        null,
         4000,
         (signal) => this.#pollGroups(signal),
         (error) => model.onGroupsFailure((error as Error).message),
       ],
-      // A failed poll clears the old result, because its transactions may have ended.
-      [4000, (signal) => this.#pollTransactions(signal), () => model.onTransactions([])],
-      [10_000, (signal) => this.#pollSizes(signal)],
+      ['sizes and compaction', 10_000, (signal) => this.#pollSizes(signal)],
       [
+        'node health',
         10_000,
         async (signal) => {
           const health = await reader.fetchHealth(signal)
@@ -178,6 +223,7 @@ export class ClusterWatch {
         },
       ],
       [
+        'backups',
         10_000,
         async (signal) => {
           model.onBackups(await reader.fetchBackups(signal))
@@ -185,6 +231,7 @@ export class ClusterWatch {
         },
       ],
       [
+        'certificates',
         10_000,
         async (signal) => {
           const reports = await reader.fetchSecurityReports(signal)
@@ -204,7 +251,10 @@ export class ClusterWatch {
     const names = underReplicated.map(({ name }) => name)
     const minimums = names.length === 0 ? new Map<string, number>() : await reader.fetchMinIsr(names, signal)
     model.onTopics(Date.now(), topics, minimums)
-    model.onEndOffsets(Date.now(), await reader.fetchOffsets(topics.values(), 'end', signal))
+    const previousEnds = new Map([...(model.ends ?? [])].map(([key, offset]) => [key, [offset]]))
+    // A leader that does not respond is reported as a problem of its broker.
+    const { ends, skipped } = await reader.fetchEndOffsets(topics.values(), previousEnds, signal, () => {})
+    model.onEndOffsets(Date.now(), ends, skipped)
     const untimed = model.topicsMissingRecordTime()
     if (untimed.length > 0) {
       // Kafka before 3.0 doesn't support this query.

@@ -10,7 +10,7 @@ export interface HealthSummary {
 
 export interface ClusterCounts {
   readonly brokers: number
-  /** Not counting internal topics. */
+  /** Only those that hold users' own records. */
   readonly topics: number
   readonly groups: number
   /** Whether there may be topics that the user can't see. */

@@ -269,6 +269,13 @@ function isIdleQueueGroup({ group, members, isShareGroup }: SubscriptionView): b
   return members === 0 && (isShareGroup === true || targetOfScheduleTopic(group) !== null)
 }
 
+/** Whether watching for longer could show that the group is stalled or falls behind. */
+export function needsMoreObservation(subscription: SubscriptionView, hasNotMoved: boolean): boolean {
+  const { standstill, isShareGroup, lag, lagPerSecond } = subscription
+  if (standstill !== null || isIdleQueueGroup(subscription)) return false
+  return (hasNotMoved && isShareGroup !== true) || ((lag ?? 0) >= LAG_MIN && lagPerSecond === null)
+}
+
 /** Sorts by lag, but groups without members last, so that an abandoned group's huge lag can't hide an active group. */
 function byUrgency(one: SubscriptionView, other: SubscriptionView): number {
   return Number(one.members === 0) - Number(other.members === 0) || (other.lag ?? 0) - (one.lag ?? 0)

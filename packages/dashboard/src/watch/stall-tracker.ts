@@ -45,6 +45,12 @@ export class StallTracker {
     this.#isContinuous = true
   }
 
+  /** Whether a partition has had lag and the same committed offset ever since polling began. */
+  hasStoodSinceFirstPoll(subscription: GroupSubscription): boolean {
+    const stalls = this.#stalls.get(subscriptionKey(subscription))?.values() ?? []
+    return [...stalls].some(({ isSinceExact }) => !isSinceExact)
+  }
+
   findStall(
     subscription: GroupSubscription,
     starts: Offsets,

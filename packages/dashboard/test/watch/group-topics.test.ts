@@ -115,3 +115,29 @@ it.each([
   const topics = [{ name: RETRY, partitions: [{ partition: 0 }] }]
   expect(commitsOf(groups as never, topics as never).get(`${RETRY} 0`)).toEqual(expected)
 })
+
+it("the headline counts only the topics and records of users, and no transaction's marker", () => {
+  const own = ['orders', 'store.eu.stock', 'dlq.nobody']
+  const others = [
+    ...['sums', '_checkpoint', '_by', '_late'].map((store) => `store.billing.${store}`),
+    ...[RETRY, 'dlq.billing', 'retry.billing.redriven', 'retry.mailer.jobs.orders', 'retry.mailer.control'],
+    ...['millrace-schedule.orders', 'store.millrace-schedule.orders.due', '_schemas', '__consumer_offsets'],
+  ]
+  const names = [...own, ...others]
+  const partitions = [{ partition: 0, leader: 1, isr: [1], replicas: [1] }]
+  const topics = names.map((name) => [name, { name, isInternal: name.startsWith('__'), partitions }])
+  const endsAt = (offset: number) => new Map(names.map((name) => [`${name} 0`, offset]))
+  const groups = [{ group: 'billing' }, { group: 'mailer', type: 'share' }]
+  const model = new ClusterModel({ bootstrap: [], isReadOnly: false })
+  model.onCluster(START, { clusterId: 'c', brokers: [] } as never)
+  model.onTopics(START, new Map(topics as never), new Map())
+  model.onEndOffsets(START, endsAt(5))
+  model.onEndOffsets(START + 1000, endsAt(15), new Map([['orders 0 5', { count: 4, nextOffset: 5 }]]))
+  // Until the groups are known, their topics can't be told from the others.
+  expect(model.clusterView(START).recordsPerSecond).toBeNull()
+  model.onGroups(START, groups.map((group) => ({ ...group, members: [], offsets: [] })) as never, new Map())
+  expect(model.clusterView(START)).toMatchObject({
+    sentence: expect.stringContaining(' 3 topics'),
+    recordsPerSecond: 26,
+  })
+})

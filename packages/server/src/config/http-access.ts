@@ -1,6 +1,7 @@
 /** Works out how the dashboard and the metrics are protected. */
 import type { ListenerConfig } from '@millrace/broker'
 import type { PermissionConfig } from '@millrace/net'
+import { isLoopback, isWildcard } from './listener.ts'
 import { invalidValueError, type LoadedConfig } from './load-config.ts'
 import { nodeConfig } from './node-config.ts'
 
@@ -13,6 +14,8 @@ export interface HttpAccess {
   readonly isReadOnly: boolean
   /** The listener that the dashboard connects to. Null on a controller-only node, or a secured broker with no usable listener. */
   readonly listener: ListenerConfig | null
+  /** The name of an open listener that a container publishes on its host's loopback; null if there is none. */
+  readonly publishedListener: string | null
   readonly permissions: PermissionConfig
   readonly idleMs: number
   readonly maxMs: number
@@ -41,6 +44,7 @@ export function httpAccess(loaded: LoadedConfig): HttpAccess {
     areMetricsPublic: values['http.metrics.public'],
     isReadOnly: values['dashboard.read.only'],
     listener: isSecured ? saslListener : (broker?.listener ?? null),
+    publishedListener: listeners.find(isPublishedOnLoopback)?.name ?? null,
     permissions,
     idleMs: values['dashboard.session.idle.ms'],
     maxMs: values['dashboard.session.max.ms'],
@@ -49,6 +53,10 @@ export function httpAccess(loaded: LoadedConfig): HttpAccess {
 
 function authenticatesClients({ security }: ListenerConfig): boolean {
   return security?.sasl !== undefined || (security?.tls?.clientAuth ?? 'none') !== 'none'
+}
+
+function isPublishedOnLoopback({ host, advertisedHost, security }: ListenerConfig): boolean {
+  return security === undefined && isWildcard(host) && isLoopback(advertisedHost ?? '')
 }
 
 /** Picks the dashboard's SASL listener. Skips listeners that require a client certificate, which the dashboard lacks. */

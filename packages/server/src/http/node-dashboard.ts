@@ -55,8 +55,11 @@ export async function createNodeDashboard(
     return switchablePages(() => isSecured(access, node), open, closedDashboard(NOT_A_BROKER_MESSAGE))
   }
   if (bootstrap === null) return null
-  if (listener.security === undefined)
-    return createDashboard({ bootstrap: toConnectableAddress(bootstrap), readOnly, log })
+  if (listener.security === undefined) {
+    // The browser runs on the container's host, whose clients may not reach the addresses that the dashboard uses.
+    const clientAddresses = () => listenerAddresses(node.quorum.image, access.publishedListener)
+    return createDashboard({ bootstrap: toConnectableAddress(bootstrap), clientAddresses, readOnly, log })
+  }
   const own = localClientOptions(env, node, listener)
   if (own === null) return null
   const { sasl } = listener.security
@@ -127,6 +130,13 @@ function switchablePages(isClosed: () => boolean, open: HttpPages, closed: HttpP
 function liveBrokerAddresses(image: MetadataImage): string[] {
   const brokers = [...image.brokers.values()].filter(({ fenced }) => !fenced)
   return brokers.flatMap(({ endpoints: [first] }) => (first === undefined ? [] : [formatEndpoint(first)]))
+}
+
+function listenerAddresses(image: MetadataImage, listener: string | null): string[] {
+  const brokers = [...image.brokers].toSorted(([one], [other]) => one - other)
+  return brokers.flatMap(([, { endpoints }]) =>
+    endpoints.filter(({ name }) => name === listener).map(formatEndpoint),
+  )
 }
 
 function toConnectableAddress(bootstrap: string): string {

@@ -114,7 +114,7 @@ function renderControllers(
   all: readonly { readonly id: number; readonly isLeader: boolean; readonly isAway: boolean }[],
 ): VNode {
   const texts = all.map(
-    ({ id, isLeader, isAway }) => `${id}${isLeader ? ' leads' : isAway ? ' is gone' : ''}`,
+    ({ id, isLeader, isAway }) => `${id}${isLeader ? ' (leader)' : isAway ? ' (gone)' : ''}`,
   )
   return h('p', { class: 'controllers' }, `${plural(all.length, 'controller')}: ${texts.join(', ')}`)
 }

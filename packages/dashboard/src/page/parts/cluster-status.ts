@@ -61,9 +61,8 @@ function formatConnectionLost(since: number): string {
 }
 
 function renderThroughput({ store }: PageContext): VNode | null {
-  const topics = [...store.topics.values()].filter(({ isInternal }) => !isInternal)
-  if (topics.length === 0) return null
-  const rate = topics.reduce((sum, { recordsPerSecond }) => sum + (recordsPerSecond ?? 0), 0)
+  const rate = store.cluster?.recordsPerSecond ?? null
+  if (rate === null) return null
   return h('p', { class: 'throughput' }, 'Records come in at ', h('strong', null, formatRate(rate)))
 }
 
