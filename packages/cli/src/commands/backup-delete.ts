@@ -24,7 +24,7 @@ export default defineCommand<Options>({
       .addOption(new Option('--up-to <backup>', 'delete this backup and all earlier ones').conflicts('all'))
       .option('--all', "delete all of this cluster's backups, including the newest")
       .option('--dry-run', 'only show what would be lost and freed')
-      .option('-y, --yes', 'do not ask for confirmation; required outside a terminal')
+      .option('--yes', 'do not ask for confirmation; required outside a terminal')
       .addHelpText(
         'after',
         "\nWorks in a bucket that accepts no writes, and takes at least a minute. Pinned backups stay, and so does everything that the cluster's topics or another cluster still need. If the command is interrupted, repeat it.",

@@ -21,7 +21,7 @@ export default defineCommand<Options>({
         '--cluster <id>',
         'release the pin of this discarded cluster, and delete those of its backups that depend on another cluster',
       )
-      .option('-y, --yes', 'with --cluster: do not ask for confirmation')
+      .option('--yes', 'with --cluster: do not ask for confirmation')
     addBucketOptions(command)
   },
 

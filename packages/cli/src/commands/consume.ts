@@ -18,7 +18,9 @@ import { RecordDecoding } from '../records/record-decoding.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
 
 interface Options extends RecordSchemaOptions {
-  readonly from: StartPosition
+  readonly from?: StartPosition
+  readonly last?: number
+  readonly follow?: true
   readonly group?: string
   readonly groupProtocol?: 'classic' | 'consumer'
   readonly partitions?: readonly number[]
@@ -39,7 +41,8 @@ const CHUNK_MESSAGES = 4096
 
 export default defineCommand<Options>({
   examples: [
-    'millrace consume flights --from beginning --exit-at-end',
+    'millrace consume flights --from earliest --exit-at-end',
+    'millrace consume flights --last 10',
     'millrace consume flights --from -15m --format key-value',
     'millrace consume flights --max 10 --output json --value-format json | jq .value.price',
     'millrace consume flights --exit-at-end --output csv > flights.csv',
@@ -54,18 +57,12 @@ export default defineCommand<Options>({
   async run({ args: [topic = ''], options, output, signal }) {
     const format =
       output.format === 'json' ? 'json' : options.output === 'csv' ? 'csv' : (options.format ?? 'value')
-    if (options.group !== undefined && (options.partitions !== undefined || options.exitAtEnd === true))
-      throw usageError(
-        'a member of a group cannot choose its partitions or stop at their end',
-        'Leave out --partitions and --exit-at-end, or --group. --max stops after a number of records.',
-      )
-    if (options.groupProtocol !== undefined && options.group === undefined)
-      throw usageError('--group-protocol is for members of a group', 'Add --group NAME.')
+    checkPositionOptions(options)
     if (options.valueFormat === 'json' && format !== 'json') {
       throw usageError('--value-format json is for JSON output', 'Add --output json.')
     }
     // A member of a group commits what it has handed to the printer, so nothing may wait there.
-    const canWait = options.group === undefined && options.exitAtEnd === true
+    const canWait = options.group === undefined && stopsAtEnd(options)
     const printer: Printer =
       format === 'csv'
         ? await createCsvPrinter(output, canWait)
@@ -101,14 +98,42 @@ export default defineCommand<Options>({
   },
 })
 
+function checkPositionOptions(options: Options): void {
+  if (options.last !== undefined && options.group !== undefined)
+    throw usageError(
+      'a member of a group continues from its committed offsets, so it cannot start with --last',
+      'Leave out --group. To move a group back, use `millrace group reset-offsets GROUP --shift-by -COUNT`.',
+    )
+  if (options.group !== undefined && (options.partitions !== undefined || options.exitAtEnd === true))
+    throw usageError(
+      'a member of a group cannot choose its partitions or stop at their end',
+      'Leave out --partitions and --exit-at-end, or --group. --max stops after a number of records.',
+    )
+  if (options.groupProtocol !== undefined && options.group === undefined)
+    throw usageError('--group-protocol is for members of a group', 'Add --group NAME.')
+}
+
 function configure(command: Command): void {
   command
     .argument('<topic>', 'topic to read')
     .option(
       '--from <position>',
-      'beginning, end, an offset, a time (2026-11-23T08:00, in UTC, or as printed), or how long ago (-15m)',
+      'earliest, latest, an offset, a time (2026-11-23T08:00, in UTC, or as printed), or how long ago (-15m) (default: earliest)',
       parseStartPosition,
-      'beginning',
+    )
+    .addOption(
+      new Option(
+        '--last <count>',
+        'print the newest records of all partitions together, oldest first, and stop',
+      )
+        .argParser(integerParser(1))
+        .conflicts('from'),
+    )
+    .addOption(
+      new Option(
+        '--follow',
+        'wait for new records after those of --last; without --last, that is the default',
+      ).conflicts('exitAtEnd'),
     )
     .option(
       '--group <name>',
@@ -152,25 +177,51 @@ function configure(command: Command): void {
   addRegistryOptions(command)
 }
 
-async function printRecords(
+function stopsAtEnd({ exitAtEnd, last, follow }: Options): boolean {
+  return exitAtEnd === true || (last !== undefined && follow !== true)
+}
+
+async function* readBatches(
   consumer: Consumer,
   topic: string,
-  { from, group, partitions, max = Infinity, exitAtEnd }: Options,
-  write: MessageWriter,
+  options: Options,
   signal: AbortSignal,
-): Promise<void> {
-  if (group !== undefined)
-    return await printAsGroupMember(consumer.subscribe(topic, { from, signal }), max, write)
+): AsyncGenerator<Iterable<RawMessage>> {
+  const { last, partitions } = options
+  let from: StartPosition | ReadonlyMap<number, number> = options.from ?? 'beginning'
+  if (last !== undefined) {
+    const [{ withAdmin }, { fetchReadableRanges, readLastRecords }] = await Promise.all([
+      import('../connection/client-session.ts'),
+      import('../records/last-records.ts'),
+    ])
+    const ranges = await withAdmin(options, (admin) => fetchReadableRanges(admin, topic, options))
+    yield* readLastRecords({ consumer, topic, signal }, ranges, last)
+    if (stopsAtEnd(options)) return
+    from = new Map(ranges.map(({ partition, endOffset }) => [partition, endOffset]))
+  }
   const reader = consumer.read(topic, {
     from,
     signal,
     // Fail on a missing topic, so that a misspelt name does not look like an empty topic.
     missingTopic: 'error',
-    ...(exitAtEnd === true ? { until: 'end' } : {}),
+    ...(stopsAtEnd(options) ? { until: 'end' } : {}),
     ...(partitions === undefined ? {} : { partitions }),
   })
+  yield* reader.batches()
+}
+
+async function printRecords(
+  consumer: Consumer,
+  topic: string,
+  options: Options,
+  write: MessageWriter,
+  signal: AbortSignal,
+): Promise<void> {
+  const { from = 'beginning', group, max = Infinity } = options
+  if (group !== undefined)
+    return await printAsGroupMember(consumer.subscribe(topic, { from, signal }), max, write)
   let total = 0
-  for await (const batch of reader.batches()) {
+  for await (const batch of readBatches(consumer, topic, options, signal)) {
     const chunk: RawMessage[] = []
     for (const message of batch) {
       chunk.push(message)

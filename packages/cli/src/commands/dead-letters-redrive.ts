@@ -88,7 +88,7 @@ function showPlan(plan: RedrivePlan, options: Options, output: Output): void {
   // Mention unreadable records only if no redrive will run, because a redrive prints its own warning.
   if (unreadable > 0 && (letters === 0 || options.execute !== true))
     output.info(
-      `${plural(unreadable, 'record')} in ${topic} can't be sent, for lack of a dead letter's headers or its message; \`millrace consume ${topic} --from beginning --format full\` shows all records`,
+      `${plural(unreadable, 'record')} in ${topic} can't be sent, for lack of a dead letter's headers or its message; \`millrace consume ${topic} --from earliest --format full\` shows all records`,
     )
 }
 

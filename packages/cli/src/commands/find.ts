@@ -114,7 +114,7 @@ function configure(command: Command): void {
     .argument('<filter>', 'text, key:SFO, header:trace=ab12 or $.price > 10, as in the dashboard')
     .option(
       '--from <position>',
-      'search forwards from beginning, an offset, a time, or how long ago (-15m) (default: backwards from the end)',
+      'search forwards from earliest, an offset, a time, or how long ago (-15m) (default: backwards from the end)',
       parseStartPosition,
     )
     .option('--partition <number>', 'only this partition', integerParser(0, 0x7fffffff))

@@ -16,7 +16,7 @@ export default defineCommand<Options>({
     command
       .argument('<group>', 'name of the group; only a share group must have no members')
       .requiredOption('--topic <name...>', 'topics to which no member subscribes')
-      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
     addConnectionOptions(command)
   },
 

@@ -14,7 +14,7 @@ export default defineCommand<DeletionOptions>({
   configure(command) {
     command
       .argument('<group...>', 'groups to delete with their configs; they must have no members')
-      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
       .option('--keep-config', "keep the groups' configs, for groups that will be used again")
       .option('--delete-retry-topics', 'also delete their retry topics, but not their dead letters')
       .option('--force', 'delete the retry topics even if they have unfinished messages')

@@ -15,7 +15,7 @@ export default defineCommand<GroupRestoreOptions>({
     command.argument('<group>', 'group of a stateful application or a scheduler, which must have no members')
     addBackupChoice(command)
       .option('--dry-run', 'show the plan, and change nothing')
-      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
       .option('--force', 'go on even if an input lacks records that the restored state has not seen')
       .addHelpText(
         'after',

@@ -39,7 +39,7 @@ export default defineCommand<Options>({
         '--unclean',
         'for partitions without a leader, elect the most complete live replica, which may lack acknowledged records',
       )
-      .option('-y, --yes', 'accept that --unclean loses records')
+      .option('--yes', 'accept that --unclean loses records')
       .option('--dry-run', "with --unclean: only show each replica's log and the loss")
       .addHelpText('after', `\n${DATA_LOSS_WARNING}`)
     addSelectionOptions(command, 'all partitions that need it')

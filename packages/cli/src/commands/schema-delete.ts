@@ -23,7 +23,7 @@ export default defineCommand<Options>({
       .argument('<subject>', 'the whole name, such as orders-value', parseNonEmptyName)
       .argument('[version]', 'a number, or latest (default: all versions)', validateVersionArg)
       .option('--permanent', "also remove the schema itself, so that its records can't be decoded any more")
-      .option('-y, --yes', 'do not ask for confirmation; outside a terminal only --permanent needs it')
+      .option('--yes', 'do not ask for confirmation; outside a terminal only --permanent needs it')
     addRegistryOptions(command)
   },
 

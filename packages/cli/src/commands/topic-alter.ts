@@ -26,7 +26,7 @@ export default defineCommand<Options>({
 
   configure(command) {
     command
-      .argument('<name>', 'name of the topic')
+      .argument('<topic>', 'name of the topic')
       .option(
         '--partitions <total>',
         'grow to this many partitions; keys may then move to another partition',

@@ -30,7 +30,7 @@ export default defineCommand<Options>({
       return new Map(before)
     }
     command
-      .argument('<name>', 'name of the topic')
+      .argument('<topic>', 'name of the topic')
       .option(
         '--partitions <count>',
         "number of partitions (default: the cluster's num.partitions)",

@@ -18,8 +18,8 @@ export default defineCommand<Options>({
 
   configure(command) {
     command
-      .argument('<name...>', 'topics to delete')
-      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .argument('<topic...>', 'topics to delete')
+      .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
       .addOption(forceOption())
     addConnectionOptions(command)
   },

@@ -41,7 +41,7 @@ export default defineCommand<Options>({
 
   configure(command) {
     command
-      .argument('<name>', 'name of the topic')
+      .argument('<topic>', 'name of the topic')
       .option('--configs', 'show all configuration, not only what differs from the default')
     addConnectionOptions(command)
   },

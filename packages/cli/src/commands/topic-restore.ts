@@ -14,7 +14,7 @@ export default defineCommand<TopicRestoreOptions>({
   interruptible: true,
 
   configure(command) {
-    command.argument('<name>', "the topic's name in the backup")
+    command.argument('<topic>', "the topic's name in the backup")
     addBackupChoice(command)
       .option('--as <name>', 'restore into a new topic with this name, and leave the original alone')
       .addOption(
@@ -32,7 +32,7 @@ export default defineCommand<TopicRestoreOptions>({
         ]),
       )
       .option('--dry-run', 'show the plan, and change nothing')
-      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
       .option('--no-wait', 'return before the partitions are online')
       .addOption(forceOption())
       .addHelpText(

@@ -38,7 +38,7 @@ export default defineCommand<Options>({
         '--cancel-schedules',
         "also cancel the users' recurring schedules, even if a user is already deleted",
       )
-      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
     addConnectionOptions(command)
   },
 

@@ -12,7 +12,7 @@ import type { WebhookCommandOptions } from '../webhook/webhook-run.ts'
 export default defineCommand<WebhookCommandOptions>({
   examples: [
     'millrace webhook orders --group billing --url https://shop.example/api/orders --secret-file webhook.key',
-    'millrace webhook orders refunds --group crm --url https://crm.example/hook --secret-env WEBHOOK_SECRET --from end',
+    'millrace webhook orders refunds --group crm --url https://crm.example/hook --secret-env WEBHOOK_SECRET --from latest',
   ],
 
   interruptible: true,
@@ -54,9 +54,8 @@ function configure(command: Command): void {
     .option('--decode', 'convert keys and values that have a registry schema to JSON')
     .option(
       '--from <position>',
-      'where a new group starts: beginning, end, a time, or how long ago (-15m)',
+      'where a new group starts: earliest, latest, a time, or how long ago (-15m) (default: earliest)',
       parseStartPosition,
-      'beginning',
     )
     .option('--concurrency <count>', 'requests at once (default: 16)', integerParser(1, 100_000))
     .addOption(

@@ -162,7 +162,7 @@ const HINTS: ReadonlyMap<CliErrorCode, string> = new Map([
   ],
   [
     'OFFSET_OUT_OF_RANGE',
-    'Start where there are records, such as `--from beginning`: `millrace topic describe` shows START and END of each partition.',
+    'Start where there are records, such as `--from earliest`: `millrace topic describe` shows START and END of each partition.',
   ],
   [
     'MESSAGE_TOO_LARGE',

@@ -32,7 +32,7 @@ export function formatStateSummary({
   }
   if (late > 0)
     lines.push(
-      `${plural(late, 'record')} came too late${lateTopic === null ? '' : `: see \`millrace consume ${lateTopic} --from beginning --exit-at-end\``}`,
+      `${plural(late, 'record')} came too late${lateTopic === null ? '' : `: see \`millrace consume ${lateTopic} --from earliest --exit-at-end\``}`,
     )
   return lines.map((line) => `\n${line}`).join('')
 }

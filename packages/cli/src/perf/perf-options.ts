@@ -7,6 +7,7 @@ import { type ConnectionOptions, integerParser } from '../options/options.ts'
 export interface PerfOptions extends ConnectionOptions {
   readonly brokerPid?: number
   readonly createPartitions?: number
+  readonly replicationFactor?: number
 }
 
 export function addPerfOptions(command: Command): Command {
@@ -15,6 +16,11 @@ export function addPerfOptions(command: Command): Command {
       '--create-partitions <count>',
       'create the topic with this many partitions if it is missing',
       integerParser(1, 100_000),
+    )
+    .option(
+      '--replication-factor <count>',
+      "replicas of each partition that --create-partitions creates (default: the cluster's default.replication.factor)",
+      integerParser(1, 32_767),
     )
     .option('--broker-pid <pid>', 'report CPU seconds of this process too (Linux only)', integerParser(1))
 }
@@ -31,6 +37,7 @@ export async function ensureTopic(name: string, options: PerfOptions): Promise<v
         'Add --create-partitions 2 to create it.',
       )
     }
-    await admin.createTopics([{ name, partitions: options.createPartitions }])
+    const { createPartitions: partitions, replicationFactor } = options
+    await admin.createTopics([{ name, partitions, replicationFactor }])
   })
 }

@@ -53,7 +53,10 @@ export const CLI_ERROR_CODES = {
     'A command that ended early could not cancel its moves or remove its throttles.',
     'Run `millrace cluster rebalance --cancel`.',
   ],
-  CONFIRMATION_REQUIRED: ['An unclean election loses records.', 'Add `--yes` to accept that.'],
+  CONFIRMATION_REQUIRED: [
+    'An unclean election or a purge loses records, and there is no terminal to ask in.',
+    'Add `--yes` to accept that.',
+  ],
   COPY_INCOMPLETE: [
     "A group's topic is missing in the new cluster, or ends with other records than in the old one.",
     'Stop the producers, let MirrorMaker catch up, and repeat the command.',

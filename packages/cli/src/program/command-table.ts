@@ -178,7 +178,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
   },
   {
     name: 'topic',
-    summary: 'create, list, describe, alter and delete topics',
+    summary: 'create, list, describe, alter, purge and delete topics',
     examples: ['millrace topic create flights --partitions 6', 'millrace topic list'],
     commands: [
       { name: 'create', summary: 'create a topic', load: () => import('../commands/topic-create.ts') },
@@ -197,6 +197,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         name: 'delete',
         summary: 'delete topics with all their records',
         load: () => import('../commands/topic-delete.ts'),
+      },
+      {
+        name: 'purge',
+        summary: 'delete all records of a topic, and keep the topic',
+        load: () => import('../commands/topic-purge.ts'),
       },
       {
         name: 'restore',
@@ -553,5 +558,10 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
         load: () => import('../commands/config-secrets.ts'),
       },
     ],
+  },
+  {
+    name: 'completion',
+    summary: 'print the script that completes commands, flags and names in a shell',
+    load: () => import('../commands/completion.ts'),
   },
 ]

@@ -1,11 +1,13 @@
 /** Builds the commander program from the command table. Each command is loaded just before its arguments are parsed. */
-import { Command, CommanderError, type HelpConfiguration, Option } from 'commander'
+import { Command, CommanderError, type HelpConfiguration, Option, type ParseOptionsResult } from 'commander'
 import { CliError, ExitCode, usageError } from './cli-error.ts'
 import type { CommandEntry, CommandGroup, ParentCommand } from './command-entry.ts'
 import { commandTable } from './command-table.ts'
 import type { CommandSpec } from './command.ts'
 import { Output, type OutputFormat } from '../terminal/output.ts'
 import { interruptSignal } from './interrupt.ts'
+import { addShortFlags } from './short-flags.ts'
+import { rewriteCommandNames, rewriteFlags } from './synonyms.ts'
 import { usageHint } from './usage-hint.ts'
 import { formatVersion } from '../version.ts'
 import { colorize, printText } from '../terminal/print-text.ts'
@@ -15,7 +17,11 @@ export async function runProgram(argv: readonly string[]): Promise<ExitCode> {
   const output = new Output(detectOutputFormat(argv), argv)
   const program = new Program(output)
   try {
-    await program.parse(rewriteHelpCommand(argv))
+    // The scripts of `millrace completion` make this call. It bypasses the parser, because its arguments are an unfinished line.
+    if (argv[0] === '__complete') {
+      const { printCompletions } = await import('../completion/completion-response.ts')
+      await printCompletions(argv.slice(1), (words) => program.loadNamedCommand(words))
+    } else await program.parse(rewriteCommandNames(argv))
     return ExitCode.ok
   } catch (error) {
     return reportFailure(error, output, program.reached)
@@ -25,6 +31,12 @@ export async function runProgram(argv: readonly string[]): Promise<ExitCode> {
 /** Loads every command and declares its options, for docs/reference/cli.md. */
 export function loadFullProgram(): Promise<Command> {
   return new Program(new Output('text')).loadAllCommands()
+}
+
+class CommandWithSynonyms extends Command {
+  override parseOptions(words: string[]): ParseOptionsResult {
+    return super.parseOptions(this.commands.length === 0 ? rewriteFlags(this, words) : words)
+  }
 }
 
 class Program {
@@ -55,8 +67,19 @@ class Program {
     return this.#root
   }
 
+  /** @returns the deepest command that the first words name, and the other words */
+  async loadNamedCommand(words: readonly string[]): Promise<{ command: Command; rest: string[] }> {
+    const rest = [...words]
+    for (let command = this.#root; ; rest.shift()) {
+      const child = command.commands.find((each) => each.name() === rest[0])
+      if (child === undefined) return { command, rest }
+      await this.#loadCommand(child)
+      command = child
+    }
+  }
+
   #addChild(parent: Command, entry: CommandEntry | CommandGroup | ParentCommand): Command {
-    const command = this.#configureParser(new Command(entry.name))
+    const command = this.#configureParser(new CommandWithSynonyms(entry.name))
       .summary(entry.summary)
       .description(toSentence(entry.summary))
     if ('load' in entry) this.#entries.set(command, entry)
@@ -84,6 +107,7 @@ class Program {
     if (entry === undefined) return
     const { default: spec } = await entry.load()
     spec.configure(command)
+    addShortFlags(command)
     this.#addCommonOptions(command, spec.examples, spec.printsCsv)
     // commander would report an unknown subcommand as a surplus argument. Allow it here, and report it properly below.
     if (command.commands.length > 0) command.allowExcessArguments()
@@ -182,11 +206,6 @@ function reportUnexpectedError(error: unknown, output: Output): ExitCode {
 function detectOutputFormat(argv: readonly string[]): OutputFormat {
   const at = argv.lastIndexOf('--output')
   return argv.includes('--output=json') || (at >= 0 && argv[at + 1] === 'json') ? 'json' : 'text'
-}
-
-/** Rewrites `help topic create` as `topic create --help`. */
-function rewriteHelpCommand(argv: readonly string[]): string[] {
-  return argv[0] === 'help' ? [...argv.slice(1), '--help'] : [...argv]
 }
 
 function toSentence(summary: string): string {

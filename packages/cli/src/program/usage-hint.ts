@@ -1,17 +1,24 @@
 /** Hints for a rejected command line: what the user probably meant, and what to type instead. Pure. */
 import { commandTable } from './command-table.ts'
 
-/** Options that users know from Kafka's tools. */
+/** Options that users know from Kafka's scripts, kcat and rpk. `synonyms.ts` has those that work. */
 const UNKNOWN_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
-  ['--bootstrap-server', 'It is called --bootstrap here, or MILLRACE_BOOTSTRAP in the environment.'],
-  ['--topic', 'The name of the topic comes without an option, such as in `millrace consume flights`.'],
-  ['--from-beginning', 'Write `--from beginning`.'],
-  ['--max-messages', 'It is called --max here.'],
   ['--port', 'Give the whole address, such as `--listen 127.0.0.1:9092`.'],
+  ['--brokers', 'The address of the cluster is --bootstrap here, or MILLRACE_BOOTSTRAP in the environment.'],
+  ['--zookeeper', 'There is no ZooKeeper. Give the address of a broker with --bootstrap.'],
+  ['--tail', 'The newest records are printed by `millrace consume TOPIC --last COUNT`.'],
+  ['--to-datetime', 'Write the time after --to, such as `--to 2026-11-23T08:00Z`.'],
+  ['--all-topics', 'Without --topic, all topics of the group are meant.'],
   [
-    '--group',
-    'The name of the group comes without an option, such as in `millrace group describe NAME`. Only `millrace consume` takes --group.',
+    '--property',
+    'Keys are read with `produce --key-separator :`, and printed with `consume --format key-value`.',
   ],
+  ['--reset-offsets', 'It is a command here: `millrace group reset-offsets GROUP --to earliest`.'],
+  ['-C', 'It is a command here: `millrace consume TOPIC`.'],
+  ['-P', 'It is a command here: `millrace produce TOPIC`.'],
+  ['-L', 'See `millrace cluster describe` and `millrace topic list`.'],
+  ['-G', 'It is called -g or --group here.'],
+  ...['-o', '-J'].map((name): [string, string] => [name, 'For JSON, write `--output json`.']),
   ...['--producer.config', '--consumer.config', '-F'].map((name): [string, string] => [
     name,
     'It is called --config here.',
@@ -30,15 +37,49 @@ const UNKNOWN_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
     name,
     'Configure TLS and authentication with --config FILE, or as MILLRACE_SECURITY_PROTOCOL, MILLRACE_SASL_MECHANISM, MILLRACE_SASL_USERNAME and MILLRACE_SASL_PASSWORD.',
   ]),
-  ...['create', 'list', 'describe', 'alter', 'delete'].map((name): [string, string] => [
-    `--${name}`,
-    `It is a command here, such as \`millrace topic ${name}\`.`,
+])
+
+/** By command and option. These come before the hints for all commands. */
+const COMMAND_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
+  ['millrace consume -c', 'The number of records is -n or --max here.'],
+  ...['-f', '-l'].map((name): [string, string] => [`millrace produce ${name}`, 'Name a file with --file.']),
+  ...['-k', '--key'].map((name): [string, string] => [
+    `millrace produce ${name}`,
+    'Each line has its own key: with `-K :`, the line `ada:12.50` has the key ada.',
   ]),
+  ...['-c', '--add-config'].map((name): [string, string] => [
+    `millrace topic alter ${name}`,
+    'Write `--set KEY=VALUE`.',
+  ]),
+  ...['-r', '--replication-factor'].map((name): [string, string] => [
+    `millrace topic alter ${name}`,
+    'To change the replication factor, name the brokers with `millrace partition reassign --topic TOPIC --replicas 1,2,3`.',
+  ]),
+  ...['-r', '--replication-factor'].map((name): [string, string] => [
+    `millrace partition reassign ${name}`,
+    'Name the brokers, such as `--replicas 1,2,3` for a replication factor of 3.',
+  ]),
+])
+
+/** Our command for one of rpk's, or for a usual guess. */
+const COUNTERPARTS: ReadonlyMap<string, string> = new Map([
+  ['millrace tail', 'consume TOPIC --last 10'],
+  ['millrace topic tail', 'consume TOPIC --last 10'],
+  ['millrace topic consume', 'consume TOPIC'],
+  ['millrace topic produce', 'produce TOPIC'],
+  ['millrace topic add-partitions', 'topic alter TOPIC --partitions TOTAL'],
+  ['millrace topic alter-config', 'topic alter TOPIC --set KEY=VALUE'],
+  ['millrace topic trim-prefix', 'topic purge TOPIC'],
+  ['millrace topic truncate', 'topic purge TOPIC'],
+  ['millrace group seek', 'group reset-offsets GROUP --to earliest'],
+  ['millrace cluster info', 'cluster describe'],
+  ['millrace cluster metadata', 'cluster describe'],
+  ['millrace consumer-groups', 'group list'],
 ])
 
 const EXCESS_ARGUMENT_HINTS: ReadonlyMap<string, string> = new Map([
   ['millrace produce', 'Name a file with --file; without it, records come from standard input.'],
-  ['millrace consume', 'Say where to start with --from, and how many records with --max.'],
+  ['millrace consume', 'Say where to start with --from, and how many records with --max or --last.'],
   ['millrace topic create', 'Give one name, and the number of partitions with --partitions.'],
   ['millrace topic list', 'One topic is shown by `millrace topic describe NAME`.'],
   ['millrace topic describe', 'Give one name; `millrace partition list` takes several.'],
@@ -54,9 +95,32 @@ const EXCESS_ARGUMENT_HINTS: ReadonlyMap<string, string> = new Map([
 export function usageHint(message: string, command: string, similar: string | null = null): string | null {
   const [, what, name = ''] =
     /^(unknown option|unknown command|too many arguments) (?:for )?'(.*?)'/.exec(message) ?? []
-  if (what === 'unknown command') return similar ?? unknownCommandHint(name, command)
-  if (what === 'unknown option') return UNKNOWN_OPTION_HINTS.get(name) ?? similar
+  if (what === 'unknown command')
+    return counterpartHint(name, command) ?? similar ?? unknownCommandHint(name, command)
+  if (what === 'unknown option') return unknownOptionHint(name, command) ?? similar
   return what === undefined ? similar : (EXCESS_ARGUMENT_HINTS.get(command) ?? null)
+}
+
+function unknownOptionHint(flag: string, command: string): string | undefined {
+  const known = COMMAND_OPTION_HINTS.get(`${command} ${flag}`) ?? UNKNOWN_OPTION_HINTS.get(flag)
+  if (known !== undefined) return known
+  const group = commandTable.find(({ name }) => command === `millrace ${name}`)
+  const verbs = group !== undefined && 'commands' in group ? group.commands.map(({ name }) => name) : []
+  if (verbs.includes(flag.slice(2))) return `It is a command here: \`${command} ${flag.slice(2)}\`.`
+  if (/^--(?:create|list|describe|alter|delete)$/.test(flag))
+    return `It is a command here, such as \`millrace topic ${flag.slice(2)}\`.`
+  if ((command === 'millrace' || verbs.length > 0) && /^(?:-[btg]|--(?:bootstrap.*|topic|group))$/.test(flag))
+    return `The command comes before its options, such as in \`millrace topic list -b HOST:PORT\`. See \`${command} --help\`.`
+  if (/^--(?:topic|group)$|^-[tg]$/.test(flag))
+    return `If this command takes that name, it comes without an option: see \`${command} --help\`.`
+  return undefined
+}
+
+function counterpartHint(unknown: string, command: string): string | null {
+  const [, script] = /^(kafka-[a-z-]+?)(?:\.sh)?$/.exec(unknown) ?? []
+  const counterpart =
+    script === undefined ? COUNTERPARTS.get(`${command} ${unknown}`) : `kafka-tool ${script}`
+  return counterpart === undefined ? null : `Use \`millrace ${counterpart}\`.`
 }
 
 /** Lists the valid subcommands, or suggests `millrace topic create` for `millrace create topic`. */

@@ -1,4 +1,4 @@
-/** Parses the position to start consuming from: `beginning`, `end`, an offset, or an absolute or relative time. */
+/** Parses the position to start consuming from: `earliest`, `latest`, an offset, or an absolute or relative time. */
 import { InvalidArgumentError } from 'commander'
 import { parseDuration } from '../options/duration.ts'
 import { parseDateTime } from './date-time.ts'
@@ -8,6 +8,7 @@ export type StartPosition = 'beginning' | 'end' | { readonly offset: number } | 
 const NAMED_POSITIONS: ReadonlyMap<string, StartPosition> = new Map([
   ['beginning', 'beginning'],
   ['earliest', 'beginning'],
+  ['start', 'beginning'],
   ['end', 'end'],
   ['latest', 'end'],
 ])
@@ -26,7 +27,13 @@ export function parseStartPosition(text: string): StartPosition {
   if (agoMs !== null) return { timestamp: Date.now() - agoMs }
   const timestamp = parseDateTime(text)
   if (timestamp !== null) return { timestamp }
+  // kcat and rpk count records back from the end with `-o -10`, and kubectl chooses the format with `-o json`.
+  if (/^-\d+$/.test(text))
+    throw new InvalidArgumentError(
+      `For the newest records, use \`millrace consume TOPIC --last ${text.slice(1)}\`. A time needs a unit, such as ${text}m.`,
+    )
+  if (text === 'json' || text === 'csv') throw new InvalidArgumentError(`Write \`--output ${text}\`.`)
   throw new InvalidArgumentError(
-    'Give beginning (earliest), end (latest), an offset, a time (2026-11-23T08:00Z, or 1795420800000 as consume prints it), or how long ago (-15m).',
+    'Give earliest (beginning), latest (end), an offset, a time (2026-11-23T08:00Z, or 1795420800000 as consume prints it), or how long ago (-15m).',
   )
 }

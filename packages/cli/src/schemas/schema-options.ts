@@ -36,7 +36,7 @@ export function addFileOptions(command: Command): Command {
       keywordParser(['AVRO', 'PROTOBUF', 'JSON']),
     )
     .option(
-      '-I, --import-path <dir>',
+      '--import-path <dir>',
       'look for imports here, and not only beside the file; repeatable',
       collectValues,
     )

@@ -15,7 +15,7 @@ import { createWebhook, type WebhookSettings } from './webhook-settings.ts'
 export interface WebhookCommandOptions extends RegistryOptions, WebhookSettings {
   readonly group: string
   readonly decode?: true
-  readonly from: StartPosition
+  readonly from?: StartPosition
   readonly concurrency?: number
   readonly order?: 'key' | 'partition' | 'none'
   readonly rateLimit?: number
@@ -28,7 +28,7 @@ export interface WebhookCommandOptions extends RegistryOptions, WebhookSettings 
 /** @throws CliError */
 export async function runWebhook(invocation: Invocation<WebhookCommandOptions>): Promise<RunStatus> {
   const { args: topics, options, output, signal } = invocation
-  const { group, from, concurrency, order, rateLimit: max, attempts, onFailure } = options
+  const { group, from = 'beginning', concurrency, order, rateLimit: max, attempts, onFailure } = options
   const deliver = await createWebhook(options)
   using decoding = new RecordDecoding(options, output)
   const handler = options.decode === true ? withDecoding(deliver, decoding) : deliver

@@ -1,5 +1,5 @@
 /**
- * The one check of every command that deletes, restores or reconfigures a topic, or changes a group's offsets. It looks up the
+ * The one check of every command that deletes, purges, restores or reconfigures a topic, or changes a group's offsets. It looks up the
  * applications that the changes concern, and asks the rules. It uses only Kafka's APIs, and changes nothing.
  */
 import {
@@ -29,6 +29,7 @@ import {
   isInUse,
   judgeDeletion,
   judgePolicy,
+  judgePurge,
   judgeRestore,
   judgeStoreGrowth,
   type Situation,
@@ -43,6 +44,14 @@ type Protection = 'all' | 'running' | 'none'
 
 const LOOKUPS_AT_ONCE = 8
 const PROBLEMS_SHOWN_MAX = 5
+/** A purge loses the same records as a topic that retains nothing. */
+const PURGED: TopicPolicy = {
+  deletes: true,
+  compacts: false,
+  retentionMs: 0,
+  retentionBytes: Infinity,
+  hasBrokerTime: false,
+}
 
 /**
  * Judges the changes of one command together, because deleting all of an application's topics is harmless.
@@ -124,8 +133,10 @@ class ChangeCheck {
     const situation = { application, claim, existing, deleted, queue: await this.#queueOf(application) }
     const harm = await this.#applyRule(change, situation)
     if (harm === null) return []
-    // Only a reset still helps once the topic is deleted.
-    const isTooLate = change.action === 'delete' && !(isState(claim) && application.target === null)
+    // Only a reset still helps once the records are deleted.
+    const isTooLate =
+      (change.action === 'delete' || change.action === 'purge') &&
+      !(isState(claim) && application.target === null)
     return [isTooLate && !(await this.#isProtected(claim.group)) ? warning(harm.problem) : harm]
   }
 
@@ -136,6 +147,8 @@ class ChangeCheck {
     switch (change.action) {
       case 'delete':
         return judgeDeletion(situation, await count(null))
+      case 'purge':
+        return judgePurge(situation, await count(PURGED))
       case 'configure': {
         const policies = await fetchPolicyChange(this.#clients.admin, change)
         return judgePolicy(situation, policies, retainsLess(policies) ? await count(policies.after) : null)

@@ -6,6 +6,12 @@ interface Deletion {
   readonly topic: string
 }
 
+/** Deletes all records, and keeps the topic. */
+interface Purge {
+  readonly action: 'purge'
+  readonly topic: string
+}
+
 export interface ConfigChange {
   readonly action: 'configure'
   readonly topic: string
@@ -46,7 +52,7 @@ export interface OffsetDeletion {
   readonly withRetryTopics?: boolean
 }
 
-export type TopicChange = Deletion | ConfigChange | Growth | Restore
+export type TopicChange = Deletion | Purge | ConfigChange | Growth | Restore
 export type Change = TopicChange | OffsetMove | OffsetDeletion
 
 export interface Harm {

@@ -1,5 +1,5 @@
 /**
- * Decides what deleting, reconfiguring or restoring one of an application's own topics does to the application. Pure.
+ * Decides what deleting, purging, reconfiguring or restoring one of an application's own topics does to the application. Pure.
  *
  * Invariant: a change is rejected only if the application is in use, and the harm is certain. Everything else is at most a warning,
  * because scripts rely on the exit code.
@@ -136,6 +136,29 @@ export function warnOfScheduleLoss({ topic }: TopicClaim): Harm {
   return warning(
     `${topic} holds the only copy of scheduled messages, or state that they can't be sent without`,
   )
+}
+
+export function judgePurge(situation: Situation, backlog: Backlog | null): Harm | null {
+  const { application, claim } = situation
+  const { kind } = claim
+  const holds = describe(claim)
+  const remedy =
+    application.target !== null
+      ? 'To remove messages, use `millrace schedule cancel`.'
+      : isState(claim)
+        ? resetRemedy(application.group)
+        : drainRemedy(application, situation)
+  if (kind === 'changelog' || kind === 'checkpoint') {
+    const harm = rejection(`${holds}. Without its records, the application stops with STATE_MISMATCH`, remedy)
+    return { ...harm, isRejected: isInUse(situation) && !application.removedStores.includes(claim.topic) }
+  }
+  if (kind === 'repartition' || kind === 'retry' || kind === 'job-retries' || kind === 'schedule') {
+    if (!isInUse(situation) || backlog?.waiting === 0) return null
+    if (backlog === null) return warning(`${holds}, and this command can't tell if any would be lost`)
+    return rejection(`${holds}, and ${plural(backlog.waiting, 'unfinished message')} would be lost`, remedy)
+  }
+  // An application loses the same with the records of any other kind as with the topic.
+  return judgeDeletion(situation, backlog)
 }
 
 export function judgePolicy(
