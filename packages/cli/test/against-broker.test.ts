@@ -39,7 +39,9 @@ describe('millrace topic', () => {
       code: 0,
       stdout: 'created topic orders with 3 partitions, 1 replica each\n',
     })
-    expect((await cli('topic list')).stdout).toMatch(/^TOPIC +PARTITIONS +ID\norders +3 +\S{22}\n$/)
+    expect((await cli('topic list')).stdout).toMatch(
+      /^TOPIC +PARTITIONS +ID +REPLICATION +SIZE\norders +3 +\S{22} +1 +0 B\n$/,
+    )
     await cli('topic alter orders --set retention.ms=2000 --partitions 4')
     expect(await json('topic describe orders')).toMatchObject({
       name: 'orders',

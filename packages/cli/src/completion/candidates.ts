@@ -32,7 +32,15 @@ export async function findCandidates(
   load: CommandLoader,
 ): Promise<Candidates> {
   const current = words.at(-1) ?? ''
-  const { command, rest } = await load(rewriteCommandNames(words.slice(words[0] === 'help' ? 1 : 0, -1)))
+  const complete = words.slice(0, -1)
+  // Only these may stand before the command's name.
+  const skipped =
+    complete[0] === '--output' && complete.length > 1
+      ? 2
+      : /^help$|^--output=/.test(complete[0] ?? '')
+        ? 1
+        : 0
+  const { command, rest } = await load(rewriteCommandNames(complete.slice(skipped)))
   const [, flag, typed = current] = /^(--[^=]+)=(.*)$/s.exec(current) ?? []
   const before = rewriteFlags(command, flag === undefined ? rest : [...rest, flag])
   const found = await findAll({ command, before, after: rewriteFlags(command, after) }, typed)

@@ -45,14 +45,14 @@ else
   compdef _millrace millrace
 fi`
 
+/** During completion, fish shows a function the line only up to the cursor. */
 const FISH = `# Completion of millrace for fish. Load it with: millrace completion fish | source
 function __millrace_complete
     set -l program (commandline -opc)[1]
     set -l before (commandline -cp | string collect)
-    set -l after (commandline -p | string collect | string sub -s (math (string length -- "$before") + 1) | string collect)
     set program (string replace -r '^~' -- "$HOME" "$program")
     type -q -- $program; or set program millrace
-    set -l response ($program __complete fish "$before" "$after" 2>/dev/null </dev/null)
+    set -l response ($program __complete fish "$before" 2>/dev/null </dev/null)
     switch "$response[1]"
         case files directories
             # For a command that it doesn't know, fish completes file names.

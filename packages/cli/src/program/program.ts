@@ -8,7 +8,7 @@ import { Output, type OutputFormat } from '../terminal/output.ts'
 import { interruptSignal } from './interrupt.ts'
 import { addShortFlags } from './short-flags.ts'
 import { rewriteCommandNames, rewriteFlags } from './synonyms.ts'
-import { usageHint } from './usage-hint.ts'
+import { fullNameOf, usageHint } from './usage-hint.ts'
 import { formatVersion } from '../version.ts'
 import { colorize, printText } from '../terminal/print-text.ts'
 
@@ -43,12 +43,13 @@ class Program {
   readonly #output: Output
   readonly #root: Command
   readonly #entries = new Map<Command, CommandEntry>()
-  /** The deepest command parsed so far, such as `millrace topic create`. */
-  reached = 'millrace'
+  /** The deepest command parsed so far. */
+  reached: Command
 
   constructor(output: Output) {
     this.#output = output
     this.#root = this.#configureParser(new Command('millrace'))
+    this.reached = this.#root
     this.#root.description('Millrace, the event log for TypeScript teams.')
     this.#addCommonOptions(this.#root, ['millrace dev', 'millrace topic create flights --partitions 6'])
     for (const entry of commandTable) {
@@ -102,7 +103,7 @@ class Program {
   }
 
   async #loadCommand(command: Command): Promise<void> {
-    this.reached += ` ${command.name()}`
+    this.reached = command
     const entry = this.#entries.get(command)
     if (entry === undefined) return
     const { default: spec } = await entry.load()
@@ -115,7 +116,7 @@ class Program {
       rejectUnknownSubcommand(command)
       if (this.#root.getOptionValue('output') === 'csv') {
         if (spec.printsCsv !== true)
-          throw usageError(`${this.reached} can't print CSV`, 'Use --output text or --output json.')
+          throw usageError(`${fullNameOf(command)} can't print CSV`, 'Use --output text or --output json.')
         command.setOptionValue('output', 'csv')
       }
       return runCommand(spec, actionArgs, this.#output)
@@ -157,7 +158,7 @@ function rejectUnknownSubcommand(command: Command): void {
   const [unknown] = command.args
   if (command.commands.length === 0 || unknown === undefined) return
   const message = `unknown command '${unknown}'`
-  throw usageError(message, usageHint(message, `${command.parent?.name()} ${command.name()}`))
+  throw usageError(message, usageHint(message, command))
 }
 
 /** commander hands over the declared arguments one by one, then the options, then the command. */
@@ -170,7 +171,7 @@ function runCommand(spec: CommandSpec<never>, actionArgs: unknown[], output: Out
   return spec.run({ args, options: actionArgs.at(-2) as never, output, signal })
 }
 
-function reportFailure(error: unknown, output: Output, command: string): ExitCode {
+function reportFailure(error: unknown, output: Output, command: Command): ExitCode {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return ExitCode.ok
     // For a missing subcommand, commander has already printed the help.
@@ -179,7 +180,7 @@ function reportFailure(error: unknown, output: Output, command: string): ExitCod
       const text = error.message.replace(/(unknown option '[^=]*)=.*'/s, "$1'")
       const [message = '', ...rest] = text.replace(/^error: /, '').split('\n')
       const suggestion = rest.join(' ').replace(/^\((.*)\)$/, '$1')
-      const hint = usageHint(message, command, suggestion || null) ?? `See \`${command} --help\`.`
+      const hint = usageHint(message, command, suggestion || null) ?? `See \`${fullNameOf(command)} --help\`.`
       output.error({ code: 'USAGE', message, hint })
     }
     return ExitCode.usage

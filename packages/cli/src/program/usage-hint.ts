@@ -1,4 +1,5 @@
 /** Hints for a rejected command line: what the user probably meant, and what to type instead. Pure. */
+import type { Command } from 'commander'
 import { commandTable } from './command-table.ts'
 
 /** Options that users know from Kafka's scripts, kcat and rpk. `synonyms.ts` has those that work. */
@@ -14,6 +15,11 @@ const UNKNOWN_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
     'Keys are read with `produce --key-separator :`, and printed with `consume --format key-value`.',
   ],
   ['--reset-offsets', 'It is a command here: `millrace group reset-offsets GROUP --to earliest`.'],
+  ['--all-groups', 'Name one group. `millrace group list` lists them.'],
+  ['--under-replicated-partitions', 'Use `millrace partition list --under-replicated`.'],
+  ['--unavailable-partitions', 'Use `millrace partition list --leaderless`.'],
+  ['--exclude-internal', '`millrace topic list` shows internal topics only with --internal.'],
+  ['--if-exists', 'Use `millrace kafka-tool kafka-topics`, which takes the options of that script.'],
   ['-C', 'It is a command here: `millrace consume TOPIC`.'],
   ['-P', 'It is a command here: `millrace produce TOPIC`.'],
   ['-L', 'See `millrace cluster describe` and `millrace topic list`.'],
@@ -41,6 +47,7 @@ const UNKNOWN_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
 
 /** By command and option. These come before the hints for all commands. */
 const COMMAND_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
+  ['millrace group reset-offsets --dry-run', 'Without --execute, the command only shows what it would do.'],
   ['millrace consume -c', 'The number of records is -n or --max here.'],
   ...['-f', '-l'].map((name): [string, string] => [`millrace produce ${name}`, 'Name a file with --file.']),
   ...['-k', '--key'].map((name): [string, string] => [
@@ -89,31 +96,41 @@ const EXCESS_ARGUMENT_HINTS: ReadonlyMap<string, string> = new Map([
 
 /**
  * @param message the parser's error message
- * @param command the deepest command parsed, such as `millrace topic create`
+ * @param reached the deepest command parsed
  * @param similar the parser's spelling suggestion, or null
  */
-export function usageHint(message: string, command: string, similar: string | null = null): string | null {
+export function usageHint(message: string, reached: Command, similar: string | null = null): string | null {
+  const command = fullNameOf(reached)
   const [, what, name = ''] =
     /^(unknown option|unknown command|too many arguments) (?:for )?'(.*?)'/.exec(message) ?? []
   if (what === 'unknown command')
     return counterpartHint(name, command) ?? similar ?? unknownCommandHint(name, command)
-  if (what === 'unknown option') return unknownOptionHint(name, command) ?? similar
+  if (what === 'unknown option') return unknownOptionHint(name, reached) ?? similar
   return what === undefined ? similar : (EXCESS_ARGUMENT_HINTS.get(command) ?? null)
 }
 
-function unknownOptionHint(flag: string, command: string): string | undefined {
+/** Such as `millrace topic create`. */
+export function fullNameOf(command: Command): string {
+  return command.parent === null ? command.name() : `${fullNameOf(command.parent)} ${command.name()}`
+}
+
+function unknownOptionHint(flag: string, reached: Command): string | undefined {
+  const command = fullNameOf(reached)
   const known = COMMAND_OPTION_HINTS.get(`${command} ${flag}`) ?? UNKNOWN_OPTION_HINTS.get(flag)
   if (known !== undefined) return known
-  const group = commandTable.find(({ name }) => command === `millrace ${name}`)
-  const verbs = group !== undefined && 'commands' in group ? group.commands.map(({ name }) => name) : []
-  if (verbs.includes(flag.slice(2))) return `It is a command here: \`${command} ${flag.slice(2)}\`.`
+  const verb = flag.slice('--'.length)
+  if (reached.commands.some((each) => each.name() === verb))
+    return `It is a command here: \`${command} ${verb}\`.`
   if (/^--(?:create|list|describe|alter|delete)$/.test(flag))
-    return `It is a command here, such as \`millrace topic ${flag.slice(2)}\`.`
-  if ((command === 'millrace' || verbs.length > 0) && /^(?:-[btg]|--(?:bootstrap.*|topic|group))$/.test(flag))
+    return `It is a command here, such as \`millrace topic ${verb}\`.`
+  const noun = ['topic', 'group'].find((name) => flag === `--${name}` || flag === `-${name.charAt(0)}`)
+  if (reached.commands.length > 0 && (noun !== undefined || /^-b$|^--bootstrap/.test(flag)))
     return `The command comes before its options, such as in \`millrace topic list -b HOST:PORT\`. See \`${command} --help\`.`
-  if (/^--(?:topic|group)$|^-[tg]$/.test(flag))
-    return `If this command takes that name, it comes without an option: see \`${command} --help\`.`
-  return undefined
+  if (noun === undefined) return undefined
+  const names = reached.registeredArguments.map((each) => each.name())
+  return names.includes(noun)
+    ? `The name of the ${noun} comes without an option: \`${command} ${names.join(' ').toUpperCase()}\`.`
+    : `\`${command}\` takes no ${noun}. One ${noun} is shown by \`millrace ${noun} describe NAME\`.`
 }
 
 function counterpartHint(unknown: string, command: string): string | null {

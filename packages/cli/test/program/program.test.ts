@@ -32,20 +32,23 @@ describe('the command line', () => {
 
   test.each([
     [['topic', 'crate', 'x'], "error: unknown command 'crate'\nDid you mean create?\n"],
-    [['topic', 'create'], "error: missing required argument 'name'\nSee `millrace topic create --help`.\n"],
+    [['topic', 'create'], "error: missing required argument 'topic'\nSee `millrace topic create --help`.\n"],
     [
       ['topic', 'create', 'x', '--partition', '3'],
       "error: unknown option '--partition'\nDid you mean --partitions?\n",
     ],
-    [
-      ['consume', 'x', '--from-beginning'],
-      "error: unknown option '--from-beginning'\nWrite `--from beginning`.\n",
-    ],
+    [['consume', 'x', '-o', '-5'], expect.stringContaining('`millrace consume TOPIC --last 5`')],
+    [['consume', 'x', '-o', 'json'], expect.stringContaining('`--output json`')],
+    [['consume', 'x', '--last', '5', '--from-beginning'], expect.stringContaining('cannot be used with')],
+    [['consume', 'x', '--last', '5', '-g', 'a'], expect.stringContaining('cannot start with --last')],
+    [['topic', 'consume', 'x'], expect.stringContaining('`millrace consume TOPIC`')],
+    [['kafka-topics.sh', '--list'], expect.stringContaining('`millrace kafka-tool kafka-topics`')],
+    [['-b', 'x:1', 'topic', 'list'], expect.stringContaining('The command comes before its options')],
     [
       ['topic', '--create', '--topic', 'x'],
-      "error: unknown option '--create'\nIt is a command here, such as `millrace topic create`.\n",
+      "error: unknown option '--create'\nIt is a command here: `millrace topic create`.\n",
     ],
-    [['group', 'describe', '--group', 'readers'], expect.stringContaining('`millrace group describe NAME`')],
+    [['find', '--topic', 'x', 'text'], expect.stringContaining('`millrace find TOPIC FILTER`')],
     [
       ['broker', 'lisst'],
       "error: unknown command 'lisst'\n`millrace broker` has list, can-stop, cordon, uncordon, decommission. See `millrace broker --help`.\n",

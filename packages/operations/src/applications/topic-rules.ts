@@ -140,25 +140,15 @@ export function warnOfScheduleLoss({ topic }: TopicClaim): Harm {
 
 export function judgePurge(situation: Situation, backlog: Backlog | null): Harm | null {
   const { application, claim } = situation
-  const { kind } = claim
-  const holds = describe(claim)
-  const remedy =
-    application.target !== null
-      ? 'To remove messages, use `millrace schedule cancel`.'
-      : isState(claim)
-        ? resetRemedy(application.group)
-        : drainRemedy(application, situation)
-  if (kind === 'changelog' || kind === 'checkpoint') {
-    const harm = rejection(`${holds}. Without its records, the application stops with STATE_MISMATCH`, remedy)
-    return { ...harm, isRejected: isInUse(situation) && !application.removedStores.includes(claim.topic) }
+  // Except for its state, an application loses the same with a topic's records as with the topic.
+  if (!isState(claim) || application.target !== null) return judgeDeletion(situation, backlog)
+  if (backlog?.waiting === 0) return null
+  const isUncounted = claim.kind === 'repartition' && backlog === null
+  return {
+    isRejected: isInUse(situation) && !isUncounted && !application.removedStores.includes(claim.topic),
+    problem: `${describe(claim)}. Without these records, the application's state would be incomplete`,
+    remedy: resetRemedy(application.group),
   }
-  if (kind === 'repartition' || kind === 'retry' || kind === 'job-retries' || kind === 'schedule') {
-    if (!isInUse(situation) || backlog?.waiting === 0) return null
-    if (backlog === null) return warning(`${holds}, and this command can't tell if any would be lost`)
-    return rejection(`${holds}, and ${plural(backlog.waiting, 'unfinished message')} would be lost`, remedy)
-  }
-  // An application loses the same with the records of any other kind as with the topic.
-  return judgeDeletion(situation, backlog)
 }
 
 export function judgePolicy(
