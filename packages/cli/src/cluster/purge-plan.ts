@@ -136,5 +136,9 @@ async function measureGroup(
     const { lag } = partitionLag(commit?.offset ?? startOffset, startOffset, end)
     return sum + sharePartitionLag(commit?.share?.lag ?? null, lag)!
   }, 0)
-  return unread === 0 ? [] : [{ group, unread, hasState }]
+  // Even if only markers and aborted records follow its offset, a stateful application can't tell what was deleted.
+  const isBehind = partitions.some(
+    ({ partition, endOffset }) => (own.get(partition)?.offset ?? endOffset) < endOffset,
+  )
+  return unread === 0 && !(hasState && isBehind) ? [] : [{ group, unread, hasState }]
 }

@@ -37,7 +37,7 @@ export default defineCommand<Options>({
         integerParser(1, 100_000),
       )
       .option(
-        '--replication-factor <count>',
+        '--replication-factor <n>',
         "replicas of each partition (default: the cluster's default.replication.factor)",
         integerParser(1, 32_767),
       )

@@ -75,7 +75,7 @@ function describeConsequences({ topic, groups, hasOpenTransaction }: PurgePlan):
   const notes = groups.map(({ group, unread, hasState }) => {
     const reset = `millrace group reset-offsets ${shellWord(group)} --topic ${topic} --to earliest --execute`
     const effect = hasState ? `. It has state, so it stops at the gap until you run \`${reset}\`` : ''
-    return `group ${group} has not read ${plural(unread, 'record')}${effect}`
+    return `group ${group} has not read ${unread === 0 ? 'up to the end' : plural(unread, 'record')}${effect}`
   })
   if (hasOpenTransaction)
     notes.push('a transaction is open, so its records and all later ones in its partitions stay')

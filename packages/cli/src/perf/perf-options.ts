@@ -18,7 +18,7 @@ export function addPerfOptions(command: Command): Command {
       integerParser(1, 100_000),
     )
     .option(
-      '--replication-factor <count>',
+      '--replication-factor <n>',
       "replicas of each partition that --create-partitions creates (default: the cluster's default.replication.factor)",
       integerParser(1, 32_767),
     )

@@ -8,7 +8,6 @@ export type StartPosition = 'beginning' | 'end' | { readonly offset: number } | 
 const NAMED_POSITIONS: ReadonlyMap<string, StartPosition> = new Map([
   ['beginning', 'beginning'],
   ['earliest', 'beginning'],
-  ['start', 'beginning'],
   ['end', 'end'],
   ['latest', 'end'],
 ])

@@ -99,3 +99,16 @@ test('a stateful application continues after the command that the purge of its i
   await rig.follow(stdout, 'group reset-offsets')
   await rig.count('transform', 'tally', 'a', { a: 2 })
 })
+
+test('a stateful application is named even if only aborted records follow its offset', async () => {
+  await rig.count('transform', 'sums', 'a', { a: 1 })
+  await using writer = new Producer({ bootstrap: server.bootstrap, transactionalId: 'undoer' })
+  const aborted = writer.transaction(async (transaction) => {
+    await transaction.send('sums-in', { key: 'a', value: '1' })
+    throw new Error('undone')
+  })
+  await expect(aborted).rejects.toThrow('undone')
+  await expect
+    .poll(async () => (await rig.succeeds('topic purge sums-in --dry-run')).stdout)
+    .toContain('group sums has not read up to the end. It has state')
+})

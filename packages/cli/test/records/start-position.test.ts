@@ -45,8 +45,6 @@ test('-15m is fifteen minutes ago', () => {
 test.each([
   '',
   'start',
-  '-1',
-  '-15',
   '1.5',
   '2026-13-45',
   '2026-02-31',
@@ -54,7 +52,7 @@ test.each([
   '2026-11-23T25:00Z',
   'yesterday',
 ])('%j is refused', (text) => {
-  expect(() => parseStartPosition(text)).toThrow('Give beginning (earliest), end (latest), an offset')
+  expect(() => parseStartPosition(text)).toThrow('Give earliest (beginning), latest (end), an offset')
 })
 
 test('partitions are numbers and ranges', () => {
@@ -62,4 +60,8 @@ test('partitions are numbers and ranges', () => {
   for (const text of ['', 'a', '3-1', '1-', '-1', '0-999999999']) {
     expect(() => parsePartitionList(text), text).toThrow('Give partitions as')
   }
+})
+
+test('a negative number is rejected with both of its possible meanings', () => {
+  expect(() => parseStartPosition('-15')).toThrow(/--last 15.*-15m/)
 })
