@@ -194,7 +194,7 @@ describe('millrace produce and consume', () => {
     expect((await cli('consume counting --from earliest --max 1')).stdout).toBe('0\n')
     expect(await cli('consume counting --from 5001 --max 1')).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/counting-0 has no offset 5001.*\n.*--from beginning/),
+      stderr: expect.stringMatching(/counting-0 has no offset 5001.*\n.*--from earliest/),
     })
   })
 

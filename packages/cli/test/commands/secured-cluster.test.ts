@@ -305,7 +305,7 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
 })
 
 test('every command that calls a cluster takes a file with the login', async () => {
-  const local = ['dev', 'broker', 'controller', 'config', 'log']
+  const local = ['dev', 'broker', 'controller', 'config', 'log', 'completion']
   const names = commandTable.flatMap((entry) => [
     ...('load' in entry && !local.includes(entry.name) ? [[entry.name]] : []),
     ...('commands' in entry && !['config', 'log'].includes(entry.name)
@@ -315,6 +315,27 @@ test('every command that calls a cluster takes a file with the login', async () 
   // A recovery works on the folders of stopped nodes.
   for (const name of names.filter((each) => each.join(' ') !== 'quorum recover'))
     expect((await callCli([...name, '--help'])).stdout, name.join(' ')).toContain('MILLRACE_COMMAND_CONFIG')
+})
+
+test('topic list needs no permission for sizes, and a purge none for configs or groups', async () => {
+  await succeeds('topic create scratch')
+  await succeeds(`produce scratch --file ${fileWith('scraps', 'one\n')}`)
+  await succeeds(`user add sweeper --password-file ${fileWith('sweeper', 'secret')}`)
+  await succeeds('acl add sweeper --topic scratch --operation describe,delete')
+  const login = `bootstrap.servers=${bootstrap}\nsasl.mechanism=SCRAM-SHA-512\nsasl.username=sweeper\nsasl.password=secret\n`
+  const asSweeper = (line: string) =>
+    callCli([...wordsOf(line), '--config', fileWith('sweeper.properties', login)])
+  await expect
+    .poll(() => asSweeper('topic list'))
+    .toEqual({
+      code: 0,
+      stdout: expect.stringMatching(/^scratch +1 +\S{22} +1 +\?$/m),
+      stderr: expect.stringMatching(/^the sizes are unknown: /),
+    })
+  expect(await asSweeper('topic purge scratch --yes')).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('1 record'),
+  })
 })
 
 test("Kafka's scripts take the login from the option or the variable", async () => {
