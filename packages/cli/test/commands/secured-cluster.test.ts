@@ -330,7 +330,7 @@ test('topic list needs no permission for sizes, and a purge none for configs or 
     .toEqual({
       code: 0,
       stdout: expect.stringMatching(/^scratch +1 +\S{22} +1 +\?$/m),
-      stderr: expect.stringMatching(/^the sizes are unknown: /),
+      stderr: '',
     })
   expect(await asSweeper('topic purge scratch --yes')).toMatchObject({
     code: 0,

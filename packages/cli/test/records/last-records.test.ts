@@ -118,11 +118,12 @@ test('--follow continues after the last records, without a gap or a repeat', asy
     numbers(0, 5).map((rank) => record(rank, 0)),
   )
   using stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
-  using _stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   const printed = (): string => stdout.mock.calls.map(([chunk]) => String(chunk)).join('')
   const ended = runProgram(['consume', 'live', '--last', '2', '--follow', '-n', '3', '-b', bootstrap])
   await expect.poll(printed).toBe('3\n4\n')
   await producer.send('live', record(5, 1))
   expect(await ended).toBe(0)
   expect(printed()).toBe('3\n4\n5\n')
+  expect(stderr).toHaveBeenCalledWith('3 records\n')
 })
