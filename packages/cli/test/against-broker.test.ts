@@ -39,7 +39,9 @@ describe('millrace topic', () => {
       code: 0,
       stdout: 'created topic orders with 3 partitions, 1 replica each\n',
     })
-    expect((await cli('topic list')).stdout).toMatch(/^TOPIC +PARTITIONS +ID\norders +3 +\S{22}\n$/)
+    expect((await cli('topic list')).stdout).toMatch(
+      /^TOPIC +PARTITIONS +ID +REPLICATION +SIZE\norders +3 +\S{22} +1 +0 B\n$/,
+    )
     await cli('topic alter orders --set retention.ms=2000 --partitions 4')
     expect(await json('topic describe orders')).toMatchObject({
       name: 'orders',
@@ -192,7 +194,7 @@ describe('millrace produce and consume', () => {
     expect((await cli('consume counting --from earliest --max 1')).stdout).toBe('0\n')
     expect(await cli('consume counting --from 5001 --max 1')).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/counting-0 has no offset 5001.*\n.*--from beginning/),
+      stderr: expect.stringMatching(/counting-0 has no offset 5001.*\n.*--from earliest/),
     })
   })
 

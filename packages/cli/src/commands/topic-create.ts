@@ -30,14 +30,14 @@ export default defineCommand<Options>({
       return new Map(before)
     }
     command
-      .argument('<name>', 'name of the topic')
+      .argument('<topic>', 'name of the topic')
       .option(
         '--partitions <count>',
         "number of partitions (default: the cluster's num.partitions)",
         integerParser(1, 100_000),
       )
       .option(
-        '--replication-factor <count>',
+        '--replication-factor <n>',
         "replicas of each partition (default: the cluster's default.replication.factor)",
         integerParser(1, 32_767),
       )

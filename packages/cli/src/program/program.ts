@@ -1,12 +1,14 @@
 /** Builds the commander program from the command table. Each command is loaded just before its arguments are parsed. */
-import { Command, CommanderError, type HelpConfiguration, Option } from 'commander'
+import { Command, CommanderError, type HelpConfiguration, Option, type ParseOptionsResult } from 'commander'
 import { CliError, ExitCode, usageError } from './cli-error.ts'
 import type { CommandEntry, CommandGroup, ParentCommand } from './command-entry.ts'
 import { commandTable } from './command-table.ts'
 import type { CommandSpec } from './command.ts'
 import { Output, type OutputFormat } from '../terminal/output.ts'
 import { interruptSignal } from './interrupt.ts'
-import { usageHint } from './usage-hint.ts'
+import { addShortFlags } from './short-flags.ts'
+import { rewriteCommandNames, rewriteFlags } from './synonyms.ts'
+import { fullNameOf, usageHint } from './usage-hint.ts'
 import { formatVersion } from '../version.ts'
 import { colorize, printText } from '../terminal/print-text.ts'
 
@@ -15,7 +17,11 @@ export async function runProgram(argv: readonly string[]): Promise<ExitCode> {
   const output = new Output(detectOutputFormat(argv), argv)
   const program = new Program(output)
   try {
-    await program.parse(rewriteHelpCommand(argv))
+    // The scripts of `millrace completion` make this call. It bypasses the parser, because its arguments are an unfinished line.
+    if (argv[0] === '__complete') {
+      const { printCompletions } = await import('../completion/completion-response.ts')
+      await printCompletions(argv.slice(1), (words) => program.loadNamedCommand(words))
+    } else await program.parse(rewriteCommandNames(argv))
     return ExitCode.ok
   } catch (error) {
     return reportFailure(error, output, program.reached)
@@ -27,16 +33,23 @@ export function loadFullProgram(): Promise<Command> {
   return new Program(new Output('text')).loadAllCommands()
 }
 
+class CommandWithSynonyms extends Command {
+  override parseOptions(words: string[]): ParseOptionsResult {
+    return super.parseOptions(this.commands.length === 0 ? rewriteFlags(this, words) : words)
+  }
+}
+
 class Program {
   readonly #output: Output
   readonly #root: Command
   readonly #entries = new Map<Command, CommandEntry>()
-  /** The deepest command parsed so far, such as `millrace topic create`. */
-  reached = 'millrace'
+  /** The deepest command parsed so far. */
+  reached: Command
 
   constructor(output: Output) {
     this.#output = output
     this.#root = this.#configureParser(new Command('millrace'))
+    this.reached = this.#root
     this.#root.description('Millrace, the event log for TypeScript teams.')
     this.#addCommonOptions(this.#root, ['millrace dev', 'millrace topic create flights --partitions 6'])
     for (const entry of commandTable) {
@@ -55,8 +68,19 @@ class Program {
     return this.#root
   }
 
+  /** @returns the deepest command that the first words name, and the other words */
+  async loadNamedCommand(words: readonly string[]): Promise<{ command: Command; rest: string[] }> {
+    const rest = [...words]
+    for (let command = this.#root; ; rest.shift()) {
+      const child = command.commands.find((each) => each.name() === rest[0])
+      if (child === undefined) return { command, rest }
+      await this.#loadCommand(child)
+      command = child
+    }
+  }
+
   #addChild(parent: Command, entry: CommandEntry | CommandGroup | ParentCommand): Command {
-    const command = this.#configureParser(new Command(entry.name))
+    const command = this.#configureParser(new CommandWithSynonyms(entry.name))
       .summary(entry.summary)
       .description(toSentence(entry.summary))
     if ('load' in entry) this.#entries.set(command, entry)
@@ -79,11 +103,12 @@ class Program {
   }
 
   async #loadCommand(command: Command): Promise<void> {
-    this.reached += ` ${command.name()}`
+    this.reached = command
     const entry = this.#entries.get(command)
     if (entry === undefined) return
     const { default: spec } = await entry.load()
     spec.configure(command)
+    addShortFlags(command)
     this.#addCommonOptions(command, spec.examples, spec.printsCsv)
     // commander would report an unknown subcommand as a surplus argument. Allow it here, and report it properly below.
     if (command.commands.length > 0) command.allowExcessArguments()
@@ -91,7 +116,7 @@ class Program {
       rejectUnknownSubcommand(command)
       if (this.#root.getOptionValue('output') === 'csv') {
         if (spec.printsCsv !== true)
-          throw usageError(`${this.reached} can't print CSV`, 'Use --output text or --output json.')
+          throw usageError(`${fullNameOf(command)} can't print CSV`, 'Use --output text or --output json.')
         command.setOptionValue('output', 'csv')
       }
       return runCommand(spec, actionArgs, this.#output)
@@ -133,7 +158,7 @@ function rejectUnknownSubcommand(command: Command): void {
   const [unknown] = command.args
   if (command.commands.length === 0 || unknown === undefined) return
   const message = `unknown command '${unknown}'`
-  throw usageError(message, usageHint(message, `${command.parent?.name()} ${command.name()}`))
+  throw usageError(message, usageHint(message, command))
 }
 
 /** commander hands over the declared arguments one by one, then the options, then the command. */
@@ -146,7 +171,7 @@ function runCommand(spec: CommandSpec<never>, actionArgs: unknown[], output: Out
   return spec.run({ args, options: actionArgs.at(-2) as never, output, signal })
 }
 
-function reportFailure(error: unknown, output: Output, command: string): ExitCode {
+function reportFailure(error: unknown, output: Output, command: Command): ExitCode {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return ExitCode.ok
     // For a missing subcommand, commander has already printed the help.
@@ -155,7 +180,7 @@ function reportFailure(error: unknown, output: Output, command: string): ExitCod
       const text = error.message.replace(/(unknown option '[^=]*)=.*'/s, "$1'")
       const [message = '', ...rest] = text.replace(/^error: /, '').split('\n')
       const suggestion = rest.join(' ').replace(/^\((.*)\)$/, '$1')
-      const hint = usageHint(message, command, suggestion || null) ?? `See \`${command} --help\`.`
+      const hint = usageHint(message, command, suggestion || null) ?? `See \`${fullNameOf(command)} --help\`.`
       output.error({ code: 'USAGE', message, hint })
     }
     return ExitCode.usage
@@ -182,11 +207,6 @@ function reportUnexpectedError(error: unknown, output: Output): ExitCode {
 function detectOutputFormat(argv: readonly string[]): OutputFormat {
   const at = argv.lastIndexOf('--output')
   return argv.includes('--output=json') || (at >= 0 && argv[at + 1] === 'json') ? 'json' : 'text'
-}
-
-/** Rewrites `help topic create` as `topic create --help`. */
-function rewriteHelpCommand(argv: readonly string[]): string[] {
-  return argv[0] === 'help' ? [...argv.slice(1), '--help'] : [...argv]
 }
 
 function toSentence(summary: string): string {

@@ -1,5 +1,5 @@
 /**
- * Decides what deleting, reconfiguring or restoring one of an application's own topics does to the application. Pure.
+ * Decides what deleting, purging, reconfiguring or restoring one of an application's own topics does to the application. Pure.
  *
  * Invariant: a change is rejected only if the application is in use, and the harm is certain. Everything else is at most a warning,
  * because scripts rely on the exit code.
@@ -136,6 +136,19 @@ export function warnOfScheduleLoss({ topic }: TopicClaim): Harm {
   return warning(
     `${topic} holds the only copy of scheduled messages, or state that they can't be sent without`,
   )
+}
+
+export function judgePurge(situation: Situation, backlog: Backlog | null): Harm | null {
+  const { application, claim } = situation
+  // Except for its state, an application loses the same with a topic's records as with the topic.
+  if (!isState(claim) || application.target !== null) return judgeDeletion(situation, backlog)
+  if (backlog?.waiting === 0) return null
+  const isUncounted = claim.kind === 'repartition' && backlog === null
+  return {
+    isRejected: isInUse(situation) && !isUncounted && !application.removedStores.includes(claim.topic),
+    problem: `${describe(claim)}. Without these records, the application's state would be incomplete`,
+    remedy: resetRemedy(application.group),
+  }
 }
 
 export function judgePolicy(
