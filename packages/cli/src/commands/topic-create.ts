@@ -57,6 +57,13 @@ export default defineCommand<Options>({
           const replicas = plural(created!.replicationFactor, 'replica')
           return `created topic ${name} with ${plural(created!.partitions, 'partition')}, ${replicas} each`
         })
+        if (replicationFactor === undefined && created!.replicationFactor === 1) {
+          const { length } = (await admin.describeCluster()).brokers
+          if (length > 1)
+            output.warn(
+              `the cluster has ${length} brokers, but its default.replication.factor is 1, so one lost disk loses records of ${name}. Raise that default, or pass --replication-factor. To add replicas now, run \`millrace partition reassign\`.`,
+            )
+        }
       } catch (error) {
         if (options.ifNotExists !== true || errorCodeOf(error) !== 'TOPIC_ALREADY_EXISTS') throw error
         output.printResult({ name, created: false }, () => `topic ${name} exists already`)

@@ -1,6 +1,6 @@
 /** Finds the groups of the topics that applications have created, from the lists of topics and groups alone. Pure. */
-import { changelogTopicOf, retryGroup, targetOfScheduleTopic } from '@millrace/base'
-import { claimsOf, fitsGroup, type TopicClaim, type TopicKind } from '@millrace/operations/applications'
+import { retryGroup, targetOfScheduleTopic } from '@millrace/base'
+import { ApplicationIndex, type TopicKind } from '@millrace/operations/applications'
 import type { TopicOwner } from '../shared/cluster-view.ts'
 
 const ROLE_BY_KIND: Readonly<Record<Exclude<TopicKind, 'schedule'>, TopicOwner['role']>> = {
@@ -21,20 +21,14 @@ export function topicOwners(
   topics: Iterable<string>,
   groups: readonly { readonly group: string; readonly type?: string }[],
 ): Map<string, TopicOwner> {
-  const types = new Map(groups.map(({ group, type = '' }) => [group, type]))
-  const all = new Set(topics)
-  const isOwned = (claim: TopicClaim): boolean => {
-    const type = types.get(claim.group) ?? null
-    const hasState = all.has(changelogTopicOf(claim.group, '_checkpoint'))
-    return type !== null && fitsGroup(claim, { type, hasState })
-  }
+  const index = new ApplicationIndex(topics, groups)
   const owners = new Map<string, TopicOwner>()
-  for (const topic of all) {
+  for (const topic of index.topics) {
     const target = targetOfScheduleTopic(topic)
-    const claim = claimsOf(target ?? topic).find(isOwned)
+    const claim = index.claimsOf(target ?? topic).find(({ group }) => index.types.has(group))
     if (claim === undefined || claim.kind === 'schedule') continue
     const { group, kind, delayMs } = claim
-    const reader = kind === 'retry' && types.get(group) === 'share' ? { reader: retryGroup(group) } : {}
+    const reader = kind === 'retry' && index.types.get(group) === 'share' ? { reader: retryGroup(group) } : {}
     if (target === null) owners.set(topic, { group, role: ROLE_BY_KIND[kind], delayMs, ...reader })
     else if (kind === 'job-retries') owners.set(topic, { group, role: 'job-schedule', delayMs })
   }
