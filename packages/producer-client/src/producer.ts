@@ -75,6 +75,7 @@ export class Producer {
   #transactions: TransactionRunner | null = null
   #scheduleHandler: ScheduleHandler | null = null
   #closing: Promise<void> | null = null
+  #isClosed = false
 
   /** @throws ConfigError for invalid options */
   constructor(options: ProducerOptions) {
@@ -94,6 +95,7 @@ export class Producer {
     this.#pipeline = new SendPipeline({
       ...this.#pipelineOptions,
       adaptsLinger: typeof lingerMs !== 'number',
+      warnsOfLoss: options.sharing === undefined,
     })
     // Leave out the producers that a simulation, a consumer or a Cloudflare Worker's request owns.
     if (options.env === undefined && options.sharing === undefined && this.#cluster.requestGuard === null) {
@@ -321,13 +323,15 @@ export class Producer {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+    // Throwing the error of an earlier `close` again would hide it in a `SuppressedError`.
+    return this.#isClosed ? Promise.resolve() : this.close()
   }
 
   async #close(options: CallOptions): Promise<void> {
     try {
       await this.#flush(options, () => this.#transactions?.whenIdle())
     } finally {
+      this.#isClosed = true
       const error = new ClosedError('producer')
       error.message += '. A record that it had not finished sending may be stored all the same'
       this.#pipeline.stop(error)

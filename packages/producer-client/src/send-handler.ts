@@ -189,7 +189,14 @@ export class SendHandler {
     } finally {
       this.#activeBulkSends.delete(bulk)
     }
-    return await abortable(bulk.finish(), signal)
+    try {
+      return await abortable(bulk.finish(), signal)
+    } catch (reason) {
+      // After an abort, no caller is left to get a record's failure.
+      if (reason === signal?.reason)
+        void bulk.failure.promise.then((failure) => pipeline.onUnreportedFailure(typed.name, failure))
+      throw reason
+    }
   }
 
   /** @returns the batch that the record was appended to, or the encoded record if it must be queued */
@@ -326,6 +333,8 @@ export class SendHandler {
     } catch (reason) {
       // Dequeue a record that timed out or was aborted. The search is linear, so it is skipped on success.
       if (waiting !== null) pipeline.cancelQueuedRecord(topic, waiting)
+      // If only the wait has ended, no caller is left to get the record's failure.
+      promise.catch((failure: Error) => failure === reason || pipeline.onUnreportedFailure(topic, failure))
       throw reason
     }
   }

@@ -33,6 +33,8 @@ export interface SendPipelineOptions {
    * application awaits each `send`.
    */
   readonly adaptsLinger?: boolean
+  /** Whether the records are the application's own. A transaction or a consumer that gives up on a record loses nothing. */
+  readonly warnsOfLoss?: boolean
   /** Set if all records belong to transactions. */
   readonly transactions?: TransactionHooks | undefined
 }
@@ -55,6 +57,7 @@ export class SendPipeline {
   readonly #partitioners = new TopicMap<Partitioner>()
   /** When the producer knows this many topics, it forgets those that were deleted. */
   #nextCleanupTopicCount = TOPIC_CLEANUP_THRESHOLD
+  readonly #warnsOfLoss: boolean | undefined
   readonly #topicsBeingLookedUp = new Set<string>()
   /** The error of each topic's last lookup, if it timed out. */
   readonly #lookupErrors = new Map<string, Error>()
@@ -69,7 +72,16 @@ export class SendPipeline {
   #timer: TimerId | null = null
   #timerAtMs = Infinity
 
-  constructor({ cluster, options, compression, pool, adaptsLinger, transactions }: SendPipelineOptions) {
+  constructor({
+    cluster,
+    options,
+    compression,
+    pool,
+    adaptsLinger,
+    warnsOfLoss,
+    transactions,
+  }: SendPipelineOptions) {
+    this.#warnsOfLoss = warnsOfLoss
     this.#cluster = cluster
     this.#options = options
     const { clock } = cluster.env
@@ -188,6 +200,15 @@ export class SendPipeline {
     this.#admission.removeRecord(topic, sink)
     this.#scheduleAdmission()
     this.#onAdmissionQueueChanged()
+  }
+
+  /** Reports a record that has failed after the timeout or the signal of its call had ended the wait. */
+  onUnreportedFailure(topic: string, error: Error): void {
+    if (this.#warnsOfLoss)
+      this.#cluster.warnings.warn(
+        `unreported:${topic}`,
+        `a record for topic ${topic} failed after its call had stopped waiting: ${error.message}. Send it again if you need it`,
+      )
   }
 
   /** Turns lingering off until all records accepted so far are delivered or have failed. Never rejects. */

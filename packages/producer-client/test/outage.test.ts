@@ -44,3 +44,54 @@ it('a broker that hangs in the handshake does not hold a record past deliveryTim
   await cluster.until(producer.send('flights', { value: 'next' }))
   expect(storedValues(cluster)).toEqual(['warm', 'next'])
 })
+
+async function outageRig() {
+  const warnings = []
+  const log = { debug() {}, info() {}, error() {}, warn: (_fields, text) => warnings.push(text) }
+  const rig = await warmRig({ log, requestTimeoutMs: 500, deliveryTimeoutMs: 3000 })
+  await rig.cluster.killBroker(1)
+  return { ...rig, losses: () => warnings.filter((text) => text.includes('stopped waiting')) }
+}
+
+const ABANDONED_CALLS = [
+  ['an aborted send', (producer, signal) => producer.send('flights', { value: 'x' }, { signal })],
+  ['a send that timed out', (producer) => producer.send('flights', { value: 'x' }, { timeoutMs: 50 })],
+  ['an aborted sendMany', (producer, signal) => producer.sendMany('flights', [{ value: 'x' }], { signal })],
+]
+
+it.each(ABANDONED_CALLS)('warns only if the record of %s fails afterwards', async (_title, send) => {
+  for (const recovers of [false, true]) {
+    const { cluster, producer, losses } = await outageRig()
+    const waiting = new AbortController()
+    const calls = Promise.allSettled([send(producer, waiting.signal), send(producer, waiting.signal)])
+    await cluster.advance(100)
+    waiting.abort()
+    expect(await cluster.until(calls)).toMatchObject([{ status: 'rejected' }, { status: 'rejected' }])
+    if (recovers) await cluster.startBroker(1)
+    await cluster.until(producer.close())
+    expect(losses()).toEqual(recovers ? [] : [expect.stringMatching(/topic flights .*Send it again/)])
+  }
+})
+
+it('does not warn of a failure that the call itself reports', async () => {
+  const { cluster, producer, losses } = await outageRig()
+  const { signal } = new AbortController()
+  const calls = [
+    producer.send('flights', { value: 'x' }, { signal }),
+    producer.sendMany('flights', [{ value: 'x' }], { signal }),
+  ]
+  const failure = { reason: { code: 'TIMEOUT' } }
+  expect(await cluster.until(Promise.allSettled(calls))).toMatchObject([failure, failure])
+  expect(losses()).toEqual([])
+})
+
+it('disposal does not repeat the error of an earlier close', async () => {
+  const { cluster, producer } = await outageRig()
+  const sent = producer.send('flights', { value: 'x' }).catch(({ code }) => code)
+  const program = async () => {
+    await using disposed = producer
+    await disposed.close({ timeoutMs: 100 })
+  }
+  await expect(cluster.until(program())).rejects.toMatchObject({ code: 'TIMEOUT' })
+  expect(await sent).toBe('CLOSED')
+})

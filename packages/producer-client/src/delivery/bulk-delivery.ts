@@ -29,6 +29,8 @@ export class SendManyError extends MillraceError {
 }
 
 export class BulkDelivery implements DeliverySink {
+  /** Resolves with the error of the first record that fails, if any does. */
+  readonly failure = Promise.withResolvers<Error>()
   readonly #topic: string
   readonly #ranges: StoredRange[] = []
   /** Index in `#ranges` of the last range of a partition. */
@@ -66,6 +68,7 @@ export class BulkDelivery implements DeliverySink {
 
   onFailed(error: Error, count: number): void {
     this.#failed += count
+    this.failure.resolve(error)
     this.stop(error)
     this.#maybeSettle()
   }
