@@ -17,6 +17,8 @@ export class GroupMember {
   readonly driver: MemberDriver
   readonly reader: Reader<unknown, unknown>
   readonly #options: GroupMemberOptions
+  /** Whether `close` has finished. */
+  isClosed = false
   #closing: Promise<void> | null = null
 
   constructor(options: GroupMemberOptions) {
@@ -84,6 +86,7 @@ export class GroupMember {
       this.#options.signal?.removeEventListener('abort', this.#onAbort)
       this.#options.onClosed?.()
       await this.reader.close()
+      this.isClosed = true
     }
   }
 

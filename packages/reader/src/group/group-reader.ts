@@ -40,6 +40,8 @@ export class GroupReader<
   readonly #reader: Reader<Key, Value, Item, Batch>
   readonly #member: GroupMember
   readonly #loops: LoopWork
+  /** Whether a call of `close` has returned the promise with the member's outcome. */
+  #isOutcomeReturned = false
 
   /** @internal Use `Consumer.subscribe`. @unpublished */
   constructor(member: GroupMember, loops: LoopWork) {
@@ -151,14 +153,18 @@ export class GroupReader<
    */
   close(): Promise<void> {
     const closing = this.#member.close(CLOSE_WAIT_MS)
-    if (!this.#member.driver.callback.isInsideCallback) return closing
+    if (!this.#member.driver.callback.isInsideCallback) {
+      this.#isOutcomeReturned = true
+      return closing
+    }
     // Ignore the rejection: if a callback fails, the reader's loop throws that error.
     closing.catch(() => undefined)
     return Promise.resolve()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+    // Throwing the error of an earlier `close` again would hide it in a `SuppressedError`.
+    return this.#isOutcomeReturned && this.#member.isClosed ? Promise.resolve() : this.close()
   }
 }
 

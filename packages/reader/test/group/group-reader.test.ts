@@ -23,6 +23,27 @@ describe('a member of a group', () => {
     await consumer.close()
   })
 
+  test('does not repeat the error of an earlier close when it is disposed of', async () => {
+    const error = new Error('the flush has failed')
+    const program = async (): Promise<void> => {
+      await using consumer = openConsumer()
+      await using reader = consumer.subscribe('words', { onRevoked: () => Promise.reject(error) })
+      await reader.connect()
+      await reader.close()
+    }
+    await expect(program()).rejects.toBe(error)
+  })
+
+  test('lets its consumer report such an error once, too', async () => {
+    const error = new Error('the flush has failed')
+    const program = async (): Promise<void> => {
+      await using consumer = openConsumer()
+      await consumer.subscribe('words', { onRevoked: () => Promise.reject(error) }).connect()
+      await consumer.close()
+    }
+    await expect(program()).rejects.toBe(error)
+  })
+
   test('gives way to the next subscription once its loop was left', async () => {
     await using consumer = openConsumer()
     const first = consumer.subscribe('words')
