@@ -13,6 +13,7 @@ import { loadTimers, storeTimers, withoutTimer, withTimer } from '../core/timer-
 import type { WriteBuffer } from '../core/write-buffer.ts'
 import type { ProcessContext } from '../pipeline-options.ts'
 import type { KeyState, KeyTimers, StateAttempt, Timer } from '../state-options.ts'
+import { EarlyTimers } from './early-timers.ts'
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder, isThenable } from './maybe-async.ts'
 import { toTimestampMs } from './option-checks.ts'
@@ -52,6 +53,7 @@ export class KeyedStep extends Step {
   readonly handlers: KeyedHandlers
   /** Maps each store's name to its index in `stores`. The two timer stores come after them. */
   readonly indexes: ReadonlyMap<string, number>
+  readonly earlyTimers: EarlyTimers = new EarlyTimers(this)
 
   /** @throws ConfigError */
   constructor(name: string, handlers: KeyedHandlers) {
@@ -77,6 +79,8 @@ export class KeyedStep extends Step {
 
   onRecord(context: StepContext, record: Envelope, side: number): unknown {
     this.keyCheck?.onRecord(context, record, side)
+    if (this.handlers.onTimer !== undefined)
+      this.earlyTimers.onRecord(context, record, context.task.tables[this.firstTable + this.indexes.size]!)
     const watermarkMs = Math.max(record.watermarkMs, record.time)
     return new KeyAttempt(this, context, record, record.stateKey, watermarkMs).run(this.itemOf(record))
   }
@@ -217,6 +221,7 @@ class KeyAttempt implements KeyState {
     if (++this.#firingCount > FIRINGS_MAX)
       throw new RangeError(`it has fired ${FIRINGS_MAX} times before one message: set it to a later time`)
     const isInEventTime = table === this.#timerTables()[0]
+    if (isInEventTime && this.#record !== null) step.earlyTimers.onFired(context, this.#record, name, atMs)
     const timeMs = (this.#nowMs = isInEventTime || this.#watermarkMs === -Infinity ? atMs : this.#watermarkMs)
     this.#serializedTimerKey = kept
     this.#lastFired = [table, atMs]

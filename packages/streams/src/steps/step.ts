@@ -68,6 +68,8 @@ export interface StepContext {
   readonly taskWatermarkMs: number
   /** The task's watermark as far as its due entries have been handled. */
   readonly progressMs: number
+  /** Whether the time of the job's message is ahead of the clock, or of the messages after it. */
+  readonly isTimeSuspect: boolean
   /** The timer that is firing, for error messages. */
   timerName: string | null
   /** Set if the job has been in a crash, whose cause may be one of the timers that it fires. */

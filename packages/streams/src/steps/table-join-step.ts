@@ -1,4 +1,5 @@
 /** The step of `Stream.joinTable`. A `SortStep` before it holds each record until the table's watermark has passed it too. */
+import { partitionName } from '@millrace/client'
 import { ParseCache } from '../core/parse-cache.ts'
 import { TABLE_JOIN_SHAPE } from '../core/stored-shape.ts'
 import { VersionedRows } from '../core/versioned-rows.ts'
@@ -7,6 +8,7 @@ import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import type { MaybeAsync } from './maybe-async.ts'
 import { requireDuration, requireFunction, requireSync, resolveChoice } from './option-checks.ts'
+import { RecentTimes } from './recent-times.ts'
 import type { SortStep } from './sort-step.ts'
 import { Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
@@ -28,6 +30,8 @@ export class TableJoinStep extends Step {
   readonly #combine: AnyTableJoinOptions['combine']
   readonly #isLeftJoin: boolean
   readonly #historyMs: number
+  /** The times of the records that a left join has combined with null. */
+  readonly #unmatched = new RecentTimes()
   readonly #rows = new ParseCache((stored): ParsedRow => ({ parsed: parseRecord('', stored) }))
 
   /** @throws ConfigError */
@@ -62,7 +66,9 @@ export class TableJoinStep extends Step {
     const join = (row: unknown): unknown =>
       this.forward(context, record.withValue(requireSync('combine', this.#combine(record.value, row))))
     if (typeof stored === 'string') return andThen(this.#valueOf(context, stored), ({ value }) => join(value))
-    return this.#isLeftJoin ? join(null) : context.reportLate(record, this.name, 'no-row')
+    if (!this.#isLeftJoin) return context.reportLate(record, this.name, 'no-row')
+    this.#unmatched.add(context.task, record.requireKey(), record.time)
+    return join(null)
   }
 
   override sideOf(entryKey: string): number {
@@ -92,6 +98,19 @@ export class TableJoinStep extends Step {
     // Reading the value makes an invalid row fail here, instead of every record that would use it.
     const isDeleted = row.message.raw.value === null || row.value === null
     rows.put(row.time, isDeleted ? null : serializeRecord(context, row, this.name))
-    return isLate ? context.reportLate(row, this.name, 'late') : undefined
+    return isLate
+      ? context.reportLate(row, this.name, 'late')
+      : this.#maybeWarnOfMissedRow(context, rows, row)
+  }
+
+  /** A row that is valid from long ago is normal, so only one that a record has needed causes a warning. */
+  #maybeWarnOfMissedRow({ task }: StepContext, rows: VersionedRows, row: Envelope): void {
+    const unmatchedMs = this.#unmatched.find(task, row.requireKey(), row.time)
+    if (unmatchedMs === null || typeof rows.at(unmatchedMs) !== 'string') return
+    const { message } = row
+    task.cluster.warnings.warn(
+      `state:missed-row:${message.topic}:${this.name}`,
+      `the row at offset ${message.offset} of ${partitionName(message)} has reached the step ${this.name} too late: a record for which it is valid was already combined with null. Raise the step's graceMs, or its idleMs if the table was quiet. Only the first such row is logged`,
+    )
   }
 }

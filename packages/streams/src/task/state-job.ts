@@ -181,6 +181,7 @@ export class StateJob extends TimedJob implements FinishedJob {
       watermarkMs,
     )
     if (this.trust === 'future' && plan.reportsFutureRecords) return attempt.reportLate(record, '', 'future')
+    attempt.isTimeSuspect = this.trust === 'suspect' || this.trust === 'future'
     return step.onRecord(attempt, record, side)
   }
 

@@ -56,6 +56,7 @@ export class StepAttempt implements StepContext, OutputStamper {
   /** The records for internal topics. */
   written: (OutputRecord | OutgoingPart)[] | null = null
   readonly taskWatermarkMs: number
+  isTimeSuspect = false
   timerName: string | null = null
   blame: StepContext['blame'] = null
   /** The task's floors with this attempt's changes; null if there are none. */

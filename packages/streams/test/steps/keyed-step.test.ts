@@ -272,6 +272,92 @@ describe('timers', () => {
     }),
   )
 
+  it.each([
+    [
+      'in order',
+      [
+        ['a', 'new', -60],
+        ['a', 'paid', -44],
+        ['a', 'new', -43],
+      ],
+      null,
+    ],
+    [
+      'out of order for another key',
+      [
+        ['a', 'new', -60],
+        ['a', 'paid', -44],
+        ['b', 'paid', -46],
+      ],
+      null,
+    ],
+    [
+      'out of order after the timer',
+      [
+        ['a', 'new', -60],
+        ['a', 'new', -43],
+        ['a', 'paid', -44],
+      ],
+      null,
+    ],
+    [
+      'out of order within the clock tolerance',
+      [
+        ['a', 'new', -60],
+        ['a', 'new', -45],
+        ['a', 'paid', -45.001],
+      ],
+      null,
+    ],
+    [
+      'from a clock that is ahead',
+      [
+        ['a', 'new', -14],
+        ['a', 'paid', 2],
+      ],
+      /offset 1 of orders-0 has fired the timer "unpaid".*Correct its producer's clock/,
+    ],
+    [
+      'out of order around the timer',
+      [
+        ['a', 'new', -60],
+        ['a', 'new', -44],
+        ['a', 'paid', -46],
+      ],
+      /offset 2 of orders-0 is older than a timer.*process/,
+    ],
+  ])('cause a warning only if a message fires them early: %s', (_title, rows, warning) =>
+    withState(async ({ put, consumer, finished, warnings }) => {
+      const nowMs = Date.now()
+      const run = consumer().transform(events, unpaid, { onTimer, idleMs: Infinity })
+      for (const [key, value, minute] of rows) {
+        await put([[key, value, nowMs + Math.round(minute * MINUTE)]])
+        await finished(run)
+      }
+      expect(warnings).toEqual(warning === null ? [] : [expect.stringMatching(warning)])
+    }),
+  )
+
+  it('cause no warning of an older message if the attempt that fired them has failed', () =>
+    withState(async ({ put, consumer, finished, warnings }) => {
+      const nowMs = Date.now()
+      const handler = (message, ...rest) => {
+        if (message.value === 'bad') throw new Error('bad')
+        unpaid(message, ...rest)
+      }
+      const options = { onTimer, idleMs: Infinity, onFailure: 'skip', retry: { attempts: 1 } }
+      const run = consumer().transform(events, handler, options)
+      for (const [value, minute] of [
+        ['new', -60],
+        ['bad', -44],
+        ['paid', -46],
+      ]) {
+        await put([['a', value, nowMs + minute * MINUTE]])
+        await finished(run)
+      }
+      expect(warnings).not.toContainEqual(expect.stringContaining('older than a timer'))
+    }))
+
   it('cause a warning if a deploy has no onTimer for them', () =>
     withState(async ({ put, consumer, finished, warnings }) => {
       await put([['a', 'new']])

@@ -68,6 +68,24 @@ it('reports a row that comes after records that needed it, and uses it from then
     expect(await late()).toMatchObject([{ id: 'prices/0/2', reason: 'late' }])
   }))
 
+it.each([
+  ['covers a record that was joined with null', ['a', 30], 1],
+  ['is newer than that record', ['a', 31], 0],
+  ['has another key', ['b', 5], 0],
+])('in a left join, warns only of a first row that was needed: the row %s', (_title, row, count) =>
+  withPipeline(async ({ put, start, advance, finished, values, late, warnings }) => {
+    await put([...at(30), ['c', 40]])
+    await advance()
+    const run = start(priced({ kind: 'left' }).to(results))
+    await values(2)
+    await put([row], prices)
+    await finished(run)
+    const warning = /offset 1 of prices-0 .* the step priced .* with null.*graceMs/
+    expect(warnings).toEqual(Array.from({ length: count }, () => expect.stringMatching(warning)))
+    expect([await values(), await late()]).toEqual([['30 at null', '40 at null'], []])
+  }),
+)
+
 it('reads a quiet table from its beginning, and puts an invalid row aside', () =>
   withPipeline(async ({ producer, put, start, advance, finished, values, failures }) => {
     await put(
