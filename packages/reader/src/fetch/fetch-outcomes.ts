@@ -164,9 +164,11 @@ export class FetchOutcomes {
     if (shardPort !== 0 && !cursor.readReplica.isFollower)
       this.#cluster.metadata.applyShardHint(cursor, cursor.leaderEpoch, shardPort)
     const reportedEnd = readableEnd(partitionData, this.#options)
+    const nowMs = this.#env.clock.monoMs()
+    cursor.tombstones.onResponse(cursor, reportedEnd, nowMs)
     // A follower may lag behind its leader, so never let a follower lower the known end offset.
     if (!cursor.readReplica.isFollower || reportedEnd >= cursor.readableEnd) {
-      cursor.onReadableEnd(reportedEnd, this.#env.clock.monoMs())
+      cursor.onReadableEnd(reportedEnd, nowMs)
       cursor.heldBack.onFetched(cursor.readableEnd, partitionData.highWatermark, cursor.readableEndAtMs)
     }
     if (this.#maybeUseReadReplica(cursor, partitionData)) return
@@ -182,6 +184,8 @@ export class FetchOutcomes {
       return this.#enqueueError(cursor, new CorruptBatchError(cursor, fetchOffset, fetchOffset + 1, reason))
     }
     const { end, nextOffset, lastEpoch, hasTransactions } = whole
+    if (cursor.tombstones.mayHaveMissed(cursor.fetchOffset, records, end))
+      this.#fetchStatus.onCompactedAhead(cursor)
     const { generation } = cursor
     const bytes = records.length
     this.#queue.push({

@@ -14,6 +14,7 @@ import { BlockingTransaction } from './blocking-transaction.ts'
 import { ReadReplica } from './read-replica.ts'
 import type { RepairWait } from './repair-wait.ts'
 import { SkippedRecordCounter } from './skipped-record-counter.ts'
+import { TombstoneWatch } from './tombstone-watch.ts'
 
 const UNKNOWN = -1
 /** The lag is unknown (null) if the end offset was reported longer ago than this. */
@@ -38,6 +39,7 @@ export class PartitionCursor {
   readonly readReplica = new ReadReplica()
   readonly heldBack = new BlockingTransaction()
   readonly skippedAhead = new SkippedRecordCounter()
+  readonly tombstones = new TombstoneWatch()
   /** Increases with every seek, pause and failure. */
   generation = 0
   /** Increases whenever the position jumps: by a seek, a reset or a truncated log. */
