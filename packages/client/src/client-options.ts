@@ -1,6 +1,6 @@
 /** The options that all clients share: addresses, security, timeouts and retries. */
-import { assert } from '@millrace/base'
-import type { ClientEnv, TlsOptions } from '@millrace/base'
+import { assert, describeUnknownOption } from '@millrace/base'
+import type { ClientEnv, KnownOptions, TlsOptions } from '@millrace/base'
 import type { FindBrokers } from './bootstrap.ts'
 import type { Dial, Wire } from './cluster/link.ts'
 import type { ConnectionSharing } from './cluster/connection-sharing.ts'
@@ -168,6 +168,19 @@ export function withDefaults<Resolved extends object>(
     if (value !== undefined) resolved[key] = value as Resolved[typeof key]
   }
   return resolved
+}
+
+/**
+ * For the few calls in which an ignored option would do harm. All others use `warnOfUnknownOptions`.
+ * @throws ConfigError that names the first unknown option
+ */
+export function rejectUnknownOptions<Options>(
+  what: string,
+  options: Options | undefined,
+  known: KnownOptions<NoInfer<Options>>,
+): void {
+  const problem = describeUnknownOption(what, options, known)
+  if (problem !== null) throw new ConfigError(problem)
 }
 
 /** @throws ConfigError unless the option is a whole number within the bounds */

@@ -11,7 +11,7 @@ export type {
   NewAcl,
 } from './admin/acl.ts'
 export { Admin } from './admin/admin.ts'
-export type { CreateTopicsOptions, ValidateOptions } from './admin/admin.ts'
+export type { CreateTopicsOptions, ValidateOptions } from './admin/admin-options.ts'
 export type {
   BrokerDescription,
   ClusterDescription,
@@ -74,7 +74,13 @@ export { formatEndpoint } from '@millrace/base'
 export { parseBootstrap } from './bootstrap.ts'
 export type { FindBrokers } from './bootstrap.ts'
 export { createConnectionSharing, identifyUser } from './cluster/shared-connections.ts'
-export { brokerTimeoutMs, CLIENT_OPTION_NAMES, requireBetween, withDefaults } from './client-options.ts'
+export {
+  brokerTimeoutMs,
+  CLIENT_OPTION_NAMES,
+  rejectUnknownOptions,
+  requireBetween,
+  withDefaults,
+} from './client-options.ts'
 export type { ClientOptions, ResolvedClientOptions } from './client-options.ts'
 export type { TlsMaterial, TlsOptions } from '@millrace/base'
 export { partitionName } from './cluster/topic-partition.ts'
@@ -119,12 +125,14 @@ export type { Logger } from './observe/logger.ts'
 export { MessagingTracer } from './observe/messaging-tracer.ts'
 export type { MessagingSpan } from './observe/messaging-tracer.ts'
 export type { OpenTelemetryApi, TracingOptions } from './observe/tracing-options.ts'
-export { warnOfUnknownOptions } from './observe/warnings.ts'
+export { warnOfUnknownOptions } from '@millrace/base'
+export { processWarnings } from './observe/warnings.ts'
 export type { Warnings } from './observe/warnings.ts'
 export { backoffMs } from '@millrace/base'
 export type { BackoffOptions } from '@millrace/base'
 export { abortable, delay } from './retry/call-scope.ts'
 export { withinScope } from './retry/within-scope.ts'
+export { CALL_OPTIONS } from './retry/call-scope.ts'
 export type { CallOptions, CallScope } from './retry/call-scope.ts'
 export { isRetriable } from './retry/retry-policy.ts'
 export type { RetryPause } from './retry/retry-policy.ts'
@@ -143,8 +151,8 @@ export type {
   SchemaResult,
   StandardSchema,
 } from './serde/standard-schema.ts'
-export { rawTopic, topic } from './serde/topic.ts'
-export type { RawTopic, Topic, TypedPattern, TopicSerdes } from './serde/topic.ts'
+export { rawTopic, topic, topicNameOf } from './serde/topic.ts'
+export type { RawTopic, Topic, TopicRef, TypedPattern, TopicSerdes } from './serde/topic.ts'
 export type { NodeSecurityReport } from '@millrace/protocol'
 export { mayNameSchema, SCHEMA_HEADERS, schemaHeaderOf } from './serde/schema-header.ts'
 export { registeredSerde, registrationOf, schemaWaits } from './serde/registration.ts'
@@ -156,3 +164,4 @@ export type {
   SerdeSite,
 } from './serde/registration.ts'
 export { findConfiguredDeadLetterTopic } from './admin/dead-letter-topic.ts'
+export type { SkipOverloadIf } from './skip-overload.ts'

@@ -1,5 +1,5 @@
 /** Owns a consumer's connections and options, and opens and closes the readers, group members and runs that share them. */
-import { jobRetryTopic, retryGroup } from '@millrace/base'
+import { jobRetryTopic, type KnownOptions, retryGroup } from '@millrace/base'
 import {
   ClosedError,
   Cluster,
@@ -14,6 +14,7 @@ import {
   GROUP_OPTION_NAMES,
   GroupMember,
   LoopWork,
+  parseGroupStart,
   WaitTimeout,
   createReadPlan,
   ProcessSpans,
@@ -95,7 +96,10 @@ export class ConsumerCore {
     this.#group = given.group === undefined ? null : resolveGroupOptions(given)
     this.cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
     this.#clientOptions = options
-    this.#explicitOptions = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
+    this.#explicitOptions = {
+      apiTimeoutMs: options.apiTimeoutMs,
+      offsetReset: options.offsetReset && this.#options.offsetReset,
+    }
     this.checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     this.schedulers = new Schedulers(this.cluster, options, (own) => new ConsumerCore(own))
     const tracer = MessagingTracer.of(options, this.cluster.options.clientId)
@@ -145,7 +149,7 @@ export class ConsumerCore {
     isBackground = this.#options.isBackground,
   ): GroupMember {
     const offsetReset =
-      this.#explicitOptions.offsetReset ?? (plan.subscribe.from === 'end' ? 'latest' : 'earliest')
+      this.#explicitOptions.offsetReset ?? (parseGroupStart(plan.subscribe) === 'end' ? 'latest' : 'earliest')
     const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
     const shares = plan.work instanceof LoopWork ? 'batches' : undefined
     const groupMember = new GroupMember({
@@ -247,7 +251,7 @@ export class ConsumerCore {
       cluster,
       group: group.group,
       topics,
-      from: options.from === 'end' ? 'end' : 'beginning',
+      from: parseGroupStart(options) === 'end' ? 'end' : 'beginning',
       process: this.#clientOptions.sharing!.process,
       isPrioritized: (options as WorkOptions).prioritized === true,
       fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },
@@ -286,7 +290,7 @@ export class ConsumerCore {
     )
   }
 
-  checkOptionNames(what: string, options: object, known: readonly string[]): void {
+  checkOptionNames<Options>(what: string, options: Options, known: KnownOptions<NoInfer<Options>>): void {
     warnOfUnknownOptions(this.cluster.warnings, what, options, known)
   }
 

@@ -1,6 +1,6 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
-import { ClosedError, ConfigError, rawTopic } from '@millrace/client'
-import type { CallOptions, TypedPattern } from '@millrace/client'
+import { CALL_OPTIONS, ClosedError, ConfigError, rawTopic } from '@millrace/client'
+import type { CallOptions, SkipOverloadIf, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
   FEED_HOST,
@@ -8,9 +8,9 @@ import {
   LoopWork,
   newCursor,
   createReadPlan,
+  parsePosition,
   READ_OPTION_NAMES,
   Reader,
-  requirePosition,
   requireSubscribeOptions,
   checkUnfinishedOption,
   SUBSCRIBE_OPTION_NAMES,
@@ -27,9 +27,14 @@ import type {
   MessageOf,
   OneOrMore,
   Processable,
+  ReadBatch,
+  ReadKey,
+  ReadMessage,
   ReadOptions,
+  ReadValue,
   SeveralTopics,
   SubscribeOptions,
+  TopicList,
   ValueOf,
 } from '@millrace/reader'
 import type {
@@ -56,7 +61,30 @@ import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
 type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>
+type Bytes = Buffer | null
+/** The topics of `read` and `work`: names, typed topics of one type, or several of different types. */
+type NamedTopics<Key, Value, Topics> =
+  | (Topics & SeveralTopics)
+  | OneOrMore<string>
+  | OneOrMore<ConsumedTopic<Key, Value>>
+/** The topics of the calls that also take patterns. */
+type SubscribedTopics<Key, Value, Topics> =
+  | (Topics & SeveralTopics)
+  | OneOrMore<string | RegExp>
+  | OneOrMore<TypedTopics<Key, Value>>
 type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
+
+/** An item may be a copy of a result of `Admin.listOffsets` or `Admin.listGroupOffsets`, and so have their fields too. */
+const ASSIGNMENT_FIELDS = {
+  topic: true,
+  partition: true,
+  from: true,
+  until: true,
+  offset: true,
+  timestamp: true,
+  leaderEpoch: true,
+  metadata: true,
+}
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -66,7 +94,7 @@ type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
  * ```ts
  * const flights = topic('flights', { key: string(), value: json(flightSchema) })
  * await using consumer = new Consumer({ bootstrap: '127.0.0.1:9092' })
- * for await (const { key, value } of consumer.read(flights, { from: 'beginning' })) console.log(key, value.delay)
+ * for await (const { key, value } of consumer.read(flights, { from: 'earliest' })) console.log(key, value.delay)
  * ```
  */
 export class Consumer {
@@ -85,9 +113,21 @@ export class Consumer {
 
   /** Connects to the cluster now instead of at the first message. */
   connect(options: CallOptions = {}): Promise<void> {
+    this.#core.checkOptionNames('connect', options, CALL_OPTIONS)
     return this.#core.cluster.connect(this.#core.cluster.scope(options))
   }
 
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  read<Topics extends SeveralTopics = never>(
+    topics: NoInfer<Topics>,
+    options: ReadOptions,
+    ...skip: SkipOverloadIf<Topics, never>
+  ): Reader<
+    KeyOf<Topics[number]>,
+    ValueOf<Topics[number]>,
+    MessageOf<Topics[number]>,
+    BatchOf<Topics[number]>
+  >
   /**
    * Reads all or some partitions of topics. Records are ordered within a partition, but not across partitions.
    *
@@ -100,26 +140,21 @@ export class Consumer {
    * consumer.read([flights, trips], { from: JSON.parse(await load()) })
    * ```
    */
-  read(topics: string | readonly string[], options: ReadOptions): Reader<Buffer | null, Buffer | null>
-  read<const Topics extends SeveralTopics>(
-    topics: Topics,
+  read<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
+    topics: NamedTopics<Key, Value, Topics>,
     options: ReadOptions,
   ): Reader<
-    KeyOf<Topics[number]>,
-    ValueOf<Topics[number]>,
-    MessageOf<Topics[number]>,
-    BatchOf<Topics[number]>
+    ReadKey<Topics, Key>,
+    ReadValue<Topics, Value>,
+    ReadMessage<Topics, Key, Value>,
+    ReadBatch<Topics, Key, Value>
   >
-  read<Key, Value>(
-    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
-    options: ReadOptions,
-  ): Reader<Key, Value>
   read<Key, Value>(
     topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
     options: ReadOptions | undefined,
   ): Reader<Key, Value> {
     if (options === undefined)
-      throw new ConfigError("read needs a start: read('orders', { from: 'beginning' })")
+      throw new ConfigError("read needs a start: read('orders', { from: 'earliest' })")
     this.#core.checkOptionNames('read', options, READ_OPTION_NAMES)
     const plan = createReadPlan(topics, options, this.#core.createWaitTimeout(options.until === undefined))
     return this.#core.openReader({ ...plan, shares: 'batches' })
@@ -140,7 +175,7 @@ export class Consumer {
     options: TableOptions = {},
   ): Table<Key, Value, KeyInput> {
     const signal = AbortSignal.any([this.#core.closing.signal, ...(options.signal ? [options.signal] : [])])
-    this.#core.checkOptionNames('table', options, ['signal'])
+    this.#core.checkOptionNames('table', options, { signal: true })
     const open = <K, V>(stored: ConsumedTopic<K, V>, read: ReadOptions): Reader<K, V> =>
       this.#core.openWithoutTimeout(stored, read, { offsetReset: 'error' })
     return new Table(
@@ -163,12 +198,15 @@ export class Consumer {
     options: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'> = {},
   ): Reader<Buffer | null, Buffer | null> {
     const { missingTopic, unfinished, signal } = options
-    this.#core.checkOptionNames('assign', options, ['missingTopic', 'unfinished', 'signal'])
+    this.#core.checkOptionNames('assign', options, { missingTopic: true, unfinished: true, signal: true })
     checkUnfinishedOption(unfinished)
-    const cursors = assignments.map(({ topic, partition, from, until }) => {
-      requirePosition('from', from)
-      if (until !== undefined) requirePosition('until', until)
-      return newCursor(topic, partition, { from, until })
+    const cursors = assignments.map((assignment) => {
+      this.#core.checkOptionNames('an item of assign', assignment, ASSIGNMENT_FIELDS)
+      const { topic, partition, from, until } = assignment
+      return newCursor(topic, partition, {
+        from: parsePosition('from', from),
+        until: until === undefined ? undefined : parsePosition('until', until),
+      })
     })
     const { key, value } = rawTopic('')
     const isEndless = assignments.some(({ until }) => until === undefined)
@@ -185,6 +223,17 @@ export class Consumer {
     })
   }
 
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  subscribe<Topics extends SeveralTopics = never>(
+    topics: NoInfer<Topics>,
+    options?: SubscribeOptions,
+    ...skip: SkipOverloadIf<Topics, never>
+  ): GroupReader<
+    KeyOf<Topics[number]>,
+    ValueOf<Topics[number]>,
+    MessageOf<Topics[number]>,
+    BatchOf<Topics[number]>
+  >
   /**
    * Reads topics as a member of the consumer's `group`, sharing the partitions with the other members. Resumes at the
    * group's committed offsets, and commits what was processed. Waits for topics that don't exist yet.
@@ -197,23 +246,15 @@ export class Consumer {
    * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
    * ```
    */
-  subscribe(
-    topics: OneOrMore<string | RegExp>,
-    options?: SubscribeOptions,
-  ): GroupReader<Buffer | null, Buffer | null>
-  subscribe<const Topics extends SeveralTopics>(
-    topics: Topics,
+  subscribe<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
+    topics: SubscribedTopics<Key, Value, Topics>,
     options?: SubscribeOptions,
   ): GroupReader<
-    KeyOf<Topics[number]>,
-    ValueOf<Topics[number]>,
-    MessageOf<Topics[number]>,
-    BatchOf<Topics[number]>
+    ReadKey<Topics, Key>,
+    ReadValue<Topics, Value>,
+    ReadMessage<Topics, Key, Value>,
+    ReadBatch<Topics, Key, Value>
   >
-  subscribe<Key, Value>(
-    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
-    options?: SubscribeOptions,
-  ): GroupReader<Key, Value>
   subscribe<Key, Value>(
     topics: OneOrMore<string | RegExp | TypedTopics<Key, Value>>,
     options: SubscribeOptions = {},
@@ -236,6 +277,13 @@ export class Consumer {
     return member
   }
 
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  run<Topics extends SeveralTopics = never>(
+    topics: NoInfer<Topics>,
+    handler: NoInfer<Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>,
+    options?: NoInfer<RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>,
+    ...skip: SkipOverloadIf<Topics, never>
+  ): Run
   /**
    * Calls a handler for each message, as a member of the consumer's `group`. A message is committed when its handler has
    * returned and all earlier ones of its partition are finished. A handler that throws is retried, and after that
@@ -254,25 +302,22 @@ export class Consumer {
    * await billing.done
    * ```
    */
-  run(
-    topics: OneOrMore<string | RegExp>,
-    handler: Handler<Buffer | null, Buffer | null>,
-    options?: RunOptions<Buffer | null, Buffer | null>,
-  ): Run
-  run<const Topics extends SeveralTopics>(
-    topics: Topics,
-    handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-    options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-  ): Run
-  run<Key, Value>(
-    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
-    handler: NoInfer<Handler<Key, Value>>,
-    options?: NoInfer<RunOptions<Key, Value>>,
+  run<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
+    topics: SubscribedTopics<Key, Value, Topics>,
+    handler: Handler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+    options?: RunOptions<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
   ): Run
   run(topics: AnyTopics, handler: unknown, options: object = {}): Run {
     return this.#core.startRun('run', topics, handler, options)
   }
 
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  work<Topics extends SeveralTopics = never>(
+    topics: NoInfer<Topics>,
+    handler: NoInfer<JobHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>,
+    options?: WorkOptions,
+    ...skip: SkipOverloadIf<Topics, never>
+  ): Run
   /**
    * Calls a handler for each message of a job queue. The consumer's `group` is a share group (KIP-932): any number of workers take
    * messages from any partition, in no order, and acknowledge each one on its own. A job that keeps failing becomes a dead letter.
@@ -286,50 +331,52 @@ export class Consumer {
    * await mailer.done
    * ```
    */
-  work(
-    topics: OneOrMore<string>,
-    handler: JobHandler<Buffer | null, Buffer | null>,
-    options?: WorkOptions,
-  ): Run
-  work<const Topics extends SeveralTopics>(
-    topics: Topics,
-    handler: JobHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-    options?: WorkOptions,
-  ): Run
-  work<Key, Value>(
-    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
-    handler: NoInfer<JobHandler<Key, Value>>,
+  work<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
+    topics: NamedTopics<Key, Value, Topics>,
+    handler: JobHandler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
     options?: WorkOptions,
   ): Run
   work(topics: AnyTopics, handler: unknown, options: object = {}): Run {
     return this.#core.startRun('work', topics, handler, options)
   }
 
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  runBatches<Topics extends SeveralTopics = never>(
+    topics: NoInfer<Topics>,
+    handler: NoInfer<BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>,
+    options?: NoInfer<
+      RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>
+    >,
+    ...skip: SkipOverloadIf<Topics, never>
+  ): Run
   /**
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
    *
    * @example consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })
    */
-  runBatches(
-    topics: OneOrMore<string | RegExp>,
-    handler: BatchHandler<Buffer | null, Buffer | null>,
-    options?: RunBatchesOptions<Buffer | null, Buffer | null>,
-  ): Run
-  runBatches<const Topics extends SeveralTopics>(
-    topics: Topics,
-    handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-    options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-  ): Run
-  runBatches<Key, Value>(
-    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
-    handler: NoInfer<BatchHandler<Key, Value>>,
-    options?: NoInfer<RunBatchesOptions<Key, Value>>,
+  runBatches<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
+    topics: SubscribedTopics<Key, Value, Topics>,
+    handler: BatchHandler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+    options?: RunBatchesOptions<
+      ReadKey<Topics, Key>,
+      ReadValue<Topics, Value>,
+      ReadMessage<Topics, Key, Value>
+    >,
   ): Run
   runBatches(topics: AnyTopics, handler: unknown, options: object = {}): Run {
     return this.#core.startRun('runBatches', topics, handler, options)
   }
 
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  transform<Topics extends SeveralTopics = never>(
+    topics: NoInfer<Topics>,
+    handler: NoInfer<StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>,
+    options?: NoInfer<
+      TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>
+    >,
+    ...skip: SkipOverloadIf<Topics, never>
+  ): Run
   /**
    * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
    * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
@@ -345,20 +392,14 @@ export class Consumer {
    * await billing.done
    * ```
    */
-  transform(
-    topics: OneOrMore<string | RegExp>,
-    handler: StateHandler<Buffer | null, Buffer | null>,
-    options?: TransformOptions<Buffer | null, Buffer | null>,
-  ): Run
-  transform<const Topics extends SeveralTopics>(
-    topics: Topics,
-    handler: StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-    options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
-  ): Run
-  transform<Key, Value>(
-    topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[],
-    handler: NoInfer<StateHandler<Key, Value>>,
-    options?: NoInfer<TransformOptions<Key, Value>>,
+  transform<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
+    topics: SubscribedTopics<Key, Value, Topics>,
+    handler: StateHandler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+    options?: TransformOptions<
+      ReadKey<Topics, Key>,
+      ReadValue<Topics, Value>,
+      ReadMessage<Topics, Key, Value>
+    >,
   ): Run
   transform(topics: AnyTopics, handler: unknown, options: object = {}): Run {
     return this.#core.startRun('transform', topics, handler, options)

@@ -1,6 +1,13 @@
 /** What `Consumer.jobs` returns. It joins no group and acquires no record, so it needs no worker and disturbs none. */
 import { jobRetryTopic, mapConcurrent, sumField } from '@millrace/base'
-import { BrokerError, ConfigError, listOffsetsOfGroup, requireBetween, TimeoutError } from '@millrace/client'
+import {
+  BrokerError,
+  CALL_OPTIONS,
+  ConfigError,
+  listOffsetsOfGroup,
+  requireBetween,
+  TimeoutError,
+} from '@millrace/client'
 import { warnOfUnknownOptions, withinScope } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import {
@@ -49,13 +56,13 @@ export interface ListJobsOptions extends CallOptions {
   readonly limit?: number | undefined
 }
 
+const LIST_OPTIONS: Record<keyof ListJobsOptions, true> = { ...CALL_OPTIONS, state: true, limit: true }
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 10_000
 /** The topics of a group share its dead-letter and delay topics. Up to this many records are read to tell whose they are. */
 const READ_RECORDS_MAX = 1000
 const SCHEDULE_ID_BYTES_MAX = 200
 const CONCURRENT_READS_MAX = 4
-const CALL_OPTION_NAMES = ['timeoutMs', 'signal']
 
 /**
  * The jobs of one topic and share group, to count, list and pause. Get it from `consumer.jobs`. A result is no atomic snapshot: a
@@ -84,7 +91,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
     const { serdes, pattern } = parseSubscription('jobs', topic)
     if (serdes.size !== 1 || pattern !== null)
       throw new ConfigError("jobs takes one topic: a name such as 'emails', or one from topic()")
-    warnOfUnknownOptions(host.cluster.warnings, 'jobs', options, ['group'])
+    warnOfUnknownOptions(host.cluster.warnings, 'jobs', options, { group: true })
     this.#host = host
     this.#serdes = [...serdes.values()][0]!
     this.topic = this.#serdes.name
@@ -97,7 +104,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
    * never run, all of the topic's records wait.
    */
   counts(options: CallOptions = {}): Promise<JobCounts> {
-    return this.#call(options, async (records, signal) => {
+    return this.#call('counts', options, async (records, signal) => {
       const [described, schedules, inDelayTopics, failed] = await Promise.all([
         this.#forBothTopics((topic) => records.describe(topic, { rangesMax: 0 })),
         this.#forBothTopics((topic) =>
@@ -136,12 +143,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
         "list needs the state 'waiting', 'active' or 'delayed'. consumer.deadLetters() lists failed jobs",
       )
     requireBetween('limit', limit, 1, LIMIT_MAX)
-    warnOfUnknownOptions(this.#host.cluster.warnings, 'list', options, [
-      ...CALL_OPTION_NAMES,
-      'state',
-      'limit',
-    ])
-    return await this.#call(options, async (records, signal) => {
+    return await this.#call('list', options, async (records, signal) => {
       const stored = await (state === 'delayed'
         ? this.#listDelayed(limit, signal)
         : this.#listDue(records, state, limit))
@@ -160,7 +162,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
   async get(id: string, options: CallOptions = {}): Promise<Job<Key, Value> | null> {
     if (typeof id !== 'string' || id === '')
       throw new ConfigError("get needs a job's id, such as 'emails/0/42'")
-    return await this.#call(options, async (records, signal) => {
+    return await this.#call('get', options, async (records, signal) => {
       const origin = this.#parseId(id)
       const sent = origin === null ? null : await this.#findSent(records, origin, signal)
       const mayBeScheduled = Buffer.byteLength(id) <= SCHEDULE_ID_BYTES_MAX
@@ -174,28 +176,32 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
    * can still add jobs. The pause is stored in the cluster, so it outlasts restarts. Workers of 0.5.0 ignore it.
    */
   pause(options: CallOptions = {}): Promise<void> {
-    return this.#call(options, (_, signal) =>
+    return this.#call('pause', options, (_, signal) =>
       setQueuePaused(this.#host, this.group, this.topic, true, signal),
     )
   }
 
   /** Ends a pause. It does nothing if the queue is not paused. */
   resume(options: CallOptions = {}): Promise<void> {
-    return this.#call(options, (_, signal) =>
+    return this.#call('resume', options, (_, signal) =>
       setQueuePaused(this.#host, this.group, this.topic, false, signal),
     )
   }
 
   /** Whether the whole queue is paused. A single worker's own `pause()` does not count. */
   isPaused(options: CallOptions = {}): Promise<boolean> {
-    return this.#call(options, (_, signal) => isQueuePaused(this.#host, this.group, this.topic, signal))
+    return this.#call('isPaused', options, (_, signal) =>
+      isQueuePaused(this.#host, this.group, this.topic, signal),
+    )
   }
 
   #call<Result>(
+    method: string,
     options: CallOptions,
     work: (records: UnfinishedRecords, signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const { cluster } = this.#host
+    warnOfUnknownOptions(cluster.warnings, method, options, method === 'list' ? LIST_OPTIONS : CALL_OPTIONS)
     const createError = (): Error =>
       new TimeoutError(`the queue ${this.topic} of group ${this.group} did not respond in time`)
     return withinScope(cluster.env, cluster.scope(options), createError, (signal) =>

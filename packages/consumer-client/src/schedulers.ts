@@ -75,7 +75,11 @@ export class Schedulers {
 
   /** @throws ConfigError */
   run(target: string, options: RunSchedulerOptions): Run {
-    warnOfUnknownOptions(this.#cluster.warnings, 'runScheduler', options, [...STATE_OPTION_NAMES, 'signal'])
+    warnOfUnknownOptions(this.#cluster.warnings, 'runScheduler', options, {
+      stateBytesMax: true,
+      stateDirectory: true,
+      signal: true,
+    })
     const consumer = this.#explicit.get(target) ?? this.#newConsumer(target)
     this.#explicit.set(target, consumer)
     return consumer.startRun('scheduler', target, null, { ...this.#settings, ...options })

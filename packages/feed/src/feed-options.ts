@@ -33,7 +33,7 @@ const RESPONSE_MS_MIN = 2000
 
 /** @throws ConfigError */
 export function resolveFeedOptions(given: FeedOptions, warnings: FeedHost['warnings']): ResolvedFeedOptions {
-  warnOfUnknownOptions(warnings, 'Feed', given, Object.keys(DEFAULTS))
+  warnOfUnknownOptions(warnings, 'Feed', given, DEFAULTS)
   const options = withDefaults(DEFAULTS, given)
   for (const name of ['bufferBytes', 'lagMax', 'subscribersMax'] as const)
     requireBetween(name, options[name], 1, Number.MAX_SAFE_INTEGER)

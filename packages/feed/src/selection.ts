@@ -4,7 +4,7 @@
  * Invariant: a mistake in a selection, such as a missing key or an asynchronous filter, is an error. It never selects more.
  */
 import { messageOf } from '@millrace/base'
-import { ConfigError } from '@millrace/client'
+import { ConfigError, rejectUnknownOptions } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { toComparableKey } from '@millrace/reader'
 import type { MessageHeader } from '@millrace/reader'
@@ -53,9 +53,8 @@ export function createSelector<Key, Value, KeyInput>(
 ): Selector {
   // `Object()` guards against JavaScript callers that pass nothing.
   const given = Object(selection) as typeof selection
-  const { key, filter, map, ...others } = given
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw new ConfigError(`a selection takes key, filter and map, not ${unknown}`)
+  rejectUnknownOptions('a selection', given, { key: true, filter: true, map: true })
+  const { key, filter, map } = given
   if ('key' in given && (key === undefined || key === null))
     throw new ConfigError(`the selection's key is ${key}: check the user's session before you call the feed`)
   if (key === undefined && filter === undefined)

@@ -38,8 +38,8 @@ describe('a catch-up read', () => {
     }))
 
   it.each([
-    ['offset=7', 'GET', 400, 'must be -1, now, or a cursor'],
-    ['offset=', 'GET', 400, 'must be -1, now, or a cursor'],
+    ['offset=7', 'GET', 400, 'must be earliest, latest, or a cursor'],
+    ['offset=', 'GET', 400, 'must be earliest, latest, or a cursor'],
     ['offset=%3Cscript%3E%0A', 'GET', 400, /^[^<]*$/],
     ['offset=-1&offset=now', 'GET', 400, 'only once'],
     ['live=websocket', 'GET', 400, 'sse or long-poll'],

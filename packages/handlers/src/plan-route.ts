@@ -8,6 +8,7 @@ import { BREAKER_OPTION_NAMES, RATE_LIMIT_OPTION_NAMES } from './run/throttle-se
 import { createDirectSink } from './run/outcomes.ts'
 import type { PlannedRoute } from './run/outcomes.ts'
 import type { Route } from './run/route.ts'
+import type { RunOptions, WorkOptions } from './run/run-options.ts'
 import {
   resolveRunSettings,
   resolveWorkSettings,
@@ -28,9 +29,11 @@ interface ReadyMadeHandler {
   readonly [COMPLETE_RUN_OPTIONS]?: (method: string, options: AnyRunOptions) => AnyRunOptions
 }
 
+type OwnOptions<Options> = Record<Exclude<keyof Options, keyof RunOptions<unknown, unknown>>, true>
+
 const OWN_OPTION_NAMES: Partial<Record<RunArguments['method'], readonly string[]>> = {
-  runBatches: ['batchSize', 'batchWaitMs'],
-  work: ['prioritized'],
+  runBatches: Object.keys({ batchSize: true, batchWaitMs: true } satisfies OwnOptions<AnyRunOptions>),
+  work: Object.keys({ prioritized: true } satisfies OwnOptions<WorkOptions>),
 }
 
 /** @param moreOptionNames the options that the method has besides those of `run` @throws ConfigError for invalid arguments */
@@ -96,14 +99,12 @@ function warnOfUnknownNames(
 ): void {
   const names = RUN_OPTION_NAMES.filter((name) => method !== 'work' || !RUN_ONLY_OPTION_NAMES.includes(name))
   warnOfUnknownOptions(warnings, method, options, [...names, ...moreOptionNames])
-  const { retry, rateLimit, breaker } = options
-  const nested = [
-    ['retry', retry, RETRY_OPTION_NAMES],
-    ['rateLimit', rateLimit, RATE_LIMIT_OPTION_NAMES],
-    ['breaker', breaker, BREAKER_OPTION_NAMES],
-  ] as const
-  for (const [name, given, known] of nested)
-    if (typeof given === 'object' && given !== null) warnOfUnknownOptions(warnings, name, given, known)
+  const { retry, rateLimit, breaker, onFailure } = options
+  warnOfUnknownOptions(warnings, 'retry', retry, RETRY_OPTION_NAMES)
+  warnOfUnknownOptions(warnings, 'rateLimit', rateLimit, RATE_LIMIT_OPTION_NAMES)
+  warnOfUnknownOptions(warnings, 'breaker', breaker, BREAKER_OPTION_NAMES)
+  if (typeof onFailure === 'object')
+    warnOfUnknownOptions(warnings, 'onFailure', onFailure, { deadLetter: true })
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Provides a `Producer` and a `MillraceTransport` to the whole application, and closes them. */
 import type { ClientOptions } from '@millrace/client'
+import { processWarnings, warnOfUnknownOptions } from '@millrace/client'
 import type { ConsumerOptions } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import type { ProducerOptions } from '@millrace/producer-client'
@@ -58,7 +59,13 @@ export class MillraceModule {
   }
 
   /** Like `forRoot`, with options from a factory that can inject providers. */
-  static forRootAsync({ imports = [], inject = [], useFactory }: MillraceModuleAsyncOptions): DynamicModule {
+  static forRootAsync(options: MillraceModuleAsyncOptions): DynamicModule {
+    warnOfUnknownOptions(processWarnings, 'forRootAsync', options, {
+      imports: true,
+      inject: true,
+      useFactory: true,
+    })
+    const { imports = [], inject = [], useFactory } = options
     return {
       module: MillraceModule,
       global: true,

@@ -1,7 +1,7 @@
 /** A NestJS transport built on one `consumer.run`. A message is finished only when all of its handlers have succeeded. */
 import { messageOf } from '@millrace/base'
 import { nodeClientEnv } from '@millrace/base/node'
-import { ConfigError } from '@millrace/client'
+import { ConfigError, processWarnings, warnOfUnknownOptions } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { Attempt, ConsumerOptions, Message, Run, RunOptions } from '@millrace/consumer-client'
 import { Server } from '@nestjs/microservices'
@@ -103,6 +103,7 @@ export class MillraceTransport
 
   /** Reports health without contacting a broker. For `@nestjs/terminus`, return `{ kafka: transport.health() }`. */
   health(options: HealthOptions = {}): Health {
+    warnOfUnknownOptions(processWarnings, 'health', options, { stuckMs: true })
     const state = this.#state
     const run = this.#run?.status()
     const nowMs = (this.#options.env ?? nodeClientEnv()).clock.wallMs()

@@ -1,5 +1,5 @@
 /** Idempotent handlers: a key is inserted in the same SQL transaction as the side effect. */
-import { ConfigError, MillraceError } from '@millrace/client'
+import { ConfigError, MillraceError, processWarnings, warnOfUnknownOptions } from '@millrace/client'
 import {
   COMMIT_DURABLY,
   isMissingTable,
@@ -9,7 +9,7 @@ import {
   requireDatabase,
   withClient,
 } from './database.ts'
-import type { Database, PGliteDatabase, Sql, SqlPool, SqlPoolClient } from './database.ts'
+import type { PGliteDatabase, Sql, SqlPool, SqlPoolClient } from './database.ts'
 
 /** Options of `once`. */
 export interface OnceOptions {
@@ -33,24 +33,14 @@ const TRANSACTION_CONTROL =
  * @throws ConfigError for an invalid key, a missing table, or a `BEGIN`, `COMMIT` or `ROLLBACK` in `effect`; MillraceError
  * `TRANSACTION_ABORTED` if `effect` has caught a SQL error; the errors of `effect` and of the driver
  */
-export function once<Client extends SqlPoolClient>(
-  pool: SqlPool<Client>,
+export async function once<Client extends Sql>(
+  pool: SqlPool<Client & SqlPoolClient> | PGliteDatabase<Client>,
   key: string,
   effect: (sql: Client) => unknown,
-  options?: OnceOptions,
-): Promise<boolean>
-export function once<Transaction extends Sql>(
-  pool: PGliteDatabase<Transaction>,
-  key: string,
-  effect: (sql: Transaction) => unknown,
-  options?: OnceOptions,
-): Promise<boolean>
-export async function once(
-  pool: Database,
-  key: string,
-  effect: (sql: never) => unknown,
-  { table = 'effects', schema }: OnceOptions = {},
+  options: OnceOptions = {},
 ): Promise<boolean> {
+  warnOfUnknownOptions(processWarnings, 'once', options, { table: true, schema: true })
+  const { table = 'effects', schema } = options
   requireDatabase('once', pool)
   // Drivers replace half of a surrogate pair, so two such keys could become one.
   if (typeof key !== 'string' || !/^[^\0]+$/.test(key) || !key.isWellFormed())

@@ -2,6 +2,7 @@
 import { randomUuid, SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
 import {
   BaseCluster,
+  CLIENT_OPTION_NAMES,
   ConfigError,
   MessagingTracer,
   MillraceError,
@@ -55,7 +56,7 @@ type RawRecord = ProducerRecord<RawInput, RawInput>
 type AnyTopic = string | Topic<unknown, unknown, RawInput, RawInput>
 type Timing = Omit<ScheduleOptions, keyof CallOptions>
 
-const OPTION_NAMES: readonly string[] = ['name', 'schema', 'messageBytesMax', 'cluster', 'tracing']
+const OPTIONS = { name: true, schema: true, messageBytesMax: true, cluster: true, tracing: true }
 /** Stands for the header with the row's id in the estimate of a message's size. */
 const ID_HEADER_ROOM = ' '.repeat(64)
 
@@ -85,7 +86,8 @@ export class Outbox {
     this.#messageBytesMax = messageBytesMax
     const connection = cluster ?? { bootstrap: [], findBrokers: rejectLookup }
     this.#cluster = new BaseCluster({ ...connection, kind: 'producer', allowAutoTopicCreation: false })
-    warnOfUnknownOptions(this.#cluster.warnings, 'Outbox', options, OPTION_NAMES)
+    warnOfUnknownOptions(this.#cluster.warnings, 'Outbox', options, OPTIONS)
+    warnOfUnknownOptions(this.#cluster.warnings, "an outbox's cluster", cluster, CLIENT_OPTION_NAMES)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
   }
 
@@ -100,10 +102,9 @@ export class Outbox {
    *
    * @throws SerdeError; MillraceError `MESSAGE_TOO_LARGE`; ConfigError for a pool or a missing table; the driver's errors
    */
-  send(sql: Sql, topic: string, record: ProducerRecord<RawInput, RawInput>): Promise<void>
-  send<Key, Value>(
+  send<Key = RawInput, Value = RawInput>(
     sql: Sql,
-    topic: Topic<unknown, unknown, Key, Value>,
+    topic: string | Topic<unknown, unknown, Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
   ): Promise<void>
   async send(sql: Sql, topic: AnyTopic, record: RawRecord): Promise<void> {
@@ -117,15 +118,9 @@ export class Outbox {
    *
    * @throws ConfigError for an invalid time; the errors of `send`
    */
-  schedule(
+  schedule<Key = RawInput, Value = RawInput>(
     sql: Sql,
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
-    options: Omit<ScheduleOptions, keyof CallOptions>,
-  ): Promise<ScheduleResult>
-  schedule<Key, Value>(
-    sql: Sql,
-    topic: Topic<unknown, unknown, Key, Value>,
+    topic: string | Topic<unknown, unknown, Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
     options: Omit<ScheduleOptions, keyof CallOptions>,
   ): Promise<ScheduleResult>
@@ -153,9 +148,8 @@ export class Outbox {
   }
 
   /** The column values that `send` would insert, for an ORM's own insert into `NAME_outbox`. @throws SerdeError; MillraceError `MESSAGE_TOO_LARGE` */
-  row(topic: string, record: ProducerRecord<RawInput, RawInput>): Promise<OutboxRow>
-  row<Key, Value>(
-    topic: Topic<unknown, unknown, Key, Value>,
+  row<Key = RawInput, Value = RawInput>(
+    topic: string | Topic<unknown, unknown, Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
   ): Promise<OutboxRow>
   async row(topic: AnyTopic, record: RawRecord): Promise<OutboxRow> {

@@ -6,6 +6,7 @@
 import { BufferPool } from '@millrace/base'
 import {
   BaseCluster,
+  CALL_OPTIONS,
   ClosedError,
   ConfigError,
   MessagingTracer,
@@ -107,6 +108,7 @@ export class Producer {
 
   /** Connects to the cluster now instead of at the first record. */
   connect(options: CallOptions = {}): Promise<void> {
+    this.#checkCall('connect', options)
     return this.#cluster.connect(this.#cluster.scope(options))
   }
 
@@ -118,19 +120,9 @@ export class Producer {
    * @throws SerdeError; BrokerError when it was rejected; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
    * without buffer space or metadata; the signal's reason. After an abort the record may still be stored.
    */
-  send(
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
-    options?: CallOptions,
-  ): Promise<RecordResult>
-  send<Key, Value>(
-    topic: ProducedTopic<Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
-    options?: CallOptions,
-  ): Promise<RecordResult>
-  send<Key, Value>(
+  send<Key = RawInput, Value = RawInput>(
     topic: string | ProducedTopic<Key, Value>,
-    record: ProducerRecord<Key, Value>,
+    record: NoInfer<ProducerRecord<Key, Value>>,
     options?: CallOptions,
   ): Promise<RecordResult> {
     return this.#sendHandler.send(this.#pipeline, topic, record, options)
@@ -148,22 +140,12 @@ export class Producer {
    * await producer.sendMany(flights, rows.map((row) => ({ key: row.origin, value: row })))
    * ```
    */
-  sendMany(
-    topic: string,
-    records: BulkRecords<RawInput, RawInput>,
-    options?: Pick<CallOptions, 'signal'>,
-  ): Promise<SendManyResult>
-  sendMany<Key, Value>(
-    topic: ProducedTopic<Key, Value>,
-    records: NoInfer<BulkRecords<Key, Value>>,
-    options?: Pick<CallOptions, 'signal'>,
-  ): Promise<SendManyResult>
-  async sendMany<Key, Value>(
+  async sendMany<Key = RawInput, Value = RawInput>(
     topic: string | ProducedTopic<Key, Value>,
-    records: BulkRecords<Key, Value>,
-    { signal }: Pick<CallOptions, 'signal'> = {},
+    records: NoInfer<BulkRecords<Key, Value>>,
+    options: Pick<CallOptions, 'signal'> = {},
   ): Promise<SendManyResult> {
-    return await this.#sendHandler.sendMany(this.#pipeline, topic, records, signal)
+    return await this.#sendHandler.sendMany(this.#pipeline, topic, records, options)
   }
 
   /**
@@ -179,18 +161,12 @@ export class Producer {
    * await producer.schedule(reports, { value }, { id: 'report-2031', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
-  schedule(
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
-    options: ScheduleOptions,
-  ): Promise<ScheduleResult>
-  schedule<Key, Value>(
-    topic: ProducedTopic<Key, Value>,
+  schedule<Key = RawInput, Value = RawInput>(
+    topic: string | ProducedTopic<Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
     options: ScheduleOptions,
-  ): Promise<ScheduleResult>
-  schedule(topic: unknown, record: unknown, options: ScheduleOptions): Promise<ScheduleResult> {
-    // The casts are safe, because the overloads have checked the record against the topic.
+  ): Promise<ScheduleResult> {
+    // The casts are safe, because the signature has checked the record against the topic.
     return this.#schedules().schedule(this.#pipeline, topic as string, record as never, options)
   }
 
@@ -206,6 +182,10 @@ export class Producer {
     options?: CallOptions,
   ): Promise<void> {
     return this.#schedules().cancel(this.#pipeline, topic, id, options)
+  }
+
+  #checkCall(method: string, options: CallOptions): void {
+    warnOfUnknownOptions(this.#cluster.warnings, method, options, CALL_OPTIONS)
   }
 
   #schedules(): ScheduleHandler {
@@ -241,12 +221,13 @@ export class Producer {
     options: CallOptions = {},
   ): Promise<Awaited<Result>> {
     if (this.#closing !== null) throw new ClosedError('producer')
-    // The casts are safe: `Transaction` has the same overloads as the producer.
+    this.#checkCall('transaction', options)
+    // The casts are safe: `Transaction` has the same signatures as the producer.
     this.#transactions ??= new TransactionRunner(this.#pipelineOptions, this.#transactionOptions, {
       send: (pipeline, topic, record, limits) =>
         this.#sendHandler.send(pipeline, topic as string, record as never, limits),
-      sendMany: (pipeline, topic, records, signal) =>
-        this.#sendHandler.sendMany(pipeline, topic as string, records as never, signal),
+      sendMany: (pipeline, topic, records, limits) =>
+        this.#sendHandler.sendMany(pipeline, topic as string, records as never, limits),
       schedules: () => this.#schedules(),
     })
     return (await this.#transactions.run(body, options)) as Awaited<Result>
@@ -257,6 +238,7 @@ export class Producer {
    * the calls that sent the records, not to `flush`.
    */
   flush(options: CallOptions = {}): Promise<void> {
+    this.#checkCall('flush', options)
     return this.#flush(options, () => this.#transactions?.drain())
   }
 
@@ -282,6 +264,7 @@ export class Producer {
    * @throws TimeoutError if the flush did not succeed in time; the producer is closed anyway
    */
   close(options: CallOptions = {}): Promise<void> {
+    this.#checkCall('close', options)
     this.#closing ??= this.#close(options)
     this.#sendHandler.close(this.#pipeline)
     return this.#closing

@@ -6,6 +6,7 @@
  */
 import {
   abortable,
+  CALL_OPTIONS,
   ClosedError,
   Cluster,
   ConfigError,
@@ -14,6 +15,7 @@ import {
   rawTopic,
   schemaWaits,
   TimeoutError,
+  warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, RawInput, SchemaWait, Topic } from '@millrace/client'
@@ -31,6 +33,7 @@ import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from '
 import { tracedSend, tracedSendMany } from './send-spans.ts'
 import { RoundTripCheck } from './round-trip-check.ts'
 import { RecordClock } from './record-clock.ts'
+import { warnOfUnknownFields } from './record-fields.ts'
 import { validateRecord } from './record-validation.ts'
 import { SchemaIds } from './schema-ids.ts'
 
@@ -84,6 +87,7 @@ export class SendHandler {
       return Promise.reject(
         new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
       )
+    if (options !== undefined) warnOfUnknownOptions(this.#cluster.warnings, 'send', options, CALL_OPTIONS)
     return this.#tracer === null
       ? this.#send(pipeline, topic, record, options)
       : this.#sendTraced(pipeline, this.#tracer, resolveTopic(topic), record, options)
@@ -93,11 +97,12 @@ export class SendHandler {
     pipeline: SendPipeline,
     topic: string | ProducedTopic<Key, Value>,
     records: BulkRecords<Key, Value>,
-    signal: AbortSignal | undefined,
+    options: Pick<CallOptions, 'signal'>,
   ): Promise<SendManyResult> {
+    warnOfUnknownOptions(this.#cluster.warnings, 'sendMany', options, { signal: true })
     const typed = resolveTopic(topic)
     const send = (all: BulkRecords<Key, Value>): Promise<SendManyResult> =>
-      this.#sendMany(pipeline, typed, all, signal)
+      this.#sendMany(pipeline, typed, all, options.signal)
     return await (this.#tracer === null
       ? send(records)
       : tracedSendMany(this.#tracer, typed.name, records, send))
@@ -208,6 +213,7 @@ export class SendHandler {
     let key = encodeField(topic.key, givenKey, 'key', name)
     let value = encodeField(topic.value, record.value, 'value', name)
     this.#roundTripCheck.onRecord(topic, key, value, check)
+    warnOfUnknownFields(this.#cluster.warnings, record)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     if (record.retry !== undefined) headers = withJobRetry(headers, record.retry, this.#cluster.warnings)
@@ -342,6 +348,7 @@ export function encodeForLater(
     headers:
       record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry, cluster?.warnings),
   })
+  if (cluster !== undefined) warnOfUnknownFields(cluster.warnings, record)
   const partition = record.partition === undefined ? undefined : validatePartition(record.partition)
   const encoded = {
     key,
@@ -382,7 +389,7 @@ function parseTimestamp({ timestamp }: { readonly timestamp?: number | Date | un
 }
 
 function resolveTopic<Key, Value>(topic: string | ProducedTopic<Key, Value>): ProducedTopic<Key, Value> {
-  // The cast is safe: with a topic name, the overloads accept only raw records, which the raw topic takes.
+  // The cast is safe: with a topic name, `Key` and `Value` default to `RawInput`, which the raw topic takes.
   return typeof topic === 'string' ? (rawTopic(topic) as unknown as ProducedTopic<Key, Value>) : topic
 }
 

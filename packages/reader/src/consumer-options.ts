@@ -35,7 +35,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
    * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
    * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'end'`, else `earliest`.
    */
-  readonly offsetReset?: OffsetReset | undefined
+  readonly offsetReset?: OffsetReset | 'beginning' | 'end' | undefined
   /**
    * `read_committed`, the default, skips records of aborted transactions. It holds back an open transaction's records,
    * and everything after them. `read_uncommitted` delivers everything as soon as it is replicated.
@@ -70,10 +70,10 @@ export type ResolvedConsumerOptions = {
   readonly [
     Key in Exclude<
       keyof ConsumerOptions,
-      keyof ClientOptions | keyof GroupOptions | keyof TracingOptions | 'scheduler'
+      keyof ClientOptions | keyof GroupOptions | keyof TracingOptions | 'scheduler' | 'offsetReset'
     >
   ]-?: NonNullable<ConsumerOptions[Key]>
-}
+} & { readonly offsetReset: OffsetReset }
 
 /** Options of `consumer.read`. */
 export interface ReadOptions {
@@ -137,9 +137,10 @@ const DEFAULTS: ResolvedConsumerOptions = {
 /** The option names, except those for groups. */
 export const CONSUMER_OPTION_NAMES: readonly string[] = [
   ...CLIENT_OPTION_NAMES,
-  'tracing',
-  'scheduler',
-  ...Object.keys(DEFAULTS),
+  ...Object.keys({ tracing: true, scheduler: true, ...DEFAULTS } satisfies Record<
+    Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions>,
+    unknown
+  >),
 ]
 
 export const READ_OPTION_NAMES: readonly string[] = Object.keys({
@@ -155,7 +156,7 @@ export const READ_OPTION_NAMES: readonly string[] = Object.keys({
 const INT32_MAX = 2 ** 31 - 1
 
 export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsumerOptions {
-  const resolved = withDefaults(DEFAULTS, options)
+  const resolved = withDefaults(DEFAULTS, { ...options, offsetReset: parseOffsetReset(options.offsetReset) })
   requireBetween('minBytes', resolved.minBytes, 0, INT32_MAX)
   requireBetween('maxWaitMs', resolved.maxWaitMs, 0, INT32_MAX)
   requireBetween('maxBytes', resolved.maxBytes, 1, INT32_MAX)
@@ -165,11 +166,14 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
   isolationLevelId(resolved.isolationLevel)
   if (typeof resolved.rack !== 'string')
     throw new ConfigError(`rack must be a name such as 'eu-west-1a', not ${JSON.stringify(resolved.rack)}`)
-  if (!['earliest', 'latest', 'error'].includes(resolved.offsetReset)) {
-    const given = JSON.stringify(resolved.offsetReset)
-    throw new ConfigError(`offsetReset must be 'earliest', 'latest' or 'error', not ${given}`)
-  }
   return resolved
+}
+
+function parseOffsetReset(given: ConsumerOptions['offsetReset']): OffsetReset | undefined {
+  if (given === 'beginning') return 'earliest'
+  if (given === 'end') return 'latest'
+  if (given === undefined || ['earliest', 'latest', 'error'].includes(given)) return given
+  throw new ConfigError(`offsetReset must be 'earliest', 'latest' or 'error', not ${JSON.stringify(given)}`)
 }
 
 /** Whether to wait for a missing topic to be created. @throws ConfigError if `missingTopic` is invalid */

@@ -41,7 +41,7 @@ export type { CustomAssignors, MemberDriver } from './group/member-driver.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message, NULL_HEADER, type MessageHeader, type RawMessage } from './message.ts'
 export { WaitTimeout, connectWithRetries } from './wait-timeout.ts'
-export { requirePosition, type Position } from './position.ts'
+export { type CursorPosition, parseGroupStart, parsePosition, type Position } from './position.ts'
 export { ProcessSpans, type Processable } from './process-spans.ts'
 export { newCursor, createReadPlan, type ReaderPlan } from './read-plan.ts'
 export type { GroupReaderStatus, ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
@@ -50,7 +50,19 @@ export type { PartitionOffset, PartitionOffsets } from './start-offsets.ts'
 export type { Sink, SinkFactory } from './stream/open-sink.ts'
 export type { PipeOptions } from './stream/stream-pipe.ts'
 export { parseSubscription, type OneOrMore, type Subscription } from './subscription.ts'
-export type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf } from './topic-types.ts'
+export type {
+  BatchOf,
+  ConsumedTopic,
+  KeyOf,
+  MessageOf,
+  ReadBatch,
+  ReadKey,
+  ReadMessage,
+  ReadValue,
+  SeveralTopics,
+  TopicList,
+  ValueOf,
+} from './topic-types.ts'
 export type { Acquired, AcquiredRecord } from './share/acquired-records.ts'
 export type { ShareTopics } from './share/share-leaders.ts'
 export { ShareConsumer, type ShareConsumerOptions, type ShareWork } from './share/share-consumer.ts'

@@ -1,13 +1,13 @@
 /** Defines a reader's configuration (`ReaderPlan`), and builds it from the arguments of `Consumer.read`. */
 import { ConfigError, type Serde } from '@millrace/client'
 import { shouldWaitForTopics } from './consumer-options.ts'
-import type { Assignment, ReadOptions } from './consumer-options.ts'
+import type { ReadOptions } from './consumer-options.ts'
 import { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { FetcherOptions } from './fetch/fetcher-options.ts'
 import type { PartitionSource } from './partition-source.ts'
 import type { WaitTimeout } from './wait-timeout.ts'
-import { type Position, requirePosition } from './position.ts'
+import { type CursorPosition, parsePosition } from './position.ts'
 import { type StartPositions, parseStartPositions } from './start-offsets.ts'
 import { serdesByTopic } from './subscription.ts'
 import type { OneOrMore } from './subscription.ts'
@@ -27,7 +27,7 @@ export interface ReaderPlan<Key, Value> {
   readonly wholeTopics: {
     readonly names: readonly string[]
     readonly starts: StartPositions
-    readonly until: Position | undefined
+    readonly until: CursorPosition | undefined
   } | null
   readonly waitsForTopics: boolean
   readonly waitTimeout: WaitTimeout
@@ -44,7 +44,7 @@ export interface ReaderPlan<Key, Value> {
 export function newCursor(
   topic: string,
   partition: number,
-  { from, until }: Pick<Assignment, 'from' | 'until'>,
+  { from, until }: { readonly from: CursorPosition; readonly until?: CursorPosition | undefined },
 ): PartitionCursor {
   if (Number.isInteger(partition) && partition >= 0) return new PartitionCursor(topic, partition, from, until)
   throw new ConfigError(`the partition must be 0 or greater, not ${String(partition)}`)
@@ -52,13 +52,13 @@ export function newCursor(
 
 export function createReadPlan<Key, Value>(
   topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
-  { from, until, partitions, missingTopic, unfinished, signal, tracing }: ReadOptions,
+  { from, until: givenUntil, partitions, missingTopic, unfinished, signal, tracing }: ReadOptions,
   waitTimeout: WaitTimeout,
 ): ReaderPlan<Key, Value> {
   checkUnfinishedOption(unfinished)
   const serdes = serdesByTopic('read', topics)
   const names = [...serdes.keys()]
-  if (until !== undefined) requirePosition('until', until)
+  const until = givenUntil === undefined ? undefined : parsePosition('until', givenUntil)
   const starts = parseStartPositions(from, names)
   if (partitions !== undefined && names.length > 1)
     throw new ConfigError('the option partitions needs a single topic: use assign for partitions of several')

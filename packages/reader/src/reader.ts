@@ -4,7 +4,7 @@ import { abortable, ClosedError, ConfigError, partitionName, warnOfUnknownOption
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ResolvedConsumerOptions } from './consumer-options.ts'
 import type { Position } from './position.ts'
-import { requirePosition } from './position.ts'
+import { parsePosition } from './position.ts'
 import { Delivery } from './delivery/delivery.ts'
 import { batchIterator, transferIterator, messageIterator } from './delivery/iterators.ts'
 import type { IterationHooks } from './delivery/iterators.ts'
@@ -30,7 +30,7 @@ import { oncePerMicrotask } from './once-per-microtask.ts'
 import { PartitionFinder } from './partition-finder.ts'
 import type { Sink, SinkFactory } from './stream/open-sink.ts'
 import { ReadAheadWatch } from './stream/read-ahead-watch.ts'
-import { PIPE_OPTION_NAMES, StreamPipe, type PipeOptions } from './stream/stream-pipe.ts'
+import { StreamPipe, type PipeOptions } from './stream/stream-pipe.ts'
 
 /** A member with more partitions polls their end offsets only once the application has asked for the lag. */
 const POLLED_PARTITIONS_MAX = 256
@@ -234,7 +234,7 @@ export class Reader<
    * @example await reader.pipeTo(createWriteStream('orders.log', { flags: 'a' }), { map: ({ value }) => value + '\n' })
    */
   async pipeTo(sink: Sink | SinkFactory, options: PipeOptions<Item> = {}): Promise<void> {
-    warnOfUnknownOptions(this.#cluster.warnings, 'pipeTo', options, PIPE_OPTION_NAMES)
+    warnOfUnknownOptions(this.#cluster.warnings, 'pipeTo', options, { map: true, rotateMs: true, end: true })
     const pipe = new StreamPipe(sink, options)
     const hooks = this.#createIterationHooks()
     const messages = messageIterator(this.#delivery, hooks)
@@ -249,11 +249,11 @@ export class Reader<
 
   /** Continues from another position, and drops the partition's prefetched records. */
   seek(partition: PartitionRef, to: Position): void {
-    requirePosition('to', to)
+    const position = parsePosition('to', to)
     const isInGroup = this.#plan.source !== undefined
     if (!isInGroup) this.#requireOpen()
     const topicPartition = this.#resolvePartition(partition)
-    if (!this.#cursors.seek(topicPartition, to) && !this.#isClosed)
+    if (!this.#cursors.seek(topicPartition, position) && !this.#isClosed)
       this.#onSeekDropped(partitionName(topicPartition))
     this.#onPartitionsChanged()
     if (isInGroup) this.#fetcher.resolveSeekOffsets()

@@ -1,8 +1,8 @@
 /** Resolves where each partition starts, including a `from` with saved offsets per partition. Pure. */
 import { ConfigError, partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { Position } from './position.ts'
-import { requirePosition } from './position.ts'
+import type { CursorPosition, Position } from './position.ts'
+import { parsePosition } from './position.ts'
 
 /** Offset of the next record to read of a partition. */
 export interface PartitionOffset {
@@ -18,7 +18,7 @@ export type PartitionOffsets = ReadonlyMap<number, number> | readonly PartitionO
 export interface StartPositions {
   /** The partitions for which `from` gives an explicit offset. */
   readonly named: readonly TopicPartition[]
-  of(topic: string, partition: number): Position
+  of(topic: string, partition: number): CursorPosition
 }
 
 /** @throws ConfigError for an entry that names no partition of these topics, or no valid offset */
@@ -27,8 +27,8 @@ export function parseStartPositions(
   topics: readonly string[],
 ): StartPositions {
   if (typeof from !== 'object' || from === null || !(Symbol.iterator in from)) {
-    requirePosition('from', from)
-    return { named: [], of: () => from }
+    const position = parsePosition('from', from)
+    return { named: [], of: () => position }
   }
   const offsets = new Map<string, { readonly offset: number }>()
   const named: TopicPartition[] = []
@@ -41,7 +41,7 @@ export function parseStartPositions(
       )
     if (!topics.includes(name))
       throw new ConfigError(`from has an offset for ${name}-${partition}, which is not read`)
-    requirePosition(`from, for ${name}-${partition},`, { offset })
+    parsePosition(`from, for ${name}-${partition},`, { offset })
     named.push({ topic: name, partition })
     offsets.set(partitionName({ topic: name, partition }), { offset })
   }

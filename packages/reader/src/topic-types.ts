@@ -21,4 +21,29 @@ export type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value>
 /** Two typed topics or more. */
 export type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]]
 
+export type TopicList = readonly AnyTopic[]
+
 type AnyTopic = ConsumedTopic<unknown, unknown>
+
+/** An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code. */
+type IfSeveral<Topics, Several, Otherwise> = {
+  readonly several: Several
+  readonly other: Otherwise
+}[Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other']
+
+/** What a call reads: the union over a tuple of several `Topics`, or else the types of its one topic. */
+export type ReadKey<Topics extends TopicList, Key> = IfSeveral<Topics, KeyOf<Topics[number]>, Key>
+
+export type ReadValue<Topics extends TopicList, Value> = IfSeveral<Topics, ValueOf<Topics[number]>, Value>
+
+export type ReadMessage<Topics extends TopicList, Key, Value> = IfSeveral<
+  Topics,
+  MessageOf<Topics[number]>,
+  Message<Key, Value>
+>
+
+export type ReadBatch<Topics extends TopicList, Key, Value> = IfSeveral<
+  Topics,
+  BatchOf<Topics[number]>,
+  MessageBatch<Key, Value>
+>

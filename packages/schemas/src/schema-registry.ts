@@ -16,6 +16,7 @@ import type {
   SchemaInput,
   SchemaOutput,
   Serde,
+  SkipOverloadIf,
   StandardSchema,
   Warn,
 } from '@millrace/client'
@@ -57,7 +58,13 @@ export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSc
 }
 
 const HTTP_OPTION_NAMES = ['auth', 'headers', 'tls'] as const
-const OPTION_NAMES = ['url', ...HTTP_OPTION_NAMES, 'requestTimeoutMs', ...SUBJECT_OPTION_NAMES]
+const OPTION_NAMES = [
+  ...Object.keys({ url: true, auth: true, headers: true, tls: true, requestTimeoutMs: true } satisfies Record<
+    Exclude<keyof SchemaRegistryOptions, keyof SubjectOptions>,
+    true
+  >),
+  ...SUBJECT_OPTION_NAMES,
+]
 const JSON_OPTIONS: Record<Exclude<keyof RegistryJsonOptions, keyof SubjectOptions>, true> = {
   references: true,
   async: true,
@@ -67,7 +74,7 @@ const JSON_OPTIONS: Record<Exclude<keyof RegistryJsonOptions, keyof SubjectOptio
   libraryOptions: true,
 }
 const SERDE_OPTION_NAMES = {
-  avro: ['references'],
+  avro: Object.keys({ references: true } satisfies Record<keyof AvroOptions<[]>, true>),
   protobuf: [],
   json: Object.keys(JSON_OPTIONS),
   generic: [],
@@ -122,7 +129,11 @@ export class SchemaRegistry {
     options?: RegistryJsonOptions,
   ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
   /** Creates a serde from a JSON Schema: an object, its text, or the output of `millrace schema types`. @throws ConfigError */
-  json<T = unknown>(schema: JsonSchemaDocument<T> | object | string, options?: RegistryJsonOptions): Serde<T>
+  json<T = unknown, Standard = undefined>(
+    schema: JsonSchemaDocument<T> | { readonly '~standard': Standard } | object | string,
+    options?: RegistryJsonOptions,
+    ...skip: SkipOverloadIf<Standard, object>
+  ): Serde<T>
   json(schema: object | string, options: RegistryJsonOptions = {}): Serde<unknown> {
     return this.#createSerde('json', options, (warn) => {
       const standard: StandardSchema & { readonly '~writer'?: StandardSchema } =
@@ -206,7 +217,9 @@ function checkOptions(options: SchemaRegistryOptions, warn: Warn): void {
   )
   if (address !== undefined && options.url === undefined)
     throw new ConfigError(`SchemaRegistry has no option ${address[0]}: did you mean url?`)
-  warnOfUnknownOptions({ warn: (_, message) => warn(message) }, 'SchemaRegistry', options, OPTION_NAMES)
+  const warnings = { warn: (_: string, message: string) => warn(message) }
+  warnOfUnknownOptions(warnings, 'SchemaRegistry', options, OPTION_NAMES)
+  warnOfUnknownOptions(warnings, 'auth', options.auth, { username: true, password: true, token: true })
   const forHttp = HTTP_OPTION_NAMES.find((name) => options[name] !== undefined)
   if (forHttp !== undefined && options.url === undefined)
     throw new ConfigError(

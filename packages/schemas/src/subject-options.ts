@@ -37,15 +37,15 @@ export interface SubjectOptions {
   readonly latestCompatibilityStrict?: boolean | undefined
 }
 
-export const SUBJECT_OPTION_NAMES = [
-  'subject',
-  'autoRegister',
-  'normalize',
-  'allowMisreads',
-  'useLatestVersion',
-  'useSchemaId',
-  'latestCompatibilityStrict',
-] as const
+export const SUBJECT_OPTION_NAMES = Object.keys({
+  subject: true,
+  autoRegister: true,
+  normalize: true,
+  allowMisreads: true,
+  useLatestVersion: true,
+  useSchemaId: true,
+  latestCompatibilityStrict: true,
+} satisfies Record<keyof SubjectOptions, true>) as readonly (keyof SubjectOptions)[]
 
 /** @throws ConfigError */
 export function resolveSubjectOptions(

@@ -15,12 +15,13 @@ import {
   type Logger,
   nodeSettings,
   planRoles,
+  warnOfUnknownOptions,
 } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
 import type { ClusterAddresses } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
-import { loadSettings, TEST_SETTINGS } from './embedded-server.ts'
+import { loadSettings, PROCESS_WARNINGS, TEST_SETTINGS } from './embedded-server.ts'
 import type { RunningNode } from './node/node.ts'
 import { AddressInUseError } from './startup/startup-error.ts'
 
@@ -87,6 +88,15 @@ const PORT_ATTEMPTS_MAX = 5
  * @throws StartupError
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
+  warnOfUnknownOptions(PROCESS_WARNINGS, 'startCluster', options, {
+    controllers: true,
+    brokers: true,
+    data: true,
+    settings: true,
+    schemaRegistry: true,
+    settingsByNode: true,
+    log: true,
+  })
   const { controllers = 3, brokers = 3, data, log = silentLog } = options
   const roles = planRoles({ brokers, controllers })
   const ids = roles.map(({ id }) => id)

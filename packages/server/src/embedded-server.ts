@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Logger, ONE_THREAD_SETTINGS } from '@millrace/base'
+import { escapeControls, type Logger, ONE_THREAD_SETTINGS, warnOfUnknownOptions } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
 import type { LoadedConfig } from './config/load-config.ts'
@@ -29,12 +29,27 @@ export interface ServerOptions {
   readonly log?: Logger
 }
 
+const SERVER_OPTIONS = {
+  settings: true,
+  configFile: true,
+  environment: true,
+  schemaRegistry: true,
+  log: true,
+}
+
+/** A mistake in the options goes to the process, because the option `log` is silent by default. */
+export const PROCESS_WARNINGS = {
+  warn: (_: string, message: string): void =>
+    process.emitWarning(escapeControls(message), { type: 'MillraceWarning' }),
+}
+
 /**
  * Starts a server in this process, with a broker's defaults. By default it is a single-node cluster; with
  * `process.roles` and `controller.quorum.voters` it joins a larger one.
  * @throws StartupError when it cannot start: configuration, data directory, address
  */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
+  warnOfUnknownOptions(PROCESS_WARNINGS, 'startServer', options, SERVER_OPTIONS)
   return await startFromConfig(await loadSettings(options), options)
 }
 
@@ -95,11 +110,13 @@ const EMBEDDED_SETTINGS = { ...TEST_SETTINGS, listeners: '127.0.0.1:0' } as cons
  * const producer = new Producer({ bootstrap: server.bootstrap })
  * ```
  */
-export function startEmbeddedServer(
-  options: ServerOptions & { readonly schemaRegistry: true },
-): Promise<RunningServer & { readonly schemaRegistryUrl: string }>
-export function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>
+export function startEmbeddedServer<HasRegistry extends boolean | undefined = false>(
+  options?: ServerOptions & { readonly schemaRegistry?: HasRegistry },
+): Promise<
+  [HasRegistry] extends [true] ? RunningServer & { readonly schemaRegistryUrl: string } : RunningServer
+>
 export async function startEmbeddedServer(options: ServerOptions = {}): Promise<RunningServer> {
+  warnOfUnknownOptions(PROCESS_WARNINGS, 'startEmbeddedServer', options, SERVER_OPTIONS)
   const given = await loadSettings(options, EMBEDDED_SETTINGS)
   if (given.explicit.has('log.dirs')) return await startFromConfig(given, options)
   const dir = mkdtempSync(join(tmpdir(), 'millrace-'))

@@ -14,13 +14,13 @@ import type { ResolvedGroupOptions } from '@millrace/reader'
 import type { PipelineOptions } from './pipeline-options.ts'
 import { StagePlanner } from './stage-planner.ts'
 import type { Branch } from './stage-planner.ts'
-import type { AggregateOptions, StateHandler, TransformOptions } from './state-options.ts'
-import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
+import type { AggregateOptions, JoinOptions, StateHandler, TransformOptions } from './state-options.ts'
+import { JOIN_OPTIONS, JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import { requireFunction } from './steps/option-checks.ts'
 import { SinkStep } from './steps/stateless-steps.ts'
-import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps/window-step.ts'
+import { AGGREGATE_OPTIONS, WINDOW_OPTIONS, WindowStep } from './steps/window-step.ts'
 import { Stream } from './stream.ts'
 import { RunState } from './task/run-state.ts'
 import { resolveStateSettings, STATE_OPTION_NAMES } from './task/state-plan.ts'
@@ -38,11 +38,21 @@ type AnyOptions = TransformOptions<unknown, unknown> &
   AggregateOptions<unknown, unknown, unknown> &
   AnyJoinOptions
 
+/** The options that a method has besides those that all share: of a run, of its output, and of its state and time. */
+type OwnOptions<Options> = Record<
+  Exclude<keyof Options, Exclude<keyof TransformOptions<unknown, unknown>, 'time' | 'stores' | 'onTimer'>>,
+  true
+>
+
 const OPTIONS_BY_METHOD = {
-  transform: ['time', 'stores', 'onTimer'],
-  aggregate: ['time', 'to', 'onLate', 'by', ...AGGREGATE_OPTION_NAMES],
-  join: ['time', 'to', 'onLate', ...JOIN_OPTION_NAMES],
-  pipeline: ['onLate', 'removedSteps', 'packRecords'],
+  transform: { time: true, stores: true, onTimer: true } satisfies OwnOptions<TransformOptions<never, never>>,
+  aggregate: { time: true, to: true, onLate: true, by: true, ...AGGREGATE_OPTIONS } satisfies OwnOptions<
+    AggregateOptions<never, never, never>
+  >,
+  join: { time: true, to: true, onLate: true, ...JOIN_OPTIONS } satisfies OwnOptions<
+    JoinOptions<never, never, never>
+  >,
+  pipeline: { onLate: true, removedSteps: true, packRecords: true } satisfies OwnOptions<PipelineOptions>,
 }
 
 /** The default `concurrency` of a pipeline with a concurrent `map`, whose partitions would otherwise take turns. */
@@ -82,7 +92,7 @@ export function planRun(
     ...TRANSFORM_OPTION_NAMES,
     ...TIME_OPTION_NAMES,
     ...STATE_OPTION_NAMES,
-    ...OPTIONS_BY_METHOD[method],
+    ...Object.keys(OPTIONS_BY_METHOD[method]),
   ]
   const waitsForCalls = planner.stages.some(({ stores }) => stores.some(({ step }) => step.isDueAtOnce))
   const concurrency = options.concurrency ?? (waitsForCalls ? CONCURRENT_MAP_PARTITIONS : undefined)
@@ -104,8 +114,7 @@ export function planRun(
     planSingleStep(planner, sources, call)
     planner.finish()
   }
-  if (method === 'aggregate')
-    warnOfUnknownOptions(cluster.warnings, 'window', options.window, WINDOW_OPTION_NAMES)
+  if (method === 'aggregate') warnOfUnknownOptions(cluster.warnings, 'window', options.window, WINDOW_OPTIONS)
   const plan = createStatePlan(planner, call, route, given.group)
   const topics = plan.stages.flatMap(({ inputs }) => inputs.map(({ topic }) => topic))
   // The repartition topic of `by` holds the records of the input, and so uses its serdes.

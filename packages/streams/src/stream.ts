@@ -1,6 +1,6 @@
 /** The builder of pipelines. A `Stream` only describes steps, so several runs can use the same one. */
-import { ConfigError } from '@millrace/client'
-import type { Topic } from '@millrace/client'
+import { ConfigError, rejectUnknownOptions } from '@millrace/client'
+import type { SkipOverloadIf, Topic } from '@millrace/client'
 import type { WindowResult } from '@millrace/handlers'
 import { parseSubscription } from '@millrace/reader'
 import type { ConsumedTopic, Message } from '@millrace/reader'
@@ -17,7 +17,7 @@ import type { StreamJoinOptions, StreamRecord, TableJoinOptions } from './pipeli
 import type { Branch, StagePlanner } from './stage-planner.ts'
 import { ConcurrentMapStep } from './steps/concurrent-map-step.ts'
 import { DeduplicateStep } from './steps/deduplicate-step.ts'
-import { JOIN_OPTION_NAMES, JoinStep } from './steps/join-step.ts'
+import { JOIN_OPTIONS, JoinStep } from './steps/join-step.ts'
 import type { AnyJoinOptions } from './steps/join-step.ts'
 import { KeyedStep } from './steps/keyed-step.ts'
 import type { KeyedHandlers } from './steps/keyed-step.ts'
@@ -28,7 +28,7 @@ import type { Step } from './steps/step.ts'
 import { TableJoinStep } from './steps/table-join-step.ts'
 import type { AnyTableJoinOptions } from './steps/table-join-step.ts'
 import { TotalStep } from './steps/total-step.ts'
-import { AGGREGATE_OPTION_NAMES, WINDOW_OPTION_NAMES, WindowStep } from './steps/window-step.ts'
+import { AGGREGATE_OPTIONS, WINDOW_OPTIONS, WindowStep } from './steps/window-step.ts'
 import type { AnyAggregation } from './steps/window-step.ts'
 
 type Plan = (planner: StagePlanner) => Branch
@@ -58,7 +58,7 @@ export function stream<Key = Buffer | null, Value = Buffer | null>(
   topic: string | ConsumedTopic<Key, Value>,
   options: SourceOptions<Message<NoInfer<Key>, NoInfer<Value>>> = {},
 ): Stream<Key, Value> {
-  requireKnownOptions('stream', options, ['time'])
+  requireKnownOptions('stream', options, { time: true })
   const source = requireOneTopic('stream', topic)
   return new Stream((planner) => planner.source(source, { time: options.time, isTable: false }))
 }
@@ -125,7 +125,7 @@ export class Stream<Key, Value> {
     if (!hasOptions) return this.#append(() => new FunctionStep('map', first as () => unknown))
     const name = first as string
     return this.#appendNamed('map with concurrency', name, (planner, branch) => {
-      requireKnownOptions('map', options, ['concurrency'])
+      requireKnownOptions('map', options, { concurrency: true })
       return planner.add(new ConcurrentMapStep(name, valueOf as () => unknown, options!.concurrency), branch)
     })
   }
@@ -150,7 +150,7 @@ export class Stream<Key, Value> {
     options: Partial<KeyByOptions<unknown, never>> = {},
   ): unknown {
     return this.#appendNamed('keyBy', name, (planner, branch) => {
-      requireKnownOptions('keyBy', options, ['serde'])
+      requireKnownOptions('keyBy', options, { serde: true })
       return planner.repartition(name, keyOf, branch, options.serde)
     })
   }
@@ -170,7 +170,7 @@ export class Stream<Key, Value> {
   /** Keeps only the first of a key's records with the same id. */
   deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value> {
     return this.#appendNamed('deduplicate', name, (planner, branch) => {
-      requireKnownOptions('deduplicate', options, ['id', 'withinMs', 'graceMs', 'order'])
+      requireKnownOptions('deduplicate', options, { id: true, withinMs: true, graceMs: true, order: true })
       const order = options.order ?? (branch.isInterleaved ? 'event-time' : 'arrival')
       return planner.add(
         new DeduplicateStep(name, options),
@@ -185,26 +185,30 @@ export class Stream<Key, Value> {
     options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>,
   ): Stream<Key, WindowResult<Sum>>
   /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
-  aggregate<Sum>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, Sum>
+  aggregate<Sum, Window = undefined>(
+    name: string,
+    options: TotalOptions<StreamRecord<Key, Value>, Sum> & { readonly window?: Window },
+    ...skip: SkipOverloadIf<Window, object>
+  ): Stream<Key, Sum>
   aggregate(
     name: string,
     options: StreamAggregateOptions<never, unknown> | TotalOptions<never, unknown>,
   ): Stream<Key, unknown> {
     return this.#appendNamed('aggregate', name, (planner, branch) => {
       if (!hasWindow(options)) {
-        requireKnownOptions('aggregate without a window', options, [
-          'window',
-          'initial',
-          'add',
-          'serde',
-          'order',
-          'graceMs',
-        ])
+        requireKnownOptions('aggregate without a window', options, {
+          window: true,
+          initial: true,
+          add: true,
+          serde: true,
+          order: true,
+          graceMs: true,
+        })
         const input = ordered(planner, branch, name, options.order ?? 'arrival', options.graceMs)
         return planner.add(new TotalStep(name, options), input)
       }
-      requireKnownOptions('aggregate', options, [...AGGREGATE_OPTION_NAMES, 'order'])
-      requireKnownOptions('window', options.window, WINDOW_OPTION_NAMES)
+      requireKnownOptions('aggregate', options, { ...AGGREGATE_OPTIONS, order: true })
+      requireKnownOptions('window', options.window, WINDOW_OPTIONS)
       const input = ordered(planner, branch, name, options.order ?? 'arrival', options.window.graceMs)
       // Sorted records have already waited for the grace period.
       const window = input === branch ? options.window : { ...options.window, graceMs: 0 }
@@ -220,7 +224,7 @@ export class Stream<Key, Value> {
   ): Stream<Key, Result> {
     const add: AddNamed = (planner, branch) => {
       const right = requireStream('join', other).#plan(planner)
-      requireKnownOptions('join', options, JOIN_OPTION_NAMES)
+      requireKnownOptions('join', options, JOIN_OPTIONS)
       const sides = planner.colocate(name, branch, right)
       const leadMs = sides[0].isHeld ? Math.max(0, sides[0].lagMs - sides[1].lagMs) : 0
       return planner.add(new JoinStep(name, options as AnyJoinOptions, { leadMs }), ...sides)
@@ -235,7 +239,14 @@ export class Stream<Key, Value> {
     options: TableJoinOptions<Value, Message<Key, NonNullable<Row>>, NonNullable<Row>, Result, Kind>,
   ): Stream<Key, Result> {
     const add: AddNamed = (planner, branch) => {
-      requireKnownOptions('joinTable', options, ['combine', 'kind', 'graceMs', 'historyMs', 'time', 'idleMs'])
+      requireKnownOptions('joinTable', options, {
+        combine: true,
+        kind: true,
+        graceMs: true,
+        historyMs: true,
+        time: true,
+        idleMs: true,
+      })
       const source = planner.source(requireOneTopic('joinTable', table), {
         time: options.time,
         isTable: true,
@@ -257,7 +268,13 @@ export class Stream<Key, Value> {
   /** A step of your own, with state and timers for each key. `Result` is the type of the values that it emits. */
   process<Result = never>(name: string, options: ProcessOptions<Key, Value, Result>): Stream<Key, Result> {
     return this.#appendNamed('process', name, (planner, branch) => {
-      requireKnownOptions('process', options, ['stores', 'onRecord', 'onTimer', 'order', 'graceMs'])
+      requireKnownOptions('process', options, {
+        stores: true,
+        onRecord: true,
+        onTimer: true,
+        order: true,
+        graceMs: true,
+      })
       requireFunction('onRecord', options.onRecord, '({ value }, { state, emit }) => …')
       if (options.onTimer !== undefined)
         requireFunction('onTimer', options.onTimer, '({ key, name }, { state, emit }) => …')
@@ -335,10 +352,12 @@ function requireOneTopic(
 }
 
 /** A misspelt option, such as a time zone, would silently change the results. */
-function requireKnownOptions(what: string, options: unknown, known: readonly string[]): void {
+function requireKnownOptions<Options>(
+  what: string,
+  options: Options | undefined,
+  known: Record<keyof NoInfer<Options>, true>,
+): void {
   if (typeof options !== 'object' || options === null)
-    throw new ConfigError(`${what} needs an object with options: ${known.join(', ')}`)
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined)
-    throw new ConfigError(`${what} has no option ${unknown}. Its options are ${known.join(', ')}`)
+    throw new ConfigError(`${what} needs an object with options: ${Object.keys(known).join(', ')}`)
+  rejectUnknownOptions<Options>(what, options, known)
 }

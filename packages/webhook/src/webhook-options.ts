@@ -1,4 +1,5 @@
 /** Declares and validates the options of `webhook`. No error quotes a value, because any of them may hold a secret. */
+import { describeUnknownOption } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 
 /** The parts of a consumer's `Message` that a webhook reads. */
@@ -39,7 +40,6 @@ export interface Endpoint {
   readonly secretTexts: readonly string[]
 }
 
-const OPTION_NAMES = ['url', 'secret', 'headers', 'body']
 /** The minimum of Standard Webhooks. */
 const KEY_BYTES_MIN = 24
 /** Shorter parts of a URL or header are no credentials, and removing them would garble a response. */
@@ -51,10 +51,15 @@ const RESERVED_HEADERS =
 export function resolveEndpoint(options: WebhookOptions<never>): Endpoint {
   if (typeof options !== 'object' || (options as unknown) === null)
     throw new ConfigError('webhook takes an object: webhook({ url, secret })')
-  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name))
-  if (unknown !== undefined)
+  const problem = describeUnknownOption('webhook', options, {
+    url: true,
+    secret: true,
+    headers: true,
+    body: true,
+  })
+  if (problem !== null)
     throw new ConfigError(
-      `webhook has no option ${unknown}, only ${OPTION_NAMES.join(', ')}. Options of the run come after it: run(topic, webhook({ url, secret }), { concurrency: 8 })`,
+      `${problem}${problem.endsWith('?') ? '' : '.'} Options of the run come after it: run(topic, webhook({ url, secret }), { concurrency: 8 })`,
     )
   if (options.body !== undefined && typeof options.body !== 'function')
     throw new ConfigError('body must be a function, such as ({ value }) => value')

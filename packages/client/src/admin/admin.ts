@@ -1,14 +1,17 @@
 /** The admin client: topics, configs, offsets, security and the cluster itself. Each method is one operation with its retries. */
+import { warnOfUnknownOptions } from '@millrace/base'
 import { CLIENT_OPTION_NAMES } from '../client-options.ts'
 import type { ClientOptions } from '../client-options.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-offsets.ts'
 import type { TopicPartition } from '../cluster/topic-partition.ts'
-import { warnOfUnknownOptions } from '../observe/warnings.ts'
-import type { CallOptions } from '../retry/call-scope.ts'
+import { CALL_OPTIONS, type CallOptions, type CallScope } from '../retry/call-scope.ts'
+import { topicNameOf, type TopicRef } from '../serde/topic.ts'
 import { createAcls, deleteAcls, describeAcls } from './acl-operations.ts'
 import type { Acl, AclFilter, NewAcl } from './acl.ts'
+import { ADMIN_OPTIONS } from './admin-options.ts'
+import type { CreateTopicsOptions, OwnOptionsByMethod, ValidateOptions } from './admin-options.ts'
 import { describeCluster, unregisterBroker } from './cluster-operations.ts'
 import type { BrokerDescription, ClusterDescription, DescribeClusterOptions } from './cluster-operations.ts'
 import { alterConfigs, describeConfigs, replaceConfigs } from './config-operations.ts'
@@ -42,6 +45,7 @@ import { alterClientQuotas, describeClientQuotas } from './quota-operations.ts'
 import type { ClientQuotas, QuotaAlteration, QuotaEntity } from './quota-operations.ts'
 import { listPartitionReassignments, alterPartitionReassignments } from './reassignment-operations.ts'
 import type { OngoingReassignment, PartitionReassignment } from './reassignment-operations.ts'
+import { toTopicNames, withTopicNames, type WithTopicRef } from './require-list.ts'
 import { DESCRIBE_SCRUB, requestScrub, type ScrubDescription } from './scrub-operations.ts'
 import { createPartitions, createTopics, deleteTopics, listTopics } from './topic-operations.ts'
 import type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './topic-operations.ts'
@@ -64,20 +68,12 @@ import type {
   TransactionToAbort,
 } from './transaction-operations.ts'
 
-export interface ValidateOptions extends CallOptions {
-  /** Checks the request without carrying it out. */
-  readonly validateOnly?: boolean | undefined
-}
-
-export interface CreateTopicsOptions extends ValidateOptions {
-  /** If true, existing topics cause no error, stay unchanged and are left out of the result. Default false. */
-  readonly ifNotExists?: boolean | undefined
-}
+const OWN_OPTIONS: Partial<Record<keyof Admin, object>> = ADMIN_OPTIONS satisfies OwnOptionsByMethod<Admin>
 
 /**
  * Connects on first use. Methods reject with a `BrokerError` that carries Kafka's error code. A call for several items
  * rejects with a `PartialFailureError`, which has one error per failed item. A call that exceeds `timeoutMs`, retries
- * included, rejects with a `TimeoutError`, and an aborted call with the signal's reason.
+ * included, rejects with a `TimeoutError`, and an aborted call with the signal's reason. A typed topic can stand in for any topic name.
  *
  * @example
  * ```ts
@@ -97,39 +93,47 @@ export class Admin {
 
   /** Connects to the cluster now instead of at the first call. */
   connect(options: CallOptions = {}): Promise<void> {
-    return this.#cluster.connect(this.#cluster.scope(options))
+    return this.#cluster.connect(this.#scope('connect', options))
   }
 
   /**
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(topics: readonly NewTopic[], options: CreateTopicsOptions = {}): Promise<CreatedTopic[]> {
-    return createTopics(this.#cluster, topics, options, this.#cluster.scope(options))
+  createTopics(
+    topics: readonly WithTopicRef<NewTopic, 'name'>[],
+    options: CreateTopicsOptions = {},
+  ): Promise<CreatedTopic[]> {
+    const scope = this.#scope('createTopics', options)
+    return createTopics(this.#cluster, withTopicNames(topics, 'name'), options, scope)
   }
 
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics(names: readonly string[], options: CallOptions = {}): Promise<void> {
-    return deleteTopics(this.#cluster, names, this.#cluster.scope(options))
+  deleteTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<void> {
+    return deleteTopics(this.#cluster, toTopicNames(names), this.#scope('deleteTopics', options))
   }
 
   /** All topics, sorted by name. */
   listTopics(options: CallOptions = {}): Promise<TopicListing[]> {
-    return listTopics(this.#cluster, this.#cluster.scope(options))
+    return listTopics(this.#cluster, this.#scope('listTopics', options))
   }
 
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics(names: readonly string[], options: CallOptions = {}): Promise<TopicDescription[]> {
-    return describeTopics(this.#cluster, names, this.#cluster.scope(options))
+  describeTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<TopicDescription[]> {
+    return describeTopics(this.#cluster, toTopicNames(names), this.#scope('describeTopics', options))
   }
 
   /** Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions. */
-  createPartitions(topics: readonly NewPartitions[], options: ValidateOptions = {}): Promise<void> {
+  createPartitions(
+    topics: readonly WithTopicRef<NewPartitions, 'name'>[],
+    options: ValidateOptions = {},
+  ): Promise<void> {
+    const scope = this.#scope('createPartitions', options)
     return createPartitions(
       this.#cluster,
-      topics,
+      withTopicNames(topics, 'name'),
       options.validateOnly ?? false,
-      this.#cluster.scope(options),
+      scope,
     )
   }
 
@@ -143,10 +147,11 @@ export class Admin {
    * ```
    */
   describeReplicas(
-    topics: readonly string[] | null,
+    topics: readonly TopicRef[] | null,
     options: CallOptions = {},
   ): Promise<ReplicaDescriptions> {
-    return describeReplicas(this.#cluster, topics, this.#cluster.scope(options))
+    const scope = this.#scope('describeReplicas', options)
+    return describeReplicas(this.#cluster, topics && toTopicNames(topics), scope)
   }
 
   /**
@@ -156,10 +161,10 @@ export class Admin {
    */
   electLeaders(
     type: ElectionType,
-    partitions: readonly TopicPartition[] | null,
+    partitions: readonly WithTopicRef<TopicPartition>[] | null,
     options: CallOptions = {},
   ): Promise<ElectionOutcome[]> {
-    return electLeaders(this.#cluster, type, partitions, this.#cluster.scope(options))
+    return electLeaders(this.#cluster, type, withTopicNames(partitions), this.#scope('electLeaders', options))
   }
 
   /**
@@ -174,59 +179,70 @@ export class Admin {
    * `allowReplicationFactorChange: false` also INVALID_REPLICATION_FACTOR, or UNSUPPORTED_VERSION before Kafka 4.1.
    */
   alterPartitionReassignments(
-    reassignments: readonly PartitionReassignment[],
+    reassignments: readonly WithTopicRef<PartitionReassignment>[],
     options: CallOptions & { readonly allowReplicationFactorChange?: boolean } = {},
   ): Promise<void> {
     const { allowReplicationFactorChange = true } = options
+    const scope = this.#scope('alterPartitionReassignments', options)
     return alterPartitionReassignments(
       this.#cluster,
-      reassignments,
+      withTopicNames(reassignments),
       allowReplicationFactorChange,
-      this.#cluster.scope(options),
+      scope,
     )
   }
 
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
   listPartitionReassignments(
-    partitions: readonly TopicPartition[] | null = null,
+    partitions: readonly WithTopicRef<TopicPartition>[] | null = null,
     options: CallOptions = {},
   ): Promise<OngoingReassignment[]> {
-    return listPartitionReassignments(this.#cluster, partitions, this.#cluster.scope(options))
+    const scope = this.#scope('listPartitionReassignments', options)
+    return listPartitionReassignments(this.#cluster, withTopicNames(partitions), scope)
   }
 
   /** The configuration of topics, brokers or groups, with the source of each value. */
   describeConfigs(
-    resources: readonly ConfigResource[],
+    resources: readonly WithTopicRef<ConfigResource, 'name'>[],
     options: DescribeConfigsOptions = {},
   ): Promise<ConfigDescription[]> {
-    return describeConfigs(this.#cluster, resources, options, this.#cluster.scope(options))
+    const scope = this.#scope('describeConfigs', options)
+    return describeConfigs(this.#cluster, withTopicNames(resources, 'name'), options, scope)
   }
 
   /**
    * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all
    * configs of a topic or broker, so the client reads them first; a concurrent change is then lost.
    */
-  alterConfigs(alterations: readonly ConfigAlteration[], options: ValidateOptions = {}): Promise<void> {
+  alterConfigs(
+    alterations: readonly WithTopicRef<ConfigAlteration, 'name'>[],
+    options: ValidateOptions = {},
+  ): Promise<void> {
+    const scope = this.#scope('alterConfigs', options)
     return alterConfigs(
       this.#cluster,
-      alterations,
+      withTopicNames(alterations, 'name'),
       options.validateOnly ?? false,
-      this.#cluster.scope(options),
+      scope,
     )
   }
 
   /** Sets all configs of each resource in one step. Configs that are not named return to their defaults. */
-  replaceConfigs(replacements: readonly ConfigReplacement[], options: ValidateOptions = {}): Promise<void> {
+  replaceConfigs(
+    replacements: readonly WithTopicRef<ConfigReplacement, 'name'>[],
+    options: ValidateOptions = {},
+  ): Promise<void> {
     const { validateOnly = false } = options
-    return replaceConfigs(this.#cluster, replacements, validateOnly, this.#cluster.scope(options))
+    const scope = this.#scope('replaceConfigs', options)
+    return replaceConfigs(this.#cluster, withTopicNames(replacements, 'name'), validateOnly, scope)
   }
 
   /** Deletes the records below each `before`. @throws BrokerError OFFSET_OUT_OF_RANGE if it is past the log end */
   deleteRecords(
-    targets: readonly DeleteRecordsTarget[],
+    targets: readonly WithTopicRef<DeleteRecordsTarget>[],
     options: CallOptions = {},
   ): Promise<DeletedRecords[]> {
-    return deleteRecords(this.#cluster, targets, this.#cluster.scope(options))
+    return deleteRecords(this.#cluster, withTopicNames(targets), this.#scope('deleteRecords', options))
   }
 
   /**
@@ -235,19 +251,20 @@ export class Admin {
    *
    * @example
    * ```ts
-   * const [end] = await admin.listOffsets([{ topic: 'flights', partition: 0, at: 'end' }])
+   * const [end] = await admin.listOffsets([{ topic: 'flights', partition: 0, at: 'latest' }])
    * ```
    */
   listOffsets(
-    queries: readonly OffsetQuery[],
+    queries: readonly WithTopicRef<OffsetQuery>[],
     options: CallOptions & { readonly isolationLevel?: IsolationLevel | undefined } = {},
   ): Promise<FoundOffset[]> {
-    return listOffsets(this.#cluster, queries, this.#cluster.scope(options), options.isolationLevel)
+    const scope = options.isolationLevel
+    return listOffsets(this.#cluster, withTopicNames(queries), this.#scope('listOffsets', options), scope)
   }
 
   /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
   listGroups(options: CallOptions & { readonly broker?: number | undefined } = {}): Promise<GroupListing[]> {
-    return listGroups(this.#cluster, this.#cluster.scope(options), options.broker)
+    return listGroups(this.#cluster, this.#scope('listGroups', options), options.broker)
   }
 
   /**
@@ -259,7 +276,8 @@ export class Admin {
     groups: readonly string[],
     options: CallOptions & { readonly includeRaw?: boolean | undefined } = {},
   ): Promise<GroupDescription[]> {
-    return describeGroups(this.#cluster, groups, options.includeRaw ?? false, this.#cluster.scope(options))
+    const scope = this.#scope('describeGroups', options)
+    return describeGroups(this.#cluster, groups, options.includeRaw ?? false, scope)
   }
 
   /**
@@ -273,7 +291,7 @@ export class Admin {
     group: string,
     options: GroupOffsetOptions & { readonly includeNegative?: boolean | undefined } = {},
   ): Promise<CommittedOffset[]> {
-    return listOffsetsOfGroup(this.#cluster, group, options)
+    return listOffsetsOfGroup(this.#cluster, group, options, this.#scope('listGroupOffsets', options))
   }
 
   /**
@@ -282,10 +300,11 @@ export class Admin {
    */
   findPendingOffsets(
     group: string,
-    partitions: readonly TopicPartition[],
+    partitions: readonly WithTopicRef<TopicPartition>[],
     options: CallOptions = {},
   ): Promise<TopicPartition[]> {
-    return findPendingOffsets(this.#cluster, group, partitions, this.#cluster.scope(options))
+    const scope = this.#scope('findPendingOffsets', options)
+    return findPendingOffsets(this.#cluster, group, withTopicNames(partitions), scope)
   }
 
   /**
@@ -308,13 +327,14 @@ export class Admin {
    */
   alterGroupOffsets(
     group: string,
-    offsets: readonly OffsetTarget[],
+    offsets: readonly WithTopicRef<OffsetTarget>[],
     options: GroupOffsetOptions & {
       readonly allowNegative?: boolean | undefined
       readonly metadata?: string | undefined
     } = {},
   ): Promise<void> {
-    return alterOffsetsOfGroup(this.#cluster, group, offsets, options)
+    const scope = this.#scope('alterGroupOffsets', options)
+    return alterOffsetsOfGroup(this.#cluster, group, withTopicNames(offsets), options, scope)
   }
 
   /**
@@ -324,10 +344,11 @@ export class Admin {
    */
   deleteGroupOffsets(
     group: string,
-    partitions: readonly TopicPartition[],
+    partitions: readonly WithTopicRef<TopicPartition>[],
     options: GroupOffsetOptions = {},
   ): Promise<void> {
-    return deleteOffsetsOfGroup(this.#cluster, group, partitions, options)
+    const scope = this.#scope('deleteGroupOffsets', options)
+    return deleteOffsetsOfGroup(this.#cluster, group, withTopicNames(partitions), options, scope)
   }
 
   /**
@@ -340,43 +361,46 @@ export class Admin {
     groupInstanceIds: readonly string[],
     options: CallOptions = {},
   ): Promise<void> {
-    return removeGroupMembers(this.#cluster, group, groupInstanceIds, this.#cluster.scope(options))
+    const scope = this.#scope('removeGroupMembers', options)
+    return removeGroupMembers(this.#cluster, group, groupInstanceIds, scope)
   }
 
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
   deleteGroups(groups: readonly string[], options: CallOptions = {}): Promise<void> {
-    return deleteGroups(this.#cluster, groups, this.#cluster.scope(options))
+    return deleteGroups(this.#cluster, groups, this.#scope('deleteGroups', options))
   }
 
   /** The transactional ids of all brokers, sorted, with the state of each. Needs Kafka 3.0. */
   listTransactions(options: ListTransactionsOptions = {}): Promise<TransactionListing[]> {
-    return listTransactions(this.#cluster, options, this.#cluster.scope(options))
+    return listTransactions(this.#cluster, options, this.#scope('listTransactions', options))
   }
 
   /** The latest transaction of each id, in the order of `ids`. Needs Kafka 3.0. @throws BrokerError TRANSACTIONAL_ID_NOT_FOUND */
   describeTransactions(ids: readonly string[], options: CallOptions = {}): Promise<TransactionDescription[]> {
-    return describeTransactions(this.#cluster, ids, this.#cluster.scope(options))
+    return describeTransactions(this.#cluster, ids, this.#scope('describeTransactions', options))
   }
 
   /** The producers known to the partitions' leaders, with their open transactions, sorted by partition and producer id. */
   describeProducers(
-    partitions: readonly TopicPartition[],
+    partitions: readonly WithTopicRef<TopicPartition>[],
     options: CallOptions = {},
   ): Promise<ProducerDescription[]> {
-    return describeProducers(this.#cluster, partitions, this.#cluster.scope(options))
+    const scope = this.#scope('describeProducers', options)
+    return describeProducers(this.#cluster, withTopicNames(partitions), scope)
   }
 
   /** The transactions that block `read_committed` readers of these partitions, hanging ones included. Needs Kafka 3.0. */
   findOpenTransactions(
-    partitions: readonly TopicPartition[],
+    partitions: readonly WithTopicRef<TopicPartition>[],
     options: CallOptions = {},
   ): Promise<OpenTransaction[]> {
-    return findOpenTransactions(this.#cluster, partitions, this.#cluster.scope(options))
+    const scope = this.#scope('findOpenTransactions', options)
+    return findOpenTransactions(this.#cluster, withTopicNames(partitions), scope)
   }
 
   /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */
   fenceProducers(ids: readonly string[], options: CallOptions = {}): Promise<FencedProducer[]> {
-    return fenceProducers(this.#cluster, ids, this.#cluster.scope(options))
+    return fenceProducers(this.#cluster, ids, this.#scope('fenceProducers', options))
   }
 
   /**
@@ -386,19 +410,20 @@ export class Admin {
    * @param transaction as `describeProducers` returns it
    * @throws BrokerError INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED
    */
-  abortTransaction(transaction: TransactionToAbort, options: CallOptions = {}): Promise<void> {
-    return abortTransaction(this.#cluster, transaction, this.#cluster.scope(options))
+  abortTransaction(transaction: WithTopicRef<TransactionToAbort>, options: CallOptions = {}): Promise<void> {
+    const scope = this.#scope('abortTransaction', options)
+    return abortTransaction(this.#cluster, withTopicNames([transaction])[0]!, scope)
   }
 
   /** Describes the cluster's id, controller and unfenced brokers. `includeFenced` adds the fenced brokers. */
   describeCluster(options: DescribeClusterOptions = {}): Promise<ClusterDescription> {
-    return describeCluster(this.#cluster, options.includeFenced ?? false, this.#cluster.scope(options))
+    const scope = this.#scope('describeCluster', options)
+    return describeCluster(this.#cluster, options.includeFenced ?? false, scope)
   }
 
   /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
   async listBrokers(options: CallOptions = {}): Promise<readonly BrokerDescription[]> {
-    const { brokers } = await this.describeCluster({ ...options, includeFenced: true })
-    return brokers
+    return (await describeCluster(this.#cluster, true, this.#scope('listBrokers', options))).brokers
   }
 
   /**
@@ -406,12 +431,12 @@ export class Admin {
    * @throws BrokerError BROKER_ID_NOT_REGISTERED
    */
   unregisterBroker(id: number, options: CallOptions = {}): Promise<void> {
-    return unregisterBroker(this.#cluster, id, this.#cluster.scope(options))
+    return unregisterBroker(this.#cluster, id, this.#scope('unregisterBroker', options))
   }
 
   /** The cluster's feature levels; empty if the broker has no feature levels. */
   describeFeatures(options: CallOptions = {}): Promise<readonly FeatureDescription[]> {
-    return describeFeatures(this.#cluster, this.#cluster.scope(options))
+    return describeFeatures(this.#cluster, this.#scope('describeFeatures', options))
   }
 
   /**
@@ -419,12 +444,8 @@ export class Admin {
    * @throws BrokerError INVALID_UPDATE_VERSION for a lower level, or for one that some node can't read
    */
   upgradeFeatures(upgrades: readonly FeatureUpgrade[], options: UpgradeFeaturesOptions = {}): Promise<void> {
-    return upgradeFeatures(
-      this.#cluster,
-      upgrades,
-      options.validateOnly ?? false,
-      this.#cluster.scope(options),
-    )
+    const scope = this.#scope('upgradeFeatures', options)
+    return upgradeFeatures(this.#cluster, upgrades, options.validateOnly ?? false, scope)
   }
 
   /**
@@ -432,22 +453,25 @@ export class Admin {
    * @throws MillraceError UNKNOWN_TOPIC_OR_PARTITION; UNSUPPORTED_VERSION with Kafka's brokers
    */
   startScrub(
-    options: CallOptions & { readonly nodeId?: number | undefined; readonly topic?: string | undefined } = {},
+    options: CallOptions & {
+      readonly nodeId?: number | undefined
+      readonly topic?: TopicRef | undefined
+    } = {},
   ): Promise<ScrubDescription> {
-    const action = { start: true, topic: options.topic ?? null }
-    return requestScrub(this.#cluster, action, options.nodeId, this.#cluster.scope(options))
+    const action = { start: true, topic: topicNameOf(options.topic ?? null) }
+    return requestScrub(this.#cluster, action, options.nodeId, this.#scope('startScrub', options))
   }
 
   /** Returns the scrubber's progress and the corruption it has found, for every node or only for `nodeId`. */
   describeScrub(
     options: CallOptions & { readonly nodeId?: number | undefined } = {},
   ): Promise<ScrubDescription> {
-    return requestScrub(this.#cluster, DESCRIBE_SCRUB, options.nodeId, this.#cluster.scope(options))
+    return requestScrub(this.#cluster, DESCRIBE_SCRUB, options.nodeId, this.#scope('describeScrub', options))
   }
 
   /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
   describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
-    return describeQuorum(this.#cluster, this.#cluster.scope(options))
+    return describeQuorum(this.#cluster, this.#scope('describeQuorum', options))
   }
 
   /**
@@ -461,7 +485,7 @@ export class Admin {
    * @throws BrokerError DUPLICATE_VOTER; REQUEST_TIMED_OUT if it does not catch up; INVALID_REQUEST if it can't be reached
    */
   addVoter(voter: NewVoter, options: CallOptions = {}): Promise<void> {
-    return addVoter(this.#cluster, voter, this.#cluster.scope(options))
+    return addVoter(this.#cluster, voter, this.#scope('addVoter', options))
   }
 
   /**
@@ -469,7 +493,7 @@ export class Admin {
    * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id; INVALID_REQUEST if too few voters run
    */
   removeVoter(voter: VoterKey, options: CallOptions = {}): Promise<void> {
-    return removeVoter(this.#cluster, voter, this.#cluster.scope(options))
+    return removeVoter(this.#cluster, voter, this.#scope('removeVoter', options))
   }
 
   /**
@@ -489,12 +513,13 @@ export class Admin {
     acls: readonly NewAcl[],
     options: CallOptions & { readonly allowUnmatchable?: boolean | undefined } = {},
   ): Promise<void> {
-    return createAcls(this.#cluster, acls, options.allowUnmatchable ?? false, this.#cluster.scope(options))
+    const scope = this.#scope('createAcls', options)
+    return createAcls(this.#cluster, acls, options.allowUnmatchable ?? false, scope)
   }
 
   /** The ACLs that match the filter, sorted by principal and resource. @throws BrokerError SECURITY_DISABLED */
   describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
-    return describeAcls(this.#cluster, filter, this.#cluster.scope(options))
+    return describeAcls(this.#cluster, filter, this.#scope('describeAcls', options))
   }
 
   /**
@@ -502,12 +527,12 @@ export class Admin {
    * @returns the deleted ACLs. After a retry, ACLs that an earlier attempt deleted are missing from the list.
    */
   deleteAcls(filters: readonly AclFilter[], options: CallOptions = {}): Promise<Acl[]> {
-    return deleteAcls(this.#cluster, filters, this.#cluster.scope(options))
+    return deleteAcls(this.#cluster, filters, this.#scope('deleteAcls', options))
   }
 
   /** Creates SCRAM users or changes their passwords (KIP-554). Sends only hashes, computed off the main thread. */
   setScramUsers(users: readonly ScramPassword[], options: CallOptions = {}): Promise<void> {
-    return setScramUsers(this.#cluster, users, this.#cluster.scope(options))
+    return setScramUsers(this.#cluster, users, this.#scope('setScramUsers', options))
   }
 
   /** Users in the order of `names`, or all users sorted by name. @throws BrokerError RESOURCE_NOT_FOUND */
@@ -515,7 +540,7 @@ export class Admin {
     names: readonly string[] | null = null,
     options: CallOptions = {},
   ): Promise<ScramUser[]> {
-    return describeScramUsers(this.#cluster, names, this.#cluster.scope(options))
+    return describeScramUsers(this.#cluster, names, this.#scope('describeScramUsers', options))
   }
 
   /**
@@ -526,7 +551,8 @@ export class Admin {
     names: readonly string[],
     options: CallOptions & { readonly mechanisms?: readonly ScramMechanism[] | undefined } = {},
   ): Promise<void> {
-    return deleteScramUsers(this.#cluster, names, options.mechanisms, this.#cluster.scope(options))
+    const scope = this.#scope('deleteScramUsers', options)
+    return deleteScramUsers(this.#cluster, names, options.mechanisms, scope)
   }
 
   /**
@@ -540,7 +566,8 @@ export class Admin {
    */
   alterClientQuotas(alterations: readonly QuotaAlteration[], options: ValidateOptions = {}): Promise<void> {
     const { validateOnly = false } = options
-    return alterClientQuotas(this.#cluster, alterations, validateOnly, this.#cluster.scope(options))
+    const scope = this.#scope('alterClientQuotas', options)
+    return alterClientQuotas(this.#cluster, alterations, validateOnly, scope)
   }
 
   /**
@@ -551,7 +578,8 @@ export class Admin {
     filter: QuotaEntity = {},
     options: CallOptions & { readonly strict?: boolean | undefined } = {},
   ): Promise<ClientQuotas[]> {
-    return describeClientQuotas(this.#cluster, filter, options.strict ?? false, this.#cluster.scope(options))
+    const scope = this.#scope('describeClientQuotas', options)
+    return describeClientQuotas(this.#cluster, filter, options.strict ?? false, scope)
   }
 
   /** Closes the connections; calls in progress reject. */
@@ -562,5 +590,10 @@ export class Admin {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  #scope(method: keyof Admin & string, options: CallOptions): CallScope {
+    warnOfUnknownOptions(this.#cluster.warnings, method, options, { ...CALL_OPTIONS, ...OWN_OPTIONS[method] })
+    return this.#cluster.scope(options)
   }
 }

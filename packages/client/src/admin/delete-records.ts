@@ -11,7 +11,7 @@ import type { CallScope } from '../retry/call-scope.ts'
 
 export interface DeleteRecordsTarget extends TopicPartition {
   /** Records below this offset are deleted. `end` deletes all current records. */
-  readonly before: number | 'end'
+  readonly before: number | 'end' | 'latest'
   /** If the name now belongs to a topic with another id, nothing is deleted. @unpublished */
   readonly topicId?: string | null | undefined
   /** If a running backup needs the records for longer than the broker waits, nothing is deleted. @unpublished */
@@ -32,7 +32,7 @@ export async function deleteRecords(
 ): Promise<DeletedRecords[]> {
   // Reject negative offsets: on the wire −1 means the end, so an off-by-one mistake would delete all records.
   for (const { before } of targets)
-    if (before !== 'end') requireBetween('before', before, 0, Number.MAX_SAFE_INTEGER)
+    if (!isLogEnd(before)) requireBetween('before', before, 0, Number.MAX_SAFE_INTEGER)
   const merged = [...Map.groupBy(targets, partitionName).values()].map((same) => same.reduce(furtherTarget))
   return await requestByLeader(cluster, 'delete records', scope, merged, async (leader, asked, signal) => {
     const replaced = asked.some(({ topicId }) => topicId) ? await findReplaced(cluster, asked) : []
@@ -42,7 +42,7 @@ export async function deleteRecords(
         name,
         partitions: partitions.map(({ partition, before, yieldsToBackups = false }) => ({
           partitionIndex: partition,
-          offset: offset(before === 'end' ? HIGH_WATERMARK : before),
+          offset: offset(isLogEnd(before) ? HIGH_WATERMARK : before),
           yieldsToBackups,
         })),
       })),
@@ -85,5 +85,9 @@ async function findReplaced(
 
 /** Of two targets in one partition, returns the one that also deletes the other's records. */
 function furtherTarget(first: DeleteRecordsTarget, second: DeleteRecordsTarget): DeleteRecordsTarget {
-  return first.before === 'end' || (second.before !== 'end' && first.before > second.before) ? first : second
+  return isLogEnd(first.before) || (!isLogEnd(second.before) && first.before > second.before) ? first : second
+}
+
+function isLogEnd(before: DeleteRecordsTarget['before']): before is 'end' | 'latest' {
+  return before === 'end' || before === 'latest'
 }

@@ -25,9 +25,9 @@ export async function listOffsetsOfGroup(
   cluster: Cluster,
   group: string,
   options: GroupOffsetOptions & ShareOffsetFilter,
+  scope = cluster.scope(options),
 ): Promise<CommittedOffset[]> {
   const { type, includeNegative = false } = options
-  const scope = cluster.scope(options)
   // OffsetFetch reports no error for a share group, only no offsets.
   const committed = type === 'share' ? [] : await listGroupOffsets(cluster, group, includeNegative, scope)
   if (committed.length > 0 || (type !== undefined && type !== 'share')) return committed
@@ -42,9 +42,9 @@ export function alterOffsetsOfGroup(
     readonly allowNegative?: boolean | undefined
     readonly metadata?: string | undefined
   },
+  scope: CallScope,
 ): Promise<void> {
   const { type, allowNegative = false, metadata = '' } = options
-  const scope = cluster.scope(options)
   return changeByType(cluster, group, type, scope, {
     consumer: () => alterGroupOffsets(cluster, group, offsets, { allowNegative, metadata }, scope),
     share: () => alterShareOffsets(cluster, group, offsets, scope),
@@ -56,8 +56,8 @@ export function deleteOffsetsOfGroup(
   group: string,
   partitions: readonly TopicPartition[],
   options: GroupOffsetOptions,
+  scope: CallScope,
 ): Promise<void> {
-  const scope = cluster.scope(options)
   return changeByType(cluster, group, options.type, scope, {
     consumer: () => deleteGroupOffsets(cluster, group, partitions, scope),
     share: () => deleteShareOffsets(cluster, group, partitions, scope),

@@ -1,6 +1,12 @@
-/** Validates list arguments of admin calls, because JavaScript callers may pass the shapes of another Kafka client. */
+/**
+ * Validates list arguments of admin calls, because JavaScript callers may pass the shapes of another Kafka client. Also replaces
+ * typed topics in them by their names.
+ */
+import { warnOfUnknownOptions } from '@millrace/base'
+import { rejectUnknownOptions } from '../client-options.ts'
 import { ConfigError } from '../errors.ts'
-import { type Warnings, warnOfUnknownOptions } from '../observe/warnings.ts'
+import type { Warnings } from '../observe/warnings.ts'
+import { topicNameOf, type TopicRef } from '../serde/topic.ts'
 
 type ExampleItem = string | Readonly<Record<string, string | number>>
 
@@ -11,12 +17,13 @@ export function requireList(method: string, list: unknown, example: ExampleItem)
 }
 
 export function requireKnownFields(what: string, value: unknown, fields: readonly string[]): void {
-  const isObject = typeof value === 'object' && value !== null
-  const unknown = isObject ? Object.keys(value).find((field) => !fields.includes(field)) : undefined
-  if (isObject && unknown === undefined) return
-  const problem = isObject ? `has no field ${JSON.stringify(unknown)}` : 'must be an object'
-  throw new ConfigError(`${what} ${problem}: its fields are ${fields.join(', ')}`)
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new ConfigError(`${what} must be an object: its fields are ${fields.join(', ')}`)
+  rejectUnknownOptions(what, value, fields)
 }
+
+/** An item may be a typed topic itself, or a copy with more fields: `{ ...orders, partitions: 6 }`. */
+export const TYPED_TOPIC_FIELDS = { key: true, value: true } as const
 
 /** Without this warning, a misspelled optional field would silently get its default. */
 export function warnOfUnknownFields<Item extends object>(
@@ -25,8 +32,32 @@ export function warnOfUnknownFields<Item extends object>(
   items: readonly Item[],
   fields: Readonly<Record<keyof NoInfer<Item>, true>>,
 ): void {
-  const known = Object.keys(fields)
-  for (const item of items) warnOfUnknownOptions(warnings, `an item of ${method}`, item, known)
+  for (const item of items) warnOfUnknownOptions(warnings, `an item of ${method}`, item, fields)
+}
+
+/** `Item`, with a topic's name or a typed topic in the field `Field`. */
+export type WithTopicRef<Item, Field extends string = 'topic'> = {
+  readonly [Key in keyof Item]: Key extends Field ? TopicRef : Item[Key]
+}
+
+type WithNames<Items> = Items extends readonly (infer Item)[]
+  ? { readonly [Key in keyof Item]: TopicRef extends Item[Key] ? string : Item[Key] }[]
+  : Items
+
+/** Replaces typed topics by their names. Returns anything but a list as it is. */
+export function toTopicNames(topics: readonly TopicRef[]): readonly string[] {
+  return Array.isArray(topics) ? topics.map(topicNameOf<TopicRef>) : (topics as readonly string[])
+}
+
+/** Replaces a typed topic in each item's `field` by its name. Returns anything but a list as it is. */
+export function withTopicNames<Items extends readonly object[] | null>(
+  items: Items,
+  field: 'topic' | 'name' = 'topic',
+): WithNames<Items> {
+  if (!Array.isArray(items)) return items as WithNames<Items>
+  return items.map((item: Readonly<Record<string, unknown>> | null) =>
+    typeof item?.[field] === 'object' ? { ...item, [field]: topicNameOf(item[field] as TopicRef) } : item,
+  ) as WithNames<Items>
 }
 
 function matchesExampleTypes(item: unknown, example: ExampleItem): boolean {

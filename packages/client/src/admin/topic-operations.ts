@@ -10,7 +10,7 @@ import type { CallScope } from '../retry/call-scope.ts'
 import { resultOrError, runBatchOperation } from '../cluster/batch-operation.ts'
 import { mayHaveTakenEffect } from '../retry/retry-policy.ts'
 import { awaitTopicPropagation } from './topic-propagation.ts'
-import { requireList, warnOfUnknownFields } from './require-list.ts'
+import { requireList, TYPED_TOPIC_FIELDS, warnOfUnknownFields } from './require-list.ts'
 
 /** A topic to create. */
 export interface NewTopic {
@@ -131,6 +131,7 @@ export async function createTopics(
 ): Promise<CreatedTopic[]> {
   requireList('createTopics', topics, { name: 'orders' })
   warnOfUnknownFields(cluster.warnings, 'createTopics', topics, {
+    ...TYPED_TOPIC_FIELDS,
     name: true,
     partitions: true,
     replicationFactor: true,
@@ -254,6 +255,7 @@ export async function createPartitions(
 ): Promise<void> {
   requireList('createPartitions', topics, { name: 'orders', totalPartitions: 6 })
   warnOfUnknownFields(cluster.warnings, 'createPartitions', topics, {
+    ...TYPED_TOPIC_FIELDS,
     name: true,
     totalPartitions: true,
     assignments: true,

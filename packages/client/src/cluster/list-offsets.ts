@@ -17,17 +17,23 @@ import { resultOrError } from './batch-operation.ts'
 export type IsolationLevel = 'read_committed' | 'read_uncommitted'
 
 /**
- * `beginning`: the first record in the log. `end`: just after the last record that may be read. `maxTimestamp`: the
+ * `earliest`: the first record in the log. `latest`: just after the last record that may be read. `maxTimestamp`: the
  * record with the greatest timestamp (KIP-734). A timestamp: the first record that is not older than that time, given
- * in ms since 1970 or a Date.
+ * in ms since 1970 or a Date. `beginning` and `end` mean the same as `earliest` and `latest`.
  */
-export type OffsetSpec = 'beginning' | 'end' | 'maxTimestamp' | { readonly timestamp: number | Date }
+export type OffsetSpec =
+  | 'earliest'
+  | 'latest'
+  | 'beginning'
+  | 'end'
+  | 'maxTimestamp'
+  | { readonly timestamp: number | Date }
 
 export interface OffsetQuery extends TopicPartition {
   readonly at: OffsetSpec
   /**
    * For each of these offsets, the broker counts the transaction markers and aborted records between it and the offset that the
-   * query finds. To leave them out of a group's lag, pass the group's committed offset here, with `at: 'end'`.
+   * query finds. To leave them out of a group's lag, pass the group's committed offset here, with `at: 'latest'`.
    */
   readonly skippedFrom?: readonly number[] | undefined
 }
@@ -86,7 +92,9 @@ export async function listOffsets(
 ): Promise<FoundOffset[]> {
   const isolation = isolationLevelId(isolationLevel)
   if (queries.some(({ at }) => at === undefined || !Number.isSafeInteger(toWireTimestamp(at))))
-    throw new ConfigError("at must be 'beginning', 'end', 'maxTimestamp' or { timestamp } with a valid time")
+    throw new ConfigError(
+      "at must be 'earliest', 'latest', 'maxTimestamp' or { timestamp } with a valid time",
+    )
   if (queries.some(({ skippedFrom }) => skippedFrom?.every(Number.isSafeInteger) === false))
     throw new ConfigError('skippedFrom must be a list of offsets')
   const found: FoundOffset[] = []
@@ -174,8 +182,10 @@ async function listOffsetsRound(
 
 function toWireTimestamp(at: OffsetSpec): number {
   switch (at) {
+    case 'earliest':
     case 'beginning':
       return EARLIEST
+    case 'latest':
     case 'end':
       return LATEST
     case 'maxTimestamp':

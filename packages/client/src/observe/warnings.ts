@@ -1,29 +1,8 @@
 /** Warnings for operators about problems that make no call fail. Each cause is reported once. */
-import { escapeControls, nearestName } from '@millrace/base'
+import { escapeControls } from '@millrace/base'
 import type { Logger } from '@millrace/base'
 
 const CAUSES_MAX = 1000
-
-/** Maps other Kafka clients' option names to ours. The warning suggests the first that is valid for the method. */
-const OPTION_SUGGESTIONS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['configEntries', ['configs', 'set']],
-  ['configs', ['set']],
-  ['delete', ['remove']],
-  ['replicas', ['replicationFactor']],
-  ['replicaAssignment', ['assignments', 'replicas']],
-  ['replicasAssignments', ['assignments']],
-  ['targetReplicas', ['replicas']],
-  ['autoRegisterSchemas', ['autoRegister']],
-  ['normalizeSchemas', ['normalize']],
-  ['subjectNameStrategy', ['subject']],
-  ['subjectNameStrategyType', ['subject']],
-  ['keySubjectNameStrategy', ['subject']],
-  ['valueSubjectNameStrategy', ['subject']],
-  ['idCompatibilityStrict', ['latestCompatibilityStrict']],
-  ['basicAuthCredentials', ['auth']],
-  ['basicAuthUserInfo', ['auth']],
-  ['bearerAuthCredentials', ['auth']],
-])
 
 /** A set that forgets its oldest entry when it is full. */
 class RecentCauses {
@@ -35,6 +14,10 @@ class RecentCauses {
     if (this.#causes.size >= CAUSES_MAX) this.#causes.delete(this.#causes.values().next().value!)
     this.#causes.add(cause)
     return true
+  }
+
+  has(cause: string): boolean {
+    return this.#causes.has(cause)
   }
 
   delete(cause: string): void {
@@ -67,39 +50,16 @@ export class Warnings {
       process.emitWarning(escapeControls(message), { type: 'MillraceWarning' })
   }
 
+  /** @unpublished */
+  hasReported(cause: string): boolean {
+    return this.#reported.has(cause)
+  }
+
   /** Lets the warning be logged again if the problem returns. `process.emitWarning` still never repeats a warning. */
   clear(cause: string): void {
     if (this.#logger !== null) this.#reported.delete(cause)
   }
 }
 
-/**
- * Warns of each option that is not `known`, and never shows its value, which may be a secret.
- * @param what the class or method that takes the options, such as `Producer` or `subscribe`
- */
-export function warnOfUnknownOptions(
-  warnings: Pick<Warnings, 'warn'>,
-  what: string,
-  options: object,
-  known: readonly string[],
-): void {
-  // `Object()` guards against JavaScript callers that pass null.
-  for (const option of Object.keys(Object(options) as object)) {
-    if (known.includes(option)) continue
-    // Java's clients write `use.latest.version` for `useLatestVersion`.
-    const camelCase = option.replaceAll(/[._]([a-z])/g, (_, letter: string) => letter.toUpperCase())
-    const ours = [camelCase, ...(OPTION_SUGGESTIONS.get(camelCase) ?? [])].find((name) =>
-      known.includes(name),
-    )
-    const nearest = ours ?? nearestName(option, known) ?? findNameContaining(option, known)
-    const hint = nearest === undefined ? '' : `: did you mean ${nearest}?`
-    const message = `${what} has no option ${option}, and ignores it${hint}`
-    warnings.warn(`option:${what}:${option}`, message, { option, nearest })
-  }
-}
-
-/** Other clients' option names often lack our prefix or unit, such as `linger` for `lingerMs`. */
-function findNameContaining(option: string, known: readonly string[]): string | undefined {
-  const part = option.toLowerCase()
-  return part.length < 4 ? undefined : known.find((name) => name.toLowerCase().includes(part))
-}
+/** For functions that have no client, and so no logger. */
+export const processWarnings: Warnings = new Warnings(null)

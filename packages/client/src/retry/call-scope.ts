@@ -9,6 +9,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export const CALL_OPTIONS: Readonly<Record<keyof CallOptions, true>> = { timeoutMs: true, signal: true }
+
 /** `CallOptions` with the timeout converted to a deadline on the monotonic clock. */
 export interface CallScope {
   readonly deadlineMs: number

@@ -1,5 +1,5 @@
 /** A client's TLS and SASL, for both its own connections and those of the heartbeat thread. */
-import { messageOf, OPTION_PHRASES, TlsOptionsError } from '@millrace/base'
+import { messageOf, OPTION_PHRASES, TlsOptionsError, warnOfUnknownOptions } from '@millrace/base'
 import type {
   ClientEnv,
   Endpoint,
@@ -21,6 +21,7 @@ import { isRetriable } from '../retry/retry-policy.ts'
 import { Credentials } from './credentials.ts'
 import { type CustomLogin, isCustomLogin, logInCustom } from './custom-login.ts'
 import { authenticateLink } from './authenticate-link.ts'
+import { SASL_OPTIONS } from './sasl-options.ts'
 import { SessionLink } from './session-link.ts'
 import { resolveTlsOption } from './ssl-option.ts'
 
@@ -64,6 +65,7 @@ export class ClientSecurity {
     this.hasTls = tls !== false
     this.hasLogin = sasl !== undefined
     this.#hasCustomSasl = sasl !== undefined && isCustomLogin(sasl)
+    if (!this.#hasCustomSasl) warnOfUnknownOptions(warnings, 'sasl', sasl, SASL_OPTIONS)
     this.username =
       sasl !== undefined && 'username' in sasl && typeof sasl.username === 'string' ? sasl.username : null
     this.#hasCustomDial = options.dial !== undefined

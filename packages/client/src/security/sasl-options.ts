@@ -26,6 +26,13 @@ export interface BearerToken {
 /** SASL authentication, with a password or a token. */
 export type SaslOptions = PasswordLogin | TokenLogin
 
+export const SASL_OPTIONS: Readonly<Record<keyof PasswordLogin | keyof TokenLogin, true>> = {
+  mechanism: true,
+  username: true,
+  password: true,
+  token: true,
+}
+
 const MECHANISMS = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer'] as const
 
 /** Validates the options. Also accepts Kafka's upper-case mechanism names. @throws ConfigError */

@@ -1,9 +1,9 @@
 /** Converts kafkajs's `ssl` option, which accepts any `tls.connect` options, to this client's narrower `tls` option. */
-import { TLS_OPTION_NAMES } from '@millrace/base'
+import { TLS_OPTION_NAMES, warnOfUnknownOptions } from '@millrace/base'
 import type { TlsOptions } from '@millrace/base'
 import type { ClientOptions } from '../client-options.ts'
 import { ConfigError } from '../errors.ts'
-import { type Warnings, warnOfUnknownOptions } from '../observe/warnings.ts'
+import type { Warnings } from '../observe/warnings.ts'
 
 /** @returns the TLS settings, from either `tls` or its alias `ssl` @throws ConfigError */
 export function resolveTlsOption(

@@ -4,8 +4,8 @@
  * and transformations applied. So a transforming schema (text to `Date`) works in both directions.
  */
 import type { JsonPath } from '@millrace/base'
+import { warnOfUnknownOptions } from '@millrace/base'
 import { ConfigError } from '../errors.ts'
-import { warnOfUnknownOptions } from '../observe/warnings.ts'
 import { type BigNumbers, FlaggedJson, JsonDecoder } from './json-decoder.ts'
 import { JsonEncoder } from './json-encoder.ts'
 import { convertIntegers, rejectsBigint } from './json-integers.ts'
@@ -33,7 +33,10 @@ export interface JsonOptions {
   readonly allowNaN?: boolean | undefined
 }
 
-const OPTION_NAMES = ['async', 'bigNumbers', 'allowNaN']
+const OPTION_NAMES = Object.keys({ async: true, bigNumbers: true, allowNaN: true } satisfies Record<
+  keyof JsonOptions,
+  true
+>)
 const BIG_NUMBERS: readonly (BigNumbers | undefined)[] = [undefined, 'bigint', 'string', 'round']
 /** The `encode` and `decode` functions of the serdes that `json()` has made without any argument. */
 const plainFunctions = new WeakSet<object>()

@@ -1,13 +1,11 @@
 /** A serde's warnings. A serde belongs to no client, so its warnings go to the clients that use it. */
-import { Warnings } from '../observe/warnings.ts'
+import { processWarnings, type Warnings } from '../observe/warnings.ts'
 import type { Serde } from './serde.ts'
 
 /** Reports a problem that makes no call fail. A repeated message is dropped, so a message must not quote a value. */
 export type Warn = (message: string) => void
 
 const MESSAGES_MAX = 100
-
-const processWarnings = new Warnings(null)
 
 /** Warns through `process.emitWarning`, for a serde that no client is known to use. */
 export const warnProcess: Warn = (message) => processWarnings.warn(`serde:${message}`, message)

@@ -2,7 +2,9 @@
  * Typed topics: a name together with the serdes of key and value. Declared once, shared by producers and consumers;
  * the compiler then checks what is sent and knows what is received.
  */
-import { TopicMap } from '@millrace/base'
+import { TopicMap, warnOfUnknownOptions } from '@millrace/base'
+import { processWarnings } from '../observe/warnings.ts'
+import type { SkipOverloadIf } from '../skip-overload.ts'
 import { raw } from './serde.ts'
 import type { RawInput, Serde } from './serde.ts'
 
@@ -15,6 +17,9 @@ export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name exte
 
 /** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
 export type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>
+
+/** A topic's name, or a typed topic from `topic()`. */
+export type TopicRef = string | { readonly name: string }
 
 /** All topics whose names match `pattern`, with their serdes. A group's consumer takes it in place of a topic. */
 export interface TypedPattern<Key, Value> {
@@ -31,10 +36,14 @@ export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   readonly value?: Serde<Value, ValueInput>
 }
 
+/** `name` and `pattern` are there because the serdes may be those of another topic: `topic('copy', orders)`. */
+const TOPIC_OPTIONS = { key: true, value: true, name: true, pattern: true }
+
 /** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
-export function topic<Key = Buffer | null, Value = Buffer | null>(
-  pattern: RegExp,
+export function topic<Key = Buffer | null, Value = Buffer | null, NameLength = undefined>(
+  pattern: RegExp & { readonly length?: NameLength },
   serdes?: TopicSerdes<Key, Value, never, never>,
+  ...skip: SkipOverloadIf<NameLength, number>
 ): TypedPattern<Key, Value>
 /**
  * Declares a topic with its types. Nothing is sent: the topic need not exist yet.
@@ -43,7 +52,7 @@ export function topic<Key = Buffer | null, Value = Buffer | null>(
  * ```ts
  * const flights = topic('flights', { key: string(), value: json(flightSchema) })
  * await producer.send(flights, { key: 'SFO', value: { origin: 'SFO', delay: 12 } })
- * for await (const { value } of consumer.read(flights, { from: 'beginning' })) console.log(value.delay)
+ * for await (const { value } of consumer.read(flights, { from: 'earliest' })) console.log(value.delay)
  * ```
  */
 export function topic<
@@ -60,8 +69,17 @@ export function topic(
   name: string | RegExp,
   serdes: TopicSerdes<unknown, unknown, never, never> = {},
 ): Topic<unknown, unknown, never, never> | TypedPattern<unknown, unknown> {
+  warnOfUnknownOptions(processWarnings, 'topic', serdes, TOPIC_OPTIONS)
   const [key, value] = [serdes.key ?? raw(), serdes.value ?? raw()]
   return typeof name === 'object' ? { pattern: name, key, value } : { name, key, value }
+}
+
+/** Returns any other value as it is, so that the caller's own check can reject it. */
+export function topicNameOf<Given extends TopicRef | null | undefined>(
+  given: Given,
+): string | Exclude<Given, TopicRef> {
+  const name = typeof given === 'object' ? given?.name : undefined
+  return typeof name === 'string' ? name : (given as string)
 }
 
 const rawTopics = new TopicMap<RawTopic>()

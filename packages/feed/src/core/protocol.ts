@@ -141,10 +141,13 @@ function isEventSource(request: HttpRequest): boolean {
 }
 
 function parseStart(text: string): Start {
-  if (text === '-1') return 'beginning'
-  if (text === 'now') return 'now'
+  if (['earliest', 'beginning', '-1'].includes(text)) return 'beginning'
+  if (['latest', 'end', 'now'].includes(text)) return 'now'
   if (text === EXPIRED_ID) throw expired('the cursor has expired')
   const cursor = parseCursor(text)
   if (cursor !== null) return cursor
-  throw new Rejection(400, 'offset and Last-Event-ID must be -1, now, or a cursor that this feed has sent')
+  throw new Rejection(
+    400,
+    'offset and Last-Event-ID must be earliest, latest, or a cursor that this feed has sent',
+  )
 }

@@ -1,5 +1,5 @@
 /** The option and result types of `consumer.deadLetters` and `consumer.redrive`. */
-import type { CallOptions } from '@millrace/client'
+import type { CallOptions, TopicRef } from '@millrace/client'
 import type { Message, MessageHeader } from '@millrace/reader'
 import type { Failure } from './failure-headers.ts'
 
@@ -31,7 +31,7 @@ export interface DeadLettersOptions {
   /** Default: the consumer's `group`. */
   readonly group?: string | undefined
   /** The dead-letter topic. Default `dlq.<group>`, or, if that has no records, the topic that a share group's config names. `store.<group>._late` selects the records that a pipeline's `joinTable` or `map` has reported. */
-  readonly topic?: string | undefined
+  readonly topic?: TopicRef | undefined
 }
 
 /**

@@ -1,6 +1,13 @@
 /** A group's dead letters in one topic: the calls that applications, the command line and the dashboard make. */
-import { getOrInsert } from '@millrace/base'
-import { abortable, ConfigError, warnOfUnknownOptions } from '@millrace/client'
+import { getOrInsert, type KnownOptions } from '@millrace/base'
+import {
+  abortable,
+  CALL_OPTIONS,
+  ConfigError,
+  rejectUnknownOptions,
+  topicNameOf,
+  warnOfUnknownOptions,
+} from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import { enableBrokerDeadLetters, findConfiguredTopic, findDefaultTopic } from './broker-dead-letters.ts'
 import type {
@@ -29,9 +36,9 @@ import { validateAllowSources } from './source-guard.ts'
 import { validateRedriveTarget } from './state-guard.ts'
 import { deadLetterTopic, redrivenTopic, requireTopicName } from './topic-names.ts'
 
-const DISCARD_OPTION_NAMES = ['filter', 'at', 'until', 'timeoutMs', 'signal']
-const SELECTION_OPTION_NAMES = [...DISCARD_OPTION_NAMES, 'includeRedriven']
-const REDRIVE_OPTION_NAMES = [...SELECTION_OPTION_NAMES, 'to', 'allowSources', 'edit']
+const DISCARD_OPTIONS = { filter: true, at: true, until: true, ...CALL_OPTIONS }
+const SELECTION_OPTIONS = { ...DISCARD_OPTIONS, includeRedriven: true }
+const REDRIVE_OPTIONS = { ...SELECTION_OPTIONS, to: true, allowSources: true, edit: true }
 
 /** The latest unfinished redrive or discard, by consumer and group. The next call awaits it, to see its recorded progress. */
 const pendingOperations = new WeakMap<DeadLetterHost, Map<string, Promise<unknown>>>()
@@ -65,7 +72,8 @@ export class DeadLetters {
 
   /** @internal Use `Consumer.deadLetters`. @unpublished */
   constructor(host: DeadLetterHost, options: DeadLettersOptions) {
-    const { group = host.options.group, topic } = options
+    const { group = host.options.group } = options
+    const topic = topicNameOf(options.topic)
     if (typeof group !== 'string' || group === '')
       throw new ConfigError("dead letters belong to a group: new Consumer({ bootstrap, group: 'billing' })")
     if (topic !== undefined && typeof topic !== 'string')
@@ -75,7 +83,7 @@ export class DeadLetters {
     this.#host = host
     this.#isTopicSettled = this.#isTopicGiven = topic !== undefined
     requireTopicName('the dead-letter topic', this.topic, "Name the topic that has the group's dead letters")
-    this.#checkOptionNames('deadLetters', options, ['group', 'topic'])
+    this.#checkOptionNames('deadLetters', options, { group: true, topic: true })
   }
 
   /**
@@ -85,6 +93,7 @@ export class DeadLetters {
    * @returns null if the topic does not exist
    */
   count(options: CallOptions = {}): Promise<LetterCount | null> {
+    this.#checkOptionNames('count', options, CALL_OPTIONS)
     return this.#runOperation(options, async (call) => {
       const snapshot = await takeSnapshot(call)
       return snapshot && (await countDeadLetters(call, snapshot))
@@ -94,7 +103,7 @@ export class DeadLetters {
   /** The dead letters by partition, and within a partition by offset. Leave the loop when you have enough. */
   async *list(options: ListLettersOptions = {}): AsyncGenerator<DeadLetter, void> {
     validateSelection(options)
-    this.#checkOptionNames('list', options, [...SELECTION_OPTION_NAMES, 'after', 'includeDiscarded'])
+    this.#checkOptionNames('list', options, { ...SELECTION_OPTIONS, after: true, includeDiscarded: true })
     const call = await this.#begin(options)
     try {
       const scan = await DeadLetterScan.start(call, options)
@@ -106,7 +115,9 @@ export class DeadLetters {
   }
 
   /** One dead letter, whether it waits, was redriven or was discarded. The rest of the topic is not read. */
-  async get(at: LetterPlace, { timeoutMs, signal }: CallOptions = {}): Promise<DeadLetter> {
+  async get(at: LetterPlace, options: CallOptions = {}): Promise<DeadLetter> {
+    this.#checkOptionNames('get', options, CALL_OPTIONS)
+    const { timeoutMs, signal } = options
     validateLocation('the place of a dead letter', at)
     for await (const deadLetter of this.list({
       at,
@@ -122,7 +133,7 @@ export class DeadLetters {
 
   /** What `redrive` would send, and where. Sends nothing and creates no topic. */
   async plan(options: RedriveOptions = {}): Promise<RedrivePlan> {
-    const selection = validateOptions('plan', options, REDRIVE_OPTION_NAMES)
+    const selection = validateOptions('plan', options, REDRIVE_OPTIONS)
     return await this.#runOperation(options, async (call) => {
       const scan = await DeadLetterScan.start(call, selection)
       if (scan.scanRanges.length > 0) await validateRedriveTarget(call, selection)
@@ -143,13 +154,13 @@ export class DeadLetters {
    *   first.
    */
   async redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
-    const selection = validateOptions('redrive', options, REDRIVE_OPTION_NAMES)
+    const selection = validateOptions('redrive', options, REDRIVE_OPTIONS)
     return await this.#runSerially(options, (call) => redrive(call, selection))
   }
 
   /** What `discard` would do. Changes nothing. */
   async planDiscard(options: DiscardOptions = {}): Promise<DiscardPlan> {
-    const selection = validateOptions('planDiscard', options, DISCARD_OPTION_NAMES)
+    const selection = validateOptions('planDiscard', options, DISCARD_OPTIONS)
     const plan = await this.#runOperation(options, async (call) =>
       planRedrive(await DeadLetterScan.start(call, selection), selection, 'discard'),
     )
@@ -165,7 +176,7 @@ export class DeadLetters {
    * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
    */
   async discard(options: DiscardOptions = {}): Promise<{ readonly discarded: number }> {
-    const selection = validateOptions('discard', options, DISCARD_OPTION_NAMES)
+    const selection = validateOptions('discard', options, DISCARD_OPTIONS)
     return { discarded: await this.#runSerially(options, (call) => discard(call, selection)) }
   }
 
@@ -176,7 +187,7 @@ export class DeadLetters {
    * @throws ConfigError if the topic is compacted, or would validate the schemas of copied records
    */
   async enable(options: EnableDeadLettersOptions = {}): Promise<{ readonly topic: string }> {
-    this.#checkOptionNames('enable', options, ['copyRecords', 'timeoutMs', 'signal'])
+    this.#checkOptionNames('enable', options, { ...CALL_OPTIONS, copyRecords: true })
     return await this.#runOperation(options, async (call) => {
       if (!this.#isTopicGiven) call.topic = (await findConfiguredTopic(call)) ?? call.topic
       await enableBrokerDeadLetters(call, options.copyRecords !== false)
@@ -205,7 +216,7 @@ export class DeadLetters {
     return await result
   }
 
-  #checkOptionNames(what: string, options: object, known: readonly string[]): void {
+  #checkOptionNames<Options>(what: string, options: Options, known: KnownOptions<NoInfer<Options>>): void {
     warnOfUnknownOptions(this.#host.cluster.warnings, what, options, known)
   }
 
@@ -238,13 +249,15 @@ export class DeadLetters {
 }
 
 /** Rejects unknown options, because a call with a misspelled `filter` would select every dead letter. */
-function validateOptions(what: string, options: RedriveOptions, known: readonly string[]): RedriveOptions {
+function validateOptions<Options extends RedriveOptions>(
+  what: string,
+  options: Options,
+  known: KnownOptions<NoInfer<Options>>,
+): RedriveOptions {
   // Reject a filter function that is passed instead of the options. It would be ignored, selecting every dead letter.
   if (typeof options !== 'object' || options === null)
     throw new ConfigError(`${what} takes an object of options, such as { filter } or { at }`)
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined)
-    throw new ConfigError(`${what} has no option ${unknown}: it has ${known.join(', ')}`)
+  rejectUnknownOptions(what, options, known)
   if (options.to !== undefined && options.to !== 'group' && options.to !== 'source')
     throw new ConfigError(`to must be 'group' or 'source', not ${JSON.stringify(options.to)}`)
   validateSelection(options)

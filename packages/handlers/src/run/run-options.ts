@@ -1,4 +1,5 @@
 /** What applications pass to `Consumer.run`, `runBatches` and `work`. */
+import type { TopicRef } from '@millrace/client'
 import type { Message, SubscribeOptions } from '@millrace/reader'
 import type { Origin } from '../failures/failure-headers.ts'
 
@@ -50,7 +51,7 @@ export type JobHandler<Key, Value, Item = Message<Key, Value>> = (
 ) => unknown
 
 /** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
-export type Disposal = 'skip' | 'dead-letter' | { readonly deadLetter: string }
+export type Disposal = 'skip' | 'dead-letter' | { readonly deadLetter: TopicRef }
 
 /** How often and when a run retries a failed message. */
 export interface RetryOptions {
@@ -152,7 +153,7 @@ export interface WorkOptions extends HandlerOptions {
    * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
    * later start at their beginning, and so do topics that are created while a worker runs.
    */
-  readonly from?: 'beginning' | 'end' | undefined
+  readonly from?: 'earliest' | 'latest' | 'beginning' | 'end' | undefined
   /** Whether the topics are listed from the highest priority to the lowest. A free slot then goes to the first that has a job. Default false. */
   readonly prioritized?: boolean | undefined
   /** Aborting closes the run. */

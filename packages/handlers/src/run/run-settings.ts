@@ -1,7 +1,7 @@
 /** Checks the options of a run, and fills in their defaults. */
 import { isAsyncFunction } from 'node:util/types'
 import type { BackoffOptions } from '@millrace/base'
-import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import { ConfigError, requireBetween, topicNameOf, withDefaults } from '@millrace/client'
 import type { RetryPolicy } from '@millrace/member'
 import type { JobRetryOptions } from '@millrace/producer-client'
 import { requireSubscribeOptions } from '@millrace/reader'
@@ -16,7 +16,7 @@ import {
 } from '../failures/topic-names.ts'
 import { resolveThrottle } from './throttle-settings.ts'
 import type { ThrottleSettings } from './throttle-settings.ts'
-import type { RetryOptions, RunBatchesOptions, WorkOptions } from './run-options.ts'
+import type { RetryOptions, RunBatchesOptions, RunOptions, WorkOptions } from './run-options.ts'
 
 export type AnyRunOptions = RunBatchesOptions<unknown, unknown>
 
@@ -68,13 +68,13 @@ export const RETRY_OPTION_NAMES: readonly string[] = Object.keys({
 } satisfies Record<keyof RetryOptions, true>)
 
 /** The options of `run` that `work` lacks, because it has no order and owns no partitions. */
-export const RUN_ONLY_OPTION_NAMES: readonly string[] = [
-  'order',
-  'aheadMax',
-  'onAssigned',
-  'onRevoked',
-  'onLost',
-]
+export const RUN_ONLY_OPTION_NAMES: readonly string[] = Object.keys({
+  order: true,
+  aheadMax: true,
+  onAssigned: true,
+  onRevoked: true,
+  onLost: true,
+} satisfies Record<Exclude<keyof RunOptions<unknown, unknown>, keyof WorkOptions>, true>)
 
 const INT32_MAX = 2 ** 31 - 1
 const DEFAULT_POLL_INTERVAL_MS = 300_000
@@ -117,15 +117,15 @@ export function resolveRunSettings(
 
 /** @throws ConfigError that names the option and the remedy */
 export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroupOptions): RunSettings {
-  const { order = 'none', onFailure = 'dead-letter', from = 'beginning' } = options
+  const { order = 'none', onFailure = 'dead-letter', from = 'earliest' } = options
   if (order !== 'none') throw new ConfigError('work handles jobs in no order: leave out order, or use run')
   if (onFailure === 'stop')
     throw new ConfigError(
       "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
     )
-  if (from !== 'beginning' && from !== 'end')
+  if (typeof from !== 'string' || !['earliest', 'latest', 'beginning', 'end'].includes(from))
     throw new ConfigError(
-      `from must be 'beginning' or 'end' for work, not ${JSON.stringify(from)}. To start elsewhere, set the group's offsets`,
+      `from must be 'earliest' or 'latest' for work, not ${JSON.stringify(from)}. To start elsewhere, set the group's offsets`,
     )
   const { prioritized = false } = options as WorkOptions
   if (typeof prioritized !== 'boolean')
@@ -254,7 +254,7 @@ function resolveOnFailure(
     requireTopicName("the group's dead-letter topic", deadLetterTopic(group), remedy)
     return { onFailure, deadLetterTopic: deadLetterTopic(group) }
   }
-  const name: unknown = onFailure.deadLetter
+  const name: unknown = topicNameOf(onFailure.deadLetter)
   if (typeof name !== 'string')
     throw new ConfigError(
       `onFailure must be 'stop', 'skip', 'dead-letter' or { deadLetter: 'a topic name' }, not ${typeof onFailure === 'function' ? 'a function' : JSON.stringify(onFailure)}`,

@@ -1,5 +1,5 @@
 /** What `Consumer.run`, `work` and `transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
-import { ClosedError, ConfigError } from '@millrace/client'
+import { CALL_OPTIONS, ClosedError, ConfigError, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
 import { connectWithRetries } from '@millrace/reader'
@@ -161,6 +161,7 @@ export class Run implements AsyncDisposable {
   ): Promise<QueryResult<Value>> {
     const { state } = this.#work.outcomes
     if (state === undefined) throw new ConfigError('query needs a transform with the option stores')
+    warnOfUnknownOptions(this.#cluster.warnings, 'query', options, { ...CALL_OPTIONS, partition: true })
     return await state.query(store, key, options)
   }
 
@@ -178,6 +179,12 @@ export class Run implements AsyncDisposable {
     const { state } = this.#work.outcomes
     if (state === undefined)
       throw new ConfigError('queryWindows needs an aggregate, or a pipeline with a window')
+    warnOfUnknownOptions(this.#cluster.warnings, 'queryWindows', options, {
+      ...CALL_OPTIONS,
+      partition: true,
+      time: true,
+      step: true,
+    })
     return (await state.queryWindows(key, options)) as QueryResult<WindowResult<Sum>[]>
   }
 

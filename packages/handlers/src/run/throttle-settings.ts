@@ -14,8 +14,14 @@ const INT32_MAX = 2 ** 31 - 1
 const HOUR_MS = 3_600_000
 const BREAKER_DEFAULTS = { failures: 5, probeMaxMs: 5000, outageMaxMs: Infinity }
 
-export const BREAKER_OPTION_NAMES: readonly string[] = [...Object.keys(BREAKER_DEFAULTS), 'check']
-export const RATE_LIMIT_OPTION_NAMES: readonly string[] = ['max', 'perMs']
+export const BREAKER_OPTION_NAMES: readonly string[] = Object.keys({
+  ...BREAKER_DEFAULTS,
+  check: true,
+} satisfies Record<keyof BreakerOptions, unknown>)
+export const RATE_LIMIT_OPTION_NAMES: readonly string[] = Object.keys({
+  max: true,
+  perMs: true,
+} satisfies Record<keyof RateLimitOptions, true>)
 
 /** @returns null if the run has no throttle @throws ConfigError that names the option and the remedy */
 export function resolveThrottle({

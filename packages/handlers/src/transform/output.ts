@@ -8,9 +8,8 @@ export interface Output {
    * Encodes and copies the record at once.
    * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
    */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>): void
-  send<Key, Value>(
-    topic: Topic<unknown, unknown, Key, Value>,
+  send<Key = RawInput, Value = RawInput>(
+    topic: string | Topic<unknown, unknown, Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
   ): void
 }

@@ -10,12 +10,12 @@ export type TransformSettings = Pick<
 
 const DEFAULTS = { commitIntervalMs: 100, transactionTimeoutMs: 10_000, outputBytesMax: 16 * 1024 * 1024 }
 
-export const TRANSFORM_OPTION_NAMES: readonly string[] = [
-  ...Object.keys(DEFAULTS),
-  'compression',
-  'partitioner',
-  'allowAutoTopicCreation',
-]
+export const TRANSFORM_OPTION_NAMES: readonly string[] = Object.keys({
+  ...DEFAULTS,
+  compression: true,
+  partitioner: true,
+  allowAutoTopicCreation: true,
+} satisfies Record<keyof OutputOptions, unknown>)
 
 const INT32_MAX = 2 ** 31 - 1
 

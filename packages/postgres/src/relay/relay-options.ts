@@ -47,8 +47,10 @@ const DEFAULTS: RelaySettings = {
 
 export const RELAY_OPTION_NAMES: readonly string[] = [
   ...CLIENT_OPTION_NAMES,
-  'pool',
-  ...Object.keys(DEFAULTS),
+  ...Object.keys({ pool: true, ...DEFAULTS } satisfies Record<
+    Exclude<keyof RelayOptions, keyof ClientOptions>,
+    unknown
+  >),
 ]
 
 /** @throws ConfigError */

@@ -12,7 +12,14 @@ import {
   SCHEDULE_STORES,
   scheduleTopicOf,
 } from '@millrace/base'
-import { BrokerError, ConfigError, TimeoutError, withinScope } from '@millrace/client'
+import {
+  BrokerError,
+  CALL_OPTIONS,
+  ConfigError,
+  TimeoutError,
+  warnOfUnknownOptions,
+  withinScope,
+} from '@millrace/client'
 import type { CallOptions, Cluster, MessagingTracer, RawInput } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { createPartitioner, hashPartition } from '../partitioner/partitioner.ts'
@@ -112,6 +119,7 @@ export class ScheduleHandler {
   ): Promise<void> {
     const target = requireTarget(topic)
     requireId(id)
+    warnOfUnknownOptions(this.#cluster.warnings, 'cancelScheduled', options, CALL_OPTIONS)
     this.#requireUsable(pipeline, options)
     const { limits, promise } = this.#lookUpScheduleTopic(target)
     await this.#send(

@@ -1,7 +1,7 @@
 /** What applications pass to `Producer.schedule`, and the checks that reject a wrong time at the call. */
 import { isDate } from 'node:util/types'
-import { belongsToScheduler, changelogTopicOf, nearestName, scheduleTopicOf } from '@millrace/base'
-import { ConfigError, requireBetween } from '@millrace/client'
+import { belongsToScheduler, changelogTopicOf, scheduleTopicOf } from '@millrace/base'
+import { ConfigError, rejectUnknownOptions, requireBetween } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
 import { normalizeCron } from './cron-dialects.ts'
 import { CronSchedule } from './cron-schedule.ts'
@@ -132,11 +132,7 @@ export function requireTarget(topic: string | { readonly name: string }): string
 function requireKnownOptions(options: ScheduleOptions): void {
   if (typeof options !== 'object' || (options as unknown) === null || isDate(options))
     throw new ConfigError('schedule takes a topic, a record and a time: schedule(topic, record, { delayMs })')
-  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name))
-  if (unknown === undefined) return
-  const nearest = nearestName(unknown, OPTION_NAMES)
-  const hint = nearest === null ? `it has ${OPTION_NAMES.join(', ')}` : `did you mean ${nearest}?`
-  throw new ConfigError(`schedule has no option ${unknown}: ${hint}`)
+  rejectUnknownOptions('schedule', options, OPTION_NAMES)
 }
 
 function resolveDeduplication(options: ScheduleOptions): { deduplicateMs?: number; deduplicateBy?: 'id' } {

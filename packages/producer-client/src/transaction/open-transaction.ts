@@ -21,7 +21,7 @@ export interface SendMethods {
     record: unknown,
     options: CallOptions | undefined,
   ): Promise<unknown>
-  sendMany(intake: SendPipeline, topic: unknown, records: unknown, signal: AbortSignal): Promise<unknown>
+  sendMany(intake: SendPipeline, topic: unknown, records: unknown, options: CallOptions): Promise<unknown>
   /** Absent in a `RecordWriter`, which does not pass these methods on. */
   readonly schedules?: () => Pick<ScheduleHandler, 'schedule' | 'cancel'>
 }
@@ -64,7 +64,8 @@ export class OpenTransaction {
         const combinedSignal =
           limits?.signal === undefined ? signal : AbortSignal.any([signal, limits.signal])
         return this.#trackSend(
-          this.#rejectIfEnded() ?? sending.sendMany(intake, topic, records, combinedSignal),
+          this.#rejectIfEnded() ??
+            sending.sendMany(intake, topic, records, { ...limits, signal: combinedSignal }),
         )
       },
       schedule: (topic: string, record: never, when: never) =>

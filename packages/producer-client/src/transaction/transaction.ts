@@ -11,35 +11,20 @@ export interface Transaction {
   /** Aborts when the transaction has failed or timed out. Pass it to slow calls inside the transaction's callback. */
   readonly signal: AbortSignal
   /** Like `Producer.send`. It need not be awaited. A failure aborts the transaction, even if you catch the error. */
-  send(
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
-    options?: CallOptions,
-  ): Promise<RecordResult>
-  send<Key, Value>(
-    topic: Topic<unknown, unknown, Key, Value>,
+  send<Key = RawInput, Value = RawInput>(
+    topic: string | Topic<unknown, unknown, Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
     options?: CallOptions,
   ): Promise<RecordResult>
   /** Like `Producer.sendMany`. It need not be awaited, and a failure aborts the transaction. */
-  sendMany(
-    topic: string,
-    records: BulkRecords<RawInput, RawInput>,
-    options?: Pick<CallOptions, 'signal'>,
-  ): Promise<SendManyResult>
-  sendMany<Key, Value>(
-    topic: Topic<unknown, unknown, Key, Value>,
+  sendMany<Key = RawInput, Value = RawInput>(
+    topic: string | Topic<unknown, unknown, Key, Value>,
     records: NoInfer<BulkRecords<Key, Value>>,
     options?: Pick<CallOptions, 'signal'>,
   ): Promise<SendManyResult>
   /** Like `Producer.schedule`. It need not be awaited, and a failure aborts the transaction. */
-  schedule(
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
-    options: ScheduleOptions,
-  ): Promise<ScheduleResult>
-  schedule<Key, Value>(
-    topic: Topic<unknown, unknown, Key, Value>,
+  schedule<Key = RawInput, Value = RawInput>(
+    topic: string | Topic<unknown, unknown, Key, Value>,
     record: NoInfer<ProducerRecord<Key, Value>>,
     options: ScheduleOptions,
   ): Promise<ScheduleResult>

@@ -9,7 +9,7 @@ import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import { partitionName } from '@millrace/client'
 import type { EpochStart } from '@millrace/member'
-import type { Position } from '../position.ts'
+import type { CursorPosition } from '../position.ts'
 import { BlockingTransaction } from './blocking-transaction.ts'
 import { ReadReplica } from './read-replica.ts'
 import type { RepairWait } from './repair-wait.ts'
@@ -103,9 +103,9 @@ export class PartitionCursor {
   offsetReset: 'earliest' | 'error' | null = null
   /** The reader's set of changed cursors. The fetcher looks only at those. */
   changes: Set<PartitionCursor> | null = null
-  #start: Position | null
-  #requestedUntil: Position | null
-  #until: Position | null
+  #start: CursorPosition | null
+  #requestedUntil: CursorPosition | null
+  #until: CursorPosition | null
   /** Paused by the application. */
   #isPaused = false
   /** Stopped by the group. The application cannot resume it. */
@@ -118,7 +118,7 @@ export class PartitionCursor {
   /** Leader epoch of the record before `position`; −1 if nothing was delivered since the last seek. */
   #deliveredEpoch: LeaderEpoch = NO_LEADER_EPOCH
 
-  constructor(topic: string, partition: number, start: Position, until: Position | undefined) {
+  constructor(topic: string, partition: number, start: CursorPosition, until: CursorPosition | undefined) {
     this.topic = topic
     this.partition = partition
     this.name = partitionName(this)
@@ -128,12 +128,12 @@ export class PartitionCursor {
   }
 
   /** The start position that still has to be resolved to an offset; null once the offset is known. */
-  get unresolvedStart(): Position | null {
+  get unresolvedStart(): CursorPosition | null {
     return this.position === UNKNOWN ? this.#start : null
   }
 
   /** The stop position that still has to be looked up; null if there is none. */
-  get unresolvedEnd(): Position | null {
+  get unresolvedEnd(): CursorPosition | null {
     return this.#until
   }
 
@@ -268,7 +268,7 @@ export class PartitionCursor {
     this.stopDelivery()
   }
 
-  seek(to: Position): void {
+  seek(to: CursorPosition): void {
     this.#restart(to)
   }
 
@@ -285,7 +285,7 @@ export class PartitionCursor {
    * The requested start position, if it is `beginning`, `end` or a time. Null if it is an offset, or once records have been
    * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
    */
-  get symbolicStart(): Position | null {
+  get symbolicStart(): CursorPosition | null {
     return this.#start !== null && !(typeof this.#start === 'object' && 'offset' in this.#start)
       ? this.#start
       : null
@@ -421,7 +421,7 @@ export class PartitionCursor {
     this.lastFetchedEpoch = this.#deliveredEpoch
   }
 
-  #restart(start: Position): void {
+  #restart(start: CursorPosition): void {
     this.#start = start
     // The request in flight is obsolete and may take long, so don't wait for it.
     this.request = null

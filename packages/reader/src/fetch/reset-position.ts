@@ -1,4 +1,4 @@
-import type { Position } from '../position.ts'
+import type { CursorPosition } from '../position.ts'
 
 /**
  * Where a reader continues after OFFSET_OUT_OF_RANGE.
@@ -12,7 +12,7 @@ export function positionAfterReset(
   to: 'earliest' | 'latest',
   rejectedOffset: number,
   logStartOffset: number,
-): Position {
+): CursorPosition {
   if (to === 'latest') return 'end'
   return logStartOffset > rejectedOffset ? { offset: logStartOffset } : 'beginning'
 }

@@ -4,7 +4,7 @@ import type { TopicPartition } from '@millrace/client'
 import { assignors } from '@millrace/member'
 import type { AssignorName } from '@millrace/member'
 import { checkUnfinishedOption } from '../delivery/unfinished.ts'
-import { requirePosition } from '../position.ts'
+import { parsePosition } from '../position.ts'
 import type { Unfinished } from '../delivery/unfinished.ts'
 import type { Position } from '../position.ts'
 
@@ -105,12 +105,12 @@ const DEFAULTS = {
   autoCommit: true as boolean,
 }
 
-export const GROUP_OPTION_NAMES: readonly string[] = [
-  'group',
-  'groupInstanceId',
-  'serverAssignor',
-  ...Object.keys(DEFAULTS),
-]
+export const GROUP_OPTION_NAMES: readonly string[] = Object.keys({
+  group: true,
+  groupInstanceId: true,
+  serverAssignor: true,
+  ...DEFAULTS,
+} satisfies Record<keyof GroupOptions, unknown>)
 
 export const SUBSCRIBE_OPTION_NAMES: readonly string[] = Object.keys({
   from: true,
@@ -186,7 +186,7 @@ function checkProtocolOptions(options: GroupOptions): void {
 
 export function requireSubscribeOptions({ from, commit, unfinished }: SubscribeOptions): void {
   checkUnfinishedOption(unfinished)
-  if (from !== undefined) requirePosition('from', from)
+  if (from !== undefined) parsePosition('from', from)
   if (commit !== undefined && commit !== 'processed' && commit !== 'manual')
     throw new ConfigError(`commit must be 'processed' or 'manual', not ${JSON.stringify(commit)}`)
 }

@@ -15,7 +15,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import { connectWithRetries, type WaitTimeout } from '../wait-timeout.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
-import type { Position } from '../position.ts'
+import { type CursorPosition, parseGroupStart } from '../position.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
 import type { GroupWork } from './group-work.ts'
@@ -88,7 +88,7 @@ export class MemberDriver implements PartitionSource {
     this.#member = new Member({
       ...group,
       ...subscription,
-      startsAtEnd: options.subscribe.from === 'end',
+      startsAtEnd: parseGroupStart(options.subscribe) === 'end',
       rack: rack === '' ? null : rack,
       newMemberId: () => Buffer.from(cluster.env.entropy.bytes(MEMBER_ID_BYTES)).toString('base64url'),
       requestTimeoutMs,
@@ -366,7 +366,7 @@ export class MemberDriver implements PartitionSource {
   #addPartition({ partition, topicId, at, metadata }: Effect<'start'>): void {
     const lost = new AbortController()
     const readsFromBeginning = this.#work.readsFromBeginning?.(partition.topic) === true
-    const from = readsFromBeginning ? 'beginning' : (this.options.subscribe.from ?? 'beginning')
+    const from = readsFromBeginning ? 'beginning' : parseGroupStart(this.options.subscribe)
     const start = chooseStartPosition(at, from, this.#cluster.env.clock.wallMs())
     const cursor = this.#reader.addPartition(partition, { start, topicId, lost: lost.signal })
     cursor.isNewcomer = this.options.group.groupProtocol === 'consumer'
@@ -441,7 +441,11 @@ export class MemberDriver implements PartitionSource {
  * Uses the committed offset, or else `from`. With `from: 'end'`, a newly created partition starts earlier, so that the records
  * written since the subscription began are not skipped.
  */
-function chooseStartPosition(at: Effect<'start'>['at'], from: Position, wallMs: number): Position {
+function chooseStartPosition(
+  at: Effect<'start'>['at'],
+  from: CursorPosition,
+  wallMs: number,
+): CursorPosition {
   if (typeof at === 'object' && 'offset' in at) return at
   if (at === 'default' || from !== 'end') return from
   return at === 'beginning' ? at : { timestamp: Math.max(0, Math.floor(wallMs - at.agoMs)) }

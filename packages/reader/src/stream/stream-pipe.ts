@@ -23,8 +23,6 @@ export interface PipeOptions<Item> {
   readonly end?: boolean | undefined
 }
 
-export const PIPE_OPTION_NAMES: readonly string[] = ['map', 'rotateMs', 'end']
-
 export interface PipeSource<Item> {
   readonly messages: AsyncIterableIterator<Item>
   /** The state of the loop behind `messages`. */

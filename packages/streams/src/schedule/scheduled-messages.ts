@@ -6,7 +6,14 @@ import {
   SCHEDULE_STORES,
   sumField,
 } from '@millrace/base'
-import { ConfigError, requireBetween, TimeoutError, withinScope } from '@millrace/client'
+import {
+  CALL_OPTIONS,
+  ConfigError,
+  requireBetween,
+  TimeoutError,
+  warnOfUnknownOptions,
+  withinScope,
+} from '@millrace/client'
 import type { CallOptions, TopicMetadata } from '@millrace/client'
 import { pickClientOptions } from '@millrace/handlers'
 import type { DeadLetterHost } from '@millrace/handlers'
@@ -120,6 +127,7 @@ export class ScheduledMessages {
 
   /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
   status(options: CallOptions = {}): Promise<ScheduleStatus> {
+    warnOfUnknownOptions(this.#host.cluster.warnings, 'status', options, CALL_OPTIONS)
     return this.#withReader(options, async (reader, topic) => {
       if (topic === undefined) return { count: 0, unread: 0, nextDueAt: null, overdueMs: 0 }
       // Take the time first, so that a slow read can't make a message seem overdue.
@@ -144,14 +152,16 @@ export class ScheduledMessages {
   }
 
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
-  async list({
-    limit = LIMIT_DEFAULT,
-    id,
-    idPrefix = '',
-    owner,
-    recurring,
-    ...options
-  }: ListScheduledOptions = {}): Promise<ScheduledMessage[]> {
+  async list(options: ListScheduledOptions = {}): Promise<ScheduledMessage[]> {
+    warnOfUnknownOptions(this.#host.cluster.warnings, 'list', options, {
+      ...CALL_OPTIONS,
+      limit: true,
+      id: true,
+      idPrefix: true,
+      owner: true,
+      recurring: true,
+    })
+    const { limit = LIMIT_DEFAULT, id, idPrefix = '', owner, recurring } = options
     requireBetween('limit', limit, 1, LIMIT_MAX)
     if (id !== undefined) requireId(id)
     const principal = owner === undefined ? undefined : toPrincipal(owner)
@@ -184,6 +194,7 @@ export class ScheduledMessages {
    * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
    */
   sendNow(id: string, options: CallOptions = {}): Promise<boolean> {
+    warnOfUnknownOptions(this.#host.cluster.warnings, 'sendNow', options, CALL_OPTIONS)
     return this.#callIfFound(id, options, ({ offset }) => encodeSendNow(offset))
   }
 
@@ -193,6 +204,7 @@ export class ScheduledMessages {
    * @returns whether the id was scheduled @throws ConfigError; the errors of `producer.send`
    */
   cancel(id: string, options: CallOptions = {}): Promise<boolean> {
+    warnOfUnknownOptions(this.#host.cluster.warnings, 'cancel', options, CALL_OPTIONS)
     return this.#callIfFound(id, options, () => CANCEL_FIELDS)
   }
 
@@ -202,11 +214,12 @@ export class ScheduledMessages {
    *
    * @returns their ids @throws ConfigError; the errors of `producer.send`
    */
-  async cancelByOwner(
-    owner: string,
-    { includeSingle, ...options }: CancelByOwnerOptions = {},
-  ): Promise<string[]> {
-    const recurring = includeSingle === true ? undefined : true
+  async cancelByOwner(owner: string, options: CancelByOwnerOptions = {}): Promise<string[]> {
+    warnOfUnknownOptions(this.#host.cluster.warnings, 'cancelByOwner', options, {
+      ...CALL_OPTIONS,
+      includeSingle: true,
+    })
+    const recurring = options.includeSingle === true ? undefined : true
     const filter = { isWanted: () => true, principal: toPrincipal(owner), recurring }
     return await this.#withReader(options, async (reader, topic, signal) => {
       if (topic === undefined) return []

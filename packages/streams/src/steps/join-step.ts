@@ -22,7 +22,12 @@ export type AnyJoinOptions = StreamJoinOptions<unknown, unknown, unknown, string
 
 type Pair = Parameters<JoinAttempt['emit']>
 
-export const JOIN_OPTION_NAMES: readonly string[] = ['withinMs', 'graceMs', 'kind', 'combine']
+export const JOIN_OPTIONS: Record<keyof AnyJoinOptions, true> = {
+  withinMs: true,
+  graceMs: true,
+  kind: true,
+  combine: true,
+}
 
 export class JoinStep extends Step {
   override readonly stores: readonly StoreSpec[]

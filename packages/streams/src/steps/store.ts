@@ -1,5 +1,5 @@
 /** Declares a store. */
-import { ConfigError, registrationOf } from '@millrace/client'
+import { ConfigError, processWarnings, registrationOf, warnOfUnknownOptions } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import type { Store } from '@millrace/handlers'
 import { requireDuration } from './option-checks.ts'
@@ -22,8 +22,10 @@ const NAME = /^[A-Za-z0-9][\w-]{0,63}$/
 export function store<Value, Input = Value>(
   name: string,
   serde: Serde<Value, Input>,
-  { ttlMs = Infinity }: { readonly ttlMs?: number | undefined } = {},
+  options: { readonly ttlMs?: number | undefined } = {},
 ): Store<Value, Input> {
+  warnOfUnknownOptions(processWarnings, 'store', options, { ttlMs: true })
+  const { ttlMs = Infinity } = options
   if (typeof name !== 'string' || !NAME.test(name))
     throw new ConfigError(
       `a store's name has up to 64 ASCII letters, digits, '_' and '-', and begins with a letter or digit; ${JSON.stringify(name)} does not`,

@@ -37,24 +37,24 @@ export type AnyAggregation = Aggregation<never, unknown>
 
 type GivenWindow = Partial<TimeWindows & Sessions & CalendarWindow>
 
-export const AGGREGATE_OPTION_NAMES: readonly string[] = [
-  'window',
-  'initial',
-  'add',
-  'merge',
-  'serde',
-  'emit',
-]
-export const WINDOW_OPTION_NAMES: readonly string[] = [
-  'sizeMs',
-  'advanceMs',
-  'gapMs',
-  'calendar',
-  'timeZone',
-  'weekStart',
-  'graceMs',
-  'allowedLatenessMs',
-]
+export const AGGREGATE_OPTIONS: Record<keyof AnyAggregation, true> = {
+  window: true,
+  initial: true,
+  add: true,
+  merge: true,
+  serde: true,
+  emit: true,
+}
+export const WINDOW_OPTIONS: Record<keyof GivenWindow, true> = {
+  sizeMs: true,
+  advanceMs: true,
+  gapMs: true,
+  calendar: true,
+  timeZone: true,
+  weekStart: true,
+  graceMs: true,
+  allowedLatenessMs: true,
+}
 
 const WINDOWS_PER_RECORD_MAX = 1000
 

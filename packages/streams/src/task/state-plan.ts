@@ -1,6 +1,7 @@
 /** Everything that a stateful run does, as `planRun` has derived it from the application's arguments. */
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { AnyMessage, Attempt, Output, Route } from '@millrace/handlers'
+import type { SchedulerOptions } from '@millrace/reader'
 import type { StateOptions } from '../state-options.ts'
 import type { Stage } from '../steps/stage.ts'
 import type { TaskPolicy } from './task-policy.ts'
@@ -27,7 +28,10 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
 /** `stateBytesMax` is small by default, because V8 lets its heap grow to four times the live data. */
 const DEFAULTS = { stateBytesMax: 10 * 1024 * 1024 }
 
-export const STATE_OPTION_NAMES: readonly string[] = [...Object.keys(DEFAULTS), 'stateDirectory']
+export const STATE_OPTION_NAMES: readonly string[] = Object.keys({
+  ...DEFAULTS,
+  stateDirectory: true,
+} satisfies Record<keyof SchedulerOptions, unknown>)
 
 /** @throws ConfigError that names the option */
 export function resolveStateSettings(options: StateOptions<AnyMessage>): StateSettings {

@@ -1,6 +1,7 @@
 /** Resolves the options for event time, which stateless transforms have too. */
 import { ConfigError, withDefaults } from '@millrace/client'
 import type { AnyMessage } from '@millrace/handlers'
+import type { SchedulerOptions } from '@millrace/reader'
 import { IDLE_MS_DEFAULT } from '../core/producer-clock.ts'
 import type { StateOptions } from '../state-options.ts'
 import { requireDuration, requireFunction, resolveChoice } from '../steps/option-checks.ts'
@@ -23,7 +24,10 @@ const DEFAULTS = {
   timeHeader: true,
 }
 
-export const TIME_OPTION_NAMES: readonly string[] = [...Object.keys(DEFAULTS), 'outputs']
+export const TIME_OPTION_NAMES: readonly string[] = Object.keys({
+  ...DEFAULTS,
+  outputs: true,
+} satisfies Record<Exclude<keyof StateOptions<never>, 'time' | keyof SchedulerOptions>, unknown>)
 
 /** @throws ConfigError that names the option */
 export function resolveTimeSettings(options: StateOptions<AnyMessage>): TimeSettings {

@@ -1,3 +1,4 @@
+import type { TopicRef } from '@millrace/client'
 import type { AdvanceOptions, NewTestTopic, ReadTopic, ReadyOptions, WaitOptions } from './cluster-view.ts'
 import type { TestRecord } from './test-record.ts'
 
@@ -10,7 +11,7 @@ export interface ClusterHelpers {
   /** The controllers' node ids; empty if a single broker is its own controller. */
   readonly controllers: readonly number[]
   /** Resolves when every broker knows the topic. @throws BrokerError TOPIC_ALREADY_EXISTS, … */
-  createTopic(name: string, options?: NewTestTopic): Promise<void>
+  createTopic(topic: TopicRef, options?: NewTestTopic): Promise<void>
   /**
    * All records of a topic, by partition and offset: keys and values as text, or as a typed topic decodes them.
    * @throws Error when there is no such topic
@@ -21,9 +22,8 @@ export interface ClusterHelpers {
    * Like `records`, but waits until the topic has at least `count` records. The topic need not exist yet.
    * @throws TimeoutError that describes what the topic held
    */
-  waitForRecords(topic: string, count: number, options?: WaitOptions): Promise<TestRecord[]>
-  waitForRecords<Key, Value>(
-    topic: ReadTopic<Key, Value>,
+  waitForRecords<Key = string | null, Value = string | null>(
+    topic: string | ReadTopic<Key, Value>,
     count: number,
     options?: WaitOptions,
   ): Promise<TestRecord<Key, Value>[]>

@@ -11,6 +11,8 @@ export interface ClusterOptions {
   readonly controllers?: number | undefined
   /** Broker settings for every node, such as `{ 'num.partitions': 3 }`. */
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined
+  /** The name that `startEmbeddedServer` has for `config`. If both set a key, this one wins. */
+  readonly settings?: ClusterOptions['config']
   /**
    * If true, `startCluster` also serves the schema registry over HTTP, at `schemaRegistryUrl`. `simulate` serves no HTTP, but
    * needs this option for any use of schemas. Default false.
@@ -18,4 +20,13 @@ export interface ClusterOptions {
   readonly schemaRegistry?: boolean | undefined
   /** Receives the nodes' log lines. Default: no logging. */
   readonly log?: Logger | undefined
+}
+
+export const CLUSTER_OPTIONS: Record<keyof ClusterOptions, true> = {
+  brokers: true,
+  controllers: true,
+  config: true,
+  settings: true,
+  schemaRegistry: true,
+  log: true,
 }

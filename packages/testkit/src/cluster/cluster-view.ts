@@ -19,11 +19,15 @@ import {
   type NewAcl,
   nullable,
   partitionName,
+  processWarnings,
   string,
   TimeoutError,
   type Topic,
   type TopicDescription,
   topic as declareTopic,
+  topicNameOf,
+  type TopicRef,
+  warnOfUnknownOptions,
 } from '@millrace/client'
 import { aclPresets, Consumer } from '@millrace/consumer-client'
 import { EventTimeAdvance } from './event-time-advance.ts'
@@ -40,8 +44,12 @@ export interface NewTestTopic {
   /** Default 1. */
   readonly partitions?: number | undefined
   /** Default: the number of brokers, at most 3. */
-  readonly replicas?: number | undefined
+  readonly replicationFactor?: number | undefined
   /** Topic settings by Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
+  readonly configs?: Readonly<Record<string, string>> | undefined
+  /** Another name for `replicationFactor`. */
+  readonly replicas?: number | undefined
+  /** Another name for `configs`. If both set a key, `configs` wins. */
   readonly config?: Readonly<Record<string, string>> | undefined
 }
 
@@ -108,8 +116,19 @@ export class ClusterView {
     this.#consumer = new Consumer({ ...clientOptions, offsetReset: 'earliest' })
   }
 
-  async createTopic(name: string, { partitions = 1, replicas, config }: NewTestTopic = {}): Promise<void> {
-    const topics = [{ name, partitions, replicationFactor: replicas, configs: config }]
+  async createTopic(topic: TopicRef, options: NewTestTopic = {}): Promise<void> {
+    warnOfUnknownOptions(processWarnings, 'createTopic', options, {
+      partitions: true,
+      replicationFactor: true,
+      configs: true,
+      replicas: true,
+      config: true,
+    })
+    const name = topicNameOf(topic)
+    const { partitions = 1, replicationFactor = options.replicas } = options
+    const topics = [
+      { name, partitions, replicationFactor, configs: { ...options.config, ...options.configs } },
+    ]
     const create = async (): Promise<void> => {
       // A request that timed out may still have created the topic, so its retry would fail with "already exists". Ignore that
       // error unless the topic existed beforehand.
@@ -156,8 +175,10 @@ export class ClusterView {
   async waitForRecords<Key, Value>(
     named: string | ReadTopic<Key, Value>,
     count: number,
-    { timeoutMs = this.#timing.timeoutMs }: WaitOptions,
+    options: WaitOptions,
   ): Promise<TestRecord<Key, Value>[]> {
+    warnOfUnknownOptions(processWarnings, 'waitForRecords', options, { timeoutMs: true })
+    const { timeoutMs = this.#timing.timeoutMs } = options
     requireIntegerInRange('count', count, 0, COUNT_MAX)
     requireDuration('timeoutMs', timeoutMs)
     const topic = toTypedTopic(named)
@@ -181,10 +202,9 @@ export class ClusterView {
     }
   }
 
-  async consumerReady(
-    group: string,
-    { timeoutMs = this.#timing.timeoutMs, members = 1 }: ReadyOptions,
-  ): Promise<void> {
+  async consumerReady(group: string, options: ReadyOptions): Promise<void> {
+    warnOfUnknownOptions(processWarnings, 'consumerReady', options, { timeoutMs: true, members: true })
+    const { timeoutMs = this.#timing.timeoutMs, members = 1 } = options
     requireIntegerInRange('members', members, 1, COUNT_MAX)
     await this.#poll(`group ${group} is not ready`, timeoutMs, () => this.#findNotReadyReason(group, members))
   }
@@ -197,6 +217,7 @@ export class ClusterView {
       throw new TypeError(
         `advanceEventTime takes a time as in { to: Date.now() + 60_000 }, not ${inspect(options)}`,
       )
+    warnOfUnknownOptions(processWarnings, 'advanceEventTime', options, { to: true, timeoutMs: true })
     const advance = new EventTimeAdvance(this.#admin, SHORT_TIMEOUT, toMs)
     await this.#poll('event time has not advanced', timeoutMs, async () => {
       const { clusterId } = await this.#admin.describeCluster(SHORT_TIMEOUT)

@@ -12,10 +12,11 @@ import { formatBootstrapServers, getOrInsert } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { nodeClientEnv } from '@millrace/base/node/client'
 import { REMOVE_TREE } from '@millrace/base/node/platform'
+import { processWarnings, type TopicRef, warnOfUnknownOptions } from '@millrace/client'
 import { claimPort } from '@millrace/net'
 import { type DevSecrets, prepareDevSecrets } from '@millrace/server/dev-secrets'
 import type { ClusterHelpers } from './cluster-helpers.ts'
-import type { ClusterOptions } from './cluster-options.ts'
+import { CLUSTER_OPTIONS, type ClusterOptions } from './cluster-options.ts'
 import {
   type AdvanceOptions,
   ClusterView,
@@ -88,9 +89,11 @@ const WAIT_TIMING: WaitTiming = { timeoutMs: 4000, lookMs: 5 }
  * ```
  * @throws StartupError for a configuration that can't work
  */
-export function startCluster(options: StartOptions & { readonly secure: true }): Promise<SecureTestCluster>
-export function startCluster(options?: StartOptions): Promise<TestCluster>
+export function startCluster<Secure extends boolean | undefined = false>(
+  options?: StartOptions & { readonly secure?: Secure },
+): Promise<[Secure] extends [true] ? SecureTestCluster : TestCluster>
 export async function startCluster(options: StartOptions = {}): Promise<TestCluster> {
+  warnOfUnknownOptions(processWarnings, 'startCluster', options, { ...CLUSTER_OPTIONS, secure: true })
   const roles = planNodeRoles(options)
   const { secure = false } = options
   if (typeof secure !== 'boolean') throw new TypeError('secure must be true or false')
@@ -114,7 +117,8 @@ export async function startCluster(options: StartOptions = {}): Promise<TestClus
         throw error
       })
     : null
-  const nodes = buildNodeConfigs(plan, secrets?.settings(options.config) ?? options.config, dir).map(
+  const settings = { ...options.config, ...options.settings }
+  const nodes = buildNodeConfigs(plan, secrets?.settings(settings) ?? settings, dir).map(
     (config) => new TestNode(config, options.log ?? silentLog, registries.get(config.id) ?? null),
   )
   const cluster = secrets === null ? new Cluster(nodes, release) : new SecureCluster(nodes, release, secrets)
@@ -167,8 +171,8 @@ class Cluster implements TestCluster {
     return url
   }
 
-  createTopic(name: string, options?: NewTestTopic): Promise<void> {
-    return this.view.createTopic(name, options)
+  createTopic(topic: TopicRef, options?: NewTestTopic): Promise<void> {
+    return this.view.createTopic(topic, options)
   }
 
   records<Key, Value>(topic: string | ReadTopic<Key, Value>): Promise<TestRecord<Key, Value>[]> {

@@ -1,13 +1,15 @@
 /** Turns the rights of a test's user into ACLs. Pure. */
-import type { Acl, AclResourceType, NewAcl } from '@millrace/client'
+import { describeUnknownOption } from '@millrace/base'
+import type { Acl, AclResourceType, NewAcl, TopicRef } from '@millrace/client'
+import { topicNameOf } from '@millrace/client'
 import { aclPresets } from '@millrace/consumer-client'
 
 /** What a user may do. A name that ends with `*` is a prefix, and `*` alone is every name. */
 export interface UserRights {
   /** Topics to write and create, as with `millrace acl add --producer`. */
-  readonly produce?: readonly string[] | undefined
+  readonly produce?: readonly TopicRef[] | undefined
   /** Topics to read, as with `millrace acl add --consumer`. */
-  readonly consume?: readonly string[] | undefined
+  readonly consume?: readonly TopicRef[] | undefined
   /** Groups to join. A name without `*` also grants access to the group's retry and dead-letter topics. */
   readonly groups?: readonly string[] | undefined
   /**
@@ -22,9 +24,9 @@ export interface UserRights {
   /** If true, also grants what `consumer.work` needs for the groups, as `--worker` does. */
   readonly worker?: boolean | undefined
   /** Topics to write and to schedule messages for, as with `--producer --schedule`. */
-  readonly schedule?: readonly string[] | undefined
+  readonly schedule?: readonly TopicRef[] | undefined
   /** Topics whose scheduled messages the user's consumers may send, as with `--scheduler`. */
-  readonly scheduler?: readonly string[] | undefined
+  readonly scheduler?: readonly TopicRef[] | undefined
   readonly transactionalIds?: readonly string[] | undefined
   /** Any other rules, as for `admin.createAcls`. */
   readonly acls?: readonly Omit<NewAcl, 'principal'>[] | undefined
@@ -40,25 +42,25 @@ export interface UserOptions {
 
 type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 
-const USER_RIGHTS_KEYS = [
-  'produce',
-  'consume',
-  'groups',
-  'retries',
-  'retryDelaysMs',
-  'state',
-  'worker',
-  'schedule',
-  'scheduler',
-  'transactionalIds',
-  'acls',
-]
+const USER_RIGHTS = {
+  produce: true,
+  consume: true,
+  groups: true,
+  retries: true,
+  retryDelaysMs: true,
+  state: true,
+  worker: true,
+  schedule: true,
+  scheduler: true,
+  transactionalIds: true,
+  acls: true,
+}
 
 /** @throws TypeError, which names the wrong option */
 export function aclsOf(name: string, rights: UserRights): NewAcl[] {
+  const problem = describeUnknownOption('addUser', rights, USER_RIGHTS)
+  if (problem !== null) throw new TypeError(problem)
   for (const [key, value] of Object.entries(rights)) {
-    if (!USER_RIGHTS_KEYS.includes(key))
-      throw new TypeError(`a user has no right ${key}; there are: ${USER_RIGHTS_KEYS.join(', ')}`)
     if (value === undefined) continue
     const isFlag = key === 'retries' || key === 'state' || key === 'worker'
     if (isFlag && typeof value !== 'boolean') throw new TypeError(`${key} must be true or false`)
@@ -91,10 +93,12 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
   ].map((acl) => ({ ...acl, principal: `User:${name}` }))
 }
 
-function toResourcePatterns(resourceType: AclResourceType, names: readonly string[] = []): Resource[] {
-  return names.map((name) =>
-    name !== '*' && name.endsWith('*')
-      ? { resourceType, resourceName: name.slice(0, -1), patternType: 'prefixed' }
-      : { resourceType, resourceName: name, patternType: 'literal' },
-  )
+function toResourcePatterns(resourceType: AclResourceType, names: readonly TopicRef[] = []): Resource[] {
+  return names
+    .map((each) => topicNameOf(each))
+    .map((name) =>
+      name !== '*' && name.endsWith('*')
+        ? { resourceType, resourceName: name.slice(0, -1), patternType: 'prefixed' }
+        : { resourceType, resourceName: name, patternType: 'literal' },
+    )
 }

@@ -6,7 +6,7 @@
  * resumes.
  */
 import { inspect } from 'node:util'
-import { TimeoutError } from '@millrace/client'
+import { processWarnings, TimeoutError, type TopicRef, warnOfUnknownOptions } from '@millrace/client'
 import {
   type AdvanceOptions,
   ClusterView,
@@ -66,8 +66,8 @@ export class RunningSimulation implements Simulation {
     )
   }
 
-  createTopic(name: string, options?: NewTestTopic): Promise<void> {
-    return this.#runInTestProcess(() => this.#view.createTopic(name, options))
+  createTopic(topic: TopicRef, options?: NewTestTopic): Promise<void> {
+    return this.#runInTestProcess(() => this.#view.createTopic(topic, options))
   }
 
   records<Key, Value>(topic: string | ReadTopic<Key, Value>): Promise<TestRecord<Key, Value>[]> {
@@ -91,6 +91,7 @@ export class RunningSimulation implements Simulation {
   }
 
   start(name: string, main: () => unknown, options: ApplicationOptions = {}): void {
+    warnOfUnknownOptions(processWarnings, 'start', options, { restartOnError: true })
     this.#liveMachines.addApplication(name, main, options)
   }
 
@@ -112,10 +113,9 @@ export class RunningSimulation implements Simulation {
     })
   }
 
-  async waitFor(
-    condition: () => unknown,
-    { timeoutMs = WAIT_TIMING.timeoutMs }: WaitOptions = {},
-  ): Promise<void> {
+  async waitFor(condition: () => unknown, options: WaitOptions = {}): Promise<void> {
+    warnOfUnknownOptions(processWarnings, 'waitFor', options, { timeoutMs: true })
+    const { timeoutMs = WAIT_TIMING.timeoutMs } = options
     requireDuration('timeoutMs', timeoutMs)
     const { clock } = this.#liveMachines.test
     const endMs = clock.monoMs() + timeoutMs
@@ -127,6 +127,12 @@ export class RunningSimulation implements Simulation {
   }
 
   chaos(options: ChaosOptions = {}): Promise<void> {
+    warnOfUnknownOptions(processWarnings, 'chaos', options, {
+      durationMs: true,
+      everyMs: true,
+      faults: true,
+      targets: true,
+    })
     return this.#runInTestProcess(() => {
       const { test } = this.#machines
       this.#chaosCount += 1

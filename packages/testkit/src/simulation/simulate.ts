@@ -8,12 +8,15 @@ import { randomInt } from 'node:crypto'
 import { formatBootstrapServers, isSimulating, type Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { platform } from '@millrace/base/node/platform'
+import { processWarnings, warnOfUnknownOptions } from '@millrace/client'
 import { type LoadedConfig, preloadInlineShard, preloadRegistry, registryStarts } from '@millrace/server'
 import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
+import { CLUSTER_OPTIONS } from '../cluster/cluster-options.ts'
 import { nodeIdsWithRole, loadNodeConfig, buildNodeConfigs, planNodeRoles } from '../cluster/node-configs.ts'
 import { requireDuration, requireIntegerInRange } from '../cluster/number-checks.ts'
 import { FetchTracker } from '../cluster/fetch-tracker.ts'
 import { RunTracker } from '../cluster/run-tracker.ts'
+import type { StartOptions } from '../cluster/start-cluster.ts'
 import { watchRealWorld } from '../globals/real-world-watch.ts'
 import { installVirtualGlobals } from '../globals/virtual-globals.ts'
 import { RunningSimulation, type SimulationInfo } from './running-simulation.ts'
@@ -69,6 +72,14 @@ export async function simulate(options: SimulateOptions, test: (sim: Simulation)
         'Test authentication and ACLs with startCluster({ secure: true })',
     )
   }
+  // Options that are shared with `startCluster` may have `secure: false`.
+  warnOfUnknownOptions<SimulateOptions & StartOptions>(processWarnings, 'simulate', options, {
+    ...CLUSTER_OPTIONS,
+    seed: true,
+    runs: true,
+    timeLimitMs: true,
+    secure: true,
+  })
   const { seed = randomInt(SEED_COUNT), runs = 1, timeLimitMs = 600_000 } = options
   requireIntegerInRange('seed', seed, 0, SEED_COUNT - 1)
   requireIntegerInRange('runs', runs, 1, SEED_COUNT)
@@ -84,7 +95,7 @@ export async function simulate(options: SimulateOptions, test: (sim: Simulation)
 
 async function planCluster(options: SimulateOptions): Promise<ClusterPlan> {
   const plan = planNodeRoles(options).map((role) => ({ ...role, listen: `${hostOf(role.id)}:${PORT}` }))
-  const nodes = buildNodeConfigs(plan, { ...DEFAULTS, ...options.config }, '/data')
+  const nodes = buildNodeConfigs(plan, { ...DEFAULTS, ...options.config, ...options.settings }, '/data')
   return {
     brokers: nodeIdsWithRole(plan, 'broker'),
     controllers: nodeIdsWithRole(plan, 'controller'),
