@@ -78,6 +78,7 @@ export type {
   TopicDescription,
   TopicListing,
   TypedPattern,
+  TopicRef,
   TopicSerdes,
   TransactionDescription,
   TransactionListing,

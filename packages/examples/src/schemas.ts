@@ -32,7 +32,7 @@ export async function schemas(print: (line: string) => void = console.log): Prom
   const orders2 = topic(name, { value: registry.avro(ORDER_2) })
   await using shop = new Producer({ bootstrap })
   await using billing = new Consumer({ bootstrap })
-  const all = { from: 'beginning', until: 'end' } as const
+  const all = { from: 'earliest', until: 'end' } as const
   const show = (order: object): void => print(`   billing reads ${inspect({ ...order })}`)
 
   print('1. The shop and billing both have version 1. The first order registers it.')

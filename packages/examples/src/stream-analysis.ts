@@ -80,7 +80,7 @@ export async function streamAnalysis(print: (line: string) => void = console.log
   await using consumer = new Consumer({ bootstrap })
   await using worker = new Worker(job, print)
   for await (const { key, value } of consumer.read(daysOf(job), {
-    from: 'beginning',
+    from: 'earliest',
     signal: worker.failed,
   })) {
     days.set(key, [...(days.get(key) ?? []), value])

@@ -69,14 +69,14 @@ export async function transfers(print: (line: string) => void = console.log): Pr
   await using consumer = new Consumer({ bootstrap })
   const workers = new Workers(bank, print)
   try {
-    const committed = consumer.read(entriesOf(bank), { from: 'beginning', signal: workers.failed }).messages()
+    const committed = consumer.read(entriesOf(bank), { from: 'earliest', signal: workers.failed }).messages()
     for (let count = 0; count < 2 * TRANSFERS; count++) await committed.next()
     await committed.return?.()
   } finally {
     await workers.stop()
   }
 
-  const entries = await Array.fromAsync(consumer.read(entriesOf(bank), { from: 'beginning', until: 'end' }))
+  const entries = await Array.fromAsync(consumer.read(entriesOf(bank), { from: 'earliest', until: 'end' }))
   print(`\nThe handler was called ${workers.calls} times, and ${entries.length} entries are stored.\n`)
   const balances = ACCOUNTS.map((account) => {
     const euros = OPENING_EUROS + sum(entries.filter(({ key }) => key === account).map(({ value }) => value))

@@ -47,7 +47,7 @@ export async function unpaidOrders(print: (line: string) => void = console.log):
 
   await using producer = new Producer({ bootstrap })
   await using consumer = new Consumer({ bootstrap, group: cluster.groupName('shop') })
-  const decided = consumer.read(decisions, { from: 'beginning' }).messages()
+  const decided = consumer.read(decisions, { from: 'earliest' }).messages()
   const show = async (shop: Run, count: number): Promise<void> => {
     for (let shown = 0; shown < count; shown++) {
       const next = await Promise.race([decided.next(), shop.done])

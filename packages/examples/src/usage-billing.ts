@@ -67,7 +67,7 @@ export async function usageBilling(print: (line: string) => void = console.log):
   await using consumer = new Consumer({ bootstrap, group: cluster.groupName('invoicing') })
   const run = consumer.pipeline(invoicing(names))
 
-  const written = consumer.read(invoices, { from: 'beginning' }).messages()
+  const written = consumer.read(invoices, { from: 'earliest' }).messages()
   for (let shown = 0; shown < 3; shown++) {
     const next = await Promise.race([written.next(), run.done])
     if (next?.done === false) print(lineOf(next.value.key, next.value.value))

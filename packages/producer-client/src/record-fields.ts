@@ -9,17 +9,14 @@ const FIELDS = Object.keys({
   partition: true,
   timestamp: true,
   retry: true,
-  // A consumed message, or a copy of it, is a valid record too.
-  topic: true,
-  offset: true,
-  raw: true,
-  signal: true,
-} satisfies Record<keyof ProducerRecord<null, null> | 'topic' | 'offset' | 'raw' | 'signal', true>)
+} satisfies Record<keyof ProducerRecord<null, null>, true>)
 
 export function warnOfUnknownFields(warnings: Warnings, record: object): void {
   // This loop allocates nothing, and the usual fields take only a comparison.
   for (const name in record) {
-    if (name !== 'value' && name !== 'key' && !FIELDS.includes(name))
-      return warnOfUnknownOptions(warnings, 'a record', record, FIELDS)
+    if (name === 'value' || name === 'key' || FIELDS.includes(name)) continue
+    // A record with an offset was read from a topic. It is sent on as it is, so its other fields are no mistake.
+    if (!('offset' in record)) warnOfUnknownOptions(warnings, 'a record', record, FIELDS)
+    return
   }
 }

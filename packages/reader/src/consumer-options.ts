@@ -33,7 +33,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   /**
    * Where to continue when the next offset is not in the log. With `error`, iteration throws an OffsetOutOfRangeError.
    * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
-   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'end'`, else `earliest`.
+   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'latest'`, else `earliest`.
    */
   readonly offsetReset?: OffsetReset | 'beginning' | 'end' | undefined
   /**

@@ -59,7 +59,7 @@ export interface ReaderContext {
  *
  * @example
  * ```ts
- * const reader = consumer.read(flights, { from: 'beginning', until: 'end' })
+ * const reader = consumer.read(flights, { from: 'earliest', until: 'end' })
  * for await (const { key, value, offset } of reader) console.log(offset, key, value.delay)
  * ```
  */
@@ -189,7 +189,7 @@ export class Reader<
   }
 
   /**
-   * Finds the partitions now instead of at the first message. With `from: 'end'`, the reader then misses no later record.
+   * Finds the partitions now instead of at the first message. With `from: 'latest'`, the reader then misses no later record.
    *
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic that is not waited for, ConfigError for a
    * missing partition

@@ -1567,7 +1567,7 @@ describe('options', () => {
     [null as never],
   ])('a start at %j is refused', (from) => {
     expect(() => new Consumer({ bootstrap: 'localhost' }).read('t', { from })).toThrow(
-      "from must be 'beginning', 'end'",
+      "from must be 'earliest', 'latest'",
     )
   })
 })

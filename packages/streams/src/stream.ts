@@ -180,9 +180,13 @@ export class Stream<Key, Value> {
   }
 
   /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
-  aggregate<Sum>(
+  aggregate<Sum, Window = undefined, Initial = undefined>(
     name: string,
-    options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>,
+    options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum> & {
+      readonly window?: Window
+      readonly initial?: Initial
+    },
+    ...skip: SkipOverloadIf<[Window, Initial], [undefined, object]>
   ): Stream<Key, WindowResult<Sum>>
   /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
   aggregate<Sum, Window = undefined>(

@@ -129,12 +129,8 @@ export class Admin {
     options: ValidateOptions = {},
   ): Promise<void> {
     const scope = this.#scope('createPartitions', options)
-    return createPartitions(
-      this.#cluster,
-      withTopicNames(topics, 'name'),
-      options.validateOnly ?? false,
-      scope,
-    )
+    const named = withTopicNames(topics, 'name')
+    return createPartitions(this.#cluster, named, options.validateOnly ?? false, scope)
   }
 
   /**
@@ -184,12 +180,8 @@ export class Admin {
   ): Promise<void> {
     const { allowReplicationFactorChange = true } = options
     const scope = this.#scope('alterPartitionReassignments', options)
-    return alterPartitionReassignments(
-      this.#cluster,
-      withTopicNames(reassignments),
-      allowReplicationFactorChange,
-      scope,
-    )
+    const named = withTopicNames(reassignments)
+    return alterPartitionReassignments(this.#cluster, named, allowReplicationFactorChange, scope)
   }
 
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
@@ -219,12 +211,8 @@ export class Admin {
     options: ValidateOptions = {},
   ): Promise<void> {
     const scope = this.#scope('alterConfigs', options)
-    return alterConfigs(
-      this.#cluster,
-      withTopicNames(alterations, 'name'),
-      options.validateOnly ?? false,
-      scope,
-    )
+    const named = withTopicNames(alterations, 'name')
+    return alterConfigs(this.#cluster, named, options.validateOnly ?? false, scope)
   }
 
   /** Sets all configs of each resource in one step. Configs that are not named return to their defaults. */

@@ -10,7 +10,7 @@ import { resultOrError } from '../cluster/batch-operation.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
 export interface DeleteRecordsTarget extends TopicPartition {
-  /** Records below this offset are deleted. `end` deletes all current records. */
+  /** Records below this offset are deleted. `end` or `latest` deletes all current records. */
   readonly before: number | 'end' | 'latest'
   /** If the name now belongs to a topic with another id, nothing is deleted. @unpublished */
   readonly topicId?: string | null | undefined

@@ -351,7 +351,7 @@ describe('an admin call from JavaScript', () => {
     ['alterConfigs', [{ resources: [] }], 'alterConfigs takes a list'],
     ['alterGroupOffsets', ['billing', [{ ...place, offset: '1' }]], 'offset: 42'],
     ['deleteRecords', [[{ ...place, before: '1' }]], 'not the string "1"'],
-    ['listOffsets', [[{ ...place, at: 'earliest' }]], "at must be 'beginning', 'end'"],
+    ['listOffsets', [[{ ...place, at: 'start' }]], "at must be 'earliest', 'latest'"],
   ] as const)('%s with %j says what it takes', async (method, given, message) => {
     const { fake, admin } = await rig()
     fake.createTopic('flights')

@@ -47,7 +47,7 @@ it('a user counts as deleted if the answer to an earlier try was lost', async ()
 const READ = { principal: 'User:a', operation: 'read', resourceType: 'topic', resourceName: 't' } as const
 
 it.each<[string, (admin: Admin) => Promise<unknown>]>([
-  ['has no field "topic"', (admin) => admin.deleteAcls([{ topic: 'orders' } as never])],
+  ['has no option topic', (admin) => admin.deleteAcls([{ topic: 'orders' } as never])],
   ['must be an object', (admin) => admin.deleteAcls([null as never])],
   ['must be one of all, read', (admin) => admin.deleteAcls([{ operation: 'READ' as never }])],
   [
@@ -79,7 +79,7 @@ it.each<[string, (admin: Admin) => Promise<unknown>]>([
   ['from 4096', (admin) => admin.setScramUsers([{ name: 'a', password: 'b', iterations: 10 }])],
   ['mechanisms must list', (admin) => admin.deleteScramUsers(['a'], { mechanisms: [] })],
   [
-    'has no field "client"',
+    'has no option client',
     (admin) => admin.alterClientQuotas([{ entity: { user: 'a', client: 'b' } as never, quotas: {} }]),
   ],
   ['takes a list such as', (admin) => admin.alterClientQuotas([{ user: 'a' } as never])],

@@ -150,7 +150,7 @@ export interface WorkOptions extends HandlerOptions {
   /** What happens to a job when its retries are used up. Default `dead-letter`. */
   readonly onFailure?: Disposal | undefined
   /**
-   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
+   * Where the group starts in a topic that it has never read. Default `earliest`. With `latest`, partitions that are added
    * later start at their beginning, and so do topics that are created while a worker runs.
    */
   readonly from?: 'earliest' | 'latest' | 'beginning' | 'end' | undefined

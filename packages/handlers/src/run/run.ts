@@ -100,7 +100,7 @@ export class Run implements AsyncDisposable {
 
   /**
    * Resolves when the run has started: the retry and dead-letter topics exist, and the member has its first partitions and has
-   * restored their state. With `from: 'end'`, every message written to those partitions afterwards is delivered. Also resolves if
+   * restored their state. With `from: 'latest'`, every message written to those partitions afterwards is delivered. Also resolves if
    * the run is closed before it has started.
    *
    * If the start fails, it rejects with the same error as `done`. You then don't need to catch the rejection of `done` as well.

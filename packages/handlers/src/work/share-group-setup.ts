@@ -268,14 +268,14 @@ async function startAtEnd(setup: ShareGroupSetup, isNew: boolean): Promise<void>
     const ends = await admin.listOffsets(queries, { isolationLevel, signal })
     await setStartOffsets(setup, ends, topicIds)
     for (const { topic } of ends.filter(({ offset }) => !isNew && offset > 0)) {
-      const text = `group ${group} has no start offset in ${topic}, so from: 'end' skips the jobs in it. If the topic was created or recreated while no worker ran, reset the group's offsets to handle them`
+      const text = `group ${group} has no start offset in ${topic}, so from: 'latest' skips the jobs in it. If the topic was created or recreated while no worker ran, reset the group's offsets to handle them`
       cluster.warnings.warn(`work:from:${group}:${topic}`, text)
     }
   } catch (error) {
     if (!(error instanceof BrokerError && error.code === 'NON_EMPTY_GROUP')) throw error
     // Another worker that started at the same time may have set them.
     for (const topic of await findUnreadTopics(setup)) {
-      const text = `group ${group} reads ${topic} from its beginning despite from: 'end', because start offsets can't be set while the group has members`
+      const text = `group ${group} reads ${topic} from its beginning despite from: 'latest', because start offsets can't be set while the group has members`
       cluster.warnings.warn(`work:from:${group}:${topic}`, text)
     }
   }

@@ -276,7 +276,7 @@ describe('work fails with the remedy', () => {
   it.each([
     [{ order: 'key' }, 'in no order'],
     [{ onFailure: 'stop' }, "can't stop at a failed job"],
-    [{ from: { offset: 5 } }, "from must be 'beginning' or 'end'"],
+    [{ from: { offset: 5 } }, "from must be 'earliest' or 'latest'"],
   ])('for the options %j', (options, text) => {
     const consumer = new Consumer({ bootstrap: '127.0.0.1:1', group: 'billing' })
     expect(() => consumer.work('orders', () => undefined, options)).toThrow(text)

@@ -54,8 +54,8 @@ export interface GroupOptions {
 /** Options of `consumer.subscribe`. */
 export interface SubscribeOptions {
   /**
-   * Where a partition starts if the group has no offset for it. Default `beginning`, so that a new group skips nothing.
-   * With `end`, topics and partitions that appear while the member runs start at their beginning.
+   * Where a partition starts if the group has no offset for it. Default `earliest`, so that a new group skips nothing.
+   * With `latest`, topics and partitions that appear while the member runs start at their beginning.
    */
   readonly from?: Position | undefined
   /**

@@ -54,7 +54,7 @@ export class GroupReader<
   }
 
   /**
-   * Joins the group now instead of at the first message. Resolves once the first assignment arrives. With `from: 'end'`, every
+   * Joins the group now instead of at the first message. Resolves once the first assignment arrives. With `from: 'latest'`, every
    * record produced to the assigned partitions after that is delivered.
    */
   connect(): Promise<void> {

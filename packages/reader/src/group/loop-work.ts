@@ -37,7 +37,7 @@ export class LoopWork implements GroupWork {
     const { topic } = this.held.add(new AssignedPartition(start))
     const { cluster, subscription } = this.member.options
     if (!start.cursor.startsNearEnd || subscription.commit !== 'manual') return
-    const message = `the group has no offset for a partition of ${topic}, and has from: 'end'. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
+    const message = `the group has no offset for a partition of ${topic}, and has from: 'latest'. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
     cluster.warnings.warn(`loose-end:${topic}`, message, { topic })
   }
 
