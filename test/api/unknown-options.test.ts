@@ -248,6 +248,11 @@ it("a transform's output warns of an unknown field", async () => {
   expect(optionWarnings()).toEqual(['a record has no option haeders, and ignores it: did you mean headers?'])
 })
 
+it('an unknown type of election causes a warning', async () => {
+  await admin().electLeaders('UNCLEAN', null)
+  expect(warnings).toEqual([expect.stringContaining(`treats "UNCLEAN" as 'preferred'`)])
+})
+
 it('a record that was read from a topic can be sent on without a warning', async () => {
   await producer().send('originals', record)
   const [read] = await cluster.records('originals')

@@ -164,4 +164,4 @@ export type {
   SerdeSite,
 } from './serde/registration.ts'
 export { findConfiguredDeadLetterTopic } from './admin/dead-letter-topic.ts'
-export type { SkipOverloadIf } from './skip-overload.ts'
+export type { RawIfNamed, SkipOverloadIf, TopicName, TopicPattern } from './signature-types.ts'

@@ -1,6 +1,6 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
 import { CALL_OPTIONS, ClosedError, ConfigError, rawTopic } from '@millrace/client'
-import type { CallOptions, SkipOverloadIf, TypedPattern } from '@millrace/client'
+import type { CallOptions, SkipOverloadIf, TopicName, TopicPattern, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
   FEED_HOST,
@@ -61,16 +61,15 @@ import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 
 type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>
-type Bytes = Buffer | null
 /** The topics of `read` and `work`: names, typed topics of one type, or several of different types. */
-type NamedTopics<Key, Value, Topics> =
+type NamedTopics<Key, Value, Topics, Named> =
   | (Topics & SeveralTopics)
-  | OneOrMore<string>
+  | OneOrMore<TopicName<Named>>
   | OneOrMore<ConsumedTopic<Key, Value>>
 /** The topics of the calls that also take patterns. */
-type SubscribedTopics<Key, Value, Topics> =
+type SubscribedTopics<Key, Value, Topics, Named> =
   | (Topics & SeveralTopics)
-  | OneOrMore<string | RegExp>
+  | OneOrMore<TopicName<Named> | TopicPattern<Named>>
   | OneOrMore<TypedTopics<Key, Value>>
 type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
 
@@ -140,14 +139,14 @@ export class Consumer {
    * consumer.read([flights, trips], { from: JSON.parse(await load()) })
    * ```
    */
-  read<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
-    topics: NamedTopics<Key, Value, Topics>,
+  read<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(
+    topics: NamedTopics<Key, Value, Topics, Named>,
     options: ReadOptions,
   ): Reader<
-    ReadKey<Topics, Key>,
-    ReadValue<Topics, Value>,
-    ReadMessage<Topics, Key, Value>,
-    ReadBatch<Topics, Key, Value>
+    ReadKey<Topics, Named, Key>,
+    ReadValue<Topics, Named, Value>,
+    ReadMessage<Topics, Named, Key, Value>,
+    ReadBatch<Topics, Named, Key, Value>
   >
   read<Key, Value>(
     topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
@@ -246,14 +245,14 @@ export class Consumer {
    * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
    * ```
    */
-  subscribe<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
-    topics: SubscribedTopics<Key, Value, Topics>,
+  subscribe<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(
+    topics: SubscribedTopics<Key, Value, Topics, Named>,
     options?: SubscribeOptions,
   ): GroupReader<
-    ReadKey<Topics, Key>,
-    ReadValue<Topics, Value>,
-    ReadMessage<Topics, Key, Value>,
-    ReadBatch<Topics, Key, Value>
+    ReadKey<Topics, Named, Key>,
+    ReadValue<Topics, Named, Value>,
+    ReadMessage<Topics, Named, Key, Value>,
+    ReadBatch<Topics, Named, Key, Value>
   >
   subscribe<Key, Value>(
     topics: OneOrMore<string | RegExp | TypedTopics<Key, Value>>,
@@ -302,10 +301,18 @@ export class Consumer {
    * await billing.done
    * ```
    */
-  run<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
-    topics: SubscribedTopics<Key, Value, Topics>,
-    handler: Handler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
-    options?: RunOptions<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+  run<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(
+    topics: SubscribedTopics<Key, Value, Topics, Named>,
+    handler: Handler<
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
+    >,
+    options?: RunOptions<
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
+    >,
   ): Run
   run(topics: AnyTopics, handler: unknown, options: object = {}): Run {
     return this.#core.startRun('run', topics, handler, options)
@@ -331,9 +338,13 @@ export class Consumer {
    * await mailer.done
    * ```
    */
-  work<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
-    topics: NamedTopics<Key, Value, Topics>,
-    handler: JobHandler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+  work<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(
+    topics: NamedTopics<Key, Value, Topics, Named>,
+    handler: JobHandler<
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
+    >,
     options?: WorkOptions,
   ): Run
   work(topics: AnyTopics, handler: unknown, options: object = {}): Run {
@@ -355,13 +366,17 @@ export class Consumer {
    *
    * @example consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })
    */
-  runBatches<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
-    topics: SubscribedTopics<Key, Value, Topics>,
-    handler: BatchHandler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+  runBatches<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(
+    topics: SubscribedTopics<Key, Value, Topics, Named>,
+    handler: BatchHandler<
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
+    >,
     options?: RunBatchesOptions<
-      ReadKey<Topics, Key>,
-      ReadValue<Topics, Value>,
-      ReadMessage<Topics, Key, Value>
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
     >,
   ): Run
   runBatches(topics: AnyTopics, handler: unknown, options: object = {}): Run {
@@ -392,13 +407,17 @@ export class Consumer {
    * await billing.done
    * ```
    */
-  transform<Key = Bytes, Value = Bytes, const Topics extends TopicList = []>(
-    topics: SubscribedTopics<Key, Value, Topics>,
-    handler: StateHandler<ReadKey<Topics, Key>, ReadValue<Topics, Value>, ReadMessage<Topics, Key, Value>>,
+  transform<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(
+    topics: SubscribedTopics<Key, Value, Topics, Named>,
+    handler: StateHandler<
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
+    >,
     options?: TransformOptions<
-      ReadKey<Topics, Key>,
-      ReadValue<Topics, Value>,
-      ReadMessage<Topics, Key, Value>
+      ReadKey<Topics, Named, Key>,
+      ReadValue<Topics, Named, Value>,
+      ReadMessage<Topics, Named, Key, Value>
     >,
   ): Run
   transform(topics: AnyTopics, handler: unknown, options: object = {}): Run {

@@ -91,6 +91,50 @@ it('a name gives bytes, whatever the program expects', () => {
   consumer.read('orders', START) satisfies Reader<number, Order>
 })
 
+it('a generic call among the arguments sees the types of a name or a pattern', () => {
+  const logged = <Item>(handler: (message: Item) => void) => handler
+  const load = <Value>(): Value => null as Value
+  consumer.run(
+    'orders',
+    logged((message) => expectTypeOf(message).toEqualTypeOf<Message<Bytes, Bytes>>()),
+  )
+  consumer.run(
+    [/^o/],
+    logged((message) => expectTypeOf(message).toEqualTypeOf<Message<Bytes, Bytes>>()),
+  )
+  consumer.run(
+    orders,
+    logged((message) => expectTypeOf(message).toEqualTypeOf<Message<number, Order>>()),
+  )
+  consumer.run(
+    [orders, refunds],
+    logged((message) => message.topic === 'orders' && message.value.price),
+  )
+  void producer.send('orders', { value: load() })
+  void producer.send(orders, { key: 1, value: load() })
+  void producer.sendMany('orders', load())
+})
+
+it('a name can be generic, a union or untyped', () => {
+  const use = <Name extends string>(
+    name: Name,
+    either: 'a' | 'b',
+    mixed: string | RegExp,
+    untyped: ReturnType<typeof JSON.parse>,
+  ) => {
+    expectTypeOf(consumer.read(name, START)).toEqualTypeOf<Reader<Bytes, Bytes>>()
+    expectTypeOf(consumer.read(either, START)).toEqualTypeOf<Reader<Bytes, Bytes>>()
+    consumer.run(mixed, (message) => expectTypeOf(message).toEqualTypeOf<Message<Bytes, Bytes>>())
+    consumer.run(untyped, (message) => expectTypeOf(message).toEqualTypeOf<Message<Bytes, Bytes>>())
+    return [
+      producer.send(name, { value: 'a' }),
+      producer.send(`${name}.dlq`, { value: null }),
+      producer.send(untyped, { value: { price: 1 } }),
+    ]
+  }
+  void use
+})
+
 it('utility types see the most general signature', () => {
   expectTypeOf<ReturnType<Consumer['read']>>().toEqualTypeOf<Reader<unknown, unknown>>()
   expectTypeOf<Parameters<Consumer['run']>[1]>().toExtend<Handler<unknown, unknown>>()

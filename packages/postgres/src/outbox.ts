@@ -11,7 +11,7 @@ import {
   warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
-import type { CallOptions, ClientOptions, RawInput, Topic, TracingOptions } from '@millrace/client'
+import type { CallOptions, ClientOptions, RawInput, Topic, TopicName, TracingOptions } from '@millrace/client'
 import { requireTopicName } from '@millrace/handlers'
 import { hashPartition, Producer } from '@millrace/producer-client'
 import type { ProducerRecord, ScheduleOptions, ScheduleResult } from '@millrace/producer-client'
@@ -25,7 +25,7 @@ import {
   resolveTiming,
   tracedSend,
 } from '@millrace/producer-client/scheduling'
-import type { CallFields, ScheduledRecord } from '@millrace/producer-client/scheduling'
+import type { CallFields, RecordFor, ScheduledRecord } from '@millrace/producer-client/scheduling'
 import { isPool, requireDatabase } from './database.ts'
 import type { Sql } from './database.ts'
 import { toRow } from './outbox-row.ts'
@@ -102,10 +102,10 @@ export class Outbox {
    *
    * @throws SerdeError; MillraceError `MESSAGE_TOO_LARGE`; ConfigError for a pool or a missing table; the driver's errors
    */
-  send<Key = RawInput, Value = RawInput>(
+  send<Key, Value, Named = never>(
     sql: Sql,
-    topic: string | Topic<unknown, unknown, Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
+    topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>,
+    record: RecordFor<Named, Key, Value>,
   ): Promise<void>
   async send(sql: Sql, topic: AnyTopic, record: RawRecord): Promise<void> {
     requireConnection(sql)
@@ -118,10 +118,10 @@ export class Outbox {
    *
    * @throws ConfigError for an invalid time; the errors of `send`
    */
-  schedule<Key = RawInput, Value = RawInput>(
+  schedule<Key, Value, Named = never>(
     sql: Sql,
-    topic: string | Topic<unknown, unknown, Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
+    topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>,
+    record: RecordFor<Named, Key, Value>,
     options: Omit<ScheduleOptions, keyof CallOptions>,
   ): Promise<ScheduleResult>
   async schedule(sql: Sql, topic: AnyTopic, record: RawRecord, options: Timing): Promise<ScheduleResult> {
@@ -148,9 +148,9 @@ export class Outbox {
   }
 
   /** The column values that `send` would insert, for an ORM's own insert into `NAME_outbox`. @throws SerdeError; MillraceError `MESSAGE_TOO_LARGE` */
-  row<Key = RawInput, Value = RawInput>(
-    topic: string | Topic<unknown, unknown, Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
+  row<Key, Value, Named = never>(
+    topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>,
+    record: RecordFor<Named, Key, Value>,
   ): Promise<OutboxRow>
   async row(topic: AnyTopic, record: RawRecord): Promise<OutboxRow> {
     return await this.#encode(topic, record, async (name, encoded) => toRow(name, encoded))

@@ -1,5 +1,6 @@
 /** The public types of produced records and their results. */
 import type { Offset, TimestampMs } from '@millrace/base'
+import type { RawIfNamed, RawInput } from '@millrace/client'
 import type { JobRetryOptions } from './job-retry.ts'
 
 /** An object, a `Map`, fetch's `Headers`, or a consumed message's headers. Pass a list to repeat a header name. */
@@ -39,6 +40,16 @@ export type ProducerRecord<Key, Value> = RecordFields<Value> &
 export type BulkRecords<Key, Value> =
   | Iterable<ProducerRecord<Key, Value>>
   | AsyncIterable<ProducerRecord<Key, Value>>
+
+/** The record that a call takes: of raw input for a topic's name, and of `Key` and `Value` for a typed topic. */
+export type RecordFor<Named, Key, Value> = NoInfer<
+  ProducerRecord<RawIfNamed<Named, RawInput, Key>, RawIfNamed<Named, RawInput, Value>>
+>
+
+/** Like `RecordFor`, for `sendMany`. */
+export type RecordsFor<Named, Key, Value> = NoInfer<
+  BulkRecords<RawIfNamed<Named, RawInput, Key>, RawIfNamed<Named, RawInput, Value>>
+>
 
 /** Where a record was stored. */
 export interface RecordResult {

@@ -14,13 +14,19 @@ import {
   warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
-import type { CallOptions, Cluster, RawInput } from '@millrace/client'
+import type { CallOptions, Cluster, RawInput, TopicName } from '@millrace/client'
 import { checkCompressionSupport, CompressionType } from '@millrace/record'
 import { SendPipeline } from './send-pipeline.ts'
 import type { SendPipelineOptions } from './send-pipeline.ts'
 import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
-import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
+import type {
+  ProducerRecord,
+  RecordFor,
+  RecordResult,
+  RecordsFor,
+  SendManyResult,
+} from './producer-record.ts'
 import { ScheduleHandler } from './schedule/schedule-handler.ts'
 import type { ScheduleOptions, ScheduleResult } from './schedule/schedule-options.ts'
 import type { Transaction } from './transaction/transaction.ts'
@@ -120,12 +126,13 @@ export class Producer {
    * @throws SerdeError; BrokerError when it was rejected; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
    * without buffer space or metadata; the signal's reason. After an abort the record may still be stored.
    */
-  send<Key = RawInput, Value = RawInput>(
-    topic: string | ProducedTopic<Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
+  send<Key, Value, Named = never>(
+    topic: TopicName<Named> | ProducedTopic<Key, Value>,
+    record: RecordFor<Named, Key, Value>,
     options?: CallOptions,
   ): Promise<RecordResult> {
-    return this.#sendHandler.send(this.#pipeline, topic, record, options)
+    // The casts here and below are safe, because the signature has checked the record against the topic.
+    return this.#sendHandler.send(this.#pipeline, topic as string, record as never, options)
   }
 
   /**
@@ -140,12 +147,12 @@ export class Producer {
    * await producer.sendMany(flights, rows.map((row) => ({ key: row.origin, value: row })))
    * ```
    */
-  async sendMany<Key = RawInput, Value = RawInput>(
-    topic: string | ProducedTopic<Key, Value>,
-    records: NoInfer<BulkRecords<Key, Value>>,
+  async sendMany<Key, Value, Named = never>(
+    topic: TopicName<Named> | ProducedTopic<Key, Value>,
+    records: RecordsFor<Named, Key, Value>,
     options: Pick<CallOptions, 'signal'> = {},
   ): Promise<SendManyResult> {
-    return await this.#sendHandler.sendMany(this.#pipeline, topic, records, options)
+    return await this.#sendHandler.sendMany(this.#pipeline, topic as string, records as never, options)
   }
 
   /**
@@ -161,12 +168,11 @@ export class Producer {
    * await producer.schedule(reports, { value }, { id: 'report-2031', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
-  schedule<Key = RawInput, Value = RawInput>(
-    topic: string | ProducedTopic<Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
+  schedule<Key, Value, Named = never>(
+    topic: TopicName<Named> | ProducedTopic<Key, Value>,
+    record: RecordFor<Named, Key, Value>,
     options: ScheduleOptions,
   ): Promise<ScheduleResult> {
-    // The casts are safe, because the signature has checked the record against the topic.
     return this.#schedules().schedule(this.#pipeline, topic as string, record as never, options)
   }
 

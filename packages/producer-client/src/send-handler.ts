@@ -389,7 +389,7 @@ function parseTimestamp({ timestamp }: { readonly timestamp?: number | Date | un
 }
 
 function resolveTopic<Key, Value>(topic: string | ProducedTopic<Key, Value>): ProducedTopic<Key, Value> {
-  // The cast is safe: with a topic name, `Key` and `Value` default to `RawInput`, which the raw topic takes.
+  // The cast is safe: with a topic name, the public signatures accept only raw records, which the raw topic takes.
   return typeof topic === 'string' ? (rawTopic(topic) as unknown as ProducedTopic<Key, Value>) : topic
 }
 

@@ -1,5 +1,5 @@
 /** The types of what readers deliver, derived from the topics that they read. */
-import type { Topic } from '@millrace/client'
+import type { RawIfNamed, Topic } from '@millrace/client'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message } from './message.ts'
 
@@ -31,19 +31,31 @@ type IfSeveral<Topics, Several, Otherwise> = {
   readonly other: Otherwise
 }[Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other']
 
-/** What a call reads: the union over a tuple of several `Topics`, or else the types of its one topic. */
-export type ReadKey<Topics extends TopicList, Key> = IfSeveral<Topics, KeyOf<Topics[number]>, Key>
+/**
+ * What a call reads: the union over a tuple of several `Topics`, bytes for names and patterns, or else the types of its typed topics.
+ */
+export type ReadKey<Topics extends TopicList, Named, Key> = IfSeveral<
+  Topics,
+  KeyOf<Topics[number]>,
+  OrBytes<Named, Key>
+>
 
-export type ReadValue<Topics extends TopicList, Value> = IfSeveral<Topics, ValueOf<Topics[number]>, Value>
+export type ReadValue<Topics extends TopicList, Named, Value> = IfSeveral<
+  Topics,
+  ValueOf<Topics[number]>,
+  OrBytes<Named, Value>
+>
 
-export type ReadMessage<Topics extends TopicList, Key, Value> = IfSeveral<
+export type ReadMessage<Topics extends TopicList, Named, Key, Value> = IfSeveral<
   Topics,
   MessageOf<Topics[number]>,
-  Message<Key, Value>
+  Message<OrBytes<Named, Key>, OrBytes<Named, Value>>
 >
 
-export type ReadBatch<Topics extends TopicList, Key, Value> = IfSeveral<
+export type ReadBatch<Topics extends TopicList, Named, Key, Value> = IfSeveral<
   Topics,
   BatchOf<Topics[number]>,
-  MessageBatch<Key, Value>
+  MessageBatch<OrBytes<Named, Key>, OrBytes<Named, Value>>
 >
+
+type OrBytes<Named, Typed> = RawIfNamed<Named, Buffer | null, Typed>

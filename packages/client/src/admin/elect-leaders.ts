@@ -39,6 +39,10 @@ export async function electLeaders(
   partitions: readonly TopicPartition[] | null,
   scope: CallScope,
 ): Promise<ElectionOutcome[]> {
+  if (!Object.hasOwn(ELECTION_TYPE, type)) {
+    const text = `electLeaders takes the type 'preferred' or 'unclean', and treats ${JSON.stringify(type)} as 'preferred'`
+    cluster.warnings.warn('option:electLeaders:type', text)
+  }
   const chunkResults: ElectionResults[] = []
   for (const part of partitions === null ? [null] : splitIntoRequests(partitions))
     chunkResults.push(await sendElectLeaders(cluster, type, part, scope))

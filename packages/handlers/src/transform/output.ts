@@ -1,6 +1,7 @@
 /** How applications write a transform's output. */
-import type { RawInput, Topic } from '@millrace/client'
-import type { Compression, PartitionerOption, ProducerRecord } from '@millrace/producer-client'
+import type { Topic, TopicName } from '@millrace/client'
+import type { Compression, PartitionerOption } from '@millrace/producer-client'
+import type { RecordFor } from '@millrace/producer-client/scheduling'
 
 /** Collects the records of one attempt. They are written only if the attempt succeeds. */
 export interface Output {
@@ -8,9 +9,9 @@ export interface Output {
    * Encodes and copies the record at once.
    * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
    */
-  send<Key = RawInput, Value = RawInput>(
-    topic: string | Topic<unknown, unknown, Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
+  send<Key, Value, Named = never>(
+    topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>,
+    record: RecordFor<Named, Key, Value>,
   ): void
 }
 
