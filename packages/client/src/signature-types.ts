@@ -12,8 +12,13 @@ export type TopicPattern<Probe> = RegExp | { readonly lastIndex: Probe }
 /**
  * `Raw` if the call has a `TopicName` or `TopicPattern`, and otherwise `Typed`. A default for `Typed` is not enough, because the
  * compiler ignores defaults while it checks a generic call among the arguments, as in `run('orders', webhook(options))`.
+ * `Probe` is `unknown` in utility types such as `Parameters`.
  */
-export type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : Raw
+export type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never]
+  ? Typed
+  : unknown extends Probe
+    ? Typed
+    : Raw
 
 /**
  * The type of an overload's rest parameter. If `Probe` matches, the overload needs one more argument, so the compiler skips it.
