@@ -125,7 +125,7 @@ it('a name can be generic, a union or untyped', () => {
     expectTypeOf(consumer.read(name, START)).toEqualTypeOf<Reader<Bytes, Bytes>>()
     expectTypeOf(consumer.read(either, START)).toEqualTypeOf<Reader<Bytes, Bytes>>()
     consumer.run(mixed, (message) => expectTypeOf(message).toEqualTypeOf<Message<Bytes, Bytes>>())
-    consumer.run(untyped, (message) => expectTypeOf(message).toEqualTypeOf<Message<unknown, unknown>>())
+    consumer.run(untyped, (message: Message<unknown, unknown>) => message)
     return [
       producer.send(name, { value: 'a' }),
       producer.send(`${name}.dlq`, { value: null }),

@@ -59,7 +59,7 @@ export function resolveEndpoint(options: WebhookOptions<never>): Endpoint {
   })
   if (problem !== null)
     throw new ConfigError(
-      `${problem}${problem.endsWith('?') ? '' : '.'} Options of the run come after it: run(topic, webhook({ url, secret }), { concurrency: 8 })`,
+      `${problem} (options of the run come after it, as in run(topic, webhook({ url, secret }), { concurrency: 8 }))`,
     )
   if (options.body !== undefined && typeof options.body !== 'function')
     throw new ConfigError('body must be a function, such as ({ value }) => value')
