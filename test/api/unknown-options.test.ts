@@ -248,6 +248,15 @@ it("a transform's output warns of an unknown field", async () => {
   expect(optionWarnings()).toEqual(['a record has no option haeders, and ignores it: did you mean headers?'])
 })
 
+it("the clients' own calls cause no warning", async () => {
+  const counts = store('counts', json())
+  await producer().schedule('reminders', { key: 'a', value: 'a' }, { delayMs: 1 })
+  const remind = (message, output, { state }) => (state.set(counts, 1), output.send('reminded', message))
+  consumer().transform('reminders', remind, { stores: [counts] })
+  await cluster.waitForRecords('reminded', 1, { timeoutMs: WAIT_MS })
+  expect(optionWarnings()).toEqual([])
+})
+
 it('an unknown type of election causes a warning', async () => {
   await admin().electLeaders('UNCLEAN', null)
   expect(warnings).toEqual([expect.stringContaining(`treats "UNCLEAN" as 'preferred'`)])

@@ -32,7 +32,7 @@ it.each([
   [{ headers: { a: 'hunter2é' } }, 'one line of ASCII'],
   [{ headers: { a: undefined } }, 'one line of ASCII'],
   [{ body: 'hunter2' }, 'must be a function'],
-  [{ concurrency: 8 }, 'Options of the run come after it'],
+  [{ concurrency: 8 }, 'options of the run come after it'],
 ])('%o is rejected without being quoted', (wrong, text) => {
   const resolve = () => resolveEndpoint({ ...VALID, ...wrong } as never)
   expect(resolve).toThrow(ConfigError)

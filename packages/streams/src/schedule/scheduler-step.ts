@@ -45,9 +45,12 @@ import {
   parseTimer,
 } from './stored-entries.ts'
 
+/** A symbol, because a producer warns of a record's unknown fields. */
+const SOURCE = Symbol('source')
+
 /** A record for the target, with what its dead letter would need. */
 export interface Delivery extends ScheduledRecord {
-  readonly source: { readonly id: string; readonly dueMs: number; readonly offset: number }
+  readonly [SOURCE]: { readonly id: string; readonly dueMs: number; readonly offset: number }
 }
 
 export interface FailedCall extends CallFields {
@@ -226,7 +229,7 @@ export class SchedulerStep extends Step {
    * schedule or a later message.
    */
   toFailedCall(delivery: Delivery, partition: number, error: unknown): FailedCall {
-    const { id, dueMs, offset } = delivery.source
+    const { id, dueMs, offset } = delivery[SOURCE]
     const suffix = `@${dueMs}`
     return {
       ...encodeCall({ at: dueMs }, delivery),
@@ -260,7 +263,7 @@ export class SchedulerStep extends Step {
       { key: ID_HEADER, value: toRecordBytes(id) },
       { key: DUE_HEADER, value: String(dueMs) },
     ]
-    const delivery: Delivery = { ...message, headers, source: { id, dueMs, offset: pending.offset } }
+    const delivery: Delivery = { ...message, headers, [SOURCE]: { id, dueMs, offset: pending.offset } }
     context.write(this.#target, delivery, stored.length)
   }
 

@@ -113,7 +113,7 @@ function validateStores(stores: readonly Store<unknown, never>[]): void {
     given.some((each) => typeof (each as Store<unknown> | null)?.ttlMs !== 'number')
   )
     throw new ConfigError("stores must be a list of stores, such as [store('balances', json())]")
-  for (const each of stores) checkedStore(each.name, each.serde, each)
+  for (const each of stores) checkedStore(each.name, each.serde, { ttlMs: each.ttlMs })
   if (stores.length > STORES_MAX)
     throw new ConfigError(
       `a transform or step may have ${STORES_MAX} stores, not ${stores.length}: keep several values in one`,
