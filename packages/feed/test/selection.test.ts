@@ -41,7 +41,7 @@ it.each([
   [{ key: undefined, ...ALL }, "key is undefined: check the user's session"],
   [{ key: null }, 'key is null'],
   [{ key: 7 }, "does not fit the topic's key serde: expected a string"],
-  [{ keys: ['ada'], ...ALL }, 'not keys'],
+  [{ keys: ['ada'], ...ALL }, 'has no option keys'],
   [{ filter: true }, 'must be functions'],
   [{ filter: async () => false }, "can't be asynchronous"],
   [{ filter: () => Promise.reject(new Error('no database')) }, "can't be asynchronous"],
