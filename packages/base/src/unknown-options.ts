@@ -21,9 +21,11 @@ interface OptionWarnings {
  * Our options, each with the names that kafkajs, BullMQ, Java's clients and other functions of ours have for it. The first entry that
  * begins with an option of the function is suggested. Names that differ only by a unit or a few letters need no entry.
  */
-const OTHER_NAMES: Readonly<Record<string, string>> = {
+type OtherNames = Readonly<Record<string, string>>
+
+/** Only the names that a producer needs, or that several packages share, because this table is in every producer's bundle. */
+const OTHER_NAMES: OtherNames = {
   bootstrap: 'brokers bootstrapServers bootstrapBrokers metadataBrokerList connection',
-  group: 'groupId',
   log: 'logger logLevel logCreator',
   connectTimeoutMs: 'connectionTimeout',
   enableIdempotence: 'idempotent',
@@ -33,41 +35,15 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   batchBytes: 'batchSize',
   bufferBytes: 'bufferMemory',
   requestBytesMax: 'maxRequestSize',
-  maxWaitMs: 'maxWaitTimeInMs fetchMaxWaitMs',
-  partitionMaxBytes: 'maxBytesPerPartition maxPartitionFetchBytes',
-  maxPollIntervalMs: 'rebalanceTimeout',
-  isolationLevel: 'readUncommitted',
-  assignors: 'partitionAssigners partitionAssignmentStrategy',
-  autoCommit: 'enableAutoCommit',
-  commitIntervalMs: 'autoCommitInterval autoCommitIntervalMs',
-  offsetReset: 'autoOffsetReset',
-  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
-  concurrency: 'partitionsConsumedConcurrently',
-  rateLimit: 'limiter',
   attempts: 'retries maxAttempts',
   backoffMs: 'backoff delay initialRetryTime',
   backoffMaxMs: 'maxRetryTime',
-  'retry: { attempts }': 'attempts retries',
-  'retry: { backoffMs }': 'backoff',
   retryBackoffMs: 'retry',
   id: 'jobId',
   cron: 'repeat pattern',
   timeZone: 'tz',
-  name: 'topic',
   partitions: 'numPartitions',
-  totalPartitions: 'count partitions',
-  replicationFactor: 'replicas',
-  assignments: 'replicaAssignment replicasAssignments',
-  replicas: 'replicaAssignment targetReplicas',
-  configs: 'configEntries',
-  set: 'configEntries configs',
-  remove: 'delete',
   settings: 'config configs',
-  autoRegister: 'autoRegisterSchemas',
-  normalize: 'normalizeSchemas',
-  subject: 'subjectNameStrategy subjectNameStrategyType keySubjectNameStrategy valueSubjectNameStrategy',
-  latestCompatibilityStrict: 'idCompatibilityStrict',
-  auth: 'basicAuthCredentials basicAuthUserInfo bearerAuthCredentials',
 }
 
 /** Advice for options that other libraries take in another call than we do. */
@@ -80,17 +56,22 @@ const OTHER_CALLS: Readonly<Record<string, string>> = {
   'set retry: { attempts, backoffMs } on the record, or pass it to run or work': 'attempts backoff',
 }
 
-/** Warns of each unknown option. @param what the class or method that takes the options, such as `Producer` or `subscribe` */
+/**
+ * Warns of each unknown option.
+ * @param what the class or method that takes the options, such as `Producer` or `subscribe`
+ * @param otherNames further entries for `OTHER_NAMES`
+ */
 export function warnOfUnknownOptions<Options>(
   warnings: OptionWarnings,
   what: string,
   options: Options | undefined,
   known: KnownOptions<NoInfer<Options>>,
+  otherNames: OtherNames = {},
 ): void {
   for (const option of findUnknown(options, known)) {
     const cause = `option:${what}:${option}`
     if (warnings.hasReported?.(cause)) continue
-    const { nearest, hint } = suggest(option, namesOf(known))
+    const { nearest, hint } = suggest(option, namesOf(known), otherNames)
     const message = `${what} has no option ${option}, and ignores it${hint ? `: ${hint}` : ''}`
     warnings.warn(cause, message, { option, nearest })
   }
@@ -120,12 +101,18 @@ function namesOf(known: object): readonly string[] {
   return Array.isArray(known) ? known : Object.keys(known)
 }
 
-function suggest(option: string, known: readonly string[]): Record<'nearest' | 'hint', string | undefined> {
+function suggest(
+  option: string,
+  known: readonly string[],
+  otherNames: OtherNames = {},
+): Record<'nearest' | 'hint', string | undefined> {
   // Java's clients write `use.latest.version` for `useLatestVersion`.
   const name = option.replaceAll(/[._-]([a-z])/g, (_, letter: string) => letter.toUpperCase())
-  const lookUp = (table: typeof OTHER_NAMES): string[] =>
+  const lookUp = (table: OtherNames): string[] =>
     Object.keys(table).filter((key) => table[key]!.split(' ').includes(name))
-  const ours = [name, ...lookUp(OTHER_NAMES)].find((text) => known.includes(text.split(':')[0]!))
+  const ours = [name, ...lookUp(otherNames), ...lookUp(OTHER_NAMES)].find((text) =>
+    known.includes(text.split(':')[0]!),
+  )
   const [advice] = lookUp(OTHER_CALLS)
   if (ours === undefined && advice !== undefined && !known.includes(`${name}Ms`))
     return { nearest: undefined, hint: advice }

@@ -64,6 +64,20 @@ const STATE_RESTORE_OPTIONS = {
   prefetchBytes: 2 * 1024 * 1024,
 } as const
 
+/** Other libraries' names for our options, for the warning about an unknown one. */
+const OTHER_NAMES = {
+  group: 'groupId',
+  maxWaitMs: 'maxWaitTimeInMs fetchMaxWaitMs',
+  partitionMaxBytes: 'maxBytesPerPartition maxPartitionFetchBytes',
+  maxPollIntervalMs: 'rebalanceTimeout',
+  isolationLevel: 'readUncommitted',
+  assignors: 'partitionAssigners partitionAssignmentStrategy',
+  autoCommit: 'enableAutoCommit',
+  commitIntervalMs: 'autoCommitInterval autoCommitIntervalMs',
+  offsetReset: 'autoOffsetReset',
+  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
+}
+
 export class ConsumerCore {
   readonly cluster: Cluster
   readonly #options: ResolvedConsumerOptions
@@ -291,7 +305,7 @@ export class ConsumerCore {
   }
 
   checkOptionNames<Options>(what: string, options: Options, known: KnownOptions<NoInfer<Options>>): void {
-    warnOfUnknownOptions(this.cluster.warnings, what, options, known)
+    warnOfUnknownOptions(this.cluster.warnings, what, options, known, OTHER_NAMES)
   }
 
   /** Opens a reader for a table or state store. These update in the background, where nobody could handle a timeout. */

@@ -36,6 +36,15 @@ const OWN_OPTION_NAMES: Partial<Record<RunArguments['method'], readonly string[]
   work: Object.keys({ prioritized: true } satisfies OwnOptions<WorkOptions>),
 }
 
+/** Other libraries' names for our options, for the warning about an unknown one. */
+const OTHER_NAMES = {
+  "from: 'earliest'": 'fromBeginning autoOffsetReset offsetReset',
+  concurrency: 'partitionsConsumedConcurrently',
+  rateLimit: 'limiter',
+  'retry: { attempts }': 'attempts retries',
+  'retry: { backoffMs }': 'backoff',
+}
+
 /** @param moreOptionNames the options that the method has besides those of `run` @throws ConfigError for invalid arguments */
 export function planRoute(
   { method, subscription, handler, options: passed }: RunArguments,
@@ -98,7 +107,7 @@ function warnOfUnknownNames(
   { warnings }: Cluster,
 ): void {
   const names = RUN_OPTION_NAMES.filter((name) => method !== 'work' || !RUN_ONLY_OPTION_NAMES.includes(name))
-  warnOfUnknownOptions(warnings, method, options, [...names, ...moreOptionNames])
+  warnOfUnknownOptions(warnings, method, options, [...names, ...moreOptionNames], OTHER_NAMES)
   const { retry, rateLimit, breaker, onFailure } = options
   warnOfUnknownOptions(warnings, 'retry', retry, RETRY_OPTION_NAMES)
   warnOfUnknownOptions(warnings, 'rateLimit', rateLimit, RATE_LIMIT_OPTION_NAMES)

@@ -57,6 +57,14 @@ export interface RegistryJsonOptions extends SubjectOptions, JsonOptions, JsonSc
   readonly references?: Readonly<Record<string, object | boolean | string>> | undefined
 }
 
+/** Other libraries' names for our options, for the warning about an unknown one. */
+const OTHER_NAMES = {
+  autoRegister: 'autoRegisterSchemas',
+  normalize: 'normalizeSchemas',
+  subject: 'subjectNameStrategy subjectNameStrategyType keySubjectNameStrategy valueSubjectNameStrategy',
+  latestCompatibilityStrict: 'idCompatibilityStrict',
+  auth: 'basicAuthCredentials basicAuthUserInfo bearerAuthCredentials',
+}
 const HTTP_OPTION_NAMES = ['auth', 'headers', 'tls'] as const
 const OPTION_NAMES = [
   ...Object.keys({ url: true, auth: true, headers: true, tls: true, requestTimeoutMs: true } satisfies Record<
@@ -173,10 +181,13 @@ export class SchemaRegistry {
     const warnings = new SerdeWarnings()
     const format = createFormat(warnings.warn)
     const warn = warnOfOption(warnings)
-    warnOfUnknownOptions({ warn: (_, message) => warn(message) }, `registry.${method}`, given, [
-      ...SERDE_OPTION_NAMES[method],
-      ...SUBJECT_OPTION_NAMES,
-    ])
+    warnOfUnknownOptions(
+      { warn: (_, message) => warn(message) },
+      `registry.${method}`,
+      given,
+      [...SERDE_OPTION_NAMES[method], ...SUBJECT_OPTION_NAMES],
+      OTHER_NAMES,
+    )
     const options = resolveSubjectOptions(given, warn, this.#defaults)
     const sessionOf = (cluster: Cluster): RegistrySession => {
       this.#warnings.reportTo(cluster.warnings)
@@ -218,7 +229,7 @@ function checkOptions(options: SchemaRegistryOptions, warn: Warn): void {
   if (address !== undefined && options.url === undefined)
     throw new ConfigError(`SchemaRegistry has no option ${address[0]}: did you mean url?`)
   const warnings = { warn: (_: string, message: string) => warn(message) }
-  warnOfUnknownOptions(warnings, 'SchemaRegistry', options, OPTION_NAMES)
+  warnOfUnknownOptions(warnings, 'SchemaRegistry', options, OPTION_NAMES, OTHER_NAMES)
   warnOfUnknownOptions(warnings, 'auth', options.auth, { username: true, password: true, token: true })
   const forHttp = HTTP_OPTION_NAMES.find((name) => options[name] !== undefined)
   if (forHttp !== undefined && options.url === undefined)

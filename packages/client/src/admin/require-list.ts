@@ -10,6 +10,18 @@ import { topicNameOf, type TopicRef } from '../serde/topic.ts'
 
 type ExampleItem = string | Readonly<Record<string, string | number>>
 
+/** Other libraries' names for our options, for the warning about an unknown one. */
+const OTHER_NAMES = {
+  name: 'topic',
+  totalPartitions: 'count partitions',
+  replicationFactor: 'replicas',
+  assignments: 'replicaAssignment replicasAssignments',
+  replicas: 'replicaAssignment targetReplicas',
+  configs: 'configEntries',
+  set: 'configEntries configs',
+  remove: 'delete',
+}
+
 /** @param example an item with the required fields only @throws ConfigError unless each item has the example's types */
 export function requireList(method: string, list: unknown, example: ExampleItem): void {
   if (Array.isArray(list) && list.every((item) => matchesExampleTypes(item, example))) return
@@ -32,7 +44,7 @@ export function warnOfUnknownFields<Item extends object>(
   items: readonly Item[],
   fields: Readonly<Record<keyof NoInfer<Item>, true>>,
 ): void {
-  for (const item of items) warnOfUnknownOptions(warnings, `an item of ${method}`, item, fields)
+  for (const item of items) warnOfUnknownOptions(warnings, `an item of ${method}`, item, fields, OTHER_NAMES)
 }
 
 /** `Item`, with a topic's name or a typed topic in the field `Field`. */
