@@ -7,20 +7,27 @@ import { BufferPool } from '@millrace/base'
 import {
   addForeignMethods,
   BaseCluster,
+  CALL_OPTIONS,
   ClosedError,
   ConfigError,
   MessagingTracer,
   warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
-import type { CallOptions, Cluster, RawInput } from '@millrace/client'
+import type { CallOptions, Cluster, RawInput, TopicName } from '@millrace/client'
 import { checkCompressionSupport, CompressionType } from '@millrace/record'
 import { trackOpenProducer } from './open-producers.ts'
 import { SendPipeline } from './send-pipeline.ts'
 import type { SendPipelineOptions } from './send-pipeline.ts'
 import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
-import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
+import type {
+  ProducerRecord,
+  RecordFor,
+  RecordResult,
+  RecordsFor,
+  SendManyResult,
+} from './producer-record.ts'
 import { ScheduleHandler } from './schedule/schedule-handler.ts'
 import type { ScheduleOptions, ScheduleResult } from './schedule/schedule-options.ts'
 import type { Transaction } from './transaction/transaction.ts'
@@ -139,6 +146,7 @@ export class Producer {
 
   /** Connects to the cluster now instead of at the first record. */
   connect(options: CallOptions = {}): Promise<void> {
+    this.#checkCall('connect', options)
     return this.#cluster.connect(this.#cluster.scope(options))
   }
 
@@ -150,22 +158,13 @@ export class Producer {
    * @throws SerdeError; BrokerError when it was rejected; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
    * without buffer space or metadata; the signal's reason. After an abort the record may still be stored.
    */
-  send(
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
-    options?: CallOptions,
-  ): Promise<RecordResult>
-  send<Key, Value>(
-    topic: ProducedTopic<Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
-    options?: CallOptions,
-  ): Promise<RecordResult>
-  send<Key, Value>(
-    topic: string | ProducedTopic<Key, Value>,
-    record: ProducerRecord<Key, Value>,
+  send<Key, Value, Named = never>(
+    topic: TopicName<Named> | ProducedTopic<Key, Value>,
+    record: RecordFor<Named, Key, Value>,
     options?: CallOptions,
   ): Promise<RecordResult> {
-    return this.#sendHandler.send(this.#pipeline, topic, record, options)
+    // The casts here and below are safe, because the signature has checked the record against the topic.
+    return this.#sendHandler.send(this.#pipeline, topic as string, record as never, options)
   }
 
   /**
@@ -180,22 +179,12 @@ export class Producer {
    * await producer.sendMany(flights, rows.map((row) => ({ key: row.origin, value: row })))
    * ```
    */
-  sendMany(
-    topic: string,
-    records: BulkRecords<RawInput, RawInput>,
-    options?: Pick<CallOptions, 'signal'>,
-  ): Promise<SendManyResult>
-  sendMany<Key, Value>(
-    topic: ProducedTopic<Key, Value>,
-    records: NoInfer<BulkRecords<Key, Value>>,
-    options?: Pick<CallOptions, 'signal'>,
-  ): Promise<SendManyResult>
-  async sendMany<Key, Value>(
-    topic: string | ProducedTopic<Key, Value>,
-    records: BulkRecords<Key, Value>,
-    { signal }: Pick<CallOptions, 'signal'> = {},
+  async sendMany<Key, Value, Named = never>(
+    topic: TopicName<Named> | ProducedTopic<Key, Value>,
+    records: RecordsFor<Named, Key, Value>,
+    options: Pick<CallOptions, 'signal'> = {},
   ): Promise<SendManyResult> {
-    return await this.#sendHandler.sendMany(this.#pipeline, topic, records, signal)
+    return await this.#sendHandler.sendMany(this.#pipeline, topic as string, records as never, options)
   }
 
   /**
@@ -211,18 +200,11 @@ export class Producer {
    * await producer.schedule(reports, { value }, { id: 'report-2031', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
-  schedule(
-    topic: string,
-    record: ProducerRecord<RawInput, RawInput>,
+  schedule<Key, Value, Named = never>(
+    topic: TopicName<Named> | ProducedTopic<Key, Value>,
+    record: RecordFor<Named, Key, Value>,
     options: ScheduleOptions,
-  ): Promise<ScheduleResult>
-  schedule<Key, Value>(
-    topic: ProducedTopic<Key, Value>,
-    record: NoInfer<ProducerRecord<Key, Value>>,
-    options: ScheduleOptions,
-  ): Promise<ScheduleResult>
-  schedule(topic: unknown, record: unknown, options: ScheduleOptions): Promise<ScheduleResult> {
-    // The casts are safe, because the overloads have checked the record against the topic.
+  ): Promise<ScheduleResult> {
     return this.#schedules().schedule(this.#pipeline, topic as string, record as never, options)
   }
 
@@ -238,6 +220,10 @@ export class Producer {
     options?: CallOptions,
   ): Promise<void> {
     return this.#schedules().cancel(this.#pipeline, topic, id, options)
+  }
+
+  #checkCall(method: string, options: CallOptions): void {
+    warnOfUnknownOptions(this.#cluster.warnings, method, options, CALL_OPTIONS)
   }
 
   #schedules(): ScheduleHandler {
@@ -273,12 +259,13 @@ export class Producer {
     options: CallOptions = {},
   ): Promise<Awaited<Result>> {
     if (this.#closing !== null) throw new ClosedError('producer')
-    // The casts are safe: `Transaction` has the same overloads as the producer.
+    this.#checkCall('transaction', options)
+    // The casts are safe: `Transaction` has the same signatures as the producer.
     this.#transactions ??= new TransactionRunner(this.#pipelineOptions, this.#transactionOptions, {
       send: (pipeline, topic, record, limits) =>
         this.#sendHandler.send(pipeline, topic as string, record as never, limits),
-      sendMany: (pipeline, topic, records, signal) =>
-        this.#sendHandler.sendMany(pipeline, topic as string, records as never, signal),
+      sendMany: (pipeline, topic, records, limits) =>
+        this.#sendHandler.sendMany(pipeline, topic as string, records as never, limits),
       schedules: () => this.#schedules(),
     })
     return (await this.#transactions.run(body, options)) as Awaited<Result>
@@ -289,6 +276,7 @@ export class Producer {
    * the calls that sent the records, not to `flush`.
    */
   flush(options: CallOptions = {}): Promise<void> {
+    this.#checkCall('flush', options)
     return this.#flush(options, () => this.#transactions?.drain())
   }
 
@@ -317,6 +305,7 @@ export class Producer {
    * @throws TimeoutError if the flush did not succeed in time; the producer is closed anyway
    */
   close(options: CallOptions = {}): Promise<void> {
+    this.#checkCall('close', options)
     this.#closing ??= this.#close(options)
     this.#sendHandler.close(this.#pipeline)
     return this.#closing

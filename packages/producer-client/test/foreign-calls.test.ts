@@ -31,7 +31,7 @@ it.each([
 
 it.each([
   ['fetchTopicMetadata', [], 'use describeTopics'],
-  ['listOffsets', ['flights'], "[{ topic: 'orders', partition: 0, at: 'end' }]"],
+  ['listOffsets', ['flights'], "[{ topic: 'orders', partition: 0, at: 'latest' }]"],
   ['listGroupOffsets', [{ groupId: 'billing' }], "takes a group's name"],
   ['deleteGroupOffsets', ['billing', 'flights'], 'takes a list'],
   ['deleteRecords', [{ topic: 'flights' }], 'takes a list'],

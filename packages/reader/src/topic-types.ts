@@ -1,5 +1,5 @@
 /** The types of what readers deliver, derived from the topics that they read. */
-import type { Topic } from '@millrace/client'
+import type { RawIfNamed, Topic } from '@millrace/client'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message } from './message.ts'
 
@@ -21,4 +21,41 @@ export type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value>
 /** Two typed topics or more. */
 export type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]]
 
+export type TopicList = readonly AnyTopic[]
+
 type AnyTopic = ConsumedTopic<unknown, unknown>
+
+/** An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code. */
+type IfSeveral<Topics, Several, Otherwise> = {
+  readonly several: Several
+  readonly other: Otherwise
+}[Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other']
+
+/**
+ * What a call reads: the union over a tuple of several `Topics`, bytes for names and patterns, or else the types of its typed topics.
+ */
+export type ReadKey<Topics extends TopicList, Named, Key> = IfSeveral<
+  Topics,
+  KeyOf<Topics[number]>,
+  OrBytes<Named, Key>
+>
+
+export type ReadValue<Topics extends TopicList, Named, Value> = IfSeveral<
+  Topics,
+  ValueOf<Topics[number]>,
+  OrBytes<Named, Value>
+>
+
+export type ReadMessage<Topics extends TopicList, Named, Key, Value> = IfSeveral<
+  Topics,
+  MessageOf<Topics[number]>,
+  Message<OrBytes<Named, Key>, OrBytes<Named, Value>>
+>
+
+export type ReadBatch<Topics extends TopicList, Named, Key, Value> = IfSeveral<
+  Topics,
+  BatchOf<Topics[number]>,
+  MessageBatch<OrBytes<Named, Key>, OrBytes<Named, Value>>
+>
+
+type OrBytes<Named, Typed> = RawIfNamed<Named, Buffer | null, Typed>

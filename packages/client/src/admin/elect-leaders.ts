@@ -41,6 +41,10 @@ export async function electLeaders(
   scope: CallScope,
 ): Promise<ElectionOutcome[]> {
   requireArray('electLeaders', partitions ?? [], { topic: 'orders', partition: 0 })
+  if (!Object.hasOwn(ELECTION_TYPE, type)) {
+    const text = `electLeaders takes the type 'preferred' or 'unclean', and treats ${JSON.stringify(type)} as 'preferred'`
+    cluster.warnings.warn('option:electLeaders:type', text)
+  }
   const chunkResults: ElectionResults[] = []
   for (const part of partitions === null ? [null] : splitIntoRequests(partitions))
     chunkResults.push(await sendElectLeaders(cluster, type, part, scope))

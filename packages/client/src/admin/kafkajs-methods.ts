@@ -7,7 +7,7 @@ export const KAFKAJS_ADMIN_METHODS = {
   deleteTopicRecords: 'deleteRecords([{ topic, partition, before }])',
   fetchOffsets: 'listGroupOffsets(group)',
   fetchTopicMetadata: "describeTopics(['orders'])",
-  fetchTopicOffsets: "listOffsets([{ topic, partition, at: 'end' }])",
+  fetchTopicOffsets: "listOffsets([{ topic, partition, at: 'latest' }])",
   fetchTopicOffsetsByTimestamp: 'listOffsets([{ topic, partition, at: { timestamp } }])',
   resetOffsets: ALTER_GROUP_OFFSETS,
   setOffsets: ALTER_GROUP_OFFSETS,
