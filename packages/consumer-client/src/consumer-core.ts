@@ -50,10 +50,11 @@ import {
   topicNameProblem,
 } from '@millrace/handlers'
 import { planRun, planScheduler, ScheduledMessages } from '@millrace/streams'
+import { MemberWatch, type MemberWatchOptions } from './member-watch.ts'
 import { Schedulers } from './schedulers.ts'
 
 type MemberPlan = Omit<GroupMemberOptions, 'cluster' | 'waitTimeout' | 'lane' | 'rack' | 'open'>
-type CommonRunPlan = Omit<RunPlan, 'findRoute' | 'createInput' | 'onClosing' | 'onClosed'>
+type CommonRunPlan = Omit<RunPlan, 'method' | 'findRoute' | 'createInput' | 'onClosing' | 'onClosed'>
 
 const FORWARDER = { sessionTimeoutMs: 10_000, commitIntervalMs: 200 }
 const STATE_RESTORE_OPTIONS = {
@@ -90,6 +91,10 @@ export class ConsumerCore {
 
   /** @throws ConfigError for invalid options */
   constructor(given: ConsumerOptions) {
+    if (typeof given !== 'object')
+      throw new ConfigError(
+        "a Consumer takes options, and its methods take the topic and handler: new Consumer({ bootstrap, group: 'mailer' }).work('emails', handler)",
+      )
     this.#options = resolveConsumerOptions(given)
     const options = { ...given, sharing: given.sharing ?? createConnectionSharing(given) }
     this.#group = given.group === undefined ? null : resolveGroupOptions(given)
@@ -164,6 +169,10 @@ export class ConsumerCore {
     return groupMember
   }
 
+  createWatch(options: Omit<MemberWatchOptions, 'cluster' | 'clientOptions'>): MemberWatch {
+    return new MemberWatch({ ...options, cluster: this.cluster, clientOptions: this.#clientOptions })
+  }
+
   startRun(
     method: RunArguments['method'] | 'scheduler',
     topics: unknown,
@@ -186,12 +195,23 @@ export class ConsumerCore {
     const isOfSameKind = ({ isTransform }: Route): boolean => isTransform === route.isTransform
     const findRoute: RunPlan['findRoute'] = (topic) =>
       [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic))
-    const plan = this.#planRun(route, group, options)
+    const includesTopic = (topic: string): boolean => handlesTopic(route, topic)
+    const { concurrency } = options
+    const watch =
+      method === 'scheduler'
+        ? undefined
+        : this.createWatch({ group: group.group, method, route, concurrency, includesTopic })
+    if (route.isShared) watch?.onJoin(null)
+    const plan = this.#planRun(route, group, options, undefined, watch)
     const run = new Run({
       ...plan,
+      method: method === 'scheduler' ? 'runScheduler' : method,
       findRoute,
       createInput: route.isShared ? (host) => new ShareRun(this.#planShare(plan, options), host) : null,
-      onClosing: () => this.#onRunClosing(route),
+      onClosing: () => {
+        watch?.onClose()
+        this.#onRunClosing(route)
+      },
       onClosed: () => this.#onRunClosed(run),
     })
     this.#runs.set(run, route)
@@ -204,13 +224,14 @@ export class ConsumerCore {
     group: ResolvedGroupOptions,
     options: RunArguments['options'],
     isBackground?: true,
+    observer?: MemberWatch,
   ): CommonRunPlan {
     const cluster = this.cluster
     const join: RunPlan['join'] = (work, read, signal) => {
       const subscription = { ...read, commit: 'processed' as const }
       const member = route.isShared
         ? { group: { ...group, group: retryGroup(group.group) }, subscribe: {} }
-        : { group, subscribe: options }
+        : { group, subscribe: options, observer }
       return this.createGroupMember({ ...member, subscription, work, signal }, route.serdesOf, isBackground)
     }
     return {
@@ -238,6 +259,7 @@ export class ConsumerCore {
         // The group's other workers may handle other topics, and any forwarder may get their retries.
         findRoute: (topic) =>
           topicNameProblem(jobRetryTopic(group.group, topic)) === null ? route : undefined,
+        method: null,
         spans: null,
         createInput: null,
         onClosing: () => undefined,

@@ -3,6 +3,7 @@ import { ClosedError, ConfigError, rawTopic } from '@millrace/client'
 import type { CallOptions, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
+  defineForeignMethods,
   FEED_HOST,
   GroupReader,
   LoopWork,
@@ -71,6 +72,20 @@ type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
  */
 export class Consumer {
   readonly #core: ConsumerCore
+
+  static {
+    defineForeignMethods(
+      this.prototype,
+      'a Consumer',
+      "use consumer.run('orders', handler), whose done rejects if it fails",
+      {
+        'pause resume': 'call it on what run, work or subscribe returns',
+        'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
+        'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
+        describeGroup: 'use admin.describeGroups',
+      },
+    )
+  }
 
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
@@ -226,7 +241,14 @@ export class Consumer {
     const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }
     const work = new LoopWork()
     const onClosed = (): void => void this.#core.members.delete(member)
-    const plan = { group, subscription, subscribe: options, work, signal: options.signal, onClosed }
+    const includesTopic = (topic: string): boolean => groupMember.driver.includesTopic(topic)
+    const observer = this.#core.createWatch({
+      group: group.group,
+      method: 'subscribe',
+      route: null,
+      includesTopic,
+    })
+    const plan = { group, subscription, subscribe: options, work, signal: options.signal, onClosed, observer }
     const groupMember = this.#core.createGroupMember(
       plan,
       (topic) => serdes.get(topic) ?? patternSerdesOf?.(topic) ?? untyped,

@@ -1,4 +1,5 @@
 /** Builds a run's route (its handler, topics and settings) from the arguments of `Consumer.run` and related methods. */
+import { isGeneratorFunction } from 'node:util/types'
 import { COMPLETE_RUN_OPTIONS, getOrInsert } from '@millrace/base'
 import { ConfigError, rawTopic, registrationOf, warnOfUnknownOptions } from '@millrace/client'
 import type { Cluster, Serde } from '@millrace/client'
@@ -44,6 +45,8 @@ export function planRoute(
     throw new ConfigError(
       `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
     )
+  if (isGeneratorFunction(handler))
+    throw new ConfigError(`the handler of ${method} is a generator, whose body would never run: remove the *`)
   const options = (handler as ReadyMadeHandler | null)?.[COMPLETE_RUN_OPTIONS]?.(method, passed) ?? passed
   const isBatch = method === 'runBatches'
   const isShared = method === 'work'

@@ -25,4 +25,5 @@ export type {
   ScheduleTiming,
 } from './schedule/schedule-record.ts'
 export { describeLimits, ensureScheduleTopic } from './schedule/schedule-topic.ts'
+export { completeCopy } from './copied-message.ts'
 export { tracedSend } from './send-spans.ts'

@@ -21,6 +21,7 @@ import { Accumulator } from './accumulator/accumulator.ts'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
 import { ProducerBatch } from './accumulator/producer-batch.ts'
 import type { PendingRecord } from './admission-queue.ts'
+import { completeCopy } from './copied-message.ts'
 import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { SendPromises } from './delivery/send-promises.ts'
 import { encodeField, encodeHeaders, copyRecordBytes } from './encode-record.ts'
@@ -100,7 +101,9 @@ export class SendHandler {
       this.#sendMany(pipeline, typed, all, signal)
     return await (this.#tracer === null
       ? send(records)
-      : tracedSendMany(this.#tracer, typed.name, records, send))
+      : tracedSendMany(this.#tracer, typed.name, records, send, (record) =>
+          completeCopy(record, typed, this.#cluster.warnings),
+        ))
   }
 
   /** Rejects further non-transactional sends. A transaction that was requested earlier may still send. */
@@ -118,14 +121,15 @@ export class SendHandler {
   }
 
   /** This is a separate method, because a closure inside `send` would cost every call an allocation. */
-  #sendTraced<Key, Value>(
+  async #sendTraced<Key, Value>(
     pipeline: SendPipeline,
     tracer: MessagingTracer,
     topic: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
-    return tracedSend<Key, Value>(tracer, topic.name, record, (stamped) =>
+    const completed = completeCopy(record, topic, this.#cluster.warnings)
+    return await tracedSend<Key, Value>(tracer, topic.name, completed, (stamped) =>
       this.#send(pipeline, topic, stamped, options),
     )
   }
@@ -198,6 +202,7 @@ export class SendHandler {
     timestamp: number,
   ): ProducerBatch | WaitingRecord {
     this.requireOpen(pipeline)
+    record = completeCopy(record, given, this.#cluster.warnings)
     const ids = SchemaIds.forTopic(this.#cluster, given)
     const topic = ids?.topic ?? given
     const { name } = topic
@@ -330,6 +335,7 @@ export function encodeForLater(
   if (topic === undefined || record === undefined) throw new ConfigError(SEND_USAGE)
   if (Array.isArray(record))
     throw new ConfigError('output.send takes one record, not a list: call it once for each')
+  record = completeCopy(record, topic, cluster?.warnings)
   const ids = cluster && SchemaIds.forTopic(cluster, resolveTopic(topic))
   const typed = ids?.topic ?? resolveTopic(topic)
   const { name } = typed

@@ -29,10 +29,12 @@ export async function tracedSendMany<Key, Value>(
   topic: string,
   records: BulkRecords<Key, Value>,
   sendMany: (records: BulkRecords<Key, Value>) => Promise<SendManyResult>,
+  complete: (record: ProducerRecord<Key, Value>) => ProducerRecord<Key, Value>,
 ): Promise<SendManyResult> {
   const span = tracer.startSend(topic, [])
   const context = span.headers()
-  const addTraceContext = (record: ProducerRecord<Key, Value>): ProducerRecord<Key, Value> => {
+  const addTraceContext = (given: ProducerRecord<Key, Value>): ProducerRecord<Key, Value> => {
+    const record = complete(given)
     const headers = encodeHeaders(record.headers ?? [], topic)
     return withHeaders(record, hasTraceParent(headers) ? headers : replaceTraceContext(headers, context))
   }

@@ -37,7 +37,9 @@ export {
   type AssignedPartitionInit,
 } from './group/assigned-partition.ts'
 export { LoopWork } from './group/loop-work.ts'
-export type { CustomAssignors, MemberDriver } from './group/member-driver.ts'
+export type { CustomAssignors, MemberDriver, MemberObserver } from './group/member-driver.ts'
+export { defineForeignMethods } from './foreign-members.ts'
+export { StartReminder } from './start-reminder.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message, NULL_HEADER, type MessageHeader, type RawMessage } from './message.ts'
 export { WaitTimeout, connectWithRetries } from './wait-timeout.ts'

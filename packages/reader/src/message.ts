@@ -2,11 +2,12 @@
  * One record as applications see it. Key, value and headers are decoded on first access. So a record that cannot be
  * decoded throws where it is used, and reading can continue after it.
  */
-import { asBuffer, messageOf } from '@millrace/base'
+import { asBuffer, messageOf, ORIGINAL_MESSAGE } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
-import { rawTopic, SerdeError } from '@millrace/client'
-import type { Serde } from '@millrace/client'
+import { rawTopic, SerdeError, warnProcess } from '@millrace/client'
+import type { Serde, Warnings } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
+import { defineForeignFields, listRemedies } from './foreign-members.ts'
 
 /** The topic, partition and serdes that all messages of one partition have in common. */
 export interface MessageSource<Key, Value> {
@@ -16,6 +17,8 @@ export interface MessageSource<Key, Value> {
   readonly value: Serde<Value, never>
   /** Aborts when the partition may have been reassigned to another group member. */
   readonly lost?: AbortSignal | undefined
+  /** Default: the warnings go to the process. @unpublished */
+  readonly warnings?: Warnings | undefined
   /** Set if the serdes depend on each record's headers. @unpublished */
   readonly forRecord?: ((record: MessageRecord) => MessageSource<Key, Value>) | undefined
 }
@@ -50,6 +53,20 @@ export function nullHeaderOf(record: MessageRecord): MessageHeader | undefined {
 
 const NOT_DECODED: unique symbol = Symbol('not decoded')
 
+/** The fields of kafkajs's `eachMessage` argument and of a BullMQ job. */
+const FOREIGN_FIELDS = {
+  'message batch': 'a handler gets the message itself, as in ({ key, value }) => …',
+  'heartbeat pause': 'heartbeats are automatic, and the run has pause()',
+  data: "use message.value, which topic('emails', { value: json() }) parses",
+  name: 'use a topic for each kind of job, or message.header(name)',
+  'id attemptsMade': "the handler's second argument has id and number",
+  'updateProgress log': 'send progress to another topic',
+  moveToDelayed: "the handler's second argument has postpone(delayMs)",
+}
+
+/** Defining a getter for each header's name is slow, so only a process's first lists of headers get them. */
+let watchedHeaderListsLeft = 1000
+
 /** Key and value as they are stored. */
 export interface RawMessage {
   readonly key: Buffer | null
@@ -62,6 +79,14 @@ export class Message<Key, Value, Name extends string = string> {
   readonly #record: MessageRecord
   #key: Key | typeof NOT_DECODED = NOT_DECODED
   #value: Value | typeof NOT_DECODED = NOT_DECODED
+  /** @internal @unpublished */
+  readonly [ORIGINAL_MESSAGE]: unknown = this
+
+  static {
+    defineForeignFields<object>(this.prototype, listRemedies(FOREIGN_FIELDS), (message, name, remedy) => {
+      if (#source in message) message.#warn(`a message has no field ${name}: ${remedy}`)
+    })
+  }
 
   constructor(source: MessageSource<Key, Value>, record: MessageRecord) {
     this.#source = source
@@ -126,14 +151,14 @@ export class Message<Key, Value, Name extends string = string> {
     timestamp: number,
     hiddenHeader: string,
   ): Message<unknown, unknown> {
-    const { key, value, lost } = message.#source
+    const { key, value, lost, warnings } = message.#source
     const record = new ForwardedRecord(
       message.#record,
       offset as Offset,
       timestamp as TimestampMs,
       hiddenHeader,
     )
-    return new Message({ topic, partition, key, value, lost }, record)
+    return new Message({ topic, partition, key, value, lost, warnings }, record)
   }
 
   get topic(): Name {
@@ -184,10 +209,12 @@ export class Message<Key, Value, Name extends string = string> {
 
   /** The record's headers, in the producer's order; keys may repeat. */
   get headers(): MessageHeader[] {
-    return this.#record.headers.map(({ key, value }) => ({
+    const headers = this.#record.headers.map(({ key, value }) => ({
       key,
       value: value === null ? null : asBuffer(value),
     }))
+    if (headers.length > 0 && watchedHeaderListsLeft > 0) this.#watchForAccessByName(headers)
+    return headers
   }
 
   /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
@@ -207,6 +234,29 @@ export class Message<Key, Value, Name extends string = string> {
   /** What `console.log` shows. */
   [Symbol.for('nodejs.util.inspect.custom')](): object {
     return this.#toPlainObject((field) => this[field])
+  }
+
+  /** @internal See `OriginalMessage`. @unpublished */
+  fieldForCopy(field: 'key' | 'value' | 'headers', isRaw: boolean): unknown {
+    // A broker's dead letter has the key and value of its original record as own fields.
+    return isRaw && field !== 'headers' && !Object.hasOwn(this, field) ? this.raw[field] : this[field]
+  }
+
+  /** In kafkajs, headers are an object. */
+  #watchForAccessByName(headers: MessageHeader[]): void {
+    watchedHeaderListsLeft--
+    // A name that begins with a digit could be an index.
+    const names = headers.map(({ key }) => key).filter((key) => /^\D/.test(key) && !(key in headers))
+    defineForeignFields(
+      headers,
+      names.map((name) => [name, `message.header(${JSON.stringify(name)})`]),
+      (_headers, _name, call) => this.#warn(`message.headers is a list of { key, value }: use ${call}`),
+    )
+  }
+
+  #warn(text: string): void {
+    if (this.#source.warnings === undefined) warnProcess(text)
+    else this.#source.warnings.warn(text, text)
   }
 
   #toPlainObject(read: (field: keyof RawMessage) => unknown): object {

@@ -17,6 +17,7 @@ import { FetchStatus } from './fetch/fetch-status.ts'
 import { Fetcher } from './fetch/fetcher.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import { PrefetchQueue } from './fetch/prefetch-queue.ts'
+import { defineForeignFields, defineForeignMethods } from './foreign-members.ts'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message, MessageSource } from './message.ts'
 import type { PartitionStart, ReaderControls } from './partition-source.ts'
@@ -25,6 +26,7 @@ import { ReaderPartitions } from './reader-partitions.ts'
 import { monotonicToWallMs } from './reader-status.ts'
 import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset } from './start-offsets.ts'
+import { StartReminder } from './start-reminder.ts'
 import type { ReaderPlan } from './read-plan.ts'
 import { oncePerMicrotask } from './once-per-microtask.ts'
 import { PartitionFinder } from './partition-finder.ts'
@@ -83,6 +85,7 @@ export class Reader<
   readonly #schemas: SchemaWaits<Key, Value>
   readonly #delivery: Delivery<Key, Value>
   readonly #inProgress: InProgressMessages
+  readonly #reminder: StartReminder
   readonly #onAbort = (): void => this.#delivery.wake()
   #starting: Promise<void> | null = null
   readonly #closing = new AbortController()
@@ -91,11 +94,16 @@ export class Reader<
   /** An error of the whole reader, not of one partition. If `isFinal`, every loop throws it; otherwise only one does. */
   #failure: { readonly error: Error; readonly isFinal: boolean } | null = null
 
+  static {
+    Reader.defineForeignMembers(this.prototype, (reader) => reader)
+  }
+
   /** @internal Use `Consumer.read` or `Consumer.assign`. @unpublished */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext) {
     const { source } = plan
     this.#cluster = cluster
     this.#plan = plan
+    this.#reminder = new StartReminder(cluster)
     this.#spans = spans
     this.#onClosed = onClosed
     this.#finder = new PartitionFinder(cluster, plan, this.#cursors)
@@ -160,6 +168,21 @@ export class Reader<
     source?.attach(this.#createControls())
   }
 
+  /** @internal Handles the habits of kafkajs, whose `subscribe` is awaited, and of event emitters. @unpublished */
+  static defineForeignMembers<Target extends { close(): Promise<void> }>(
+    prototype: Target,
+    readerOf: (target: Target) => Reader<unknown, unknown, unknown, unknown>,
+  ): void {
+    const remedy =
+      'iterate over it, as in for await (const message of reader), or use consumer.run(topic, handler)'
+    defineForeignMethods(prototype, 'a reader', remedy)
+    // `await` looks for a method `then`.
+    defineForeignFields(prototype, [['then', remedy]], (target) => {
+      if (target !== prototype)
+        readerOf(target).#reminder.arm(`a reader was awaited, which reads nothing: ${remedy}`)
+    })
+  }
+
   /**
    * @internal Removes the stop position of a reader of whole topics, so that it keeps reading after it has reached its `until`.
    * @unpublished
@@ -201,6 +224,7 @@ export class Reader<
   }
 
   async #connect(): Promise<void> {
+    this.#reminder.cancel()
     this.#requireOpen()
     this.#starting ??= this.#start().finally(() => (this.#starting = null))
     await abortable(this.#starting, this.#closing.signal)
@@ -332,6 +356,7 @@ export class Reader<
   /** Ends iteration and drops what was fetched ahead. */
   close(): Promise<void> {
     if (this.#isClosed) return Promise.resolve()
+    this.#reminder.onClosed()
     this.#closing.abort(new ClosedError('reader'))
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     const stopped = this.#fetcher.stop()
@@ -373,6 +398,7 @@ export class Reader<
   }
 
   #createIterationHooks(): IterationHooks {
+    this.#reminder.cancel()
     const loop = this.#inProgress.openLoop()
     return {
       loop,
@@ -507,7 +533,7 @@ export class Reader<
 
   #createMessageSource({ topic, partition }: PartitionCursor): MessageSource<Key, Value> {
     const { key, value } = this.#plan.serdesOf?.(topic) ?? this.#plan
-    return { topic, partition, key, value }
+    return { topic, partition, key, value, warnings: this.#cluster.warnings }
   }
 
   get #isClosed(): boolean {

@@ -30,7 +30,7 @@ export function serdesByTopic<Key, Value>(
   )
   if (typed.some((topic) => typeof topic?.name !== 'string'))
     throw new ConfigError(
-      `${method} takes topics by name, such as 'orders' or ['orders', 'bills'], or as topic() declares them`,
+      `${method} takes topics by name, such as 'orders' or ['orders', 'bills'], or as topic() declares them${formatKafkajsHint(given[0])}`,
     )
   return new Map(typed.map((topic) => [topic.name, topic]))
 }
@@ -64,6 +64,14 @@ function matchesTopic(pattern: RegExp, topic: string): boolean {
   // Unlike `test`, `search` keeps no state in a pattern with the flag g.
   if (topic.search(pattern) < 0 || belongsToScheduler(topic)) return false
   return !belongsToWorkers(topic) || pattern.source.includes('retry')
+}
+
+function formatKafkajsHint(argument: unknown): string {
+  const has = (name: string): boolean => name in Object(argument)
+  if (has('eachBatch')) return ". Instead of eachBatch, write consumer.runBatches('orders', (messages) => …)"
+  return has('eachMessage') || has('topic') || has('topics')
+    ? ". Instead of kafkajs's subscribe and run, write await consumer.run('orders', (message) => …).done"
+    : ''
 }
 
 function isTypedPattern(topic: unknown): boolean {

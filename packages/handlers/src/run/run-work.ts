@@ -29,6 +29,7 @@ import type { JobCounts, RunInput, RunSource, SourceHost } from './run-source.ts
 import { RunThrottle } from './run-throttle.ts'
 import type { RunTopics } from './run-topics.ts'
 import { RunningAttempt } from './running-attempt.ts'
+import { SingleKeyWatch } from './single-key-watch.ts'
 
 export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitMs' | 'hasOffsetReset'> {
   readonly cluster: Cluster
@@ -71,6 +72,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
   readonly #dispatcher: Dispatcher
   readonly #crashCommits: CrashCommits
   readonly #overdue: OverdueAttempts
+  readonly #singleKeyWatch: SingleKeyWatch
   readonly #host: FeedHost
   #member!: MemberDriver
   #mayDeliver = true
@@ -81,6 +83,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
     const { env } = cluster
     const { settings } = route
     this.#options = options
+    this.#singleKeyWatch = new SingleKeyWatch(options)
     const throttle = (this.throttle = this.#createThrottle())
     const config = {
       ...settings,
@@ -431,6 +434,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
 
   #startAttempt(task: MessageTask, nowMs: number): void {
     this.throttle?.core.onStarted(task, nowMs)
+    this.#singleKeyWatch.onStarted(task)
     this.attempts.start(task, nowMs)
   }
 

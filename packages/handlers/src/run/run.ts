@@ -2,7 +2,7 @@
 import { ClosedError, ConfigError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
-import { connectWithRetries } from '@millrace/reader'
+import { connectWithRetries, defineForeignMethods, StartReminder } from '@millrace/reader'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
@@ -49,6 +49,8 @@ export interface RunStatus {
 }
 
 export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
+  /** The consumer's method that the application has called; null for an internal run. */
+  readonly method: string | null
   readonly waitTimeout: WaitTimeout
   readonly signal: AbortSignal | undefined
   /** Creates the group member, which leaves the group when `closing` aborts. */
@@ -68,12 +70,8 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
  * ```
  */
 export class Run implements AsyncDisposable {
-  /**
-   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message failed
-   * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
-   * rejection, Node ends the process.
-   */
-  readonly done: Promise<void>
+  readonly #done: Promise<void>
+  readonly #reminder: StartReminder
   readonly #plan: RunPlan
   readonly #cluster: Cluster
   readonly #topics: RunTopics
@@ -86,16 +84,42 @@ export class Run implements AsyncDisposable {
   #member: GroupMember | null = null
   #failure: Error | null = null
 
+  static {
+    const remedy = 'run.done rejects if the run fails'
+    defineForeignMethods(
+      this.prototype,
+      'a run',
+      `${remedy}, and run.ready resolves when it has started. onClientEvent('handler-error', listener) reports each failed attempt`,
+      { 'catch finally': remedy, 'run waitUntilReady': 'it starts at once, so await run.ready or run.done' },
+    )
+  }
+
   /** @internal Use `Consumer.run`. @unpublished */
   constructor(plan: RunPlan) {
     this.#plan = plan
     this.#cluster = plan.cluster
     this.#topics = plan.topics
     this.#work = new RunWork({ ...plan, stop: (error) => this.#stop(error) })
+    this.#reminder = new StartReminder(plan.cluster)
+    if (plan.method !== null)
+      this.#reminder.arm(
+        `a run of group ${plan.group.group} has ended before it had started, and has handled no message. ${plan.method} returns at once, even with await: write await consumer.${plan.method}(…).done, or await its ready`,
+      )
+    void this.#joined.promise.then(() => this.#reminder.cancel())
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
-    this.done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+    this.#done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+  }
+
+  /**
+   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message failed
+   * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
+   * rejection, Node ends the process.
+   */
+  get done(): Promise<void> {
+    this.#reminder.cancel()
+    return this.#done
   }
 
   /**
@@ -106,6 +130,7 @@ export class Run implements AsyncDisposable {
    * If the start fails, it rejects with the same error as `done`. You then don't need to catch the rejection of `done` as well.
    */
   get ready(): Promise<void> {
+    this.#reminder.cancel()
     return (this.#ready ??= Promise.race([
       this.#joined.promise.then(() => null),
       this.#ended.then(() => this.#failure),
@@ -260,6 +285,9 @@ export class Run implements AsyncDisposable {
     this.#work.throttle?.close()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
+    const isExpected = this.#failure !== null || this.#plan.signal?.aborted === true
+    if (isExpected || this.#work.handledCount > 0) this.#reminder.cancel()
+    else this.#reminder.onClosed()
     this.#plan.onClosed()
   }
 

@@ -52,6 +52,7 @@ export class JobReader {
     const { topic, partition } = retried?.failure.origin ?? lock.partition
     const { key, value } = handling.route.serdesOf(topic)
     const source = {
+      warnings: cluster.warnings,
       topic,
       partition,
       key,

@@ -184,7 +184,10 @@ function checkProtocolOptions(options: GroupOptions): void {
       )
 }
 
-export function requireSubscribeOptions({ from, commit, unfinished }: SubscribeOptions): void {
+export function requireSubscribeOptions(options: SubscribeOptions): void {
+  if (typeof options === 'function')
+    throw new ConfigError("a handler is the second argument of run: consumer.run('orders', handler, options)")
+  const { from, commit, unfinished } = options
   checkUnfinishedOption(unfinished)
   if (from !== undefined) requirePosition('from', from)
   if (commit !== undefined && commit !== 'processed' && commit !== 'manual')

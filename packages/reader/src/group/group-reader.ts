@@ -5,7 +5,7 @@ import type { Position } from '../position.ts'
 import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
 import type { GroupReaderStatus } from '../reader-status.ts'
-import type { Reader } from '../reader.ts'
+import { Reader } from '../reader.ts'
 import type { Sink, SinkFactory } from '../stream/open-sink.ts'
 import type { PipeOptions } from '../stream/stream-pipe.ts'
 import type { GroupMember } from './group-member.ts'
@@ -40,6 +40,10 @@ export class GroupReader<
   readonly #reader: Reader<Key, Value, Item, Batch>
   readonly #member: GroupMember
   readonly #loops: LoopWork
+
+  static {
+    Reader.defineForeignMembers(this.prototype, (reader) => reader.#reader)
+  }
 
   /** @internal Use `Consumer.subscribe`. @unpublished */
   constructor(member: GroupMember, loops: LoopWork) {

@@ -28,7 +28,17 @@ export interface CustomAssignors extends AssignorOffers {
   assign(input: AssignorInput): Promise<MemberAssignment[]>
 }
 
+/** Follows a member without changing what it does. */
+export interface MemberObserver {
+  onJoin(member: MemberDriver): void
+  /** Called for each newly assigned partition. */
+  onTopic(topic: string): void
+  onStep(nowMs: number): void
+  onClose(): void
+}
+
 export interface MemberDriverOptions {
+  readonly observer?: MemberObserver | undefined
   readonly cluster: Cluster
   readonly group: ResolvedGroupOptions
   readonly subscription: Pick<
@@ -53,6 +63,8 @@ const MEMBER_ID_BYTES = 16
 export class MemberDriver implements PartitionSource {
   readonly callback = new CallbackRunner()
   readonly options: MemberDriverOptions
+  /** The topics of the latest metadata lookup that included the subscription's pattern. */
+  lookedUpTopics: readonly string[] = []
   readonly #cluster: Cluster
   readonly #work: GroupWork
   readonly #member: Member
@@ -124,6 +136,7 @@ export class MemberDriver implements PartitionSource {
   /** Resolves with the first assignment, which may be empty. */
   async join(): Promise<void> {
     await connectWithRetries(this.#cluster, this.options.waitTimeout, this.#closing.signal)
+    if (!this.isClosing) this.options.observer?.onJoin(this)
     this.#dispatch({ kind: 'subscribe' })
     await this.#ready.promise
   }
@@ -200,6 +213,7 @@ export class MemberDriver implements PartitionSource {
    * @throws what a callback of the application has thrown; the member has left anyway
    */
   close(waitMs: number): Promise<void> {
+    this.options.observer?.onClose()
     this.#closing.abort(new ClosedError('reader'))
     this.#ready.reject(this.#closing.signal.reason)
     this.#dispatch({ kind: 'close', waitMs })
@@ -224,6 +238,7 @@ export class MemberDriver implements PartitionSource {
         )
         for (const effect of effects) this.#runEffect(effect)
         this.#work.onStep?.(this.#member.mayDeliver, wasSteady && this.#member.isSteady)
+        this.options.observer?.onStep(nowMs)
       }
     } finally {
       this.#isStepping = false
@@ -290,6 +305,7 @@ export class MemberDriver implements PartitionSource {
       case 'throw':
         return this.#reportError(memberFailureToError(effect.problem, this.#cluster), effect.isFinal)
       case 'closed':
+        this.options.observer?.onClose()
         this.#link.close()
         return effect.thrown === null
           ? this.#closed.resolve()
@@ -320,6 +336,7 @@ export class MemberDriver implements PartitionSource {
       if (effect.kind === 'look-up') {
         const pattern = effect.withPattern ? this.options.subscription.pattern : null
         const topics = await lookUpTopics(this.#cluster, effect.topics, pattern)
+        if (pattern !== null) this.lookedUpTopics = [...topics.keys()]
         event = { kind: 'metadata', requestId, clusterId: this.#cluster.metadata.clusterId, topics }
       } else event = { kind: 'answer', requestId, response: await this.#getResponse(effect) }
     } catch (error) {
@@ -364,6 +381,7 @@ export class MemberDriver implements PartitionSource {
   }
 
   #addPartition({ partition, topicId, at, metadata }: Effect<'start'>): void {
+    this.options.observer?.onTopic(partition.topic)
     const lost = new AbortController()
     const readsFromBeginning = this.#work.readsFromBeginning?.(partition.topic) === true
     const from = readsFromBeginning ? 'beginning' : (this.options.subscribe.from ?? 'beginning')

@@ -9,7 +9,7 @@ import type { Envelope } from './envelope.ts'
 import { andThen } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
 import { SortStep } from './sort-step.ts'
-import { requireResult } from './stateless-steps.ts'
+import { requireResult, withResult } from './stateless-steps.ts'
 import type { StepContext, StoreSpec, TaskView } from './step.ts'
 
 interface Call {
@@ -95,7 +95,7 @@ export class ConcurrentMapStep extends SortStep {
       if (call !== undefined) list.shift()
       const value = await running
       this.#startWaiting(context.task, list)
-      return await this.forward(context, record.withValue(value))
+      return await this.forward(context, withResult(context, record, value))
     })
   }
 

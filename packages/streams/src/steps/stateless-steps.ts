@@ -1,8 +1,9 @@
 /** The steps that keep no state. */
+import { ORIGINAL_MESSAGE } from '@millrace/base'
 import { ConfigError, isPlainJsonSerde, json, raw, topic } from '@millrace/client'
 import type { Topic } from '@millrace/client'
 import type { MessageHeader } from '@millrace/reader'
-import type { Envelope } from './envelope.ts'
+import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder } from './maybe-async.ts'
 import { requireFunction } from './option-checks.ts'
 import { Step } from './step.ts'
@@ -43,13 +44,24 @@ export class FunctionStep extends Step {
     return andThen(this.#call(this.itemOf(record)), (result) => {
       if (this.name === 'filter') return result ? this.forward(context, record) : undefined
       requireResult(this.name, result)
-      if (this.name === 'map') return this.forward(context, record.withValue(result))
+      if (this.name === 'map') return this.forward(context, withResult(context, record, result))
       if (!Array.isArray(result)) throw new TypeError('flatMap must return an array')
       return eachInOrder(result, (value, index) =>
-        this.forward(context, record.withValue(value, `${record.id}#${index}`)),
+        this.forward(context, withResult(context, record, value, `${record.id}#${index}`)),
       )
     })
   }
+}
+
+/** Warns if the result is `{ ...record, value }`, because all of that becomes the value. */
+export function withResult(context: StepContext, record: Envelope, result: unknown, id?: string): Envelope {
+  const original = (result as Partial<Envelope> | null | undefined)?.[ORIGINAL_MESSAGE]
+  if (original instanceof Envelope && original !== result)
+    context.task.cluster.warnings.warn(
+      'map:copy',
+      "a pipeline's map has returned a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })",
+    )
+  return record.withValue(result, id)
 }
 
 export function requireResult(method: string, result: unknown): unknown {

@@ -1,0 +1,146 @@
+/**
+ * Warns of a run or subscription that can't do what the application has asked for: it shares its topic with another handler, it
+ * gets no partition, or it has too few partitions for its `concurrency`.
+ *
+ * Invariant: it only observes. It sets no timer and sends no request, and looks at the member when that takes a step anyway.
+ */
+import { getOrInsert } from '@millrace/base'
+import type { ClientOptions, Cluster } from '@millrace/client'
+import type { Route } from '@millrace/handlers'
+import type { MemberDriver, MemberObserver } from '@millrace/reader'
+
+export interface MemberWatchOptions {
+  readonly cluster: Cluster
+  readonly clientOptions: ClientOptions
+  readonly group: string
+  /** The consumer's method that the application has called. */
+  readonly method: string
+  /** Null for `subscribe`. */
+  readonly route: Route | null
+  /** The application's own value, without any default. */
+  readonly concurrency?: number | undefined
+  /** Whether the application subscribes to a topic. The group's retry topics don't count. */
+  readonly includesTopic: (topic: string) => boolean
+}
+
+/** A rolling deploy may leave a new member without partitions for a while, but it changes the group more often than this. */
+const IDLE_WARN_AFTER_MS = 60_000
+const CHECK_INTERVAL_MS = 2000
+const METHODS_WITH_ORDER = ['run', 'runBatches', 'transform']
+
+/** The watches of each process, which may be a simulated one. */
+const watchesByProcess = new WeakMap<object, Set<MemberWatch>>()
+
+export class MemberWatch implements MemberObserver {
+  readonly #options: MemberWatchOptions
+  readonly #watches: Set<MemberWatch>
+  /** The named topics, and those that a pattern has brought. */
+  readonly #topics = new Set<string>()
+  #member: MemberDriver | null = null
+  #checkAtMs = 0
+  /** Since when the member has had no partition, and in which generation; null while it has one or waits for something. */
+  #idle: { readonly sinceMs: number; readonly generationId: number } | null = null
+
+  constructor(options: MemberWatchOptions) {
+    this.#options = options
+    this.#watches = getOrInsert(watchesByProcess, options.clientOptions.sharing!.process, () => new Set())
+  }
+
+  /** @param member null for a worker, whose share group assigns no partitions for it alone */
+  onJoin(member: MemberDriver | null): void {
+    this.#member = member
+    for (const topic of this.#options.route?.topics ?? member!.options.subscription.topics)
+      this.onTopic(topic)
+    for (const other of this.#watches) for (const topic of other.#topics) this.#checkSharing(other, topic)
+    this.#watches.add(this)
+  }
+
+  onTopic(topic: string): void {
+    if (this.#topics.has(topic) || !this.#options.includesTopic(topic)) return
+    this.#topics.add(topic)
+    for (const other of this.#watches) this.#checkSharing(other, topic)
+  }
+
+  onStep(nowMs: number): void {
+    const member = this.#member
+    if (member === null || nowMs < this.#checkAtMs) return
+    const { isJoined, isSettled, identity, waits } = member.status()
+    if (!isJoined || !isSettled) return
+    this.#checkAtMs = nowMs + CHECK_INTERVAL_MS
+    const counts = this.#countPartitions(member)
+    const total = counts.reduce((sum, [, count]) => sum + count, 0)
+    const isMissing = total === 0 || counts.some(([, count]) => count === 0)
+    const partitions = `the ${total === 1 ? 'only partition' : `${total} partitions`} of ${counts.map(([topic]) => topic).join(', ')}`
+    if (!isMissing) this.#checkConcurrency(total, partitions)
+    const { generationId } = identity
+    if (isMissing || waits.length > 0 || !this.#isIdle(member)) this.#idle = null
+    else if (this.#idle?.generationId !== generationId) this.#idle = { sinceMs: nowMs, generationId }
+    else if (nowMs - this.#idle.sinceMs >= IDLE_WARN_AFTER_MS)
+      this.#warn(
+        `idle:${partitions}`,
+        `this member has had no partition for a minute, because other members have ${partitions}. Unless it is a standby, add partitions, or use consumer.work, whose workers share them. A service that needs every message needs a group of its own`,
+      )
+  }
+
+  onClose(): void {
+    this.#watches.delete(this)
+  }
+
+  #checkSharing(other: MemberWatch, topic: string): void {
+    const [own, theirs] = [this.#options, other.#options]
+    const isSameGroup =
+      own.group === theirs.group &&
+      String(own.clientOptions.bootstrap) === String(theirs.clientOptions.bootstrap)
+    if (other === this || !isSameGroup || !own.includesTopic(topic) || !theirs.includesTopic(topic)) return
+    const [handler, otherHandler] = [own.route?.handler, theirs.route?.handler]
+    // An application scales by running the same code in several consumers, which makes a new closure for each.
+    const isScaling =
+      own.cluster === theirs.cluster
+        ? typeof handler === 'function' && handler === otherHandler
+        : String(handler) === String(otherHandler)
+    if (isScaling && own.method === theirs.method) return
+    this.#warn(
+      `shared:${topic}`,
+      `this process reads ${topic} twice, with ${theirs.method} and with ${own.method}, so each message goes to only one of the two. To handle every message in both, give each a Consumer with a group of its own. To handle more at once, set concurrency`,
+    )
+  }
+
+  #checkConcurrency(total: number, partitions: string): void {
+    const { route, method, concurrency = 1 } = this.#options
+    if (route === null) return
+    const { order, aheadMax } = route.settings
+    const limit = total * (order === 'partition' ? 1 : aheadMax)
+    if (concurrency <= limit) return
+    const remedy =
+      order !== 'partition'
+        ? 'Raise aheadMax'
+        : METHODS_WITH_ORDER.includes(method)
+          ? "A partition's messages run one after another, unless you set order: 'key' or 'none'. Or add partitions"
+          : 'Add partitions, or lower concurrency'
+    this.#warn(
+      `concurrency:${[...this.#topics][0]}`,
+      `${method} has concurrency: ${concurrency}, but can use only ${limit} with ${partitions}. ${remedy}`,
+    )
+  }
+
+  /** A topic that doesn't exist has 0. */
+  #countPartitions(member: MemberDriver): [topic: string, count: number][] {
+    const { cluster, includesTopic } = this.#options
+    return [...new Set([...this.#topics, ...member.lookedUpTopics.filter(includesTopic)])].map((topic) => [
+      topic,
+      cluster.metadata.topic(topic)?.partitions.length ?? 0,
+    ])
+  }
+
+  #isIdle({ options: { work, subscribe } }: MemberDriver): boolean {
+    // A loop with `onAssigned` may use its group to elect a leader.
+    if (this.#options.route === null && subscribe.onAssigned !== undefined) return false
+    for (const { topic } of work.held.values()) if (this.#topics.has(topic)) return false
+    return true
+  }
+
+  #warn(cause: string, text: string): void {
+    const { cluster, group } = this.#options
+    cluster.warnings.warn(`member:${cause}`, `group ${group}: ${text}`, { group })
+  }
+}
