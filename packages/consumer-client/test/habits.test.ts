@@ -276,6 +276,7 @@ describe('a copy of a message', () => {
     (c) =>
       c.pipeline(
         stream(orders).process('copy', {
+          order: 'arrival',
           onRecord: (record, { output }) => output.send(audit, { ...record, value: 'new' }),
         }),
       ),

@@ -16,6 +16,7 @@ import type { KeyState, KeyTimers, StateAttempt, Timer } from '../state-options.
 import { Envelope } from './envelope.ts'
 import { andThen, eachInOrder, isThenable } from './maybe-async.ts'
 import { toTimestampMs } from './option-checks.ts'
+import { withResult } from './stateless-steps.ts'
 import { crashIdOf, Step } from './step.ts'
 import type { StepContext, StoreSpec } from './step.ts'
 import { store as checkedStore } from './store.ts'
@@ -99,7 +100,7 @@ export class KeyedStep extends Step {
   /** Passes the values that a handler call has emitted to the next step. */
   emit(context: StepContext, cause: Envelope, { id, emitted }: HandlerCall): unknown {
     return eachInOrder(emitted ?? [], (value, index) => {
-      const result = cause.withValue(value, `${id}#${index}`)
+      const result = withResult(context, cause, value, `${id}#${index}`)
       if (cause.stateKey !== null) result.series = this.seriesOf(cause.stateKey)
       return this.forward(context, result)
     })

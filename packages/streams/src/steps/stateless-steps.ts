@@ -58,8 +58,8 @@ export function withResult(context: StepContext, record: Envelope, result: unkno
   const original = (result as Partial<Envelope> | null | undefined)?.[ORIGINAL_MESSAGE]
   if (original instanceof Envelope && original !== result)
     context.task.cluster.warnings.warn(
-      'map:copy',
-      "a pipeline's map has returned a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })",
+      'step:copy',
+      "a step of a pipeline has returned or emitted a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })",
     )
   return record.withValue(result, id)
 }
