@@ -243,6 +243,7 @@ export class ConsumerCore {
       spans: this.spans,
       prefetchBytes: this.#options.prefetchBytes,
       maxWaitMs: this.#options.maxWaitMs,
+      hasConcurrency: options.concurrency !== undefined,
       hasOffsetReset: this.#explicitOptions.offsetReset !== undefined,
       read: (topic, read) => this.openWithoutTimeout(topic, read, STATE_RESTORE_OPTIONS),
       waitTimeout: this.createWaitTimeout(true),

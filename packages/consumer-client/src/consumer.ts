@@ -82,6 +82,7 @@ export class Consumer {
         'pause resume': 'call it on what run, work or subscribe returns',
         'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
         'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
+        events: 'use onClientEvent',
         describeGroup: 'use admin.describeGroups',
       },
     )

@@ -25,7 +25,8 @@ export interface MemberWatchOptions {
 
 /** A rolling deploy may leave a new member without partitions for a while, but it changes the group more often than this. */
 const IDLE_WARN_AFTER_MS = 60_000
-const CHECK_INTERVAL_MS = 2000
+const CHECK_INTERVAL_MS = 5000
+const NAMED_TOPICS_MAX = 3
 const METHODS_WITH_ORDER = ['run', 'runBatches', 'transform']
 
 /** The watches of each process, which may be a simulated one. */
@@ -61,19 +62,25 @@ export class MemberWatch implements MemberObserver {
     for (const other of this.#watches) this.#checkSharing(other, topic)
   }
 
-  onStep(nowMs: number): void {
+  onSteadyStep(nowMs: number): void {
     const member = this.#member
     if (member === null || nowMs < this.#checkAtMs) return
-    const { isJoined, isSettled, identity, waits } = member.status()
-    if (!isJoined || !isSettled) return
     this.#checkAtMs = nowMs + CHECK_INTERVAL_MS
-    const counts = this.#countPartitions(member)
-    const total = counts.reduce((sum, [, count]) => sum + count, 0)
-    const isMissing = total === 0 || counts.some(([, count]) => count === 0)
-    const partitions = `the ${total === 1 ? 'only partition' : `${total} partitions`} of ${counts.map(([topic]) => topic).join(', ')}`
+    const { cluster, includesTopic, route } = this.#options
+    const topics = new Set([
+      ...(route ?? member.options.subscription).topics,
+      ...member.lookedUpTopics.filter(includesTopic),
+    ])
+    for (const topic of this.#topics) if (!topics.has(topic)) this.#topics.delete(topic)
+    const counts = [...topics].map((topic) => cluster.metadata.topic(topic)?.partitions.length ?? 0)
+    const total = counts.reduce((sum, count) => sum + count, 0)
+    const isMissing = total === 0 || counts.includes(0)
+    const names = topics.size > NAMED_TOPICS_MAX ? `${topics.size} topics` : [...topics].join(', ')
+    const partitions = `the ${total === 1 ? 'only partition' : `${total} partitions`} of ${names}`
     if (!isMissing) this.#checkConcurrency(total, partitions)
+    const { isJoined, identity, waits } = member.status()
     const { generationId } = identity
-    if (isMissing || waits.length > 0 || !this.#isIdle(member)) this.#idle = null
+    if (isMissing || !isJoined || waits.length > 0 || !this.#isIdle(member)) this.#idle = null
     else if (this.#idle?.generationId !== generationId) this.#idle = { sinceMs: nowMs, generationId }
     else if (nowMs - this.#idle.sinceMs >= IDLE_WARN_AFTER_MS)
       this.#warn(
@@ -118,24 +125,15 @@ export class MemberWatch implements MemberObserver {
           ? "A partition's messages run one after another, unless you set order: 'key' or 'none'. Or add partitions"
           : 'Add partitions, or lower concurrency'
     this.#warn(
-      `concurrency:${[...this.#topics][0]}`,
+      `concurrency:${partitions}`,
       `${method} has concurrency: ${concurrency}, but can use only ${limit} with ${partitions}. ${remedy}`,
     )
-  }
-
-  /** A topic that doesn't exist has 0. */
-  #countPartitions(member: MemberDriver): [topic: string, count: number][] {
-    const { cluster, includesTopic } = this.#options
-    return [...new Set([...this.#topics, ...member.lookedUpTopics.filter(includesTopic)])].map((topic) => [
-      topic,
-      cluster.metadata.topic(topic)?.partitions.length ?? 0,
-    ])
   }
 
   #isIdle({ options: { work, subscribe } }: MemberDriver): boolean {
     // A loop with `onAssigned` may use its group to elect a leader.
     if (this.#options.route === null && subscribe.onAssigned !== undefined) return false
-    for (const { topic } of work.held.values()) if (this.#topics.has(topic)) return false
+    for (const { topic } of work.held.values()) if (this.#options.includesTopic(topic)) return false
     return true
   }
 

@@ -25,6 +25,7 @@ describe('a call of another library', () => {
     [(c) => c.work('orders', './processor.js'), /work takes topics and then a handler/],
     [(c) => c.transform('orders', async function* () {}), /is a generator/],
     [(c) => c.on('message', nothing), /no method on: use consumer\.run/],
+    [(c) => c.on(c.events.GROUP_JOIN, nothing), /no method on/],
     [(c) => c.pause([{ topic: 'orders' }]), /what run, work or subscribe returns/],
     [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
     [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
@@ -73,6 +74,15 @@ describe('a call of another library', () => {
       expect([seen, warnings]).toEqual([[undefined, undefined], only(remedy)])
     }),
   )
+
+  it('a batch handler that reads { batch } is told what it gets', () =>
+    inSimulation(async ({ send, consumer, warnings }) => {
+      await send(1)
+      await expect(consumer().runBatches(orders, ({ batch }) => batch.messages).done).rejects.toThrow(
+        'messages',
+      )
+      expect(warnings).toEqual(only(/gets no \{ batch \}, but the list of messages/))
+    }))
 
   it('an application may add such a field to a message', () =>
     inSimulation(async ({ producer, consumer, warnings }) => {

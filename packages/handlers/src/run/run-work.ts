@@ -41,6 +41,8 @@ export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitM
   readonly topics: RunTopics
   readonly spans: ProcessSpans | null
   readonly prefetchBytes: number
+  /** Whether the application has set `concurrency`. A ready-made handler may bring a default. */
+  readonly hasConcurrency: boolean
   /** Null if the group member reads the run's topics. */
   readonly createInput: ((host: SourceHost) => RunInput) | null
   /** Ends the run with an error, after a drain. */

@@ -16,7 +16,7 @@ export class SingleKeyWatch {
   constructor(options: RunWorkOptions) {
     const { concurrency, order } = options.route.settings
     this.#options = options
-    this.#isWatching = concurrency > 1 && order !== 'partition'
+    this.#isWatching = options.hasConcurrency && concurrency > 1 && order !== 'partition'
   }
 
   onStarted({ jobs, failures }: MessageTask): void {

@@ -33,7 +33,8 @@ export interface MemberObserver {
   onJoin(member: MemberDriver): void
   /** Called for each newly assigned partition. */
   onTopic(topic: string): void
-  onStep(nowMs: number): void
+  /** Called after each event, unless the member is waiting for its first assignment or is adding or releasing partitions. */
+  onSteadyStep(nowMs: number): void
   onClose(): void
 }
 
@@ -238,7 +239,7 @@ export class MemberDriver implements PartitionSource {
         )
         for (const effect of effects) this.#runEffect(effect)
         this.#work.onStep?.(this.#member.mayDeliver, wasSteady && this.#member.isSteady)
-        this.options.observer?.onStep(nowMs)
+        if (this.#isReady && this.#member.isSteady) this.options.observer?.onSteadyStep(nowMs)
       }
     } finally {
       this.#isStepping = false

@@ -59,7 +59,7 @@ export function withResult(context: StepContext, record: Envelope, result: unkno
   if (original instanceof Envelope && original !== result)
     context.task.cluster.warnings.warn(
       'step:copy',
-      "a step of a pipeline has returned or emitted a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })",
+      'a step of a pipeline has returned or emitted a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })',
     )
   return record.withValue(result, id)
 }
