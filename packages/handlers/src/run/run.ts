@@ -105,7 +105,6 @@ export class Run implements AsyncDisposable {
       this.#reminder.arm(
         `a run of group ${plan.group.group} has ended before it had started, and has handled no message. ${plan.method} returns at once, even with await: write await consumer.${plan.method}(…).done, or await its ready`,
       )
-    void this.#joined.promise.then(() => this.#reminder.cancel())
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
@@ -272,6 +271,7 @@ export class Run implements AsyncDisposable {
       signal.throwIfAborted()
       // The jobs of an input don't wait for the rebalance of the member's group.
       if (input !== null) this.#joined.resolve()
+      if (input !== null) this.#reminder.cancel()
       if (subscription === null) await new Promise((resolve) => signal.addEventListener('abort', resolve))
       else await this.#fetchLoop((this.#member = this.#plan.join(this.#work, subscription, signal)))
     } catch (error) {
@@ -285,8 +285,7 @@ export class Run implements AsyncDisposable {
     this.#work.throttle?.close()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
-    const isExpected = this.#failure !== null || this.#plan.signal?.aborted === true
-    if (isExpected || this.#work.handledCount > 0) this.#reminder.cancel()
+    if (this.#failure !== null || this.#plan.signal?.aborted === true) this.#reminder.cancel()
     else this.#reminder.onClosed()
     this.#plan.onClosed()
   }
@@ -298,6 +297,7 @@ export class Run implements AsyncDisposable {
   }
 
   async #onJoined(): Promise<void> {
+    if (!this.#closing.signal.aborted) this.#reminder.cancel()
     await this.#work.waitForPartitionsReady()
     // The wait above also ends when the run stops. `ready` must then report the run's error, so don't resolve it here.
     if (!this.#closing.signal.aborted) this.#joined.resolve()
