@@ -9695,7 +9695,7 @@ export declare class Run implements AsyncDisposable {
    * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
    * rejection, Node ends the process.
    */
-  readonly done: Promise<void>;
+  get done(): Promise<void>;
   /**
    * Resolves when the run has started: the retry and dead-letter topics exist, and the member has its first partitions and has
    * restored their state. With `from: 'end'`, every message written to those partitions afterwards is delivered. Also resolves if

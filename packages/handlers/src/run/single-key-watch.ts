@@ -1,19 +1,27 @@
 /** Warns if a run can't use its `concurrency`, because all its messages have the same order key. */
+import type { Cluster } from '@millrace/client'
 import type { OrderKey } from '@millrace/member'
 import type { MessageTask } from './attempts.ts'
-import type { RunWorkOptions } from './run-work.ts'
+import type { Route } from './route.ts'
+
+export interface SingleKeyWatchOptions {
+  readonly cluster: Cluster
+  readonly group: { readonly group: string }
+  readonly route: Route
+  readonly hasConcurrency: boolean
+}
 
 /** How many messages must have started while others of their key were waiting. */
 const WARN_AFTER_COUNT = 50
 
 export class SingleKeyWatch {
-  readonly #options: RunWorkOptions
+  readonly #options: SingleKeyWatchOptions
   #key: OrderKey | null = null
   #count = 0
   /** False once a second key or an unordered message was seen, and after the warning. */
   #isWatching: boolean
 
-  constructor(options: RunWorkOptions) {
+  constructor(options: SingleKeyWatchOptions) {
     const { concurrency, order } = options.route.settings
     this.#options = options
     this.#isWatching = options.hasConcurrency && concurrency > 1 && order !== 'partition'
