@@ -2,6 +2,7 @@
  * What applications import from `millrace`: producer, consumer and admin client, typed topics, and servers that run in the
  * same process, for tests.
  */
+import { RecordFor as RecordFor$1 } from "@millrace/producer-client/scheduling";
 interface ScramSecret {
   readonly hash: 'sha256' | 'sha512';
   /** The user's name, escaped for SCRAM. */
@@ -6537,18 +6538,18 @@ declare class Cluster extends BaseCluster {
  */
 type IsolationLevel = 'read_committed' | 'read_uncommitted';
 /**
- * `beginning`: the first record in the log. `end`: just after the last record that may be read. `maxTimestamp`: the
+ * `earliest`: the first record in the log. `latest`: just after the last record that may be read. `maxTimestamp`: the
  * record with the greatest timestamp (KIP-734). A timestamp: the first record that is not older than that time, given
- * in ms since 1970 or a Date.
+ * in ms since 1970 or a Date. `beginning` and `end` mean the same as `earliest` and `latest`.
  */
-type OffsetSpec = 'beginning' | 'end' | 'maxTimestamp' | {
+type OffsetSpec = 'earliest' | 'latest' | 'beginning' | 'end' | 'maxTimestamp' | {
   readonly timestamp: number | Date;
 };
 interface OffsetQuery extends TopicPartition {
   readonly at: OffsetSpec;
   /**
    * For each of these offsets, the broker counts the transaction markers and aborted records between it and the offset that the
-   * query finds. To leave them out of a group's lag, pass the group's committed offset here, with `at: 'end'`.
+   * query finds. To leave them out of a group's lag, pass the group's committed offset here, with `at: 'latest'`.
    */
   readonly skippedFrom?: readonly number[] | undefined;
 }
@@ -6575,6 +6576,127 @@ interface FoundOffset extends TopicPartition {
    * log end if `offset` is −1.
    */
   readonly skipped?: readonly SkippedOffsets[];
+}
+/**
+ * Types that let a call have one signature for names and typed topics. When several overloads fail, the compile error begins with
+ * "No overload matches this call". With a single signature, it names the misspelled option.
+ */
+/** A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. */
+type TopicName<Probe> = string | {
+  readonly charAt: Probe;
+};
+/** Like `TopicName`, for a pattern. */
+type TopicPattern<Probe> = RegExp | {
+  readonly lastIndex: Probe;
+};
+/**
+ * `Raw` if the call has a `TopicName` or `TopicPattern`, and otherwise `Typed`. A default for `Typed` is not enough, because the
+ * compiler ignores defaults while it checks a generic call among the arguments, as in `run('orders', webhook(options))`.
+ * `Probe` is `unknown` in utility types such as `Parameters`.
+ */
+type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown extends Probe ? Typed : Raw;
+/**
+ * The type of an overload's rest parameter. If `Probe` matches, the overload needs one more argument, so the compiler skips it.
+ * It then stays out of the compile error. Use this type only where explicit type arguments need an overload.
+ */
+type SkipOverloadIf<Probe, Match> = [Probe] extends [Match] ? [skip: never] : [];
+/**
+ * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
+ *
+ * @example A serde of your own
+ * ```ts
+ * const date: Serde<Date> = {
+ *   encode: (value) => value.toISOString(),
+ *   decode: (bytes) => new Date((bytes ?? '').toString()),
+ * }
+ * ```
+ */
+interface Serde<Out, In = Out> {
+  /** A string is stored as UTF-8; null is stored as null (a tombstone in a compacted topic). Throws on bad input. */
+  encode(value: In): string | Uint8Array | null;
+  /** Decodes `bytes`, or throws if they are invalid. They are a view of the fetched batch, so copy any that you keep. */
+  decode(bytes: Buffer | null): Out;
+  /** Set if the validator may be asynchronous, as in `json(schema)`. */
+  readonly validation?: SerdeValidation<Out, In> | undefined;
+}
+/** A serde's steps as separate functions, so that clients can await its validator. */
+interface SerdeValidation<Out, In = Out> {
+  /** Whether validation may be asynchronous. If so, consumers await `decode` for each record before delivering it. */
+  mayBeAsync(): boolean;
+  /** Validates `value`, and throws or rejects if it is invalid. @returns null if validation finished synchronously */
+  check(value: In): Promise<unknown> | null;
+  /** Encodes `value` without validating it. */
+  encode(value: In): RawInput;
+  /** Decodes and validates. */
+  decode(bytes: Buffer | null): Promise<Out>;
+}
+/** What may be stored without a serde. Strings become UTF-8. */
+type RawInput = string | Uint8Array | null;
+/** Bytes, text or null, stored as they are. The serde of topics that are given by name only. */
+export declare function raw(): Serde<Buffer | null, RawInput>;
+/** UTF-8 text. It rejects invalid UTF-8, and a string with half of a surrogate pair. */
+export declare function string(): Serde<string>;
+/** Unconverted bytes. A consumer gets a view of the fetched batch, so copy it if you keep it for long. */
+export declare function bytes(): Serde<Buffer, Uint8Array>;
+/** Signed 32-bit integer, 4 bytes, big-endian. */
+export declare function int32(): Serde<number>;
+/** Signed integer, 8 bytes, big-endian, within ±2^53 (what a JavaScript number holds exactly). */
+export declare function int64(): Serde<number>;
+/** Signed integer, 8 bytes, big-endian, as a `bigint` of the full range. */
+export declare function int64(options: {
+  readonly bigint: true;
+}): Serde<bigint>;
+/** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
+export declare function uuid(): Serde<string>;
+/** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. `Name` tells topics apart. */
+interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends string = string> {
+  readonly name: Name;
+  readonly key: Serde<Key, KeyInput>;
+  readonly value: Serde<Value, ValueInput>;
+}
+/** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
+type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>;
+/** A topic's name, or a typed topic from `topic()`. */
+type TopicRef = string | {
+  readonly name: string;
+};
+/** All topics whose names match `pattern`, with their serdes. A group's consumer takes it in place of a topic. */
+interface TypedPattern<Key, Value> {
+  readonly pattern: RegExp;
+  readonly key: Serde<Key, never>;
+  readonly value: Serde<Value, never>;
+}
+/** How a topic's keys and values are encoded. */
+interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
+  /** Default: `raw()`, that is strings, bytes or null. */
+  readonly key?: Serde<Key, KeyInput>;
+  /** Default: `raw()`. */
+  readonly value?: Serde<Value, ValueInput>;
+}
+/** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
+export declare function topic<Key = Buffer | null, Value = Buffer | null, NameLength = undefined>(pattern: RegExp & {
+  readonly length?: NameLength;
+}, serdes?: TopicSerdes<Key, Value, never, never>, ...skip: SkipOverloadIf<NameLength, number>): TypedPattern<Key, Value>;
+/**
+ * Declares a topic with its types. Nothing is sent: the topic need not exist yet.
+ *
+ * @example
+ * ```ts
+ * const flights = topic('flights', { key: string(), value: json(flightSchema) })
+ * await producer.send(flights, { key: 'SFO', value: { origin: 'SFO', delay: 12 } })
+ * for await (const { value } of consumer.read(flights, { from: 'earliest' })) console.log(value.delay)
+ * ```
+ */
+export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
+/** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
+export declare function rawTopic(name: string): RawTopic;
+interface ValidateOptions extends CallOptions {
+  /** Checks the request without carrying it out. */
+  readonly validateOnly?: boolean | undefined;
+}
+interface CreateTopicsOptions extends ValidateOptions {
+  /** If true, existing topics cause no error, stay unchanged and are left out of the result. Default false. */
+  readonly ifNotExists?: boolean | undefined;
 }
 interface DescribeClusterOptions extends CallOptions {
   /** Also lists fenced brokers, which are starting, stopping or offline. Needs DescribeCluster v2 (KIP-1073). */
@@ -6650,8 +6772,8 @@ interface DescribeConfigsOptions extends CallOptions {
 declare const CONFIG_SOURCES: readonly ['unknown', 'dynamic-topic', 'dynamic-broker', 'dynamic-default-broker', 'static-broker', 'default', 'dynamic-broker-logger', 'dynamic-client-metrics', 'dynamic-group'];
 declare const CONFIG_TYPES: readonly ['unknown', 'boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'class', 'password'];
 interface DeleteRecordsTarget extends TopicPartition {
-  /** Records below this offset are deleted. `end` deletes all current records. */
-  readonly before: number | 'end';
+  /** Records below this offset are deleted. `end` or `latest` deletes all current records. */
+  readonly before: number | 'end' | 'latest';
 }
 interface DeletedRecords extends TopicPartition {
   /** The partition's first offset after the deletion. */
@@ -6911,6 +7033,8 @@ interface OngoingReassignment extends TopicPartition {
   /** Replicas that are removed once the new ones have caught up. */
   readonly removingReplicas: readonly NodeId[];
 }
+/** `Item`, with a topic's name or a typed topic in the field `Field`. */
+type WithTopicRef<Item, Field extends string = 'topic'> = { readonly [Key in keyof Item]: Key extends Field ? TopicRef : Item[Key]; };
 /** Offsets of one replica that are corrupt, and not repaired yet. */
 interface CorruptRange extends TopicPartition {
   readonly startOffset: number;
@@ -7104,18 +7228,10 @@ interface OpenTransaction extends ProducerDescription {
    */
   readonly isHanging: boolean;
 }
-interface ValidateOptions extends CallOptions {
-  /** Checks the request without carrying it out. */
-  readonly validateOnly?: boolean | undefined;
-}
-interface CreateTopicsOptions extends ValidateOptions {
-  /** If true, existing topics cause no error, stay unchanged and are left out of the result. Default false. */
-  readonly ifNotExists?: boolean | undefined;
-}
 /**
  * Connects on first use. Methods reject with a `BrokerError` that carries Kafka's error code. A call for several items
  * rejects with a `PartialFailureError`, which has one error per failed item. A call that exceeds `timeoutMs`, retries
- * included, rejects with a `TimeoutError`, and an aborted call with the signal's reason.
+ * included, rejects with a `TimeoutError`, and an aborted call with the signal's reason. A typed topic can stand in for any topic name.
  *
  * @example
  * ```ts
@@ -7133,15 +7249,15 @@ export declare class Admin {
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(topics: readonly NewTopic[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
+  createTopics(topics: readonly WithTopicRef<NewTopic, 'name'>[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics(names: readonly string[], options?: CallOptions): Promise<void>;
+  deleteTopics(names: readonly TopicRef[], options?: CallOptions): Promise<void>;
   /** All topics, sorted by name. */
   listTopics(options?: CallOptions): Promise<TopicListing[]>;
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics(names: readonly string[], options?: CallOptions): Promise<TopicDescription[]>;
+  describeTopics(names: readonly TopicRef[], options?: CallOptions): Promise<TopicDescription[]>;
   /** Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions. */
-  createPartitions(topics: readonly NewPartitions[], options?: ValidateOptions): Promise<void>;
+  createPartitions(topics: readonly WithTopicRef<NewPartitions, 'name'>[], options?: ValidateOptions): Promise<void>;
   /**
    * Size of each replica and, if known, its lag and compaction state. `topics`: null for all.
    *
@@ -7151,13 +7267,13 @@ export declare class Admin {
    * const lagging = replicas.filter(({ lag }) => (lag ?? 0) > 0)
    * ```
    */
-  describeReplicas(topics: readonly string[] | null, options?: CallOptions): Promise<ReplicaDescriptions>;
+  describeReplicas(topics: readonly TopicRef[] | null, options?: CallOptions): Promise<ReplicaDescriptions>;
   /**
    * Elects leaders now. `preferred` elects the preferred replicas. `unclean` elects a leader for partitions that have
    * none, even if that loses acknowledged records. `partitions`: null for all that need an election.
    * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION
    */
-  electLeaders(type: ElectionType, partitions: readonly TopicPartition[] | null, options?: CallOptions): Promise<ElectionOutcome[]>;
+  electLeaders(type: ElectionType, partitions: readonly WithTopicRef<TopicPartition>[] | null, options?: CallOptions): Promise<ElectionOutcome[]>;
   /**
    * Moves partitions to other brokers, or cancels a move (KIP-455). Resolves once the move has started;
    * `listPartitionReassignments` lists it until the copying is done.
@@ -7169,32 +7285,32 @@ export declare class Admin {
    * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION. With
    * `allowReplicationFactorChange: false` also INVALID_REPLICATION_FACTOR, or UNSUPPORTED_VERSION before Kafka 4.1.
    */
-  alterPartitionReassignments(reassignments: readonly PartitionReassignment[], options?: CallOptions & {
+  alterPartitionReassignments(reassignments: readonly WithTopicRef<PartitionReassignment>[], options?: CallOptions & {
     readonly allowReplicationFactorChange?: boolean;
   }): Promise<void>;
   /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
-  listPartitionReassignments(partitions?: readonly TopicPartition[] | null, options?: CallOptions): Promise<OngoingReassignment[]>;
+  listPartitionReassignments(partitions?: readonly WithTopicRef<TopicPartition>[] | null, options?: CallOptions): Promise<OngoingReassignment[]>;
   /** The configuration of topics, brokers or groups, with the source of each value. */
-  describeConfigs(resources: readonly ConfigResource[], options?: DescribeConfigsOptions): Promise<ConfigDescription[]>;
+  describeConfigs(resources: readonly WithTopicRef<ConfigResource, 'name'>[], options?: DescribeConfigsOptions): Promise<ConfigDescription[]>;
   /**
    * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all
    * configs of a topic or broker, so the client reads them first; a concurrent change is then lost.
    */
-  alterConfigs(alterations: readonly ConfigAlteration[], options?: ValidateOptions): Promise<void>;
+  alterConfigs(alterations: readonly WithTopicRef<ConfigAlteration, 'name'>[], options?: ValidateOptions): Promise<void>;
   /** Sets all configs of each resource in one step. Configs that are not named return to their defaults. */
-  replaceConfigs(replacements: readonly ConfigReplacement[], options?: ValidateOptions): Promise<void>;
+  replaceConfigs(replacements: readonly WithTopicRef<ConfigReplacement, 'name'>[], options?: ValidateOptions): Promise<void>;
   /** Deletes the records below each `before`. @throws BrokerError OFFSET_OUT_OF_RANGE if it is past the log end */
-  deleteRecords(targets: readonly DeleteRecordsTarget[], options?: CallOptions): Promise<DeletedRecords[]>;
+  deleteRecords(targets: readonly WithTopicRef<DeleteRecordsTarget>[], options?: CallOptions): Promise<DeletedRecords[]>;
   /**
    * Looks up offsets as consumers see them: the end is the last stable offset, unless `isolationLevel` is
    * `read_uncommitted`.
    *
    * @example
    * ```ts
-   * const [end] = await admin.listOffsets([{ topic: 'flights', partition: 0, at: 'end' }])
+   * const [end] = await admin.listOffsets([{ topic: 'flights', partition: 0, at: 'latest' }])
    * ```
    */
-  listOffsets(queries: readonly OffsetQuery[], options?: CallOptions & {
+  listOffsets(queries: readonly WithTopicRef<OffsetQuery>[], options?: CallOptions & {
     readonly isolationLevel?: IsolationLevel | undefined;
   }): Promise<FoundOffset[]>;
   /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
@@ -7223,7 +7339,7 @@ export declare class Admin {
    * Returns the `partitions` for which the group has a pending offset commit in an open transaction. A member that
    * starts to read one of them waits for that transaction (KIP-447). Kafka before 2.5 reports none.
    */
-  findPendingOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<TopicPartition[]>;
+  findPendingOffsets(group: string, partitions: readonly WithTopicRef<TopicPartition>[], options?: CallOptions): Promise<TopicPartition[]>;
   /**
    * Sets a group's committed offsets. The group must have no members. The offsets −1 and −2, which kafkajs commits,
    * leave the group without an offset. They cause a warning unless you pass `allowNegative`.
@@ -7242,7 +7358,7 @@ export declare class Admin {
    * @throws BrokerError UNKNOWN_MEMBER_ID while the group has members; NON_EMPTY_GROUP for a share group
    * @throws MillraceError `INCONSISTENT_TOPIC_ID` if an offset's `topicId` is that of an earlier topic of the same name
    */
-  alterGroupOffsets(group: string, offsets: readonly OffsetTarget[], options?: GroupOffsetOptions & {
+  alterGroupOffsets(group: string, offsets: readonly WithTopicRef<OffsetTarget>[], options?: GroupOffsetOptions & {
     readonly allowNegative?: boolean | undefined;
     readonly metadata?: string | undefined;
   }): Promise<void>;
@@ -7251,7 +7367,7 @@ export declare class Admin {
    * only for whole topics.
    * @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC; NON_EMPTY_GROUP for a share group
    */
-  deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: GroupOffsetOptions): Promise<void>;
+  deleteGroupOffsets(group: string, partitions: readonly WithTopicRef<TopicPartition>[], options?: GroupOffsetOptions): Promise<void>;
   /**
    * Removes static members, so that their partitions are reassigned without waiting for the session timeout. Stop the members
    * first, or they rejoin.
@@ -7265,9 +7381,9 @@ export declare class Admin {
   /** The latest transaction of each id, in the order of `ids`. Needs Kafka 3.0. @throws BrokerError TRANSACTIONAL_ID_NOT_FOUND */
   describeTransactions(ids: readonly string[], options?: CallOptions): Promise<TransactionDescription[]>;
   /** The producers known to the partitions' leaders, with their open transactions, sorted by partition and producer id. */
-  describeProducers(partitions: readonly TopicPartition[], options?: CallOptions): Promise<ProducerDescription[]>;
+  describeProducers(partitions: readonly WithTopicRef<TopicPartition>[], options?: CallOptions): Promise<ProducerDescription[]>;
   /** The transactions that block `read_committed` readers of these partitions, hanging ones included. Needs Kafka 3.0. */
-  findOpenTransactions(partitions: readonly TopicPartition[], options?: CallOptions): Promise<OpenTransaction[]>;
+  findOpenTransactions(partitions: readonly WithTopicRef<TopicPartition>[], options?: CallOptions): Promise<OpenTransaction[]>;
   /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */
   fenceProducers(ids: readonly string[], options?: CallOptions): Promise<FencedProducer[]>;
   /**
@@ -7277,7 +7393,7 @@ export declare class Admin {
    * @param transaction as `describeProducers` returns it
    * @throws BrokerError INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED
    */
-  abortTransaction(transaction: TransactionToAbort, options?: CallOptions): Promise<void>;
+  abortTransaction(transaction: WithTopicRef<TransactionToAbort>, options?: CallOptions): Promise<void>;
   /** Describes the cluster's id, controller and unfenced brokers. `includeFenced` adds the fenced brokers. */
   describeCluster(options?: DescribeClusterOptions): Promise<ClusterDescription>;
   /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
@@ -7300,7 +7416,7 @@ export declare class Admin {
    */
   startScrub(options?: CallOptions & {
     readonly nodeId?: number | undefined;
-    readonly topic?: string | undefined;
+    readonly topic?: TopicRef | undefined;
   }): Promise<ScrubDescription>;
   /** Returns the scrubber's progress and the corruption it has found, for every node or only for `nodeId`. */
   describeScrub(options?: CallOptions & {
@@ -7609,54 +7725,6 @@ interface TracingOptions {
    */
   readonly tracing?: boolean | OpenTelemetryApi | undefined;
 }
-/**
- * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
- *
- * @example A serde of your own
- * ```ts
- * const date: Serde<Date> = {
- *   encode: (value) => value.toISOString(),
- *   decode: (bytes) => new Date((bytes ?? '').toString()),
- * }
- * ```
- */
-interface Serde<Out, In = Out> {
-  /** A string is stored as UTF-8; null is stored as null (a tombstone in a compacted topic). Throws on bad input. */
-  encode(value: In): string | Uint8Array | null;
-  /** Decodes `bytes`, or throws if they are invalid. They are a view of the fetched batch, so copy any that you keep. */
-  decode(bytes: Buffer | null): Out;
-  /** Set if the validator may be asynchronous, as in `json(schema)`. */
-  readonly validation?: SerdeValidation<Out, In> | undefined;
-}
-/** A serde's steps as separate functions, so that clients can await its validator. */
-interface SerdeValidation<Out, In = Out> {
-  /** Whether validation may be asynchronous. If so, consumers await `decode` for each record before delivering it. */
-  mayBeAsync(): boolean;
-  /** Validates `value`, and throws or rejects if it is invalid. @returns null if validation finished synchronously */
-  check(value: In): Promise<unknown> | null;
-  /** Encodes `value` without validating it. */
-  encode(value: In): RawInput;
-  /** Decodes and validates. */
-  decode(bytes: Buffer | null): Promise<Out>;
-}
-/** What may be stored without a serde. Strings become UTF-8. */
-type RawInput = string | Uint8Array | null;
-/** Bytes, text or null, stored as they are. The serde of topics that are given by name only. */
-export declare function raw(): Serde<Buffer | null, RawInput>;
-/** UTF-8 text. It rejects invalid UTF-8, and a string with half of a surrogate pair. */
-export declare function string(): Serde<string>;
-/** Unconverted bytes. A consumer gets a view of the fetched batch, so copy it if you keep it for long. */
-export declare function bytes(): Serde<Buffer, Uint8Array>;
-/** Signed 32-bit integer, 4 bytes, big-endian. */
-export declare function int32(): Serde<number>;
-/** Signed integer, 8 bytes, big-endian, within ±2^53 (what a JavaScript number holds exactly). */
-export declare function int64(): Serde<number>;
-/** Signed integer, 8 bytes, big-endian, as a `bigint` of the full range. */
-export declare function int64(options: {
-  readonly bigint: true;
-}): Serde<bigint>;
-/** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
-export declare function uuid(): Serde<string>;
 /** Options of the serde `json`. */
 interface JsonOptions {
   /**
@@ -7697,42 +7765,6 @@ export declare function json<T>(options?: JsonOptions): Serde<T>;
  * ```
  */
 export declare function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null>;
-/** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. `Name` tells topics apart. */
-interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends string = string> {
-  readonly name: Name;
-  readonly key: Serde<Key, KeyInput>;
-  readonly value: Serde<Value, ValueInput>;
-}
-/** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
-type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>;
-/** All topics whose names match `pattern`, with their serdes. A group's consumer takes it in place of a topic. */
-interface TypedPattern<Key, Value> {
-  readonly pattern: RegExp;
-  readonly key: Serde<Key, never>;
-  readonly value: Serde<Value, never>;
-}
-/** How a topic's keys and values are encoded. */
-interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
-  /** Default: `raw()`, that is strings, bytes or null. */
-  readonly key?: Serde<Key, KeyInput>;
-  /** Default: `raw()`. */
-  readonly value?: Serde<Value, ValueInput>;
-}
-/** Declares the types of all topics that match a pattern, for `subscribe`, `run`, `runBatches` and `transform`. */
-export declare function topic<Key = Buffer | null, Value = Buffer | null>(pattern: RegExp, serdes?: TopicSerdes<Key, Value, never, never>): TypedPattern<Key, Value>;
-/**
- * Declares a topic with its types. Nothing is sent: the topic need not exist yet.
- *
- * @example
- * ```ts
- * const flights = topic('flights', { key: string(), value: json(flightSchema) })
- * await producer.send(flights, { key: 'SFO', value: { origin: 'SFO', delay: 12 } })
- * for await (const { value } of consumer.read(flights, { from: 'beginning' })) console.log(value.delay)
- * ```
- */
-export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
-/** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
-export declare function rawTopic(name: string): RawTopic;
 /** A caller that waits for a schema lookup. The lookup is retried until it has a result or all callers have aborted. */
 interface SchemaWait {
   readonly signal: AbortSignal;
@@ -7748,8 +7780,13 @@ interface EpochStart {
 }
 /** What happens to a loop's current message when the loop exits by `break` or by an error. */
 type Unfinished = 'done' | 'again';
-/** A position in a partition: an offset, the first record at or after a timestamp, or the start or end of the log. */
-type Position = 'beginning' | 'end' | {
+/**
+ * A position in a partition: the start of the log (`earliest`), its end (`latest`), an offset, or the first record at or after a
+ * timestamp. `beginning` and `end` mean the same as `earliest` and `latest`.
+ */
+type Position = 'earliest' | 'latest' | CursorPosition;
+/** A `Position` with one name for each end of the log. */
+type CursorPosition = 'beginning' | 'end' | {
   readonly offset: number;
 } | {
   readonly timestamp: number | Date;
@@ -7799,8 +7836,8 @@ interface GroupOptions {
 /** Options of `consumer.subscribe`. */
 interface SubscribeOptions {
   /**
-   * Where a partition starts if the group has no offset for it. Default `beginning`, so that a new group skips nothing.
-   * With `end`, topics and partitions that appear while the member runs start at their beginning.
+   * Where a partition starts if the group has no offset for it. Default `earliest`, so that a new group skips nothing.
+   * With `latest`, topics and partitions that appear while the member runs start at their beginning.
    */
   readonly from?: Position | undefined;
   /**
@@ -7852,9 +7889,9 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   /**
    * Where to continue when the next offset is not in the log. With `error`, iteration throws an OffsetOutOfRangeError.
    * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
-   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'end'`, else `earliest`.
+   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'latest'`, else `earliest`.
    */
-  readonly offsetReset?: OffsetReset | undefined;
+  readonly offsetReset?: OffsetReset | 'beginning' | 'end' | undefined;
   /**
    * `read_committed`, the default, skips records of aborted transactions. It holds back an open transaction's records,
    * and everything after them. `read_uncommitted` delivers everything as soon as it is replicated.
@@ -8260,6 +8297,19 @@ declare class SkippedRecordCounter {
   countFrom(position: number): number;
   clear(): void;
 }
+interface FetchProgress {
+  readonly fetchOffset: number;
+  readonly readableEnd: number;
+  readonly readableEndAtMs: number;
+  readonly seekCount: number;
+}
+declare class TombstoneWatch {
+  #private;
+  /** Call it for each response, before the cursor is updated. @param endOffset the end of the readable records in the response */
+  onResponse(cursor: FetchProgress, endOffset: number, nowMs: number): void;
+  /** @param end the byte position after the last whole batch in `records` */
+  mayHaveMissed(fetchOffset: number, records: Buffer, end: number): boolean;
+}
 /** What keeps a cursor for a fetch, or for several fetches of one session. */
 interface CursorHolder {
   /** The time of the last response. It has confirmed the end offsets of the partitions that it omitted. */
@@ -8276,6 +8326,7 @@ declare class PartitionCursor {
   readonly readReplica: ReadReplica;
   readonly heldBack: BlockingTransaction;
   readonly skippedAhead: SkippedRecordCounter;
+  readonly tombstones: TombstoneWatch;
   /** Increases with every seek, pause and failure. */
   generation: number;
   /** Increases whenever the position jumps: by a seek, a reset or a truncated log. */
@@ -8341,11 +8392,11 @@ declare class PartitionCursor {
   offsetReset: 'earliest' | 'error' | null;
   /** The reader's set of changed cursors. The fetcher looks only at those. */
   changes: Set<PartitionCursor> | null;
-  constructor(topic: string, partition: number, start: Position, until: Position | undefined);
+  constructor(topic: string, partition: number, start: CursorPosition, until: CursorPosition | undefined);
   /** The start position that still has to be resolved to an offset; null once the offset is known. */
-  get unresolvedStart(): Position | null;
+  get unresolvedStart(): CursorPosition | null;
   /** The stop position that still has to be looked up; null if there is none. */
-  get unresolvedEnd(): Position | null;
+  get unresolvedEnd(): CursorPosition | null;
   /** The time at which a broker last reported `readableEnd`, or confirmed it by omitting the partition from a response. */
   get readableEndAtMs(): number;
   get isStopped(): boolean;
@@ -8380,14 +8431,14 @@ declare class PartitionCursor {
   resumeAt(offset: number, epoch: LeaderEpoch): void;
   clearStopPosition(): void;
   remove(): void;
-  seek(to: Position): void;
+  seek(to: CursorPosition): void;
   /** Discards what was fetched after a truncation to `offset`. @param epoch leader epoch of the last surviving record */
   onLogTruncated(offset: number, epoch: LeaderEpoch): void;
   /**
    * The requested start position, if it is `beginning`, `end` or a time. Null if it is an offset, or once records have been
    * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
    */
-  get symbolicStart(): Position | null;
+  get symbolicStart(): CursorPosition | null;
   /** Drops the fetched records, to free their memory for other partitions. Resuming fetches them again. */
   pause(): void;
   resume(): void;
@@ -8535,7 +8586,21 @@ type KeyOf<Topics> = Topics extends ConsumedTopic<infer Key, unknown> ? Key : ne
 type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value> ? Value : never;
 /** Two typed topics or more. */
 type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
+type TopicList = readonly AnyTopic[];
 type AnyTopic = ConsumedTopic<unknown, unknown>;
+/** An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code. */
+type IfSeveral<Topics, Several, Otherwise> = {
+  readonly several: Several;
+  readonly other: Otherwise;
+}[Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other'];
+/**
+ * What a call reads: the union over a tuple of several `Topics`, bytes for names and patterns, or else the types of its typed topics.
+ */
+type ReadKey<Topics extends TopicList, Named, Key> = IfSeveral<Topics, KeyOf<Topics[number]>, OrBytes<Named, Key>>;
+type ReadValue<Topics extends TopicList, Named, Value> = IfSeveral<Topics, ValueOf<Topics[number]>, OrBytes<Named, Value>>;
+type ReadMessage<Topics extends TopicList, Named, Key, Value> = IfSeveral<Topics, MessageOf<Topics[number]>, Message<OrBytes<Named, Key>, OrBytes<Named, Value>>>;
+type ReadBatch<Topics extends TopicList, Named, Key, Value> = IfSeveral<Topics, BatchOf<Topics[number]>, MessageBatch<OrBytes<Named, Key>, OrBytes<Named, Value>>>;
+type OrBytes<Named, Typed> = RawIfNamed<Named, Buffer | null, Typed>;
 type OneOrMore<T> = T | readonly T[];
 type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
 /** A Node `Writable` or a web `WritableStream`. */
@@ -8566,7 +8631,7 @@ type PartitionRef = number | TopicPartition;
  *
  * @example
  * ```ts
- * const reader = consumer.read(flights, { from: 'beginning', until: 'end' })
+ * const reader = consumer.read(flights, { from: 'earliest', until: 'end' })
  * for await (const { key, value, offset } of reader) console.log(offset, key, value.delay)
  * ```
  */
@@ -8577,7 +8642,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /** Bytes that were fetched and not delivered yet. */
   get prefetchedBytes(): number;
   /**
-   * Finds the partitions now instead of at the first message. With `from: 'end'`, the reader then misses no later record.
+   * Finds the partitions now instead of at the first message. With `from: 'latest'`, the reader then misses no later record.
    *
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic that is not waited for, ConfigError for a
    * missing partition
@@ -8647,7 +8712,7 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   /** The partitions currently assigned to this member. */
   get partitions(): readonly TopicPartition[];
   /**
-   * Joins the group now instead of at the first message. Resolves once the first assignment arrives. With `from: 'end'`, every
+   * Joins the group now instead of at the first message. Resolves once the first assignment arrives. With `from: 'latest'`, every
    * record produced to the assigned partitions after that is delivered.
    */
   connect(): Promise<void>;
@@ -8756,7 +8821,7 @@ interface DeadLettersOptions {
   /** Default: the consumer's `group`. */
   readonly group?: string | undefined;
   /** The dead-letter topic. Default `dlq.<group>`, or, if that has no records, the topic that a share group's config names. `store.<group>._late` selects the records that a pipeline's `joinTable` or `map` has reported. */
-  readonly topic?: string | undefined;
+  readonly topic?: TopicRef | undefined;
 }
 /**
  * Selects dead letters; by default, all that were neither redriven nor discarded. `timeoutMs` limits the whole call, and has
@@ -9010,7 +9075,7 @@ export declare class DeadLetters {
   /** The dead letters by partition, and within a partition by offset. Leave the loop when you have enough. */
   list(options?: ListLettersOptions): AsyncGenerator<DeadLetter, void>;
   /** One dead letter, whether it waits, was redriven or was discarded. The rest of the topic is not read. */
-  get(at: LetterPlace, { timeoutMs, signal }?: CallOptions): Promise<DeadLetter>;
+  get(at: LetterPlace, options?: CallOptions): Promise<DeadLetter>;
   /** What `redrive` would send, and where. Sends nothing and creates no topic. */
   plan(options?: RedriveOptions): Promise<RedrivePlan>;
   /**
@@ -9099,6 +9164,10 @@ type ProducerRecord<Key, Value> = RecordFields<Value> & (null extends Key ? {
 });
 /** Records for `sendMany`: an array, a generator, an async stream. */
 type BulkRecords<Key, Value> = Iterable<ProducerRecord<Key, Value>> | AsyncIterable<ProducerRecord<Key, Value>>;
+/** The record that a call takes: of raw input for a topic's name, and of `Key` and `Value` for a typed topic. */
+type RecordFor<Named, Key, Value> = NoInfer<ProducerRecord<RawIfNamed<Named, RawInput, Key>, RawIfNamed<Named, RawInput, Value>>>;
+/** Like `RecordFor`, for `sendMany`. */
+type RecordsFor<Named, Key, Value> = NoInfer<BulkRecords<RawIfNamed<Named, RawInput, Key>, RawIfNamed<Named, RawInput, Value>>>;
 /** Where a record was stored. */
 interface RecordResult {
   readonly topic: string;
@@ -9270,14 +9339,11 @@ interface Transaction {
   /** Aborts when the transaction has failed or timed out. Pass it to slow calls inside the transaction's callback. */
   readonly signal: AbortSignal;
   /** Like `Producer.send`. It need not be awaited. A failure aborts the transaction, even if you catch the error. */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
-  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
+  send<Key, Value, Named = never>(topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>, record: RecordFor<Named, Key, Value>, options?: CallOptions): Promise<RecordResult>;
   /** Like `Producer.sendMany`. It need not be awaited, and a failure aborts the transaction. */
-  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
-  sendMany<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  sendMany<Key, Value, Named = never>(topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>, records: RecordsFor<Named, Key, Value>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   /** Like `Producer.schedule`. It need not be awaited, and a failure aborts the transaction. */
-  schedule(topic: string, record: ProducerRecord<RawInput, RawInput>, options: ScheduleOptions): Promise<ScheduleResult>;
-  schedule<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options: ScheduleOptions): Promise<ScheduleResult>;
+  schedule<Key, Value, Named = never>(topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>, record: RecordFor<Named, Key, Value>, options: ScheduleOptions): Promise<ScheduleResult>;
   /** Like `Producer.cancelScheduled`. It takes effect when the transaction commits. */
   cancelScheduled(topic: string | {
     readonly name: string;
@@ -9332,8 +9398,7 @@ export declare class Producer {
    * @throws SerdeError; BrokerError when it was rejected; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
    * without buffer space or metadata; the signal's reason. After an abort the record may still be stored.
    */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
-  send<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
+  send<Key, Value, Named = never>(topic: TopicName<Named> | ProducedTopic<Key, Value>, record: RecordFor<Named, Key, Value>, options?: CallOptions): Promise<RecordResult>;
   /**
    * Sends many records as fast as possible, without a promise for each: for imports and streams. Reads from `records`
    * only as much as fits into memory.
@@ -9346,8 +9411,7 @@ export declare class Producer {
    * await producer.sendMany(flights, rows.map((row) => ({ key: row.origin, value: row })))
    * ```
    */
-  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
-  sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  sendMany<Key, Value, Named = never>(topic: TopicName<Named> | ProducedTopic<Key, Value>, records: RecordsFor<Named, Key, Value>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   /**
    * Sends a record later: after `delayMs`, `at` a time, on a `cron` schedule, or `everyMs`. The record is serialized now. Any consumer
    * that has `run` or `work` on the topic sends it when it is due, exactly once for `read_committed` readers.
@@ -9361,8 +9425,7 @@ export declare class Producer {
    * await producer.schedule(reports, { value }, { id: 'report-2031', deduplicateBy: 'id' }) // now, and only once
    * ```
    */
-  schedule(topic: string, record: ProducerRecord<RawInput, RawInput>, options: ScheduleOptions): Promise<ScheduleResult>;
-  schedule<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options: ScheduleOptions): Promise<ScheduleResult>;
+  schedule<Key, Value, Named = never>(topic: TopicName<Named> | ProducedTopic<Key, Value>, record: RecordFor<Named, Key, Value>, options: ScheduleOptions): Promise<ScheduleResult>;
   /**
    * Cancels the scheduled message or recurring schedule with this id, if there is one. If this call resolves before the due time, the
    * message is never sent, even if no worker is running.
@@ -9443,7 +9506,7 @@ interface JobAttempt extends Attempt {
 type JobHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: JobAttempt) => unknown;
 /** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
 type Disposal = 'skip' | 'dead-letter' | {
-  readonly deadLetter: string;
+  readonly deadLetter: TopicRef;
 };
 /** How often and when a run retries a failed message. */
 interface RetryOptions {
@@ -9538,10 +9601,10 @@ interface WorkOptions extends HandlerOptions {
   /** What happens to a job when its retries are used up. Default `dead-letter`. */
   readonly onFailure?: Disposal | undefined;
   /**
-   * Where the group starts in a topic that it has never read. Default `beginning`. With `end`, partitions that are added
+   * Where the group starts in a topic that it has never read. Default `earliest`. With `latest`, partitions that are added
    * later start at their beginning, and so do topics that are created while a worker runs.
    */
-  readonly from?: 'beginning' | 'end' | undefined;
+  readonly from?: 'earliest' | 'latest' | 'beginning' | 'end' | undefined;
   /** Whether the topics are listed from the highest priority to the lowest. A free slot then goes to the first that has a job. Default false. */
   readonly prioritized?: boolean | undefined;
   /** Aborting closes the run. */
@@ -9698,7 +9761,7 @@ export declare class Run implements AsyncDisposable {
   get done(): Promise<void>;
   /**
    * Resolves when the run has started: the retry and dead-letter topics exist, and the member has its first partitions and has
-   * restored their state. With `from: 'end'`, every message written to those partitions afterwards is delivered. Also resolves if
+   * restored their state. With `from: 'latest'`, every message written to those partitions afterwards is delivered. Also resolves if
    * the run is closed before it has started.
    *
    * If the start fails, it rejects with the same error as `done`. You then don't need to catch the rejection of `done` as well.
@@ -9751,8 +9814,7 @@ interface Output {
    * Encodes and copies the record at once.
    * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
    */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>): void;
-  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>): void;
+  send<Key, Value, Named = never>(topic: TopicName<Named> | Topic<unknown, unknown, Key, Value>, record: RecordFor$1<Named, Key, Value>): void;
 }
 interface OutputOptions {
   /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
@@ -10096,7 +10158,7 @@ export declare class ScheduledMessages {
   /** Takes a few small requests, however many messages are scheduled. Works whether or not a worker is running. */
   status(options?: CallOptions): Promise<ScheduleStatus>;
   /** The messages that are due first, earliest first. Reads all scheduled messages to find them. @throws ConfigError */
-  list({ limit, id, idPrefix, owner, recurring, ...options }?: ListScheduledOptions): Promise<ScheduledMessage[]>;
+  list(options?: ListScheduledOptions): Promise<ScheduledMessage[]>;
   /**
    * Makes a message due now, or adds one occurrence to a recurring schedule. It has no effect on a message that is sent, replaced or
    * cancelled meanwhile. Resolves when the request is stored; a scheduler then sends the message.
@@ -10116,7 +10178,7 @@ export declare class ScheduledMessages {
    *
    * @returns their ids @throws ConfigError; the errors of `producer.send`
    */
-  cancelByOwner(owner: string, { includeSingle, ...options }?: CancelByOwnerOptions): Promise<string[]>;
+  cancelByOwner(owner: string, options?: CancelByOwnerOptions): Promise<string[]>;
 }
 /**
  * Declares a store: one value for each key, which a transform reads and changes through `state`. With `json()`, values may
@@ -10131,7 +10193,7 @@ export declare class ScheduledMessages {
  * }, { stores: [balances] })
  * ```
  */
-export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, { ttlMs }?: {
+export declare function store<Value, Input = Value>(name: string, serde: Serde<Value, Input>, options?: {
   readonly ttlMs?: number | undefined;
 }): Store<Value, Input>;
 /** A serde's `encode` is a method, which TypeScript would also accept if it took only some of the values. */
@@ -10182,9 +10244,14 @@ declare class Stream<Key, Value> {
   /** Keeps only the first of a key's records with the same id. */
   deduplicate(name: string, options: DeduplicateOptions<StreamRecord<Key, Value>>): Stream<Key, Value>;
   /** Aggregates each key's records in tumbling, hopping, session or calendar windows. */
-  aggregate<Sum>(name: string, options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, WindowResult<Sum>>;
+  aggregate<Sum, Window = undefined, Initial = undefined>(name: string, options: StreamAggregateOptions<StreamRecord<Key, Value>, Sum> & {
+    readonly window?: Window;
+    readonly initial?: Initial;
+  }, ...skip: SkipOverloadIf<[Window, Initial], [undefined, object]>): Stream<Key, WindowResult<Sum>>;
   /** Without a window, replaces each record's value by the running total of its key. `run.query(name, key)` reads the latest. */
-  aggregate<Sum>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum>): Stream<Key, Sum>;
+  aggregate<Sum, Window = undefined>(name: string, options: TotalOptions<StreamRecord<Key, Value>, Sum> & {
+    readonly window?: Window;
+  }, ...skip: SkipOverloadIf<Window, object>): Stream<Key, Sum>;
   /** Pairs the records of two co-partitioned streams that have the same key and are close in event time. */
   join<Other, Result, Kind extends 'inner' | 'left' = 'inner'>(name: string, other: Stream<Key, Other>, options: StreamJoinOptions<Value, Other, Result, Kind>): Stream<Key, Result>;
   /** Combines each record with the row that its key had in a topic at the record's event time. A null value deletes a row. */
@@ -10369,6 +10436,10 @@ export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key,
   [Symbol.asyncDispose](): Promise<void>;
 }
 type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Value>;
+/** The topics of `read` and `work`: names, typed topics of one type, or several of different types. */
+type NamedTopics<Key, Value, Topics, Named> = (Topics & SeveralTopics) | OneOrMore<TopicName<Named>> | OneOrMore<ConsumedTopic<Key, Value>>;
+/** The topics of the calls that also take patterns. */
+type SubscribedTopics<Key, Value, Topics, Named> = (Topics & SeveralTopics) | OneOrMore<TopicName<Named> | TopicPattern<Named>> | OneOrMore<TypedTopics<Key, Value>>;
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
  * `run` or `subscribe`, which commit the group's progress. Connects on first use.
@@ -10377,7 +10448,7 @@ type TypedTopics<Key, Value> = ConsumedTopic<Key, Value> | TypedPattern<Key, Val
  * ```ts
  * const flights = topic('flights', { key: string(), value: json(flightSchema) })
  * await using consumer = new Consumer({ bootstrap: '127.0.0.1:9092' })
- * for await (const { key, value } of consumer.read(flights, { from: 'beginning' })) console.log(key, value.delay)
+ * for await (const { key, value } of consumer.read(flights, { from: 'earliest' })) console.log(key, value.delay)
  * ```
  */
 export declare class Consumer {
@@ -10386,6 +10457,8 @@ export declare class Consumer {
   constructor(options: ConsumerOptions);
   /** Connects to the cluster now instead of at the first message. */
   connect(options?: CallOptions): Promise<void>;
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  read<Topics extends SeveralTopics = never>(topics: NoInfer<Topics>, options: ReadOptions, ...skip: SkipOverloadIf<Topics, never>): Reader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
   /**
    * Reads all or some partitions of topics. Records are ordered within a partition, but not across partitions.
    *
@@ -10398,9 +10471,7 @@ export declare class Consumer {
    * consumer.read([flights, trips], { from: JSON.parse(await load()) })
    * ```
    */
-  read(topics: string | readonly string[], options: ReadOptions): Reader<Buffer | null, Buffer | null>;
-  read<const Topics extends SeveralTopics>(topics: Topics, options: ReadOptions): Reader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
-  read<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options: ReadOptions): Reader<Key, Value>;
+  read<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(topics: NamedTopics<Key, Value, Topics, Named>, options: ReadOptions): Reader<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>, ReadBatch<Topics, Named, Key, Value>>;
   /**
    * A topic as a table: the current value of every key, in memory, kept up to date until the table is closed.
    *
@@ -10421,6 +10492,8 @@ export declare class Consumer {
    * ```
    */
   assign(assignments: readonly Assignment[], options?: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'>): Reader<Buffer | null, Buffer | null>;
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  subscribe<Topics extends SeveralTopics = never>(topics: NoInfer<Topics>, options?: SubscribeOptions, ...skip: SkipOverloadIf<Topics, never>): GroupReader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
   /**
    * Reads topics as a member of the consumer's `group`, sharing the partitions with the other members. Resumes at the
    * group's committed offsets, and commits what was processed. Waits for topics that don't exist yet.
@@ -10433,9 +10506,9 @@ export declare class Consumer {
    * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
    * ```
    */
-  subscribe(topics: OneOrMore<string | RegExp>, options?: SubscribeOptions): GroupReader<Buffer | null, Buffer | null>;
-  subscribe<const Topics extends SeveralTopics>(topics: Topics, options?: SubscribeOptions): GroupReader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
-  subscribe<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], options?: SubscribeOptions): GroupReader<Key, Value>;
+  subscribe<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(topics: SubscribedTopics<Key, Value, Topics, Named>, options?: SubscribeOptions): GroupReader<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>, ReadBatch<Topics, Named, Key, Value>>;
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  run<Topics extends SeveralTopics = never>(topics: NoInfer<Topics>, handler: NoInfer<Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, options?: NoInfer<RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, ...skip: SkipOverloadIf<Topics, never>): Run;
   /**
    * Calls a handler for each message, as a member of the consumer's `group`. A message is committed when its handler has
    * returned and all earlier ones of its partition are finished. A handler that throws is retried, and after that
@@ -10454,9 +10527,9 @@ export declare class Consumer {
    * await billing.done
    * ```
    */
-  run(topics: OneOrMore<string | RegExp>, handler: Handler<Buffer | null, Buffer | null>, options?: RunOptions<Buffer | null, Buffer | null>): Run;
-  run<const Topics extends SeveralTopics>(topics: Topics, handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  run<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: NoInfer<RunOptions<Key, Value>>): Run;
+  run<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(topics: SubscribedTopics<Key, Value, Topics, Named>, handler: Handler<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>, options?: RunOptions<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>): Run;
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  work<Topics extends SeveralTopics = never>(topics: NoInfer<Topics>, handler: NoInfer<JobHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, options?: WorkOptions, ...skip: SkipOverloadIf<Topics, never>): Run;
   /**
    * Calls a handler for each message of a job queue. The consumer's `group` is a share group (KIP-932): any number of workers take
    * messages from any partition, in no order, and acknowledge each one on its own. A job that keeps failing becomes a dead letter.
@@ -10470,18 +10543,18 @@ export declare class Consumer {
    * await mailer.done
    * ```
    */
-  work(topics: OneOrMore<string>, handler: JobHandler<Buffer | null, Buffer | null>, options?: WorkOptions): Run;
-  work<const Topics extends SeveralTopics>(topics: Topics, handler: JobHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: WorkOptions): Run;
-  work<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<JobHandler<Key, Value>>, options?: WorkOptions): Run;
+  work<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(topics: NamedTopics<Key, Value, Topics, Named>, handler: JobHandler<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>, options?: WorkOptions): Run;
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  runBatches<Topics extends SeveralTopics = never>(topics: NoInfer<Topics>, handler: NoInfer<BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, options?: NoInfer<RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, ...skip: SkipOverloadIf<Topics, never>): Run;
   /**
    * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until
    * the bad message is isolated, so the handler sees the other messages more than once.
    *
    * @example consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })
    */
-  runBatches(topics: OneOrMore<string | RegExp>, handler: BatchHandler<Buffer | null, Buffer | null>, options?: RunBatchesOptions<Buffer | null, Buffer | null>): Run;
-  runBatches<const Topics extends SeveralTopics>(topics: Topics, handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  runBatches<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<BatchHandler<Key, Value>>, options?: NoInfer<RunBatchesOptions<Key, Value>>): Run;
+  runBatches<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(topics: SubscribedTopics<Key, Value, Topics, Named>, handler: BatchHandler<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>, options?: RunBatchesOptions<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>): Run;
+  /** Only for a call that gives the tuple of its topics as a type argument. */
+  transform<Topics extends SeveralTopics = never>(topics: NoInfer<Topics>, handler: NoInfer<StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, options?: NoInfer<TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>>, ...skip: SkipOverloadIf<Topics, never>): Run;
   /**
    * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
    * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
@@ -10497,9 +10570,7 @@ export declare class Consumer {
    * await billing.done
    * ```
    */
-  transform(topics: OneOrMore<string | RegExp>, handler: StateHandler<Buffer | null, Buffer | null>, options?: TransformOptions<Buffer | null, Buffer | null>): Run;
-  transform<const Topics extends SeveralTopics>(topics: Topics, handler: StateHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
-  transform<Key, Value>(topics: TypedTopics<Key, Value> | readonly TypedTopics<Key, Value>[], handler: NoInfer<StateHandler<Key, Value>>, options?: NoInfer<TransformOptions<Key, Value>>): Run;
+  transform<Key = Buffer | null, Value = Buffer | null, const Topics extends TopicList = [], Named = never>(topics: SubscribedTopics<Key, Value, Topics, Named>, handler: StateHandler<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>, options?: TransformOptions<ReadKey<Topics, Named, Key>, ReadValue<Topics, Named, Value>, ReadMessage<Topics, Named, Key, Value>>): Run;
   /**
    * Aggregates a topic's records by key in tumbling, hopping or session windows of event time, and writes each result
    * exactly once.
@@ -11295,10 +11366,9 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * const producer = new Producer({ bootstrap: server.bootstrap })
  * ```
  */
-export declare function startEmbeddedServer(options: ServerOptions & {
-  readonly schemaRegistry: true;
-}): Promise<RunningServer & {
+export declare function startEmbeddedServer<HasRegistry extends boolean | undefined = false>(options?: ServerOptions & {
+  readonly schemaRegistry?: HasRegistry;
+}): Promise<[HasRegistry] extends [true] ? RunningServer & {
   readonly schemaRegistryUrl: string;
-}>;
-export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
+} : RunningServer>;
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };

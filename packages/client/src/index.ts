@@ -144,7 +144,7 @@ export type { JsonOptions } from './serde/json.ts'
 export { SerdeWarnings, warningsOf, warnProcess } from './serde/serde-warnings.ts'
 export type { Warn } from './serde/serde-warnings.ts'
 export { nullable } from './serde/nullable.ts'
-export { bytes, int32, int64, raw, string, uuid } from './serde/serde.ts'
+export { bytes, int32, int64, isUtf8Of, raw, string, uuid } from './serde/serde.ts'
 export type { RawInput, Serde, SerdeValidation } from './serde/serde.ts'
 export type {
   SchemaInput,

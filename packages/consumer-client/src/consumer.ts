@@ -1,9 +1,8 @@
 /** The `Consumer` class: the public methods, with their types and docs. */
-import { CALL_OPTIONS, ClosedError, ConfigError, rawTopic } from '@millrace/client'
+import { addForeignMethods, CALL_OPTIONS, ClosedError, ConfigError, rawTopic } from '@millrace/client'
 import type { CallOptions, SkipOverloadIf, TopicName, TopicPattern, TypedPattern } from '@millrace/client'
 import {
   commitModeOf,
-  defineForeignMethods,
   FEED_HOST,
   GroupReader,
   LoopWork,
@@ -100,24 +99,20 @@ const ASSIGNMENT_FIELDS = {
 export class Consumer {
   readonly #core: ConsumerCore
 
-  static {
-    defineForeignMethods(
-      this.prototype,
-      'a Consumer',
-      "use consumer.run('orders', handler), whose done rejects if it fails",
-      {
-        'pause resume': 'call it on what run, work or subscribe returns',
-        'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
-        'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
-        events: 'use onClientEvent',
-        describeGroup: 'use admin.describeGroups',
-      },
-    )
-  }
-
   /** @throws ConfigError for invalid options */
   constructor(options: ConsumerOptions) {
     this.#core = new ConsumerCore(options)
+    addForeignMethods(Consumer, {
+      name: 'a Consumer',
+      warningsOf: (consumer) => consumer.#core.cluster.warnings,
+      insteadOfEvents: "use consumer.run('orders', handler), whose done rejects if it fails",
+      methods: {
+        'pause resume': 'call it on what run, work or subscribe returns',
+        'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
+        'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
+        describeGroup: 'use admin.describeGroups',
+      },
+    })
     this.#core.cluster.requestGuard?.guardMethods(this, Consumer)
   }
 
@@ -189,6 +184,10 @@ export class Consumer {
     topic: TableTopic<Key, Value, KeyInput>,
     options: TableOptions = {},
   ): Table<Key, Value, KeyInput> {
+    if (typeof topic !== 'object')
+      throw new ConfigError(
+        "table takes a typed topic: table(topic('prices', { key: string(), value: json() }))",
+      )
     const signal = AbortSignal.any([this.#core.closing.signal, ...(options.signal ? [options.signal] : [])])
     this.#core.checkOptionNames('table', options, { signal: true })
     const open = <K, V>(stored: ConsumedTopic<K, V>, read: ReadOptions): Reader<K, V> =>

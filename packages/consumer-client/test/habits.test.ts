@@ -24,19 +24,13 @@ describe('a call of another library', () => {
     [(c) => c.subscribe('orders', nothing), /consumer\.run\('orders', handler/],
     [(c) => c.work('orders', './processor.js'), /work takes topics and then a handler/],
     [(c) => c.transform('orders', async function* () {}), /is a generator/],
-    [(c) => c.on('message', nothing), /no method on: use consumer\.run/],
-    [(c) => c.on(c.events.GROUP_JOIN, nothing), /no method on/],
     [(c) => c.pause([{ topic: 'orders' }]), /what run, work or subscribe returns/],
     [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
     [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
+    [(c) => c.table('orders'), /table takes a typed topic/],
     [(c) => c.process(nothing), /consumer\.work/],
-    [(c) => c.run('orders', nothing).on('error', nothing), /run\.done rejects/],
     [(c) => c.run('orders', nothing).catch(nothing), /run\.done rejects/],
-    [(c) => once(c.run('orders', nothing), 'ready'), /run\.ready resolves/],
-    [(c) => c.work('orders', nothing).on('failed', nothing), /onClientEvent\('handler-error'/],
     [(c) => c.work('orders', nothing).waitUntilReady(), /await run\.ready/],
-    [(c) => c.subscribe('orders').on('data', nothing), /for await/],
-    [(c) => c.read('orders', ALL).on('data', nothing), /for await/],
     [() => new Consumer('emails', nothing), /\.work\('emails', handler\)/],
     [() => new Consumer({ brokers: ['127.0.0.1:9092'] }), /bootstrap/],
     [() => new Consumer({ bootstrap: '127.0.0.1:9092' }).run('orders', nothing), /group: 'billing'/],
@@ -44,6 +38,22 @@ describe('a call of another library', () => {
     inSimulation(async ({ consumer }) => {
       await using client = consumer()
       await expect((async () => call(client))()).rejects.toThrow(remedy)
+    }),
+  )
+
+  it.each([
+    [(c) => c.on('message', nothing), /use consumer\.run/],
+    [(c) => c.on(c.events.GROUP_JOIN, nothing), /not an event emitter/],
+    [(c) => c.run('orders', nothing).on('error', nothing), /run\.done rejects/],
+    [(c) => void once(c.run('orders', nothing), 'ready'), /run\.ready resolves/],
+    [(c) => c.work('orders', nothing).on('failed', nothing), /onClientEvent\('handler-error'/],
+    [(c) => c.subscribe('orders').on('data', nothing), /for await/],
+    [(c) => c.read('orders', ALL).on('data', nothing), /for await/],
+  ])('warns of a listener, which a program may add only if the method exists: %s', (call, remedy) =>
+    inSimulation(async ({ consumer, warnings }) => {
+      await using client = consumer()
+      call(client)
+      expect(warnings).toEqual(only(remedy))
     }),
   )
 
@@ -82,6 +92,18 @@ describe('a call of another library', () => {
         'messages',
       )
       expect(warnings).toEqual(only(/gets no \{ batch \}, but the list of messages/))
+    }))
+
+  it('a header that is read as text warns only if it is not UTF-8', () =>
+    inSimulation(async ({ producer, consumer, warnings }) => {
+      await producer.send(orders, {
+        ...ORDER,
+        headers: { text: '\uFFFD', none: null, id: Buffer.from([0xff]) },
+      })
+      const [message] = await Array.fromAsync(consumer().read(orders, ALL))
+      const read = (...names) => names.map((name) => message.header(name))
+      expect([read('text', 'none', 'missing'), warnings]).toEqual([['\uFFFD', null, undefined], []])
+      expect([read('id'), warnings]).toEqual([['\uFFFD'], only(/header "id" is not UTF-8/)])
     }))
 
   it('an application may add such a field to a message', () =>

@@ -38,20 +38,16 @@ import { type EncodedRecord, encodeForLater, type ProducedTopic, SendHandler } f
 /** The fraction of `bufferBytes` that the pool keeps for reuse. */
 const POOLED_BUFFER_FRACTION = 0.5
 
-const USE_SEND_MANY = 'sendMany(topic, [{ key, value }]), once for each topic'
-
 /** Methods of kafkajs's and librdkafka's producers, BullMQ's queue and event emitters. */
 const FOREIGN_METHODS = {
   disconnect(this: Producer): Promise<void> {
     return Producer.disconnect(this)
   },
-  sendBatch: USE_SEND_MANY,
-  addBulk: USE_SEND_MANY,
-  add: 'send(topic, { value }), or schedule(topic, { value }, { delayMs }) for a delayed job',
-  produce: 'send(topic, { key, value })',
-  emit: 'send(topic, { key, value })',
-  upsertJobScheduler: 'schedule(topic, { value }, { cron, id })',
-  removeJobScheduler: 'cancelScheduled(topic, id)',
+  'sendBatch addBulk': 'use sendMany(topic, [{ key, value }]), once for each topic',
+  add: 'use send(topic, { value }), or schedule(topic, { value }, { delayMs }) for a delayed job',
+  'produce emit': 'use send(topic, { key, value })',
+  upsertJobScheduler: 'use schedule(topic, { value }, { cron, id })',
+  removeJobScheduler: 'use cancelScheduled(topic, id)',
 }
 
 /**
@@ -115,7 +111,11 @@ export class Producer {
       ])
       this.#onClosed = trackOpenProducer(this.#pipeline, identity, this.#cluster.warnings)
     }
-    addForeignMethods(Producer, 'Producer', FOREIGN_METHODS)
+    addForeignMethods(Producer, {
+      name: 'Producer',
+      warningsOf: (producer) => producer.#cluster.warnings,
+      methods: FOREIGN_METHODS,
+    })
     this.#cluster.requestGuard?.guardAsyncMethods(this, Producer)
   }
 

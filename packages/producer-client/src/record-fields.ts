@@ -1,4 +1,5 @@
 /** Warns of the fields of a record that no producer reads, such as `header` for `headers`. It runs for every record. */
+import { ORIGINAL_MESSAGE } from '@millrace/base'
 import { type Warnings, warnOfUnknownOptions } from '@millrace/client'
 import type { ProducerRecord } from './producer-record.ts'
 
@@ -15,8 +16,9 @@ export function warnOfUnknownFields(warnings: Warnings, record: object): void {
   // This loop allocates nothing, and the usual fields take only a comparison.
   for (const name in record) {
     if (name === 'value' || name === 'key' || FIELDS.includes(name)) continue
-    // A record with an offset was read from a topic. It is sent on as it is, so its other fields are no mistake.
-    if (!('offset' in record)) warnOfUnknownOptions(warnings, 'a record', record, FIELDS)
+    // Such a record was read from a topic, or copied from one that was. It is sent on as it is, so its other fields are no mistake.
+    if (!('offset' in record || ORIGINAL_MESSAGE in record))
+      warnOfUnknownOptions(warnings, 'a record', record, FIELDS)
     return
   }
 }

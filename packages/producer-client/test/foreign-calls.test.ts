@@ -56,11 +56,10 @@ it('disconnect stores the pending records, and closes the connections', async ()
 })
 
 it('a listener or a callback causes a warning, because it is never called', async () => {
-  const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
   const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
   const { cluster, producer } = await producerRig({ log })
   expect(producer.on(producer.events.CONNECT, () => undefined)).toBe(producer)
-  expect(emitWarning).toHaveBeenCalledWith(expect.stringContaining('onEvent'), expect.anything())
+  expect(log.warn).toHaveBeenCalledWith({}, expect.stringContaining('onEvent'))
   await cluster.until(producer.send('flights', { value: 'a' }, () => undefined))
   expect(log.warn).toHaveBeenCalledWith({}, expect.stringContaining('await the promise'))
 })

@@ -4,10 +4,10 @@
  */
 import { asBuffer, messageOf, ORIGINAL_MESSAGE } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
-import { rawTopic, SerdeError, warnProcess } from '@millrace/client'
+import { isUtf8Of, rawTopic, SerdeError, warnProcess } from '@millrace/client'
 import type { Serde, Warnings } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
-import { defineForeignFields, listRemedies } from './foreign-members.ts'
+import { defineForeignFields, listRemedies } from './foreign-fields.ts'
 
 /** The topic, partition and serdes that all messages of one partition have in common. */
 export interface MessageSource<Key, Value> {
@@ -220,7 +220,13 @@ export class Message<Key, Value, Name extends string = string> {
   /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
   header(key: string): string | null | undefined {
     const header = this.headers.find((candidate) => candidate.key === key)
-    return header === undefined ? undefined : (header.value?.toString('utf8') ?? null)
+    if (header === undefined || header.value === null) return header && null
+    const text = header.value.toString('utf8')
+    if (!isUtf8Of(text, header.value))
+      this.#warn(
+        `the header ${JSON.stringify(key)} is not UTF-8, so message.header replaces some of its bytes: read them from message.headers`,
+      )
+    return text
   }
 
   /**

@@ -1,6 +1,13 @@
 /** Reads whole topics or assigned partitions. It prefetches only while the application is iterating. */
 import { ZERO_UUID } from '@millrace/base'
-import { abortable, ClosedError, ConfigError, partitionName, warnOfUnknownOptions } from '@millrace/client'
+import {
+  addForeignMethods,
+  abortable,
+  ClosedError,
+  ConfigError,
+  partitionName,
+  warnOfUnknownOptions,
+} from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ResolvedConsumerOptions } from './consumer-options.ts'
 import type { Position } from './position.ts'
@@ -17,7 +24,7 @@ import { FetchStatus } from './fetch/fetch-status.ts'
 import { Fetcher } from './fetch/fetcher.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import { PrefetchQueue } from './fetch/prefetch-queue.ts'
-import { defineForeignFields, defineForeignMethods } from './foreign-members.ts'
+import { defineForeignFields } from './foreign-fields.ts'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message, MessageSource } from './message.ts'
 import type { PartitionStart, ReaderControls } from './partition-source.ts'
@@ -94,13 +101,10 @@ export class Reader<
   /** An error of the whole reader, not of one partition. If `isFinal`, every loop throws it; otherwise only one does. */
   #failure: { readonly error: Error; readonly isFinal: boolean } | null = null
 
-  static {
-    Reader.defineForeignMembers(this.prototype, (reader) => reader)
-  }
-
   /** @internal Use `Consumer.read` or `Consumer.assign`. @unpublished */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext) {
     const { source } = plan
+    Reader.addForeignMembers(Reader, (reader) => reader)
     this.#cluster = cluster
     this.#plan = plan
     this.#reminder = new StartReminder(cluster)
@@ -169,15 +173,18 @@ export class Reader<
   }
 
   /** @internal Handles the habits of kafkajs, whose `subscribe` is awaited, and of event emitters. @unpublished */
-  static defineForeignMembers<Target extends { close(): Promise<void> }>(
-    prototype: Target,
+  static addForeignMembers<Target extends { close(): Promise<void> }>(
+    type: { readonly prototype: Target },
     readerOf: (target: Target) => Reader<unknown, unknown, unknown, unknown>,
   ): void {
-    const remedy =
+    const { prototype } = type
+    if ('then' in prototype) return
+    const insteadOfEvents =
       'iterate over it, as in for await (const message of reader), or use consumer.run(topic, handler)'
-    defineForeignMethods(prototype, 'a reader', remedy)
+    const warningsOf = (target: Target) => readerOf(target).#cluster.warnings
+    addForeignMethods(type, { name: 'a reader', warningsOf, insteadOfEvents })
     // `await` looks for a method `then`.
-    defineForeignFields(prototype, [['then', remedy]], (target) => {
+    defineForeignFields(prototype, [['then', insteadOfEvents]], (target, _, remedy) => {
       if (target !== prototype)
         readerOf(target).#reminder.arm(`a reader was awaited, which reads nothing: ${remedy}`)
     })

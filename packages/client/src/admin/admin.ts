@@ -90,10 +90,14 @@ export class Admin {
   constructor(options: ClientOptions) {
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
     warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
-    addForeignMethods(Admin, 'Admin', {
-      ...KAFKAJS_ADMIN_METHODS,
-      async disconnect() {
-        this.#cluster.disconnect()
+    addForeignMethods(Admin, {
+      name: 'Admin',
+      warningsOf: (admin) => admin.#cluster.warnings,
+      methods: {
+        ...KAFKAJS_ADMIN_METHODS,
+        async disconnect() {
+          this.#cluster.disconnect()
+        },
       },
     })
     this.#cluster.requestGuard?.guardAsyncMethods(this, Admin)

@@ -1,38 +1,58 @@
 /**
- * Gives a client the methods of kafkajs, BullMQ and event emitters that it lacks, so that a JavaScript caller learns the right call
+ * Gives a class the methods of kafkajs, BullMQ and event emitters that it lacks, so that a JavaScript caller learns the right call
  * instead of "is not a function". The types don't declare them, so TypeScript still rejects such a call.
  */
 import { ConfigError } from '../errors.ts'
-import { warnProcess } from '../serde/serde-warnings.ts'
+import type { Warnings } from './warnings.ts'
+
+interface Closable {
+  close(): Promise<void>
+}
+
+export interface ForeignMethods<Target> {
+  /** The class's name, which a minifier may have changed. */
+  readonly name: string
+  readonly warningsOf: (target: Target) => Warnings
+  /** Default: the advice for a client whose calls return promises. */
+  readonly insteadOfEvents?: string
+  /** Each key lists names, separated by spaces. Its value is either what to do instead, or an implementation. */
+  readonly methods?: Readonly<Record<string, string | ((this: Target) => unknown)>>
+}
+
+const INSTEAD_OF_EVENTS =
+  'each call rejects with its own error, and the option onEvent reports connections and retries'
 
 /**
  * Does nothing if `type` already has them. Call it in the constructor: a call at module level would keep an unused class in bundles.
- *
- * @param name the class's name, which a minifier may have changed
- * @param methods for each method, either what to call instead, or an implementation
+ * `disconnect` and `stop` call `close`. `on` only warns, because a program may call it if it exists: `target.on?.('error', log)`.
  */
-export function addForeignMethods<Client>(
-  type: { readonly prototype: Client },
-  name: string,
-  methods: Readonly<Record<string, string | ((this: Client) => unknown)>>,
+export function addForeignMethods<Target extends Closable>(
+  type: { readonly prototype: Target },
+  { name, warningsOf, insteadOfEvents = INSTEAD_OF_EVENTS, methods }: ForeignMethods<Target>,
 ): void {
   if (Object.getPrototypeOf(type.prototype) !== Object.prototype) return
-  function on(this: Client): Client {
-    warnProcess(
-      `${name} is not an event emitter, and ignores listeners: each call rejects with its own error, and the option onEvent reports connections and retries`,
-    )
-    return this
+  const members = {
+    'on once addListener addEventListener'(this: Target): Target {
+      const text = `${name} is not an event emitter, and ignores listeners: ${insteadOfEvents}`
+      warningsOf(this).warn(text, text)
+      return this
+    },
+    'disconnect stop'(this: Target): Promise<void> {
+      return this.close()
+    },
+    // A kafkajs program reads the names of events from `events`.
+    events: {},
+    ...methods,
   }
   // The methods get a prototype of their own, so that they don't appear among the members of the class.
   const parent = {}
-  // A kafkajs program reads the names of events from `events`.
-  const members = { on, once: on, addListener: on, events: {}, ...methods }
-  for (const [method, member] of Object.entries(members)) {
-    const reject = (): never => {
-      throw new ConfigError(`${name} has no method ${method}: use ${member as string}`)
+  for (const [names, member] of Object.entries<unknown>(members))
+    for (const method of names.split(' ')) {
+      const reject = (): never => {
+        throw new ConfigError(`${name} has no method ${method}: ${member as string}`)
+      }
+      const value = typeof member === 'string' ? reject : member
+      Object.defineProperty(parent, method, { value, writable: true, configurable: true })
     }
-    const value = typeof member === 'string' ? reject : member
-    Object.defineProperty(parent, method, { value, writable: true, configurable: true })
-  }
   Object.setPrototypeOf(type.prototype, parent)
 }

@@ -1,8 +1,14 @@
 /** What `Consumer.run`, `work` and `transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
-import { CALL_OPTIONS, ClosedError, ConfigError, warnOfUnknownOptions } from '@millrace/client'
+import {
+  addForeignMethods,
+  CALL_OPTIONS,
+  ClosedError,
+  ConfigError,
+  warnOfUnknownOptions,
+} from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { GroupMember, GroupReaderStatus, WaitTimeout } from '@millrace/reader'
-import { connectWithRetries, defineForeignMethods, StartReminder } from '@millrace/reader'
+import { connectWithRetries, StartReminder } from '@millrace/reader'
 import type { RunSubscription, RunTopics } from './run-topics.ts'
 import type { BrakeStatus } from './run-throttle.ts'
 import { RunWork } from './run-work.ts'
@@ -84,18 +90,18 @@ export class Run implements AsyncDisposable {
   #member: GroupMember | null = null
   #failure: Error | null = null
 
-  static {
-    const remedy = 'run.done rejects if the run fails'
-    defineForeignMethods(
-      this.prototype,
-      'a run',
-      `${remedy}, and run.ready resolves when it has started. onClientEvent('handler-error', listener) reports each failed attempt`,
-      { 'catch finally': remedy, 'run waitUntilReady': 'it starts at once, so await run.ready or run.done' },
-    )
-  }
-
   /** @internal Use `Consumer.run`. @unpublished */
   constructor(plan: RunPlan) {
+    addForeignMethods(Run, {
+      name: 'a run',
+      warningsOf: (run) => run.#cluster.warnings,
+      insteadOfEvents:
+        "run.done rejects if the run fails, and run.ready resolves when it has started. onClientEvent('handler-error', listener) reports each failed attempt",
+      methods: {
+        'catch finally': 'run.done rejects if the run fails',
+        'run waitUntilReady': 'it starts at once, so await run.ready or run.done',
+      },
+    })
     this.#plan = plan
     this.#cluster = plan.cluster
     this.#topics = plan.topics

@@ -43,12 +43,9 @@ export class GroupReader<
   /** Whether a call of `close` has returned the promise with the member's outcome. */
   #isOutcomeReturned = false
 
-  static {
-    Reader.defineForeignMembers(this.prototype, (reader) => reader.#reader)
-  }
-
   /** @internal Use `Consumer.subscribe`. @unpublished */
   constructor(member: GroupMember, loops: LoopWork) {
+    Reader.addForeignMembers(GroupReader, (reader) => reader.#reader)
     this.#reader = member.reader as Reader<Key, Value, Item, Batch>
     this.#member = member
     this.#loops = loops
