@@ -55,7 +55,7 @@ const TABLES = [
   ['`consumer.read`', 'ReadOptions', 'reader/src/consumer-options.ts'],
   ['`consumer.table`', 'TableOptions', 'consumer-client/src/table.ts'],
   ['`admin.createTopics`', 'NewTopic', 'client/src/admin/topic-operations.ts'],
-  ['`admin.createTopics`, for the call', 'CreateTopicsOptions', 'client/src/admin/admin.ts'],
+  ['`admin.createTopics`, for the call', 'CreateTopicsOptions', 'client/src/admin/admin-options.ts'],
   ['`json`', 'JsonOptions', 'client/src/serde/json.ts'],
   ['One call of a producer or admin client', 'CallOptions', 'client/src/retry/call-scope.ts'],
 ] as const

@@ -9,6 +9,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The names in `CallOptions`, for `warnOfUnknownOptions`. */
 export const CALL_OPTIONS: Readonly<Record<keyof CallOptions, true>> = { timeoutMs: true, signal: true }
 
 /** `CallOptions` with the timeout converted to a deadline on the monotonic clock. */
