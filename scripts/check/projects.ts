@@ -28,6 +28,7 @@ const PATTERNS = {
   isolated: [
     'packages/base/test/node/{descriptors,descriptor-cache,listen}.test.ts',
     'packages/dashboard/test/watch/unanswered.test.ts',
+    'packages/producer-client/test/open-producers.test.ts',
     'packages/controller/test/{create-topics,fence-broker}.test.ts',
   ],
   /** Every other test, so that no file is left out. */

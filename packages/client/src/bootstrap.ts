@@ -18,7 +18,9 @@ export function parseBootstrap(bootstrap: string | readonly string[] | undefined
     parseAddress(address.replace(PROTOCOL_PREFIX, '')),
   )
   if (endpoints.length === 0) {
-    throw new ConfigError("bootstrap is empty: pass at least one broker, such as '127.0.0.1:9092'")
+    throw new ConfigError(
+      "bootstrap is empty: pass at least one broker, such as { bootstrap: '127.0.0.1:9092' }",
+    )
   }
   return endpoints
 }

@@ -67,7 +67,7 @@ export interface ClientOptions {
   readonly log?: Logger | undefined
   /** Receives every event of this client. To listen to all clients, use `onClientEvent`. */
   readonly onEvent?: ((event: ClientEvent) => void) | undefined
-  /** Clock, timers, randomness, network and log; default: the real ones, with a silent log. */
+  /** Clock, timers, randomness, network and log; default: the real ones, with a log that reports only warnings, to `process.emitWarning`. */
   readonly env?: ClientEnv | undefined
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined

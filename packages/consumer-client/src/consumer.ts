@@ -73,17 +73,8 @@ type SubscribedTopics<Key, Value, Topics, Named> =
   | OneOrMore<TypedTopics<Key, Value>>
 type AnyTopics = OneOrMore<string | RegExp | TypedTopics<unknown, unknown>>
 
-/** An item may be a copy of a result of `Admin.listOffsets` or `Admin.listGroupOffsets`, and so have their fields too. */
-const ASSIGNMENT_FIELDS = {
-  topic: true,
-  partition: true,
-  from: true,
-  until: true,
-  offset: true,
-  timestamp: true,
-  leaderEpoch: true,
-  metadata: true,
-}
+/** An item with an `offset` or a `leaderEpoch` is not checked, because it is a copy of a result of `Admin`. */
+const ASSIGNMENT_FIELDS = { topic: true, partition: true, from: true, until: true }
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
@@ -106,8 +97,8 @@ export class Consumer {
       name: 'a Consumer',
       warningsOf: (consumer) => consumer.#core.cluster.warnings,
       insteadOfEvents: "use consumer.run('orders', handler), whose done rejects if it fails",
+      ignored: { 'pause resume': 'call it on what run, work or subscribe returns' },
       methods: {
-        'pause resume': 'call it on what run, work or subscribe returns',
         'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
         'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
         describeGroup: 'use admin.describeGroups',
@@ -215,7 +206,8 @@ export class Consumer {
     this.#core.checkOptionNames('assign', options, { missingTopic: true, unfinished: true, signal: true })
     checkUnfinishedOption(unfinished)
     const cursors = assignments.map((assignment) => {
-      this.#core.checkOptionNames('an item of assign', assignment, ASSIGNMENT_FIELDS)
+      if (!('leaderEpoch' in assignment || 'offset' in assignment))
+        this.#core.checkOptionNames('an item of assign', assignment, ASSIGNMENT_FIELDS)
       const { topic, partition, from, until } = assignment
       return newCursor(topic, partition, {
         from: parsePosition('from', from),

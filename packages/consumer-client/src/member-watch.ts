@@ -104,7 +104,7 @@ export class MemberWatch implements MemberObserver {
     const isScaling =
       own.cluster === theirs.cluster
         ? typeof handler === 'function' && handler === otherHandler
-        : String(handler) === String(otherHandler)
+        : sourceOf(handler) === sourceOf(otherHandler)
     if (isScaling && own.method === theirs.method) return
     this.#warn(
       `shared:${topic}`,
@@ -141,4 +141,10 @@ export class MemberWatch implements MemberObserver {
     const { cluster, group } = this.#options
     cluster.warnings.warn(`member:${cause}`, `group ${group}: ${text}`, { group })
   }
+}
+
+/** All bound functions have the same text, so only their names tell them apart. */
+function sourceOf(handler: unknown): string {
+  const text = String(handler)
+  return typeof handler === 'function' && text.includes('[native code]') ? handler.name : text
 }

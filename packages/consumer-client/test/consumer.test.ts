@@ -49,7 +49,7 @@ it('a call that cannot work is refused at once, with what is wrong', () =>
   }))
 
 it('each method warns of an option that it ignores, and of no other', () =>
-  watched(async ({ consumer, expectWarnings }) => {
+  watched(async ({ consumer, expectWarnings, until }) => {
     const client = consumer()
     const { signal } = new AbortController()
     const [batches, output] = [{ batchSize: 5 }, { outputBytesMax: 5 }]
@@ -69,6 +69,8 @@ it('each method warns of an option that it ignores, and of no other', () =>
       'runBatches has no option outputBytesMax',
       'transform has no option batchSize',
     )
+    await until(client.close())
+    expectWarnings(...['run', 'runBatches', 'transform'].map((name) => `${name} returns at once`))
   }))
 
 it('a closed consumer starts nothing, and its readers refuse to go on', () =>

@@ -24,12 +24,11 @@ describe('a call of another library', () => {
     [(c) => c.subscribe('orders', nothing), /consumer\.run\('orders', handler/],
     [(c) => c.work('orders', './processor.js'), /work takes topics and then a handler/],
     [(c) => c.transform('orders', async function* () {}), /is a generator/],
-    [(c) => c.pause([{ topic: 'orders' }]), /what run, work or subscribe returns/],
+    [(c) => c.subscribe('orders').pause({ topic: 'orders' }), /list of partitions/],
     [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
     [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
     [(c) => c.table('orders'), /table takes a typed topic/],
     [(c) => c.process(nothing), /consumer\.work/],
-    [(c) => c.run('orders', nothing).catch(nothing), /run\.done rejects/],
     [(c) => c.work('orders', nothing).waitUntilReady(), /await run\.ready/],
     [() => new Consumer('emails', nothing), /\.work\('emails', handler\)/],
     [() => new Consumer({ brokers: ['127.0.0.1:9092'] }), /bootstrap/],
@@ -49,13 +48,31 @@ describe('a call of another library', () => {
     [(c) => c.work('orders', nothing).on('failed', nothing), /onClientEvent\('handler-error'/],
     [(c) => c.subscribe('orders').on('data', nothing), /for await/],
     [(c) => c.read('orders', ALL).on('data', nothing), /for await/],
-  ])('warns of a listener, which a program may add only if the method exists: %s', (call, remedy) =>
+    [(c) => c.pause([{ topic: 'orders' }]), /what run, work or subscribe returns/],
+    [(c) => c.run('orders', nothing).catch(nothing), /run\.done rejects/],
+    [(c) => c.run('orders', nothing).pause([{ topic: 'orders' }]), /pauses the whole run/],
+    [(c) => c.subscribe('orders').pause([{ topic: 'orders', partitions: [0] }]), /has no effect/],
+  ])('only warns of a call that a right program may make: %s', (call, remedy) =>
     inSimulation(async ({ consumer, warnings }) => {
       await using client = consumer()
       call(client)
       expect(warnings).toEqual(only(remedy))
     }),
   )
+
+  it('a copy of a run has its done', () =>
+    inSimulation(async ({ consumer }) => {
+      const run = consumer().run('orders', nothing)
+      expect({ ...run }.done).toBe(run.done)
+    }))
+
+  it('two consumers of a group with different bound methods warn', () =>
+    inSimulation(async ({ consumer, warnings }) => {
+      const service = { bill() {}, ship() {} }
+      for (const method of [service.bill, service.ship])
+        await consumer().run(orders, method.bind(service)).ready
+      expect(warnings).toEqual(only(/reads orders twice/))
+    }))
 
   it.each(['disconnect', 'stop'])('%s closes the consumer', (method) =>
     inSimulation(async ({ consumer, warnings }) => {
@@ -110,6 +127,7 @@ describe('a call of another library', () => {
     inSimulation(async ({ producer, consumer, warnings }) => {
       await producer.send(orders, ORDER)
       const [message] = await Array.fromAsync(consumer().read(orders, ALL))
+      expect(['data' in message, 'message' in message]).toEqual([false, false])
       expect(Object.assign(message, { data: 7 }).data).toBe(7)
       expect(message.headers).toStrictEqual([{ key: 'tenant', value: Buffer.from('north') }])
       expect(warnings).toEqual([])
@@ -270,10 +288,10 @@ describe('capacity that is never used', () => {
 })
 
 describe('a copy of a message', () => {
-  const audit = topic('audit', { key: string(), value: string() })
+  const audit = topic('audit', { value: string() })
   const expectCopy = async ({ consumer, warnings }, value = 'new') => {
     const [copy] = await Array.fromAsync(consumer().read(audit, ALL))
-    expect([copy.key, copy.value, copy.header('tenant')]).toEqual(['ada', value, 'north'])
+    expect([copy.key, copy.value, copy.header('tenant')]).toEqual([null, value, undefined])
     expect(warnings).toEqual(only(/key: message\.key, value, headers: message\.headers/))
     return copy
   }
@@ -294,8 +312,9 @@ describe('a copy of a message', () => {
       [(p, m) => p.send('audit', { ...m, value: 'new' }), 'new'],
       [(p, m) => p.send(audit, Object.assign({}, m, { value: 'new' })), 'new'],
       [(p, { value, ...rest }) => p.send(audit, { ...rest, value: `${value}!` }), 'tea!'],
-      [(p, m) => p.sendMany('audit', [{ ...m }]), 'tea'],
-    ])('keeps key and headers, but not partition and timestamp: %s', (send, value) =>
+      [(p, m) => p.sendMany('audit', [{ ...m, value: m.value }]), 'tea'],
+      [(p, m) => p.send('audit', { ...m, key: null, value: 'new' }), 'new'],
+    ])('is stored as it is given, with a warning: %s', (send, value) =>
       withOrder(async (rig, message, log) => {
         await send(rig.newProducer({ log, tracing }), message)
         expect((await expectCopy(rig, value)).timestamp).not.toBe(ORDER.timestamp)
@@ -312,7 +331,7 @@ describe('a copy of a message', () => {
           onRecord: (record, { output }) => output.send(audit, { ...record, value: 'new' }),
         }),
       ),
-  ])('keeps them in the output of %s', (start) =>
+  ])('warns in the output of %s', (start) =>
     withOrder(async (rig) => {
       const run = start(rig.consumer())
       await rig.sim.waitFor(() => run.status().handled === 1)

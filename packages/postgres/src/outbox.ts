@@ -17,7 +17,6 @@ import { hashPartition, Producer } from '@millrace/producer-client'
 import type { ProducerRecord, ScheduleOptions, ScheduleResult } from '@millrace/producer-client'
 import {
   CANCEL_FIELDS,
-  completeCopy,
   deliveryBytesOf,
   encodeCall,
   firstDueMs,
@@ -187,7 +186,6 @@ export class Outbox {
       this.#requireFits(name, encoded)
       return { result: await use(name, encoded), topic: name }
     }
-    record = completeCopy(record, topic, this.#cluster.warnings)
     const tracer = this.#tracer
     return (await (tracer === null ? encodeAndUse(record) : tracedSend(tracer, name, record, encodeAndUse)))
       .result

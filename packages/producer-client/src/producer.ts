@@ -3,7 +3,7 @@
  *
  * Invariant: records of one topic and partition are stored in the order of the calls, whatever waits or is retried.
  */
-import { BufferPool } from '@millrace/base'
+import { BufferPool, isSimulating } from '@millrace/base'
 import {
   addForeignMethods,
   BaseCluster,
@@ -38,6 +38,8 @@ import { type EncodedRecord, encodeForLater, type ProducedTopic, SendHandler } f
 /** The fraction of `bufferBytes` that the pool keeps for reuse. */
 const POOLED_BUFFER_FRACTION = 0.5
 
+let unnamedUserCount = 0
+
 /** Methods of kafkajs's and librdkafka's producers, BullMQ's queue and event emitters. */
 const FOREIGN_METHODS = {
   disconnect(this: Producer): Promise<void> {
@@ -45,7 +47,7 @@ const FOREIGN_METHODS = {
   },
   'sendBatch addBulk': 'use sendMany(topic, [{ key, value }]), once for each topic',
   add: 'use send(topic, { value }), or schedule(topic, { value }, { delayMs }) for a delayed job',
-  'produce emit': 'use send(topic, { key, value })',
+  produce: 'use send(topic, { key, value })',
   upsertJobScheduler: 'use schedule(topic, { value }, { cron, id })',
   removeJobScheduler: 'use cancelScheduled(topic, id)',
 }
@@ -101,13 +103,15 @@ export class Producer {
       warnsOfLoss: options.sharing === undefined,
     })
     // Leave out the producers that a simulation, a consumer or a Cloudflare Worker's request owns.
-    if (options.env === undefined && options.sharing === undefined && this.#cluster.requestGuard === null) {
+    const isOwned = options.env !== undefined || isSimulating() || options.sharing !== undefined
+    if (!isOwned && this.#cluster.requestGuard === null) {
       const { bootstrap, clientId } = options
       const identity = JSON.stringify([
         bootstrap,
         clientId,
         transactionalId,
-        this.#cluster.needs('write').user,
+        // Tokens and client certificates tell users apart without naming them.
+        this.#cluster.needs('write').user ?? (options.sasl || options.tls ? ++unnamedUserCount : null),
       ])
       this.#onClosed = trackOpenProducer(this.#pipeline, identity, this.#cluster.warnings)
     }

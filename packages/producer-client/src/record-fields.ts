@@ -1,5 +1,5 @@
 /** Warns of the fields of a record that no producer reads, such as `header` for `headers`. It runs for every record. */
-import { ORIGINAL_MESSAGE } from '@millrace/base'
+import { MESSAGE_MARK } from '@millrace/base'
 import { type Warnings, warnOfUnknownOptions } from '@millrace/client'
 import type { ProducerRecord } from './producer-record.ts'
 
@@ -12,13 +12,26 @@ const FIELDS = Object.keys({
   retry: true,
 } satisfies Record<keyof ProducerRecord<null, null>, true>)
 
-export function warnOfUnknownFields(warnings: Warnings, record: object): void {
+/** The key under which a record with trace headers refers to the application's own record. */
+export const GIVEN_RECORD: unique symbol = Symbol('given record')
+
+/** Warns of a record's unknown fields, and of the fields that a copy of a message has lost. */
+export function checkRecordFields(warnings: Warnings, topic: string, sent: object): void {
+  const record = (sent as { [GIVEN_RECORD]?: object })[GIVEN_RECORD] ?? sent
+  if ((record as { [MESSAGE_MARK]?: unknown })[MESSAGE_MARK] !== undefined) {
+    // The missing fields are not restored, because `const { headers, ...rest } = message` makes the same copy, and is meant to drop them.
+    if (!('key' in record && 'value' in record && 'headers' in record))
+      warnings.warn(
+        `copy:${topic}`,
+        `a record for ${topic} is a copy such as { ...message }, which lacks the message's key, value and headers. Name them: { key: message.key, value, headers: message.headers }`,
+      )
+    return
+  }
   // This loop allocates nothing, and the usual fields take only a comparison.
   for (const name in record) {
     if (name === 'value' || name === 'key' || FIELDS.includes(name)) continue
-    // Such a record was read from a topic, or copied from one that was. It is sent on as it is, so its other fields are no mistake.
-    if (!('offset' in record || ORIGINAL_MESSAGE in record))
-      warnOfUnknownOptions(warnings, 'a record', record, FIELDS)
+    // A record with an offset was read from a topic. It is sent on as it is, so its other fields are no mistake.
+    if (!('offset' in Object(record))) warnOfUnknownOptions(warnings, 'a record', record, FIELDS)
     return
   }
 }

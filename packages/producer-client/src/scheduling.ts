@@ -25,6 +25,5 @@ export type {
   ScheduleTiming,
 } from './schedule/schedule-record.ts'
 export { describeLimits, ensureScheduleTopic } from './schedule/schedule-topic.ts'
-export { completeCopy } from './copied-message.ts'
 export { tracedSend } from './send-spans.ts'
 export type { RecordFor } from './producer-record.ts'

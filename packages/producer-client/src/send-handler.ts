@@ -22,7 +22,6 @@ import { Accumulator } from './accumulator/accumulator.ts'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
 import { ProducerBatch } from './accumulator/producer-batch.ts'
 import type { PendingRecord } from './admission-queue.ts'
-import { completeCopy } from './copied-message.ts'
 import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { SendPromises } from './delivery/send-promises.ts'
 import { encodeField, encodeHeaders, copyRecordBytes } from './encode-record.ts'
@@ -33,7 +32,7 @@ import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from '
 import { tracedSend, tracedSendMany } from './send-spans.ts'
 import { RoundTripCheck } from './round-trip-check.ts'
 import { RecordClock } from './record-clock.ts'
-import { warnOfUnknownFields } from './record-fields.ts'
+import { checkRecordFields } from './record-fields.ts'
 import { validateRecord } from './record-validation.ts'
 import { SchemaIds } from './schema-ids.ts'
 
@@ -108,9 +107,7 @@ export class SendHandler {
       this.#sendMany(pipeline, typed, all, options.signal)
     return await (this.#tracer === null
       ? send(records)
-      : tracedSendMany(this.#tracer, typed.name, records, send, (record) =>
-          completeCopy(record, typed, this.#cluster.warnings),
-        ))
+      : tracedSendMany(this.#tracer, typed.name, records, send))
   }
 
   /** Rejects further non-transactional sends. A transaction that was requested earlier may still send. */
@@ -128,15 +125,14 @@ export class SendHandler {
   }
 
   /** This is a separate method, because a closure inside `send` would cost every call an allocation. */
-  async #sendTraced<Key, Value>(
+  #sendTraced<Key, Value>(
     pipeline: SendPipeline,
     tracer: MessagingTracer,
     topic: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
-    const completed = completeCopy(record, topic, this.#cluster.warnings)
-    return await tracedSend<Key, Value>(tracer, topic.name, completed, (stamped) =>
+    return tracedSend<Key, Value>(tracer, topic.name, record, (stamped) =>
       this.#send(pipeline, topic, stamped, options),
     )
   }
@@ -216,7 +212,7 @@ export class SendHandler {
     timestamp: number,
   ): ProducerBatch | WaitingRecord {
     this.requireOpen(pipeline)
-    record = completeCopy(record, given, this.#cluster.warnings)
+    checkRecordFields(this.#cluster.warnings, given.name, record)
     const ids = SchemaIds.forTopic(this.#cluster, given)
     const topic = ids?.topic ?? given
     const { name } = topic
@@ -227,7 +223,6 @@ export class SendHandler {
     let key = encodeField(topic.key, givenKey, 'key', name)
     let value = encodeField(topic.value, record.value, 'value', name)
     this.#roundTripCheck.onRecord(topic, key, value, check)
-    warnOfUnknownFields(this.#cluster.warnings, record)
     const givenHeaders = record.headers ?? null
     let headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     if (record.retry !== undefined) headers = withJobRetry(headers, record.retry, this.#cluster.warnings)
@@ -360,10 +355,10 @@ export function encodeForLater(
   if (lacksTopicOrRecord(topic, record)) throw new ConfigError(SEND_USAGE)
   if (Array.isArray(record))
     throw new ConfigError('output.send takes one record, not a list: call it once for each')
-  record = completeCopy(record, topic, cluster?.warnings)
   const ids = cluster && SchemaIds.forTopic(cluster, resolveTopic(topic))
   const typed = ids?.topic ?? resolveTopic(topic)
   const { name } = typed
+  if (cluster !== undefined) checkRecordFields(cluster.warnings, name, record)
   const givenKey = record.key ?? null
   const check = validateRecord(typed, givenKey, record.value)
   const ownHeaders = record.headers ? encodeHeaders(record.headers, name) : undefined
@@ -373,7 +368,6 @@ export function encodeForLater(
     headers:
       record.retry === undefined ? ownHeaders : withJobRetry(ownHeaders, record.retry, cluster?.warnings),
   })
-  if (cluster !== undefined) warnOfUnknownFields(cluster.warnings, record)
   const partition = record.partition === undefined ? undefined : validatePartition(record.partition)
   const encoded = {
     key,

@@ -3,6 +3,7 @@ import type { MessagingTracer } from '@millrace/client'
 import type { RecordHeaderInput } from '@millrace/record'
 import { encodeHeaders } from './encode-record.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
+import { GIVEN_RECORD } from './record-fields.ts'
 
 /** Wraps `send` in a span. `send` is called synchronously, which preserves the order of records. */
 export async function tracedSend<Key, Value, Result extends Partial<RecordResult> = RecordResult>(
@@ -29,12 +30,10 @@ export async function tracedSendMany<Key, Value>(
   topic: string,
   records: BulkRecords<Key, Value>,
   sendMany: (records: BulkRecords<Key, Value>) => Promise<SendManyResult>,
-  complete: (record: ProducerRecord<Key, Value>) => ProducerRecord<Key, Value>,
 ): Promise<SendManyResult> {
   const span = tracer.startSend(topic, [])
   const context = span.headers()
-  const addTraceContext = (given: ProducerRecord<Key, Value>): ProducerRecord<Key, Value> => {
-    const record = complete(given)
+  const addTraceContext = (record: ProducerRecord<Key, Value>): ProducerRecord<Key, Value> => {
     const headers = encodeHeaders(record.headers ?? [], topic)
     return withHeaders(record, hasTraceParent(headers) ? headers : replaceTraceContext(headers, context))
   }
@@ -66,10 +65,14 @@ function replaceTraceContext(
 
 /** Copies field by field, because the record may be a consumed message, whose getters a spread would miss. */
 function withHeaders<Key, Value>(
-  { key, value, partition, timestamp, retry }: ProducerRecord<Key, Value>,
+  record: ProducerRecord<Key, Value>,
   headers: readonly RecordHeaderInput[],
 ): ProducerRecord<Key, Value> {
-  return { key, value, partition, timestamp, retry, headers } as ProducerRecord<Key, Value>
+  const { key, value, partition, timestamp, retry } = record
+  return { key, value, partition, timestamp, retry, headers, [GIVEN_RECORD]: record } as ProducerRecord<
+    Key,
+    Value
+  >
 }
 
 function* mapSync<Item>(items: Iterable<Item>, map: (item: Item) => Item): Iterable<Item> {

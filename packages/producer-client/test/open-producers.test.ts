@@ -7,6 +7,12 @@ afterEach(() => vi.restoreAllMocks())
 
 it.each([
   ['stay open', () => ({}), false, 1],
+  [
+    'authenticate with tokens',
+    () => ({ tls: true, sasl: { mechanism: 'oauthbearer', token: () => 't' } }),
+    false,
+    0,
+  ],
   ['are closed', () => ({}), true, 0],
   ['have different transactional ids', (index) => ({ transactionalId: `id-${index}` }), false, 0],
 ])(

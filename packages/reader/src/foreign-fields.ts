@@ -3,9 +3,6 @@
  * TypeScript still rejects them. A subclass or an assignment may replace each of them.
  */
 
-/** The keys are names that are separated by spaces, and the values say what to use instead. */
-type Remedies = Readonly<Record<string, string>>
-
 /** Each field stays undefined, and only reports that it was read, because a program may test for it: `job.data ?? job.value`. */
 export function defineForeignFields<Target extends object>(
   target: Target,
@@ -22,10 +19,4 @@ export function defineForeignFields<Target extends object>(
         Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true })
       },
     })
-}
-
-export function listRemedies(remedies: Remedies): (readonly [name: string, remedy: string])[] {
-  return Object.entries(remedies).flatMap(([names, remedy]) =>
-    names.split(' ').map((name) => [name, remedy] as const),
-  )
 }

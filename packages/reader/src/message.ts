@@ -2,12 +2,12 @@
  * One record as applications see it. Key, value and headers are decoded on first access. So a record that cannot be
  * decoded throws where it is used, and reading can continue after it.
  */
-import { asBuffer, messageOf, ORIGINAL_MESSAGE } from '@millrace/base'
+import { asBuffer, messageOf, MESSAGE_MARK } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { isUtf8Of, rawTopic, SerdeError, warnProcess } from '@millrace/client'
 import type { Serde, Warnings } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
-import { defineForeignFields, listRemedies } from './foreign-fields.ts'
+import { defineForeignFields } from './foreign-fields.ts'
 
 /** The topic, partition and serdes that all messages of one partition have in common. */
 export interface MessageSource<Key, Value> {
@@ -54,18 +54,21 @@ export function nullHeaderOf(record: MessageRecord): MessageHeader | undefined {
 const NOT_DECODED: unique symbol = Symbol('not decoded')
 
 /** The fields of kafkajs's `eachMessage` argument and of a BullMQ job. */
-const FOREIGN_FIELDS = {
-  'message batch': 'a handler gets the message itself, as in ({ key, value }) => …',
-  'heartbeat pause': 'heartbeats are automatic, and the run has pause()',
-  data: "use message.value, which topic('emails', { value: json() }) parses",
-  name: 'use a topic for each kind of job, or message.header(name)',
-  'id attemptsMade': "the handler's second argument has id and number",
-  'updateProgress log': 'send progress to another topic',
-  moveToDelayed: "the handler's second argument has postpone(delayMs)",
-}
+const FOREIGN_FIELDS: ReadonlyMap<string | symbol, string> = new Map(
+  Object.entries({
+    'message batch': 'a handler gets the message itself, as in ({ key, value }) => …',
+    'heartbeat pause': 'heartbeats are automatic, and the run has pause()',
+    data: "use message.value, which topic('emails', { value: json() }) parses",
+    name: 'use a topic for each kind of job, or message.header(name)',
+    'id attemptsMade': "the handler's second argument has id and number",
+    'updateProgress log': 'send progress to another topic',
+    moveToDelayed: "the handler's second argument has postpone(delayMs)",
+  }).flatMap(([names, remedy]) => names.split(' ').map((name) => [name, remedy])),
+)
 
-/** Defining a getter for each header's name is slow, so only a process's first lists of headers get them. */
-let watchedHeaderListsLeft = 1000
+/** Defining a getter for each header's name is slow, so only a client's first lists of headers get them. */
+const WATCHED_HEADER_LISTS_MAX = 1000
+const watchedHeaderLists = new WeakMap<object, number>()
 
 /** Key and value as they are stored. */
 export interface RawMessage {
@@ -80,12 +83,17 @@ export class Message<Key, Value, Name extends string = string> {
   #key: Key | typeof NOT_DECODED = NOT_DECODED
   #value: Value | typeof NOT_DECODED = NOT_DECODED
   /** @internal @unpublished */
-  readonly [ORIGINAL_MESSAGE]: unknown = this
+  readonly [MESSAGE_MARK]: string = 'message'
 
   static {
-    defineForeignFields<object>(this.prototype, listRemedies(FOREIGN_FIELDS), (message, name, remedy) => {
-      if (#source in message) message.#warn(`a message has no field ${name}: ${remedy}`)
-    })
+    // A getter would make `'data' in message` true. Only a read that has found no field reaches this proxy.
+    const get = (target: object, name: string | symbol, message: object): unknown => {
+      const remedy = FOREIGN_FIELDS.get(name)
+      if (remedy !== undefined && #source in message)
+        message.#warn(`a message has no field ${String(name)}: ${remedy}`)
+      return Reflect.get(target, name, message)
+    }
+    Object.setPrototypeOf(this.prototype, new Proxy({}, { get }))
   }
 
   constructor(source: MessageSource<Key, Value>, record: MessageRecord) {
@@ -213,16 +221,17 @@ export class Message<Key, Value, Name extends string = string> {
       key,
       value: value === null ? null : asBuffer(value),
     }))
-    if (headers.length > 0 && watchedHeaderListsLeft > 0) this.#watchForAccessByName(headers)
+    if (headers.length > 0) this.#watchForAccessByName(headers)
     return headers
   }
 
   /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
   header(key: string): string | null | undefined {
-    const header = this.headers.find((candidate) => candidate.key === key)
+    const header = this.#record.headers.find((candidate) => candidate.key === key)
     if (header === undefined || header.value === null) return header && null
-    const text = header.value.toString('utf8')
-    if (!isUtf8Of(text, header.value))
+    const bytes = asBuffer(header.value)
+    const text = bytes.toString('utf8')
+    if (!isUtf8Of(text, bytes))
       this.#warn(
         `the header ${JSON.stringify(key)} is not UTF-8, so message.header replaces some of its bytes: read them from message.headers`,
       )
@@ -242,15 +251,12 @@ export class Message<Key, Value, Name extends string = string> {
     return this.#toPlainObject((field) => this[field])
   }
 
-  /** @internal See `OriginalMessage`. @unpublished */
-  fieldForCopy(field: 'key' | 'value' | 'headers', isRaw: boolean): unknown {
-    // A broker's dead letter has the key and value of its original record as own fields.
-    return isRaw && field !== 'headers' && !Object.hasOwn(this, field) ? this.raw[field] : this[field]
-  }
-
   /** In kafkajs, headers are an object. */
   #watchForAccessByName(headers: MessageHeader[]): void {
-    watchedHeaderListsLeft--
+    const client = this.#source.warnings ?? Message
+    const count = watchedHeaderLists.get(client) ?? 0
+    if (count >= WATCHED_HEADER_LISTS_MAX) return
+    watchedHeaderLists.set(client, count + 1)
     // A name that begins with a digit could be an index.
     const names = headers.map(({ key }) => key).filter((key) => /^\D/.test(key) && !(key in headers))
     defineForeignFields(

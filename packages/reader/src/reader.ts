@@ -33,6 +33,7 @@ import { ReaderPartitions } from './reader-partitions.ts'
 import { monotonicToWallMs } from './reader-status.ts'
 import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset } from './start-offsets.ts'
+import { requirePartitionRefs } from './partition-refs.ts'
 import { StartReminder } from './start-reminder.ts'
 import type { ReaderPlan } from './read-plan.ts'
 import { oncePerMicrotask } from './once-per-microtask.ts'
@@ -554,8 +555,9 @@ export class Reader<
   }
 
   #setPaused(partitions: readonly PartitionRef[] | undefined, isPaused: boolean): void {
+    const refs = partitions && requirePartitionRefs(partitions, this.#cluster.warnings)
     this.#cursors.setPaused(
-      partitions?.map((ref) => this.#resolvePartition(ref)),
+      refs?.map((ref) => this.#resolvePartition(ref)),
       isPaused,
     )
     this.#onPartitionsChanged()

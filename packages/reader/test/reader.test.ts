@@ -1585,6 +1585,6 @@ describe('a call from JavaScript', () => {
 
   it('is refused without options', async () => {
     const { consumer } = await readerRig()
-    expect(() => consumer.read('flights', undefined as never)).toThrow("{ from: 'beginning' }")
+    expect(() => consumer.read('flights', undefined as never)).toThrow("{ from: 'earliest' }")
   })
 })

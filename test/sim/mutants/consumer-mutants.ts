@@ -75,8 +75,8 @@ export const consumerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/reader/src/group/group-reader.ts',
-        find: 'if (!this.#member.driver.callback.isInsideCallback) return closing',
-        replace: 'if (closing !== null) return closing',
+        find: 'if (!this.#member.driver.callback.isInsideCallback) {',
+        replace: 'if (closing !== null) {',
       },
     ],
   },

@@ -43,8 +43,14 @@ export function fetchListedTopics(
         cluster.retrying('fetch metadata', cluster.scope(call), () => cluster.refresh(names)),
       ),
     ])
-    if (described !== null && described.unreachable.length > 0)
-      onNote(`the sizes lack the replicas of ${brokerList(described.unreachable)}`)
+    // A fenced broker is not asked, so it is not among the unreachable ones.
+    const live = new Set(cluster.metadata.brokers.map(({ nodeId }) => nodeId))
+    const down = names
+      .flatMap((name) => cluster.metadata.topic(name)?.partitions ?? [])
+      .flatMap(({ replicas }) => replicas.filter((id) => !live.has(id)))
+    const missing = [...new Set([...(described?.unreachable ?? []), ...down])]
+    if (described !== null && missing.length > 0)
+      onNote(`the sizes lack the replicas of ${brokerList(missing)}`)
     const sizes = new Map<string, number>()
     for (const { topic, sizeBytes } of described?.replicas ?? [])
       if (sizeBytes !== null) sizes.set(topic, (sizes.get(topic) ?? 0) + sizeBytes)

@@ -27,7 +27,10 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('<topic>', 'topic to empty; its configuration, its partitions and the offsets of groups stay')
-      .option('--dry-run', 'only show how many records would be deleted, and which groups have not read them')
+      .option(
+        '--dry-run',
+        'only show how many records would be deleted, and which of the groups that you may describe have not read them',
+      )
       .option('--yes', 'do not ask for confirmation (required without a terminal)')
       .addOption(forceOption())
     addConnectionOptions(command)

@@ -23,6 +23,10 @@ const UNKNOWN_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
   ['-C', 'It is a command here: `millrace consume TOPIC`.'],
   ['-P', 'It is a command here: `millrace produce TOPIC`.'],
   ['-L', 'See `millrace cluster describe` and `millrace topic list`.'],
+  [
+    '-D',
+    'Records are lines here. For text with line breaks, use `produce --json` or `consume --output json`.',
+  ],
   ['-G', 'It is called -g or --group here.'],
   ...['-o', '-J'].map((name): [string, string] => [name, 'For JSON, write `--output json`.']),
   ...['--producer.config', '--consumer.config', '-F'].map((name): [string, string] => [

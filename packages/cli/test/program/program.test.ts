@@ -55,7 +55,7 @@ describe('the command line', () => {
     ],
     [
       ['cluster', 'status'],
-      "error: unknown command 'status'\n`millrace cluster` has describe, rebalance, resize, apply, restore. See `millrace cluster --help`.\n",
+      "error: unknown command 'status'\n`millrace cluster` has describe, health, rebalance, resize, apply, restore. See `millrace cluster --help`.\n",
     ],
     [
       ['create', 'topic', 'x'],

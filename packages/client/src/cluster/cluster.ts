@@ -146,6 +146,7 @@ export class BaseCluster {
       env: this.env,
       warnings: this.warnings,
       subject: this.kind === 'admin' ? 'admin client' : this.kind,
+      isQuiet: this.kind !== 'consumer' && options.sharing !== undefined,
       pool: this.#pool,
       findUnreachedBroker: () =>
         this.metadata.brokers.filter((broker) => this.#pool.isUnreached(broker)).map(formatEndpoint)[0],

@@ -15,6 +15,8 @@ export interface ForeignMethods<Target> {
   readonly warningsOf: (target: Target) => Warnings
   /** Default: the advice for a client whose calls return promises. */
   readonly insteadOfEvents?: string
+  /** Methods that only warn, because a program may call them if they exist: `target.pause?.()`. The keys are as in `methods`. */
+  readonly ignored?: Readonly<Record<string, string>>
   /** Each key lists names, separated by spaces. Its value is either what to do instead, or an implementation. */
   readonly methods?: Readonly<Record<string, string | ((this: Target) => unknown)>>
 }
@@ -24,34 +26,36 @@ const INSTEAD_OF_EVENTS =
 
 /**
  * Does nothing if `type` already has them. Call it in the constructor: a call at module level would keep an unused class in bundles.
- * `disconnect` and `stop` call `close`. `on` only warns, because a program may call it if it exists: `target.on?.('error', log)`.
+ * `disconnect` and `stop` call `close`. `on` only warns.
  */
 export function addForeignMethods<Target extends Closable>(
   type: { readonly prototype: Target },
-  { name, warningsOf, insteadOfEvents = INSTEAD_OF_EVENTS, methods }: ForeignMethods<Target>,
+  { name, warningsOf, insteadOfEvents = INSTEAD_OF_EVENTS, ignored, methods }: ForeignMethods<Target>,
 ): void {
   if (Object.getPrototypeOf(type.prototype) !== Object.prototype) return
+  // The methods get a prototype of their own, so that they don't appear among the members of the class.
+  // A kafkajs program reads the names of events from `events`.
+  const parent = Object.defineProperty({}, 'events', { value: {}, writable: true })
+  const listeners = {
+    'on once addListener addEventListener': `it is not an event emitter, and ignores listeners. Instead, ${insteadOfEvents}`,
+  }
+  const warnOnly: Record<string, string> = { ...listeners, ...ignored }
   const members = {
-    'on once addListener addEventListener'(this: Target): Target {
-      const text = `${name} is not an event emitter, and ignores listeners: ${insteadOfEvents}`
-      warningsOf(this).warn(text, text)
-      return this
-    },
     'disconnect stop'(this: Target): Promise<void> {
       return this.close()
     },
-    // A kafkajs program reads the names of events from `events`.
-    events: {},
+    ...warnOnly,
     ...methods,
   }
-  // The methods get a prototype of their own, so that they don't appear among the members of the class.
-  const parent = {}
   for (const [names, member] of Object.entries<unknown>(members))
     for (const method of names.split(' ')) {
-      const reject = (): never => {
-        throw new ConfigError(`${name} has no method ${method}: ${member as string}`)
+      function explain(this: Target): Target {
+        const text = `${name} has no method ${method}: ${member as string}`
+        if (!(names in warnOnly)) throw new ConfigError(text)
+        warningsOf(this).warn(text, text)
+        return this
       }
-      const value = typeof member === 'string' ? reject : member
+      const value = typeof member === 'string' ? explain : member
       Object.defineProperty(parent, method, { value, writable: true, configurable: true })
     }
   Object.setPrototypeOf(type.prototype, parent)

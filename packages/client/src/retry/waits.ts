@@ -28,6 +28,8 @@ export interface WaitsOptions {
   readonly warnings: Warnings
   /** The client's name in a warning, such as `producer`. */
   readonly subject: string
+  /** True for a client that a consumer has created. The consumer reports its own waits, and knows what they delay. */
+  readonly isQuiet: boolean
   readonly pool: Pick<ConnectionPool, 'findSilence' | 'findDialFailure'>
   /** Returns an address that the cluster advertises, and that the client has tried but never reached. */
   readonly findUnreachedBroker: () => string | undefined
@@ -134,6 +136,7 @@ export class Waits {
       }
     }
     if (overdue.length === 0) this.#clearWarnings()
+    if (this.#options.isQuiet) return
     for (const wait of overdue) {
       const error = this.findCause(wait, CHECK_INTERVAL_MS)
       if (error !== undefined) this.#warned.add(this.warn(error))

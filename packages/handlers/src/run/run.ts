@@ -76,7 +76,12 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
  * ```
  */
 export class Run implements AsyncDisposable {
-  readonly #done: Promise<void>
+  /**
+   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message failed
+   * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
+   * rejection, Node ends the process.
+   */
+  declare readonly done: Promise<void>
   readonly #reminder: StartReminder
   readonly #plan: RunPlan
   readonly #cluster: Cluster
@@ -97,10 +102,8 @@ export class Run implements AsyncDisposable {
       warningsOf: (run) => run.#cluster.warnings,
       insteadOfEvents:
         "run.done rejects if the run fails, and run.ready resolves when it has started. onClientEvent('handler-error', listener) reports each failed attempt",
-      methods: {
-        'catch finally': 'run.done rejects if the run fails',
-        'run waitUntilReady': 'it starts at once, so await run.ready or run.done',
-      },
+      ignored: { 'catch finally': 'run.done rejects if the run fails' },
+      methods: { 'run waitUntilReady': 'it starts at once, so await run.ready or run.done' },
     })
     this.#plan = plan
     this.#cluster = plan.cluster
@@ -114,17 +117,16 @@ export class Run implements AsyncDisposable {
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
-    this.#done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
-  }
-
-  /**
-   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message failed
-   * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
-   * rejection, Node ends the process.
-   */
-  get done(): Promise<void> {
-    this.#reminder.cancel()
-    return this.#done
+    const done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+    // An own property, so that `{ ...run }` has it too.
+    Object.defineProperty(this, 'done', {
+      enumerable: true,
+      configurable: true,
+      get: () => {
+        this.#reminder.cancel()
+        return done
+      },
+    })
   }
 
   /**
@@ -221,6 +223,11 @@ export class Run implements AsyncDisposable {
   /** Stops starting attempts, except those needed to drain a revoked partition. The member keeps its partitions.
    * A worker leaves the jobs that are not running to other workers. */
   pause(): void {
+    if (Array.isArray(arguments[0]))
+      this.#cluster.warnings.warn(
+        'run:pause',
+        'run.pause takes no topics, and pauses the whole run. Start a run for each topic, or use subscribe, whose pause takes partitions',
+      )
     this.#work.setPaused(true)
   }
 

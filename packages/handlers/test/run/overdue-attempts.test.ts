@@ -58,7 +58,10 @@ it("a partition that is given up aborts its own attempts, and no other partition
       await advance(1000)
       const [{ partition: kept }] = run.partitions
       expect([signals[kept].aborted, signals[1 - kept].reason.code]).toEqual([false, 'PARTITION_LOST'])
-      expect(warnings.splice(0)).toEqual([expect.stringContaining('after drainMs (200)')])
+      expect(warnings.splice(0)).toEqual([
+        expect.stringContaining('reads flights twice'),
+        expect.stringContaining('after drainMs (200)'),
+      ])
       await advance(200)
     },
     { partitions: 2 },

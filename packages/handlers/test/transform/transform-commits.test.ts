@@ -162,13 +162,15 @@ it.each([
 )
 
 it('one consumer may have a run and a transform, unless both need retry or dead-letter topics', () =>
-  transforming(({ consumer }) => {
+  transforming(async ({ consumer, expectWarnings }) => {
     const [client, letters] = [consumer(), { onFailure: 'dead-letter' }]
     client.transform('flights', copy)
     client.run('trips', copy, letters)
     client.run('rides', copy, letters)
     client.transform('walks', copy)
     expect(() => client.transform('hikes', copy, letters)).toThrow('a group of its own')
+    await client.close()
+    expectWarnings(/before it had started.*run returns/, /before it had started.*transform returns/)
   }))
 
 it('a timeout that was raised for one slow message returns to its value after a quick commit', () =>

@@ -30,7 +30,6 @@ import { RecordValidation } from '../record-validation.ts'
 import { encodeForLater } from '../send-handler.ts'
 import type { EncodedRecord, ProducedTopic, SendHandler } from '../send-handler.ts'
 import type { SendPipeline } from '../send-pipeline.ts'
-import { completeCopy } from '../copied-message.ts'
 import { tracedSend } from '../send-spans.ts'
 import { requireId, requireTarget, resolveTiming } from './schedule-options.ts'
 import type { ScheduleOptions, ScheduleResult } from './schedule-options.ts'
@@ -106,12 +105,7 @@ export class ScheduleHandler {
     }
     const { partition, offset, timestamp } = await (this.#tracer === null
       ? send(record)
-      : tracedSend(
-          this.#tracer,
-          scheduleTopicOf(target),
-          completeCopy(record, topic, this.#cluster.warnings),
-          send,
-        ))
+      : tracedSend(this.#tracer, scheduleTopicOf(target), record, send))
     const dueAt = firstDueMs(timing, timestamp)
     this.unreadCalls.onStored(target, { partition, offset }, dueAt - timestamp)
     return { id, dueAt }

@@ -1,5 +1,5 @@
 /** A record on its way through the steps of a stage. */
-import { ORIGINAL_MESSAGE } from '@millrace/base'
+import { MESSAGE_MARK } from '@millrace/base'
 import { MillraceError, partitionName, SCHEMA_HEADERS } from '@millrace/client'
 import { originId } from '@millrace/handlers'
 import type { AnyMessage } from '@millrace/handlers'
@@ -26,7 +26,7 @@ export class Envelope implements StreamRecord<unknown, unknown> {
   series: string | null = null
   /** Whether this step or an earlier one has decoded the message's value. */
   isValid = false
-  readonly [ORIGINAL_MESSAGE]: unknown = this
+  readonly [MESSAGE_MARK]: string = 'stream record'
   #value: unknown = UNCHANGED
 
   constructor(message: AnyMessage, stateKey: string | null, time: number, watermarkMs: number) {
@@ -69,13 +69,6 @@ export class Envelope implements StreamRecord<unknown, unknown> {
         (keepsKey || key !== SCHEMA_HEADERS.key) &&
         (keepsValue || (key !== SCHEMA_HEADERS.value && key !== NULL_HEADER)),
     )
-  }
-
-  /** See `OriginalMessage`. */
-  fieldForCopy(field: 'key' | 'value' | 'headers', isRaw: boolean): unknown {
-    if (field === 'headers') return this.headersFor(false, false)
-    if (field === 'key') return this.stateKey === null ? null : this.message.fieldForCopy(field, isRaw)
-    return this.isUnchanged ? this.message.fieldForCopy(field, isRaw) : this.value
   }
 
   withValue(

@@ -1,5 +1,5 @@
 /** The steps that keep no state. */
-import { ORIGINAL_MESSAGE } from '@millrace/base'
+import { MESSAGE_MARK } from '@millrace/base'
 import { ConfigError, isPlainJsonSerde, json, raw, topic } from '@millrace/client'
 import type { Topic } from '@millrace/client'
 import type { MessageHeader } from '@millrace/reader'
@@ -55,8 +55,8 @@ export class FunctionStep extends Step {
 
 /** Warns if the result is `{ ...record, value }`, because all of that becomes the value. */
 export function withResult(context: StepContext, record: Envelope, result: unknown, id?: string): Envelope {
-  const original = (result as Partial<Envelope> | null | undefined)?.[ORIGINAL_MESSAGE]
-  if (original instanceof Envelope && original !== result)
+  const mark = (result as Partial<Envelope> | null | undefined)?.[MESSAGE_MARK]
+  if (mark === record[MESSAGE_MARK] && !(result instanceof Envelope))
     context.task.cluster.warnings.warn(
       'step:copy',
       'a step of a pipeline has returned or emitted a copy of its record, which becomes the value. Return only the new value, as in ({ value }) => ({ ...value, isPaid: true })',

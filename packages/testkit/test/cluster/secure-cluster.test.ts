@@ -42,7 +42,7 @@ test('a user of a secured cluster has the rights that the test gave it, and no o
   await cluster.addUser('billing', { ...rights, retryDelaysMs: [3000] })
   await cluster.addUser('cards', { groups: ['billing.3ds'] })
   await expect(cluster.addUser('admin')).rejects.toThrow("the testkit's own")
-  await expect(cluster.addUser('ann', { read: ['cards'] } as never)).rejects.toThrow('there are: produce,')
+  await expect(cluster.addUser('ann', { read: ['cards'] } as never)).rejects.toThrow('it has produce,')
   await expect(cluster.addUser('ann', { produce: 'cards' } as never)).rejects.toThrow('must be an array')
 })
 

@@ -137,6 +137,7 @@ it('a commit whose coordinator dies before a marker is written is completed by i
     expect(await writer.state()).toBe('PrepareCommit')
     await sim.restart(leaders[away]!.nodeId)
     await reaches(sim, writer, 'CompleteCommit')
+    await sim.restart(coordinator)
     expect([await committed('single'), await committed()]).toEqual([['x'], ['y']])
   }))
 
