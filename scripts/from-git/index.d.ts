@@ -6309,7 +6309,7 @@ interface ClientOptions {
   readonly log?: Logger | undefined;
   /** Receives every event of this client. To listen to all clients, use `onClientEvent`. */
   readonly onEvent?: ((event: ClientEvent) => void) | undefined;
-  /** Clock, timers, randomness, network and log; default: the real ones, with a silent log. */
+  /** Clock, timers, randomness, network and log; default: the real ones, with a log that reports only warnings, to `process.emitWarning`. */
   readonly env?: ClientEnv | undefined;
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined;
@@ -9758,7 +9758,7 @@ export declare class Run implements AsyncDisposable {
    * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
    * rejection, Node ends the process.
    */
-  get done(): Promise<void>;
+  readonly done: Promise<void>;
   /**
    * Resolves when the run has started: the retry and dead-letter topics exist, and the member has its first partitions and has
    * restored their state. With `from: 'latest'`, every message written to those partitions afterwards is delivered. Also resolves if

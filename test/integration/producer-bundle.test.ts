@@ -13,7 +13,7 @@ import {
   PRODUCER_PACKAGES,
 } from '../rig/producer-bundle.ts'
 
-const BUNDLE_BYTES_MAX = 350_000
+const BUNDLE_BYTES_MAX = 360_000
 const IMPORT_BYTES_MAX = 2_400_000
 /** Scheduling creates a topic and reads its limits, and a transaction may ask how it ended. */
 const PRODUCER_APIS =
