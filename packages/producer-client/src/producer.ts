@@ -3,7 +3,7 @@
  *
  * Invariant: records of one topic and partition are stored in the order of the calls, whatever waits or is retried.
  */
-import { BufferPool, isSimulating } from '@millrace/base'
+import { BufferPool } from '@millrace/base'
 import {
   addForeignMethods,
   BaseCluster,
@@ -102,9 +102,8 @@ export class Producer {
       adaptsLinger: typeof lingerMs !== 'number',
       warnsOfLoss: options.sharing === undefined,
     })
-    // Leave out the producers that a simulation, a consumer or a Cloudflare Worker's request owns.
-    const isOwned = options.env !== undefined || isSimulating() || options.sharing !== undefined
-    if (!isOwned && this.#cluster.requestGuard === null) {
+    // Leave out the producers that a consumer owns.
+    if (this.#cluster.isInNodeProcess && options.sharing === undefined) {
       const { bootstrap, clientId } = options
       const identity = JSON.stringify([
         bootstrap,

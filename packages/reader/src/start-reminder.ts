@@ -1,5 +1,4 @@
 /** Warns if a run or reader ends before it has started, because it is closed or because the program calls `process.exit`. */
-import { isSimulating } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import type { Cluster } from '@millrace/client'
 
@@ -21,7 +20,7 @@ export class StartReminder {
     if (this.#isCancelled) return
     this.#text = text
     const pending = StartReminder.#pending
-    if (isSimulating() || pending.size >= PENDING_MAX) return
+    if (!this.#cluster.isInNodeProcess || pending.size >= PENDING_MAX) return
     if (pending.size === 0) process.on('exit', StartReminder.#onExit)
     pending.add(this)
   }

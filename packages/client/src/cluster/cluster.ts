@@ -2,7 +2,7 @@
  * The cluster access that all clients share: sends requests to brokers, finds partition leaders, and retries. Owns the connection
  * pool and the metadata cache. Metadata is the only API that it interprets.
  */
-import { formatEndpoint, messageOf, OPTION_PHRASES } from '@millrace/base'
+import { formatEndpoint, isSimulating, messageOf, OPTION_PHRASES } from '@millrace/base'
 import type { ClientEnv, Endpoint } from '@millrace/base'
 import { nodeClientEnv, nodeProducerEnv, silentLog } from '@millrace/base/node'
 import { ErrorCode } from '@millrace/protocol'
@@ -92,6 +92,8 @@ export class BaseCluster {
   readonly warnings: Warnings
   /** Finds the cause of a timeout, and warns of long waits. @unpublished */
   readonly waits: Waits
+  /** Whether the client lives as long as Node's `process`, and not in a simulation or a Cloudflare Worker's request. @unpublished */
+  readonly isInNodeProcess: boolean
   readonly retryPause: ClientOptions['retryPause']
   /** Null except in Cloudflare Workers. @unpublished */
   readonly requestGuard: RequestGuard | null = RequestGuard.ofThisRequest()
@@ -125,6 +127,7 @@ export class BaseCluster {
     this.env = this.#security.createSecuredEnv()
     const { clientId, wire, connectTimeoutMs } = this.options
     this.kind = options.kind ?? 'admin'
+    this.isInNodeProcess = options.env === undefined && !isSimulating() && this.requestGuard === null
     const ofProducer = options.allowAutoTopicCreation ? 'write,create' : 'write'
     this.#topicOperation = { producer: ofProducer, consumer: 'read', admin: 'describe' }[this.kind]
     this.events = new ClientEvents({ kind: this.kind, clientId }, options.onEvent)
