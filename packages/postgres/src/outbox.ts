@@ -14,7 +14,7 @@ import {
 import type { CallOptions, ClientOptions, RawInput, Topic, TopicName, TracingOptions } from '@millrace/client'
 import { requireTopicName } from '@millrace/handlers'
 import { hashPartition, Producer } from '@millrace/producer-client'
-import type { ProducerRecord, ScheduleOptions, ScheduleResult } from '@millrace/producer-client'
+import type { ProducerRecord, RecordFor, ScheduleOptions, ScheduleResult } from '@millrace/producer-client'
 import {
   CANCEL_FIELDS,
   deliveryBytesOf,
@@ -25,7 +25,7 @@ import {
   resolveTiming,
   tracedSend,
 } from '@millrace/producer-client/scheduling'
-import type { CallFields, RecordFor, ScheduledRecord } from '@millrace/producer-client/scheduling'
+import type { CallFields, ScheduledRecord } from '@millrace/producer-client/scheduling'
 import { isPool, requireDatabase } from './database.ts'
 import type { Sql } from './database.ts'
 import { toRow } from './outbox-row.ts'

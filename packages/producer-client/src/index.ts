@@ -66,3 +66,4 @@ export type {
   Topic,
   TypedPattern,
 } from '@millrace/client'
+export type { RecordFor } from './producer-record.ts'

@@ -26,4 +26,3 @@ export type {
 } from './schedule/schedule-record.ts'
 export { describeLimits, ensureScheduleTopic } from './schedule/schedule-topic.ts'
 export { tracedSend } from './send-spans.ts'
-export type { RecordFor } from './producer-record.ts'

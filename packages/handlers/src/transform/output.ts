@@ -1,7 +1,7 @@
 /** How applications write a transform's output. */
 import type { Topic, TopicName } from '@millrace/client'
 import type { Compression, PartitionerOption } from '@millrace/producer-client'
-import type { RecordFor } from '@millrace/producer-client/scheduling'
+import type { RecordFor } from '@millrace/producer-client'
 
 /** Collects the records of one attempt. They are written only if the attempt succeeds. */
 export interface Output {
