@@ -82,7 +82,7 @@ it.each(programs)(
     await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
     const program = save(`${basename(name)}-first.ts`, sample.replaceAll('127.0.0.1:9092', broker.bootstrap))
     await using member = new GroupMember([process.execPath, '--conditions=source', program])
-    await expect.poll(() => member.values).toContain(/(?<=console\.log.* \/\/ ).*/.exec(sample)![0])
+    await expect.poll(() => member.lines).toContain(/(?<=console\.log.* \/\/ ).*/.exec(sample)![0])
   },
 )
 

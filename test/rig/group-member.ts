@@ -84,6 +84,11 @@ export class GroupMember implements AsyncDisposable {
   get values(): string[] {
     const { exitCode } = this.#child
     if (!this.#isEnding && exitCode !== null) throw new Error(`a member ended: ${this.#errors}`)
+    return this.lines
+  }
+
+  /** What it has printed, also if it has ended by itself. */
+  get lines(): string[] {
     return this.#output.split('\n').slice(0, -1)
   }
 
