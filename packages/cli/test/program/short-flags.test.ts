@@ -24,3 +24,8 @@ test('no command has a letter twice, or one that its parent would take', () => {
     expect(letters, command.name()).toEqual([...new Set(letters)])
   }
 })
+
+test("a flag's line in the help begins with the long flag, as in releases without its letter", () => {
+  const create = commands.find((command) => command.name() === 'create' && command.parent?.name() === 'topic')
+  expect(create!.helpInformation()).toMatch(/^ {2}--partitions, -p <count> /m)
+})
