@@ -94,7 +94,7 @@ function flagRows(command: Command, isWanted = (_: Option): boolean => true): st
   return help
     .visibleOptions(command)
     .filter(isWanted)
-    .map((option) => [`\`${option.flags}\``, prose(help.optionDescription(option))])
+    .map((option) => [`\`${help.optionTerm(option)}\``, prose(help.optionDescription(option))])
 }
 
 function commandList({ commands }: Command): string {
