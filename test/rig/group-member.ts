@@ -87,8 +87,9 @@ export class GroupMember implements AsyncDisposable {
     return this.lines
   }
 
-  /** What it has printed, also if it has ended by itself. */
+  /** What it has printed, also if it has ended normally. @throws with what it complained about, when it has failed */
   get lines(): string[] {
+    if (!this.#isEnding && this.#child.exitCode) throw new Error(`a program failed: ${this.#errors}`)
     return this.#output.split('\n').slice(0, -1)
   }
 

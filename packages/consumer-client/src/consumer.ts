@@ -97,9 +97,11 @@ export class Consumer {
       name: 'a Consumer',
       warningsOf: (consumer) => consumer.#core.cluster.warnings,
       insteadOfEvents: "use consumer.run('orders', handler), whose done rejects if it fails",
-      ignored: { 'pause resume': 'call it on what run, work or subscribe returns' },
-      methods: {
+      ignored: {
+        'pause resume': 'call it on what run, work or subscribe returns',
         'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
+      },
+      methods: {
         'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
         describeGroup: 'use admin.describeGroups',
       },

@@ -25,8 +25,6 @@ describe('a call of another library', () => {
     [(c) => c.work('orders', './processor.js'), /work takes topics and then a handler/],
     [(c) => c.transform('orders', async function* () {}), /is a generator/],
     [(c) => c.subscribe('orders').pause({ topic: 'orders' }), /list of partitions/],
-    [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
-    [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
     [(c) => c.table('orders'), /table takes a typed topic/],
     [(c) => c.process(nothing), /consumer\.work/],
     [(c) => c.work('orders', nothing).waitUntilReady(), /await run\.ready/],
@@ -52,6 +50,8 @@ describe('a call of another library', () => {
     [(c) => c.run('orders', nothing).catch(nothing), /run\.done rejects/],
     [(c) => c.run('orders', nothing).pause([{ topic: 'orders' }]), /pauses the whole run/],
     [(c) => c.subscribe('orders').pause([{ topic: 'orders', partitions: [0] }]), /has no effect/],
+    [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
+    [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
   ])('only warns of a call that a right program may make: %s', (call, remedy) =>
     inSimulation(async ({ consumer, warnings }) => {
       await using client = consumer()
@@ -64,6 +64,15 @@ describe('a call of another library', () => {
     inSimulation(async ({ consumer }) => {
       const run = consumer().run('orders', nothing)
       expect({ ...run }.done).toBe(run.done)
+    }))
+
+  it('a program may replace done, and pause the partitions of an iterator', () =>
+    inSimulation(async ({ consumer, warnings }) => {
+      const run = consumer().run('orders', nothing)
+      const caught = (run.done = run.done.catch(nothing))
+      const reader = consumer().read('orders', ALL)
+      reader.pause(new Set([0]).values())
+      expect([run.done === caught, reader.isPaused(0), warnings]).toEqual([true, true, []])
     }))
 
   it('two consumers of a group with different bound methods warn', () =>
@@ -348,6 +357,14 @@ describe('a copy of a message', () => {
       expect([copy.key, copy.headers, warnings]).toEqual([null, [], []])
     }))
 
+  it("is not what a pipeline's own record is taken for", () =>
+    withOrder(async ({ sim, consumer, warnings }) => {
+      const onRecord = (record, { output }) => output.send(audit, record)
+      const run = consumer().pipeline(stream(orders).process('pass', { order: 'arrival', onRecord }))
+      await sim.waitFor(() => run.status().handled === 1)
+      expect(warnings).toEqual([])
+    }))
+
   it("warns as the result of a pipeline's map", () =>
     withOrder(async ({ sim, consumer, warnings }) => {
       const run = consumer().pipeline(
@@ -359,3 +376,20 @@ describe('a copy of a message', () => {
       expect(warnings).toEqual(only(/Return only the new value/))
     }))
 })
+
+it('a run whose dead-letter topic has no leader warns within seconds', () =>
+  inSimulation(
+    async ({ sim, admin, send, consumer, warnings }) => {
+      await admin.createTopics([{ name: 'dlq.billing', assignments: [[3]] }])
+      const outage = Promise.withResolvers()
+      const fail = () => outage.promise.then(() => Promise.reject(new Error('no tea')))
+      await send(1)
+      await consumer().run(orders, fail, { retry: { attempts: 1 }, onFailure: 'dead-letter' }).ready
+      await sim.kill(3)
+      outage.resolve()
+      await sim.sleep(15_000)
+      expect(warnings).toContainEqual(expect.stringMatching(/is waiting: .*dlq\.billing/))
+      await sim.restart(3)
+    },
+    { brokers: 3 },
+  ))

@@ -110,7 +110,8 @@ export class Producer {
         clientId,
         transactionalId,
         // Tokens and client certificates tell users apart without naming them.
-        this.#cluster.needs('write').user ?? (options.sasl || options.tls ? ++unnamedUserCount : null),
+        this.#cluster.needs('write').user ??
+          (options.sasl || typeof options.tls === 'object' ? ++unnamedUserCount : null),
       ])
       this.#onClosed = trackOpenProducer(this.#pipeline, identity, this.#cluster.warnings)
     }

@@ -20,7 +20,8 @@ export function checkRecordFields(warnings: Warnings, topic: string, sent: objec
   const record = (sent as { [GIVEN_RECORD]?: object })[GIVEN_RECORD] ?? sent
   if ((record as { [MESSAGE_MARK]?: unknown })[MESSAGE_MARK] !== undefined) {
     // The missing fields are not restored, because `const { headers, ...rest } = message` makes the same copy, and is meant to drop them.
-    if (!('key' in record && 'value' in record && 'headers' in record))
+    const isCopy = Object.getPrototypeOf(record) === Object.prototype
+    if (isCopy && !('key' in record && 'value' in record && 'headers' in record))
       warnings.warn(
         `copy:${topic}`,
         `a record for ${topic} is a copy such as { ...message }, which lacks the message's key, value and headers. Name them: { key: message.key, value, headers: message.headers }`,

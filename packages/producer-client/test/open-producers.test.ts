@@ -13,6 +13,7 @@ it.each([
     false,
     0,
   ],
+  ['use TLS without a client certificate', () => ({ tls: true }), false, 1],
   ['are closed', () => ({}), true, 0],
   ['have different transactional ids', (index) => ({ transactionalId: `id-${index}` }), false, 0],
 ])(

@@ -43,6 +43,8 @@ export interface ClusterOptions extends ClientOptions {
   readonly allowAutoTopicCreation: boolean
   /** The client kind that events report. Default `admin`. */
   readonly kind?: ClientIdentity['kind']
+  /** Set for a transactional producer. @unpublished */
+  readonly transactionalId?: string | undefined
 }
 
 /** Options of one request through a `Cluster`. */
@@ -149,7 +151,8 @@ export class BaseCluster {
       env: this.env,
       warnings: this.warnings,
       subject: this.kind === 'admin' ? 'admin client' : this.kind,
-      isQuiet: this.kind !== 'consumer' && options.sharing !== undefined,
+      isQuiet:
+        options.sharing !== undefined && (this.kind === 'admin' || options.transactionalId !== undefined),
       pool: this.#pool,
       findUnreachedBroker: () =>
         this.metadata.brokers.filter((broker) => this.#pool.isUnreached(broker)).map(formatEndpoint)[0],

@@ -28,7 +28,7 @@ export interface WaitsOptions {
   readonly warnings: Warnings
   /** The client's name in a warning, such as `producer`. */
   readonly subject: string
-  /** True for a client that a consumer has created. The consumer reports its own waits, and knows what they delay. */
+  /** True for a consumer's own admin clients and transactional producers. The consumer reports their failures, and knows what they delay. */
   readonly isQuiet: boolean
   readonly pool: Pick<ConnectionPool, 'findSilence' | 'findDialFailure'>
   /** Returns an address that the cluster advertises, and that the client has tried but never reached. */

@@ -141,7 +141,7 @@ export interface RunOptions<Key, Value, Item = Message<Key, Value>>
    * message stays uncommitted.
    */
   readonly onFailure?: 'stop' | Disposal | undefined
-  /** How many messages a partition may run ahead of its first unfinished message. Default 10,000. */
+  /** How many messages a partition may run ahead of its first unfinished message. Default 10,000, or `concurrency` × `batchSize` if that is more. */
   readonly aheadMax?: number | undefined
 }
 

@@ -117,7 +117,7 @@ export class Run implements AsyncDisposable {
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
-    const done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+    let done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
     // An own property, so that `{ ...run }` has it too.
     Object.defineProperty(this, 'done', {
       enumerable: true,
@@ -126,6 +126,7 @@ export class Run implements AsyncDisposable {
         this.#reminder.cancel()
         return done
       },
+      set: (replacement: Promise<void>) => void (done = replacement),
     })
   }
 
