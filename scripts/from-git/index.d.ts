@@ -6576,14 +6576,15 @@ interface FoundOffset extends TopicPartition {
    */
   readonly skipped?: readonly SkippedOffsets[];
 }
+/** Assignable to every typed topic. */
+type EveryTopic = Topic<never, never, unknown, unknown, never>;
 /**
- * Types that let a call have one signature for names and typed topics. When several overloads fail, the compile error begins with
- * "No overload matches this call". With a single signature, it names the misspelled option.
+ * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
+ * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
  */
-/** A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. */
-type TopicName<Probe> = string | {
+type TopicName<Probe> = [Probe] extends [{}] ? string | (EveryTopic & {
   readonly charAt: Probe;
-};
+}) : never;
 /** Like `TopicName`, for a pattern. */
 type TopicPattern<Probe> = RegExp | {
   readonly lastIndex: Probe;
@@ -6599,6 +6600,12 @@ type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown e
  * It then stays out of the compile error. Use this type only where explicit type arguments need an overload.
  */
 type SkipOverloadIf<Probe, Match> = [Probe] extends [Match] ? [skip: never] : [];
+/**
+ * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
+ * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
+ * The distribution over `Use` is what makes the compiler apply the constraint in a mock.
+ */
+type TopicArgument<Use extends string> = string | (Use extends unknown ? ('mock' extends Use ? string : TopicRef) : never);
 /**
  * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
  *
@@ -7033,7 +7040,7 @@ interface OngoingReassignment extends TopicPartition {
   readonly removingReplicas: readonly NodeId[];
 }
 /** `Item`, with a topic's name or a typed topic in the field `Field`. */
-type WithTopicRef<Item, Field extends string = 'topic'> = { readonly [Key in keyof Item]: Key extends Field ? TopicRef : Item[Key]; };
+type WithTopicRef<Item, Field extends string = 'topic', Ref = TopicRef> = { readonly [Key in keyof Item]: Key extends Field ? Ref : Item[Key]; };
 /** Offsets of one replica that are corrupt, and not repaired yet. */
 interface CorruptRange extends TopicPartition {
   readonly startOffset: number;
@@ -7248,13 +7255,13 @@ export declare class Admin {
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(topics: readonly WithTopicRef<NewTopic, 'name'>[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
+  createTopics<Use extends string = 'call'>(topics: readonly WithTopicRef<NewTopic, 'name', TopicArgument<Use>>[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics(names: readonly TopicRef[], options?: CallOptions): Promise<void>;
+  deleteTopics<Use extends string = 'call'>(names: readonly TopicArgument<Use>[], options?: CallOptions): Promise<void>;
   /** All topics, sorted by name. */
   listTopics(options?: CallOptions): Promise<TopicListing[]>;
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics(names: readonly TopicRef[], options?: CallOptions): Promise<TopicDescription[]>;
+  describeTopics<Use extends string = 'call'>(names: readonly TopicArgument<Use>[], options?: CallOptions): Promise<TopicDescription[]>;
   /** Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions. */
   createPartitions(topics: readonly WithTopicRef<NewPartitions, 'name'>[], options?: ValidateOptions): Promise<void>;
   /**
@@ -7779,17 +7786,14 @@ interface EpochStart {
 }
 /** What happens to a loop's current message when the loop exits by `break` or by an error. */
 type Unfinished = 'done' | 'again';
-/**
- * A position in a partition: the start of the log (`earliest`), its end (`latest`), an offset, or the first record at or after a
- * timestamp. `beginning` and `end` mean the same as `earliest` and `latest`.
- */
-type Position = 'earliest' | 'latest' | CursorPosition;
-/** A `Position` with one name for each end of the log. */
-type CursorPosition = 'beginning' | 'end' | {
+/** A position in a partition: an offset, the first record at or after a timestamp, or the start or end of the log. */
+type Position = 'beginning' | 'end' | {
   readonly offset: number;
 } | {
   readonly timestamp: number | Date;
 };
+/** A position as options and `seek` take it. `earliest` and `latest` mean the same as `beginning` and `end`. */
+type PositionInput = 'earliest' | 'latest' | Position;
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 interface GroupOptions {
   /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
@@ -7838,7 +7842,7 @@ interface SubscribeOptions {
    * Where a partition starts if the group has no offset for it. Default `earliest`, so that a new group skips nothing.
    * With `latest`, topics and partitions that appear while the member runs start at their beginning.
    */
-  readonly from?: Position | undefined;
+  readonly from?: PositionInput | undefined;
   /**
    * `processed`, the default: a message counts as processed when the loop asks for the next one. `manual`: only `commit()`
    * commits.
@@ -7925,14 +7929,14 @@ interface ReadOptions {
    * Where each partition starts. A time after the last record means the end. Also takes an offset per partition, as
    * `reader.positions` returns them; partitions without one start at their beginning.
    */
-  readonly from: Position | PartitionOffsets;
+  readonly from: PositionInput | PartitionOffsets;
   /**
    * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
    * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, reading stops at
    * its new end. That can happen to an unreplicated partition with `log.flush.policy=os`. If `until` is an explicit
    * offset, the reader still waits for that offset.
    */
-  readonly until?: Position | undefined;
+  readonly until?: PositionInput | undefined;
   /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
   readonly partitions?: readonly number[] | undefined;
   /**
@@ -7954,8 +7958,8 @@ type MissingTopic = 'wait' | 'error';
 interface Assignment {
   readonly topic: string;
   readonly partition: number;
-  readonly from: Position;
-  readonly until?: Position | undefined;
+  readonly from: PositionInput;
+  readonly until?: PositionInput | undefined;
 }
 type TimestampType = 'CreateTime' | 'LogAppendTime';
 declare class RecordBatchView {
@@ -8391,11 +8395,11 @@ declare class PartitionCursor {
   offsetReset: 'earliest' | 'error' | null;
   /** The reader's set of changed cursors. The fetcher looks only at those. */
   changes: Set<PartitionCursor> | null;
-  constructor(topic: string, partition: number, start: CursorPosition, until: CursorPosition | undefined);
+  constructor(topic: string, partition: number, start: Position, until: Position | undefined);
   /** The start position that still has to be resolved to an offset; null once the offset is known. */
-  get unresolvedStart(): CursorPosition | null;
+  get unresolvedStart(): Position | null;
   /** The stop position that still has to be looked up; null if there is none. */
-  get unresolvedEnd(): CursorPosition | null;
+  get unresolvedEnd(): Position | null;
   /** The time at which a broker last reported `readableEnd`, or confirmed it by omitting the partition from a response. */
   get readableEndAtMs(): number;
   get isStopped(): boolean;
@@ -8430,14 +8434,14 @@ declare class PartitionCursor {
   resumeAt(offset: number, epoch: LeaderEpoch): void;
   clearStopPosition(): void;
   remove(): void;
-  seek(to: CursorPosition): void;
+  seek(to: Position): void;
   /** Discards what was fetched after a truncation to `offset`. @param epoch leader epoch of the last surviving record */
   onLogTruncated(offset: number, epoch: LeaderEpoch): void;
   /**
    * The requested start position, if it is `beginning`, `end` or a time. Null if it is an offset, or once records have been
    * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
    */
-  get symbolicStart(): CursorPosition | null;
+  get symbolicStart(): Position | null;
   /** Drops the fetched records, to free their memory for other partitions. Resuming fetches them again. */
   pause(): void;
   resume(): void;
@@ -8587,18 +8591,21 @@ type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value> ? Valu
 type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
 type TopicList = readonly AnyTopic[];
 type AnyTopic = ConsumedTopic<unknown, unknown>;
-/** An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code. */
-type IfSeveral<Topics, Several, Otherwise> = {
+/**
+ * An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code.
+ * All type parameters are `any` while the compiler compares a method with an application's interface. `Otherwise` then fits any message.
+ */
+type IfSeveral<Topics, Named, Several, Otherwise> = {
   readonly several: Several;
   readonly other: Otherwise;
-}[Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other'];
+}[0 extends 1 & Named ? 'other' : Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other'];
 /**
  * What a call reads: the union over a tuple of several `Topics`, bytes for names and patterns, or else the types of its typed topics.
  */
-type ReadKey<Topics extends TopicList, Named, Key> = IfSeveral<Topics, KeyOf<Topics[number]>, OrBytes<Named, Key>>;
-type ReadValue<Topics extends TopicList, Named, Value> = IfSeveral<Topics, ValueOf<Topics[number]>, OrBytes<Named, Value>>;
-type ReadMessage<Topics extends TopicList, Named, Key, Value> = IfSeveral<Topics, MessageOf<Topics[number]>, Message<OrBytes<Named, Key>, OrBytes<Named, Value>>>;
-type ReadBatch<Topics extends TopicList, Named, Key, Value> = IfSeveral<Topics, BatchOf<Topics[number]>, MessageBatch<OrBytes<Named, Key>, OrBytes<Named, Value>>>;
+type ReadKey<Topics extends TopicList, Named, Key> = IfSeveral<Topics, Named, KeyOf<Topics[number]>, OrBytes<Named, Key>>;
+type ReadValue<Topics extends TopicList, Named, Value> = IfSeveral<Topics, Named, ValueOf<Topics[number]>, OrBytes<Named, Value>>;
+type ReadMessage<Topics extends TopicList, Named, Key, Value> = IfSeveral<Topics, Named, MessageOf<Topics[number]>, Message<OrBytes<Named, Key>, OrBytes<Named, Value>>>;
+type ReadBatch<Topics extends TopicList, Named, Key, Value> = IfSeveral<Topics, Named, BatchOf<Topics[number]>, MessageBatch<OrBytes<Named, Key>, OrBytes<Named, Value>>>;
 type OrBytes<Named, Typed> = RawIfNamed<Named, Buffer | null, Typed>;
 type OneOrMore<T> = T | readonly T[];
 type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
@@ -8665,7 +8672,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
    */
   pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /** Continues from another position, and drops the partition's prefetched records. */
-  seek(partition: PartitionRef, to: Position): void;
+  seek(partition: PartitionRef, to: PositionInput): void;
   /** Stops delivering these partitions (default: all) until `resume`. */
   pause(partitions?: readonly PartitionRef[]): void;
   /** Undoes `pause` for these partitions, or for all. */
@@ -8747,7 +8754,7 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   /** Undoes `pause` for these partitions, or for all. */
   resume(partitions?: readonly TopicPartition[]): void;
   /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
-  seek(partition: TopicPartition, to: Position): void;
+  seek(partition: TopicPartition, to: PositionInput): void;
   /** Offset of the next message of a partition; null until it was looked up, and for a partition that this member does not have. */
   position(partition: TopicPartition): number | null;
   /**
@@ -11370,4 +11377,4 @@ export declare function startEmbeddedServer<HasRegistry extends boolean | undefi
 }): Promise<[HasRegistry] extends [true] ? RunningServer & {
   readonly schemaRegistryUrl: string;
 } : RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordFor, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, PositionInput, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordFor, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };

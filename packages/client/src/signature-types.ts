@@ -2,9 +2,18 @@
  * Types that let a call have one signature for names and typed topics. When several overloads fail, the compile error begins with
  * "No overload matches this call". With a single signature, it names the misspelled option.
  */
+import type { Topic, TopicRef } from './serde/topic.ts'
 
-/** A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. */
-export type TopicName<Probe> = string | { readonly charAt: Probe }
+/** Assignable to every typed topic. */
+type EveryTopic = Topic<never, never, unknown, unknown, never>
+
+/**
+ * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
+ * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
+ */
+export type TopicName<Probe> = [Probe] extends [{}]
+  ? string | (EveryTopic & { readonly charAt: Probe })
+  : never
 
 /** Like `TopicName`, for a pattern. */
 export type TopicPattern<Probe> = RegExp | { readonly lastIndex: Probe }
@@ -25,3 +34,12 @@ export type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never]
  * It then stays out of the compile error. Use this type only where explicit type arguments need an overload.
  */
 export type SkipOverloadIf<Probe, Match> = [Probe] extends [Match] ? [skip: never] : []
+
+/**
+ * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
+ * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
+ * The distribution over `Use` is what makes the compiler apply the constraint in a mock.
+ */
+export type TopicArgument<Use extends string> =
+  | string
+  | (Use extends unknown ? ('mock' extends Use ? string : TopicRef) : never)

@@ -14,6 +14,7 @@ export type {
   PartitionRef,
   PipeOptions,
   Position,
+  PositionInput,
   RawMessage,
   ReaderReset,
   ReaderStatus,

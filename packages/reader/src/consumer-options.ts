@@ -9,7 +9,7 @@ import {
 import type { ClientOptions, IsolationLevel, TracingOptions } from '@millrace/client'
 import type { GroupOptions } from './group/group-options.ts'
 import type { PartitionOffsets } from './start-offsets.ts'
-import type { Position } from './position.ts'
+import type { PositionInput } from './position.ts'
 import type { Unfinished } from './delivery/unfinished.ts'
 
 /** Only `bootstrap` is required; the defaults are for throughput. */
@@ -83,14 +83,14 @@ export interface ReadOptions {
    * Where each partition starts. A time after the last record means the end. Also takes an offset per partition, as
    * `reader.positions` returns them; partitions without one start at their beginning.
    */
-  readonly from: Position | PartitionOffsets
+  readonly from: PositionInput | PartitionOffsets
   /**
    * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
    * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, reading stops at
    * its new end. That can happen to an unreplicated partition with `log.flush.policy=os`. If `until` is an explicit
    * offset, the reader still waits for that offset.
    */
-  readonly until?: Position | undefined
+  readonly until?: PositionInput | undefined
   /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
   readonly partitions?: readonly number[] | undefined
   /**
@@ -114,8 +114,8 @@ export type MissingTopic = 'wait' | 'error'
 export interface Assignment {
   readonly topic: string
   readonly partition: number
-  readonly from: Position
-  readonly until?: Position | undefined
+  readonly from: PositionInput
+  readonly until?: PositionInput | undefined
 }
 
 const DEFAULTS: ResolvedConsumerOptions = {

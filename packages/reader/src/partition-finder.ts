@@ -1,7 +1,7 @@
 /** Finds the partitions of a reader without a group, at its start and when its topics grow, and gives each a cursor. */
 import { ConfigError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import type { CursorPosition } from './position.ts'
+import type { Position } from './position.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { ReaderPartitions } from './reader-partitions.ts'
 import { confirmMissing, waitForTopic } from './wait-for-topic.ts'
@@ -95,7 +95,7 @@ export class PartitionFinder {
     }
   }
 
-  addCursor(topic: string, partition: number, from: CursorPosition): void {
+  addCursor(topic: string, partition: number, from: Position): void {
     if (this.#cursors.get({ topic, partition }) === undefined)
       this.#cursors.add(new PartitionCursor(topic, partition, from, this.#wholeTopics?.until))
   }

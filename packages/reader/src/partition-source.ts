@@ -1,7 +1,7 @@
 /** The interface between a reader and the consumer group that assigns its partitions. */
 import type { LeaderEpoch, Uuid } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
-import type { CursorPosition } from './position.ts'
+import type { Position } from './position.ts'
 import type { InProgressMessages } from './delivery/in-progress-messages.ts'
 import type { PartitionCursor } from './fetch/partition-cursor.ts'
 
@@ -25,7 +25,7 @@ export interface PartitionSource {
 }
 
 export interface PartitionStart {
-  readonly start: CursorPosition | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
+  readonly start: Position | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
   /** Id of the topic that `start` refers to; zero if brokers report no topic ids. */
   readonly topicId: Uuid
   /** Aborts when another member may read the partition. */

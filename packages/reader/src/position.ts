@@ -1,21 +1,18 @@
 /** Positions in a partition, as applications name them and as readers keep them. */
 import { ConfigError } from '@millrace/client'
 
-/**
- * A position in a partition: the start of the log (`earliest`), its end (`latest`), an offset, or the first record at or after a
- * timestamp. `beginning` and `end` mean the same as `earliest` and `latest`.
- */
-export type Position = 'earliest' | 'latest' | CursorPosition
-
-/** A `Position` with one name for each end of the log. */
-export type CursorPosition =
+/** A position in a partition: an offset, the first record at or after a timestamp, or the start or end of the log. */
+export type Position =
   | 'beginning'
   | 'end'
   | { readonly offset: number }
   | { readonly timestamp: number | Date }
 
+/** A position as options and `seek` take it. `earliest` and `latest` mean the same as `beginning` and `end`. */
+export type PositionInput = 'earliest' | 'latest' | Position
+
 /** @throws ConfigError */
-export function parsePosition(option: string, position: Position): CursorPosition {
+export function parsePosition(option: string, position: PositionInput): Position {
   if (position === 'earliest' || position === 'beginning') return 'beginning'
   if (position === 'latest' || position === 'end') return 'end'
   if (typeof position === 'object' && position !== null) {
@@ -35,7 +32,7 @@ export function parsePosition(option: string, position: Position): CursorPositio
 export function parseGroupStart({
   from = 'earliest',
 }: {
-  readonly from?: Position | undefined
-}): CursorPosition {
+  readonly from?: PositionInput | undefined
+}): Position {
   return parsePosition('from', from)
 }

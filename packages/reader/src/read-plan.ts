@@ -7,7 +7,7 @@ import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { FetcherOptions } from './fetch/fetcher-options.ts'
 import type { PartitionSource } from './partition-source.ts'
 import type { WaitTimeout } from './wait-timeout.ts'
-import { type CursorPosition, parsePosition } from './position.ts'
+import { type Position, parsePosition } from './position.ts'
 import { type StartPositions, parseStartPositions } from './start-offsets.ts'
 import { serdesByTopic } from './subscription.ts'
 import type { OneOrMore } from './subscription.ts'
@@ -27,7 +27,7 @@ export interface ReaderPlan<Key, Value> {
   readonly wholeTopics: {
     readonly names: readonly string[]
     readonly starts: StartPositions
-    readonly until: CursorPosition | undefined
+    readonly until: Position | undefined
   } | null
   readonly waitsForTopics: boolean
   readonly waitTimeout: WaitTimeout
@@ -44,7 +44,7 @@ export interface ReaderPlan<Key, Value> {
 export function newCursor(
   topic: string,
   partition: number,
-  { from, until }: { readonly from: CursorPosition; readonly until?: CursorPosition | undefined },
+  { from, until }: { readonly from: Position; readonly until?: Position | undefined },
 ): PartitionCursor {
   if (Number.isInteger(partition) && partition >= 0) return new PartitionCursor(topic, partition, from, until)
   throw new ConfigError(`the partition must be 0 or greater, not ${String(partition)}`)

@@ -1,7 +1,7 @@
 /** Tracks a reader's partitions and the application's pauses and seeks, even for partitions that are not assigned now. */
 import { partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { CursorPosition } from './position.ts'
+import type { Position } from './position.ts'
 import type { PartitionCursor } from './fetch/partition-cursor.ts'
 
 export class ReaderPartitions {
@@ -15,7 +15,7 @@ export class ReaderPartitions {
   /** Exceptions to `#isPaused`, by partition name. They outlive rebalances. */
   readonly #pauseOverrides = new Map<string, boolean>()
   /** Seeks made before a member's first assignment, by partition name; null after that assignment. */
-  #earlySeeks: Map<string, CursorPosition> | null = new Map()
+  #earlySeeks: Map<string, Position> | null = new Map()
   /** A cursor that was unfinished at the last search. While it still is, `areAllFinished` needs no search. */
   #unfinished: PartitionCursor | undefined
 
@@ -84,7 +84,7 @@ export class ReaderPartitions {
    * @returns false if the seek is dropped, because the member does not have the partition. The seek is not kept for
    * later, since it could then skip records that no member has read.
    */
-  seek(partition: TopicPartition, to: CursorPosition): boolean {
+  seek(partition: TopicPartition, to: Position): boolean {
     const cursor = this.get(partition)
     if (cursor === undefined) this.#earlySeeks?.set(partitionName(partition), to)
     else cursor.seek(to)

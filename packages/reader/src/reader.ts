@@ -10,7 +10,7 @@ import {
 } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ResolvedConsumerOptions } from './consumer-options.ts'
-import type { Position } from './position.ts'
+import type { PositionInput } from './position.ts'
 import { parsePosition } from './position.ts'
 import { Delivery } from './delivery/delivery.ts'
 import { batchIterator, transferIterator, messageIterator } from './delivery/iterators.ts'
@@ -280,7 +280,7 @@ export class Reader<
   }
 
   /** Continues from another position, and drops the partition's prefetched records. */
-  seek(partition: PartitionRef, to: Position): void {
+  seek(partition: PartitionRef, to: PositionInput): void {
     const position = parsePosition('to', to)
     const isInGroup = this.#plan.source !== undefined
     if (!isInGroup) this.#requireOpen()

@@ -1,7 +1,7 @@
 /** Resolves where each partition starts, including a `from` with saved offsets per partition. Pure. */
 import { ConfigError, partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { CursorPosition, Position } from './position.ts'
+import type { Position, PositionInput } from './position.ts'
 import { parsePosition } from './position.ts'
 
 /** Offset of the next record to read of a partition. */
@@ -18,12 +18,12 @@ export type PartitionOffsets = ReadonlyMap<number, number> | readonly PartitionO
 export interface StartPositions {
   /** The partitions for which `from` gives an explicit offset. */
   readonly named: readonly TopicPartition[]
-  of(topic: string, partition: number): CursorPosition
+  of(topic: string, partition: number): Position
 }
 
 /** @throws ConfigError for an entry that names no partition of these topics, or no valid offset */
 export function parseStartPositions(
-  from: Position | PartitionOffsets,
+  from: PositionInput | PartitionOffsets,
   topics: readonly string[],
 ): StartPositions {
   if (typeof from !== 'object' || from === null || !(Symbol.iterator in from)) {

@@ -25,35 +25,46 @@ export type TopicList = readonly AnyTopic[]
 
 type AnyTopic = ConsumedTopic<unknown, unknown>
 
-/** An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code. */
-type IfSeveral<Topics, Several, Otherwise> = {
+/**
+ * An indexed type instead of a conditional one, so that the compiler infers nothing from it, and can resolve it in generic code.
+ * All type parameters are `any` while the compiler compares a method with an application's interface. `Otherwise` then fits any message.
+ */
+type IfSeveral<Topics, Named, Several, Otherwise> = {
   readonly several: Several
   readonly other: Otherwise
-}[Topics extends readonly [unknown, unknown, ...unknown[]] ? 'several' : 'other']
+}[0 extends 1 & Named
+  ? 'other'
+  : Topics extends readonly [unknown, unknown, ...unknown[]]
+    ? 'several'
+    : 'other']
 
 /**
  * What a call reads: the union over a tuple of several `Topics`, bytes for names and patterns, or else the types of its typed topics.
  */
 export type ReadKey<Topics extends TopicList, Named, Key> = IfSeveral<
   Topics,
+  Named,
   KeyOf<Topics[number]>,
   OrBytes<Named, Key>
 >
 
 export type ReadValue<Topics extends TopicList, Named, Value> = IfSeveral<
   Topics,
+  Named,
   ValueOf<Topics[number]>,
   OrBytes<Named, Value>
 >
 
 export type ReadMessage<Topics extends TopicList, Named, Key, Value> = IfSeveral<
   Topics,
+  Named,
   MessageOf<Topics[number]>,
   Message<OrBytes<Named, Key>, OrBytes<Named, Value>>
 >
 
 export type ReadBatch<Topics extends TopicList, Named, Key, Value> = IfSeveral<
   Topics,
+  Named,
   BatchOf<Topics[number]>,
   MessageBatch<OrBytes<Named, Key>, OrBytes<Named, Value>>
 >

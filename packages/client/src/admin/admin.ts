@@ -1,7 +1,6 @@
 /** The admin client: topics, configs, offsets, security and the cluster itself. Each method is one operation with its retries. */
 import { warnOfUnknownOptions } from '@millrace/base'
-import { CLIENT_OPTION_NAMES } from '../client-options.ts'
-import type { ClientOptions } from '../client-options.ts'
+import { CLIENT_OPTION_NAMES, type ClientOptions } from '../client-options.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-offsets.ts'
@@ -9,6 +8,7 @@ import type { TopicPartition } from '../cluster/topic-partition.ts'
 import { addForeignMethods } from '../observe/foreign-methods.ts'
 import { CALL_OPTIONS, type CallOptions, type CallScope } from '../retry/call-scope.ts'
 import { topicNameOf, type TopicRef } from '../serde/topic.ts'
+import type { TopicArgument } from '../signature-types.ts'
 import { createAcls, deleteAcls, describeAcls } from './acl-operations.ts'
 import type { Acl, AclFilter, NewAcl } from './acl.ts'
 import { ADMIN_OPTIONS } from './admin-options.ts'
@@ -23,18 +23,14 @@ import type {
   ConfigResource,
   DescribeConfigsOptions,
 } from './config-operations.ts'
-import { deleteRecords } from './delete-records.ts'
-import type { DeletedRecords, DeleteRecordsTarget } from './delete-records.ts'
+import { deleteRecords, type DeletedRecords, type DeleteRecordsTarget } from './delete-records.ts'
 import { describeFeatures, type FeatureDescription, upgradeFeatures } from './feature-operations.ts'
 import type { FeatureUpgrade, UpgradeFeaturesOptions } from './feature-operations.ts'
 import { describeGroups } from './describe-groups.ts'
 import type { GroupDescription } from './group-description.ts'
-import { describeReplicas } from './describe-replicas.ts'
-import type { ReplicaDescriptions } from './describe-replicas.ts'
-import { describeTopics } from './describe-topics.ts'
-import type { TopicDescription } from './describe-topics.ts'
-import { electLeaders } from './elect-leaders.ts'
-import type { ElectionOutcome, ElectionType } from './elect-leaders.ts'
+import { describeReplicas, type ReplicaDescriptions } from './describe-replicas.ts'
+import { describeTopics, type TopicDescription } from './describe-topics.ts'
+import { electLeaders, type ElectionOutcome, type ElectionType } from './elect-leaders.ts'
 import { alterOffsetsOfGroup, deleteOffsetsOfGroup, listOffsetsOfGroup } from './group-offsets.ts'
 import type { GroupOffsetOptions } from './group-offsets.ts'
 import { deleteGroups, findPendingOffsets, listGroups, removeGroupMembers } from './group-operations.ts'
@@ -112,16 +108,19 @@ export class Admin {
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(
-    topics: readonly WithTopicRef<NewTopic, 'name'>[],
+  createTopics<Use extends string = 'call'>(
+    topics: readonly WithTopicRef<NewTopic, 'name', TopicArgument<Use>>[],
     options: CreateTopicsOptions = {},
   ): Promise<CreatedTopic[]> {
-    const scope = this.#scope('createTopics', options)
-    return createTopics(this.#cluster, withTopicNames(topics, 'name'), options, scope)
+    const named = withTopicNames<readonly WithTopicRef<NewTopic, 'name'>[]>(topics, 'name')
+    return createTopics(this.#cluster, named, options, this.#scope('createTopics', options))
   }
 
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<void> {
+  deleteTopics<Use extends string = 'call'>(
+    names: readonly TopicArgument<Use>[],
+    options: CallOptions = {},
+  ): Promise<void> {
     return deleteTopics(this.#cluster, toTopicNames(names), this.#scope('deleteTopics', options))
   }
 
@@ -131,7 +130,10 @@ export class Admin {
   }
 
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<TopicDescription[]> {
+  describeTopics<Use extends string = 'call'>(
+    names: readonly TopicArgument<Use>[],
+    options: CallOptions = {},
+  ): Promise<TopicDescription[]> {
     return describeTopics(this.#cluster, toTopicNames(names), this.#scope('describeTopics', options))
   }
 
@@ -565,9 +567,8 @@ export class Admin {
    * @throws BrokerError INVALID_REQUEST
    */
   alterClientQuotas(alterations: readonly QuotaAlteration[], options: ValidateOptions = {}): Promise<void> {
-    const { validateOnly = false } = options
     const scope = this.#scope('alterClientQuotas', options)
-    return alterClientQuotas(this.#cluster, alterations, validateOnly, scope)
+    return alterClientQuotas(this.#cluster, alterations, options.validateOnly ?? false, scope)
   }
 
   /**

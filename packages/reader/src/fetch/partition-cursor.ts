@@ -9,7 +9,7 @@ import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import { partitionName } from '@millrace/client'
 import type { EpochStart } from '@millrace/member'
-import type { CursorPosition } from '../position.ts'
+import type { Position } from '../position.ts'
 import { BlockingTransaction } from './blocking-transaction.ts'
 import { ReadReplica } from './read-replica.ts'
 import type { RepairWait } from './repair-wait.ts'
@@ -105,9 +105,9 @@ export class PartitionCursor {
   offsetReset: 'earliest' | 'error' | null = null
   /** The reader's set of changed cursors. The fetcher looks only at those. */
   changes: Set<PartitionCursor> | null = null
-  #start: CursorPosition | null
-  #requestedUntil: CursorPosition | null
-  #until: CursorPosition | null
+  #start: Position | null
+  #requestedUntil: Position | null
+  #until: Position | null
   /** Paused by the application. */
   #isPaused = false
   /** Stopped by the group. The application cannot resume it. */
@@ -120,7 +120,7 @@ export class PartitionCursor {
   /** Leader epoch of the record before `position`; −1 if nothing was delivered since the last seek. */
   #deliveredEpoch: LeaderEpoch = NO_LEADER_EPOCH
 
-  constructor(topic: string, partition: number, start: CursorPosition, until: CursorPosition | undefined) {
+  constructor(topic: string, partition: number, start: Position, until: Position | undefined) {
     this.topic = topic
     this.partition = partition
     this.name = partitionName(this)
@@ -130,12 +130,12 @@ export class PartitionCursor {
   }
 
   /** The start position that still has to be resolved to an offset; null once the offset is known. */
-  get unresolvedStart(): CursorPosition | null {
+  get unresolvedStart(): Position | null {
     return this.position === UNKNOWN ? this.#start : null
   }
 
   /** The stop position that still has to be looked up; null if there is none. */
-  get unresolvedEnd(): CursorPosition | null {
+  get unresolvedEnd(): Position | null {
     return this.#until
   }
 
@@ -270,7 +270,7 @@ export class PartitionCursor {
     this.stopDelivery()
   }
 
-  seek(to: CursorPosition): void {
+  seek(to: Position): void {
     this.#restart(to)
   }
 
@@ -287,7 +287,7 @@ export class PartitionCursor {
    * The requested start position, if it is `beginning`, `end` or a time. Null if it is an offset, or once records have been
    * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
    */
-  get symbolicStart(): CursorPosition | null {
+  get symbolicStart(): Position | null {
     return this.#start !== null && !(typeof this.#start === 'object' && 'offset' in this.#start)
       ? this.#start
       : null
@@ -423,7 +423,7 @@ export class PartitionCursor {
     this.lastFetchedEpoch = this.#deliveredEpoch
   }
 
-  #restart(start: CursorPosition): void {
+  #restart(start: Position): void {
     this.#start = start
     // The request in flight is obsolete and may take long, so don't wait for it.
     this.request = null

@@ -4,7 +4,7 @@
  *
  * Invariants: `bytes` is the sum over the chunks in the queue; a chunk that leaves it gives its memory back.
  */
-import type { CursorPosition } from '../position.ts'
+import type { Position } from '../position.ts'
 import type { AbortedTransactions } from '@millrace/record'
 import type { ResponseMemory } from './response-memory.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
@@ -40,7 +40,7 @@ interface FetchReset {
   readonly kind: 'reset'
   readonly cursor: PartitionCursor
   readonly generation: number
-  readonly to: CursorPosition
+  readonly to: Position
 }
 
 type PrefetchEntry = FetchedChunk | FetchFailure | FetchReset

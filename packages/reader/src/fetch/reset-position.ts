@@ -1,4 +1,4 @@
-import type { CursorPosition } from '../position.ts'
+import type { Position } from '../position.ts'
 
 /**
  * Where a reader continues after OFFSET_OUT_OF_RANGE.
@@ -12,7 +12,7 @@ export function positionAfterReset(
   to: 'earliest' | 'latest',
   rejectedOffset: number,
   logStartOffset: number,
-): CursorPosition {
+): Position {
   if (to === 'latest') return 'end'
   return logStartOffset > rejectedOffset ? { offset: logStartOffset } : 'beginning'
 }

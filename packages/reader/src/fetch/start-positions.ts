@@ -1,10 +1,10 @@
 /** Turns positions into offsets, with ListOffsets for those that are not offsets already. */
 import { listOffsets } from '@millrace/client'
 import type { CallScope, Cluster, IsolationLevel, TopicPartition } from '@millrace/client'
-import type { CursorPosition } from '../position.ts'
+import type { Position } from '../position.ts'
 
 export interface PositionQuery extends TopicPartition {
-  readonly at: CursorPosition
+  readonly at: Position
 }
 
 /** @returns offsets in the order of `queries` */
@@ -33,6 +33,6 @@ export async function resolvePositions(
   })
 }
 
-function isOffset(at: CursorPosition): at is Extract<CursorPosition, { readonly offset: number }> {
+function isOffset(at: Position): at is Extract<Position, { readonly offset: number }> {
   return typeof at === 'object' && 'offset' in at
 }

@@ -15,7 +15,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import { connectWithRetries, type WaitTimeout } from '../wait-timeout.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
-import { type CursorPosition, parseGroupStart } from '../position.ts'
+import { type Position, parseGroupStart } from '../position.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
 import type { GroupWork } from './group-work.ts'
@@ -460,11 +460,7 @@ export class MemberDriver implements PartitionSource {
  * Uses the committed offset, or else `from`. With `from: 'end'`, a newly created partition starts earlier, so that the records
  * written since the subscription began are not skipped.
  */
-function chooseStartPosition(
-  at: Effect<'start'>['at'],
-  from: CursorPosition,
-  wallMs: number,
-): CursorPosition {
+function chooseStartPosition(at: Effect<'start'>['at'], from: Position, wallMs: number): Position {
   if (typeof at === 'object' && 'offset' in at) return at
   if (at === 'default' || from !== 'end') return from
   return at === 'beginning' ? at : { timestamp: Math.max(0, Math.floor(wallMs - at.agoMs)) }

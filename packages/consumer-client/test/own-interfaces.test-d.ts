@@ -1,0 +1,37 @@
+/** Applications describe a consumer with interfaces of their own, for dependency injection. Each has compiled in a release. */
+import type { Consumer, GroupReader, Message, Position, PositionInput } from '@millrace/consumer-client'
+import type { Reader, ReadOptions, Run, Topic } from '@millrace/consumer-client'
+import { expectTypeOf, it } from 'vitest'
+
+type Bytes = Buffer | null
+type RawMessage = Message<Bytes, Bytes>
+interface Order {
+  price: number
+}
+
+declare const consumer: Consumer
+
+it('a consumer fits an interface that takes names', () => {
+  consumer satisfies {
+    run(topic: string, handler: (message: RawMessage) => void): Run
+    work: (topic: string, handler: (message: RawMessage) => void) => Run
+    runBatches: (pattern: RegExp, handler: (messages: readonly RawMessage[]) => void) => Run
+    transform: (topics: string[], handler: (message: RawMessage) => void) => Run
+    subscribe: (topic: string) => AsyncIterable<RawMessage>
+    read: (topic: string, options: ReadOptions) => Reader<Bytes, Bytes>
+  }
+})
+
+it('a consumer fits an interface that takes a typed topic', () => {
+  consumer satisfies {
+    run: (topic: Topic<string, Order>, handler: (message: Message<string, Order>) => void) => Run
+    subscribe: (topic: Topic<string, Order>) => GroupReader<string, Order>
+    read(topic: Topic<string, Order>, options: ReadOptions): AsyncIterable<Message<string, Order>>
+  }
+})
+
+it('a Position has one name for each end of the log, and options take both', () => {
+  expectTypeOf<Extract<Position, string>>().toEqualTypeOf<'beginning' | 'end'>()
+  expectTypeOf<Position | 'earliest' | 'latest'>().toEqualTypeOf<PositionInput>()
+  consumer.read('orders', { from: 'earliest', until: 'latest' })
+})
