@@ -6576,36 +6576,12 @@ interface FoundOffset extends TopicPartition {
    */
   readonly skipped?: readonly SkippedOffsets[];
 }
-/** Assignable to every typed topic. */
-type EveryTopic = Topic<never, never, unknown, unknown, never>;
-/**
- * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
- * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
- */
-type TopicName<Probe> = [Probe] extends [{}] ? string | (EveryTopic & {
-  readonly charAt: Probe;
-}) : never;
-/** Like `TopicName`, for a pattern. */
-type TopicPattern<Probe> = RegExp | {
-  readonly lastIndex: Probe;
-};
-/**
- * `Raw` if the call has a `TopicName` or `TopicPattern`, and otherwise `Typed`. A default for `Typed` is not enough, because the
- * compiler ignores defaults while it checks a generic call among the arguments, as in `run('orders', webhook(options))`.
- * `Probe` is `unknown` in utility types such as `Parameters`.
- */
-type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown extends Probe ? Typed : Raw;
+/** Keeps an overload out of compile errors, which would otherwise begin with "No overload matches this call". */
 /**
  * The type of an overload's rest parameter. If `Probe` matches, the overload needs one more argument, so the compiler skips it.
  * It then stays out of the compile error. Use this type only where explicit type arguments need an overload.
  */
 type SkipOverloadIf<Probe, Match> = [Probe] extends [Match] ? [skip: never] : [];
-/**
- * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
- * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
- * The distribution over `Use` is what makes the compiler apply the constraint in a mock.
- */
-type TopicArgument<Use extends string> = string | (Use extends unknown ? ('mock' extends Use ? string : TopicRef) : never);
 /**
  * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
  *
@@ -6696,6 +6672,31 @@ export declare function topic<Key = Buffer | null, Value = Buffer | null, NameLe
 export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
 /** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
 export declare function rawTopic(name: string): RawTopic;
+/** Assignable to every typed topic. */
+type EveryTopic = Topic<never, never, unknown, unknown, never>;
+/**
+ * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
+ * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
+ */
+type TopicName<Probe> = [Probe] extends [{}] ? string | (EveryTopic & {
+  readonly charAt: Probe;
+}) : never;
+/** Like `TopicName`, for a pattern. */
+type TopicPattern<Probe> = RegExp | {
+  readonly lastIndex: Probe;
+};
+/**
+ * `Raw` if the call has a `TopicName` or `TopicPattern`, and otherwise `Typed`. A default for `Typed` is not enough, because the
+ * compiler ignores defaults while it checks a generic call among the arguments, as in `run('orders', webhook(options))`.
+ * `Probe` is `unknown` in utility types such as `Parameters`.
+ */
+type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown extends Probe ? Typed : Raw;
+/**
+ * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
+ * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
+ * The distribution over `Use` is what makes the compiler apply the constraint in a mock.
+ */
+type TopicArgument<Use extends string> = string | (Use extends unknown ? ('mock' extends Use ? string : TopicRef) : never);
 interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
   readonly validateOnly?: boolean | undefined;
@@ -9599,7 +9600,7 @@ interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOpti
    * message stays uncommitted.
    */
   readonly onFailure?: 'stop' | Disposal | undefined;
-  /** How many messages a partition may run ahead of its first unfinished message. Default 10,000. */
+  /** How many messages a partition may run ahead of its first unfinished message. Default 10,000, or `concurrency` × `batchSize` if that is more. */
   readonly aheadMax?: number | undefined;
 }
 /** Options of `consumer.work`. */

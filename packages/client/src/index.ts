@@ -166,4 +166,5 @@ export type {
   SerdeSite,
 } from './serde/registration.ts'
 export { findConfiguredDeadLetterTopic } from './admin/dead-letter-topic.ts'
-export type { RawIfNamed, SkipOverloadIf, TopicName, TopicPattern } from './signature-types.ts'
+export type { RawIfNamed, TopicName, TopicPattern } from './signature-types.ts'
+export type { SkipOverloadIf } from './skip-overload-if.ts'

@@ -30,12 +30,6 @@ export type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never]
     : Raw
 
 /**
- * The type of an overload's rest parameter. If `Probe` matches, the overload needs one more argument, so the compiler skips it.
- * It then stays out of the compile error. Use this type only where explicit type arguments need an overload.
- */
-export type SkipOverloadIf<Probe, Match> = [Probe] extends [Match] ? [skip: never] : []
-
-/**
  * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
  * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
  * The distribution over `Use` is what makes the compiler apply the constraint in a mock.

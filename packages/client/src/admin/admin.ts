@@ -5,7 +5,6 @@ import { Cluster } from '../cluster/cluster.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-offsets.ts'
 import type { TopicPartition } from '../cluster/topic-partition.ts'
-import { addForeignMethods } from '../observe/foreign-methods.ts'
 import { CALL_OPTIONS, type CallOptions, type CallScope } from '../retry/call-scope.ts'
 import { topicNameOf, type TopicRef } from '../serde/topic.ts'
 import type { TopicArgument } from '../signature-types.ts'
@@ -35,7 +34,7 @@ import { alterOffsetsOfGroup, deleteOffsetsOfGroup, listOffsetsOfGroup } from '.
 import type { GroupOffsetOptions } from './group-offsets.ts'
 import { deleteGroups, findPendingOffsets, listGroups, removeGroupMembers } from './group-operations.ts'
 import type { CommittedOffset, GroupListing } from './group-operations.ts'
-import { KAFKAJS_ADMIN_METHODS } from './kafkajs-methods.ts'
+import { addKafkajsMethods } from './kafkajs-methods.ts'
 import type { OffsetTarget } from './offset-target.ts'
 import { addVoter, describeQuorum, removeVoter } from './quorum-operations.ts'
 import type { NewVoter, QuorumDescription, VoterKey } from './quorum-operations.ts'
@@ -86,16 +85,7 @@ export class Admin {
   constructor(options: ClientOptions) {
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
     warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
-    addForeignMethods(Admin, {
-      name: 'Admin',
-      warningsOf: (admin) => admin.#cluster.warnings,
-      methods: {
-        ...KAFKAJS_ADMIN_METHODS,
-        async disconnect() {
-          this.#cluster.disconnect()
-        },
-      },
-    })
+    addKafkajsMethods(Admin, (admin) => admin.#cluster)
     this.#cluster.requestGuard?.guardAsyncMethods(this, Admin)
   }
 

@@ -1,5 +1,8 @@
 /** The methods of kafkajs's admin client that `Admin` has under another name, each with the call to use instead. */
-export const KAFKAJS_ADMIN_METHODS = {
+import type { Cluster } from '../cluster/cluster.ts'
+import { addForeignMethods } from '../observe/foreign-methods.ts'
+
+const RENAMED_METHODS = {
   createTopic: "use createTopics([{ name: 'orders' }])",
   deleteTopic: "use deleteTopics(['orders'])",
   deleteTopicRecords: 'use deleteRecords([{ topic, partition, before }])',
@@ -8,4 +11,21 @@ export const KAFKAJS_ADMIN_METHODS = {
   fetchTopicOffsets: "use listOffsets([{ topic, partition, at: 'latest' }])",
   fetchTopicOffsetsByTimestamp: 'use listOffsets([{ topic, partition, at: { timestamp } }])',
   'resetOffsets setOffsets': 'use alterGroupOffsets(group, [{ topic, partition, offset }])',
+}
+
+/** Also adds `disconnect`, after which the client connects again when it is used, as in kafkajs. */
+export function addKafkajsMethods<Admin extends { close(): Promise<void> }>(
+  type: { readonly prototype: Admin },
+  clusterOf: (admin: Admin) => Cluster,
+): void {
+  addForeignMethods(type, {
+    name: 'Admin',
+    warningsOf: (admin) => clusterOf(admin).warnings,
+    methods: {
+      ...RENAMED_METHODS,
+      async disconnect() {
+        clusterOf(this).disconnect()
+      },
+    },
+  })
 }

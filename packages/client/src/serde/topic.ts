@@ -4,7 +4,7 @@
  */
 import { TopicMap, warnOfUnknownOptions } from '@millrace/base'
 import { processWarnings } from '../observe/warnings.ts'
-import type { SkipOverloadIf } from '../signature-types.ts'
+import type { SkipOverloadIf } from '../skip-overload-if.ts'
 import { raw } from './serde.ts'
 import type { RawInput, Serde } from './serde.ts'
 

@@ -117,7 +117,9 @@ export class Run implements AsyncDisposable {
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
-    let done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+    let done: Promise<void> = this.#ended.then(() =>
+      this.#failure === null ? undefined : Promise.reject(this.#failure),
+    )
     // An own property, so that `{ ...run }` has it too.
     Object.defineProperty(this, 'done', {
       enumerable: true,
@@ -126,7 +128,9 @@ export class Run implements AsyncDisposable {
         this.#reminder.cancel()
         return done
       },
-      set: (replacement: Promise<void>) => void (done = replacement),
+      set: (replacement: Promise<void>) => {
+        done = replacement
+      },
     })
   }
 
