@@ -34,9 +34,43 @@ const SHARED_CONNECTIONS: Difference = {
   tests: of('run/deploys', 'a passed-on retry visits each partition'),
 }
 
+const EARLIEST: Difference = {
+  sentence: "`'earliest'` and `'latest'` work wherever a position is named.",
+  // It expects listOffsets to reject that name.
+  tests: of('admin/admin', '"at":"earliest"'),
+}
+
+const TESTKIT_REPLICAS: Difference = {
+  sentence: "The testkit's `createTopic` obeys `replicationFactor`, which it used to ignore.",
+  // It asks for one replica, kills that replica's broker, and then reads the topic.
+  tests: of('transactions/coordinator', 'a commit whose coordinator dies before a marker is written'),
+}
+
+/** These tests close runs at once, and expect no further warning. */
+const UNSTARTED_RUN: Difference = {
+  sentence: 'a run that ends before it starts',
+  tests: of('test/consumer', 'each method warns of an option that it ignores'),
+}
+
 /** By release. The entries of a release that is no longer tested have no effect, and can be deleted. */
 export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
   '0.5.0': [
+    EARLIEST,
+    TESTKIT_REPLICAS,
+    UNSTARTED_RUN,
+    {
+      ...UNSTARTED_RUN,
+      tests: of('transform/transform-commits', 'one consumer may have a run and a transform'),
+    },
+    {
+      sentence: 'The messages of timeouts, unknown options and invalid positions are reworded.',
+      tests: [
+        ...of('test/reader', 'options > a start at', 'is refused without options'),
+        ...of('work/work', 'for the options {"from":{"offset":5}}'),
+        ...of('admin/security-operations', 'has no field "topic"', 'has no field "client"'),
+        ...of('cluster/secure-cluster', 'has the rights that the test gave it'),
+      ],
+    },
     {
       sentence: 'aggregates and pipelines take class instances and values with `toJSON`',
       // It expects a pipeline to stop at a RegExp.
@@ -96,6 +130,9 @@ export const EXPECTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
     },
   ],
   '0.4.0': [
+    EARLIEST,
+    TESTKIT_REPLICAS,
+    UNSTARTED_RUN,
     SHARED_CONNECTIONS,
     RETRY_DELAY,
     {
