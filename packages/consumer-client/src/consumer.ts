@@ -99,9 +99,9 @@ export class Consumer {
       insteadOfEvents: "use consumer.run('orders', handler), whose done rejects if it fails",
       ignored: {
         'pause resume': 'call it on what run, work or subscribe returns',
-        'seek commit commitOffsets': 'the reader that subscribe returns has seek and commit',
       },
       methods: {
+        'seek commitOffsets': 'the reader that subscribe returns has seek and commit',
         'consume process': "use consumer.run('orders', handler), or consumer.work for jobs",
         describeGroup: 'use admin.describeGroups',
       },

@@ -31,6 +31,8 @@ describe('a call of another library', () => {
     [() => new Consumer('emails', nothing), /\.work\('emails', handler\)/],
     [() => new Consumer({ brokers: ['127.0.0.1:9092'] }), /bootstrap/],
     [() => new Consumer({ bootstrap: '127.0.0.1:9092' }).run('orders', nothing), /group: 'billing'/],
+    [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
+    [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
   ])('names the right one: %s', (call, remedy) =>
     inSimulation(async ({ consumer }) => {
       await using client = consumer()
@@ -50,8 +52,6 @@ describe('a call of another library', () => {
     [(c) => c.run('orders', nothing).catch(nothing), /run\.done rejects/],
     [(c) => c.run('orders', nothing).pause([{ topic: 'orders' }]), /pauses the whole run/],
     [(c) => c.subscribe('orders').pause([{ topic: 'orders', partitions: [0] }]), /has no effect/],
-    [(c) => c.seek({ topic: 'orders', partition: 0, offset: '0' }), /subscribe returns has seek/],
-    [(c) => c.commitOffsets([]), /subscribe returns has seek and commit/],
   ])('only warns of a call that a right program may make: %s', (call, remedy) =>
     inSimulation(async ({ consumer, warnings }) => {
       await using client = consumer()
@@ -65,6 +65,9 @@ describe('a call of another library', () => {
       const run = consumer().run('orders', nothing)
       expect({ ...run }.done).toBe(run.done)
     }))
+
+  it('a consumer has no commit, so a program that tests for it commits through its reader', () =>
+    inSimulation(async ({ consumer }) => expect(consumer().commit).toBeUndefined()))
 
   it('a program may replace done, and pause the partitions of an iterator', () =>
     inSimulation(async ({ consumer, warnings }) => {

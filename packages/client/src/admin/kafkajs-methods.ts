@@ -1,7 +1,8 @@
-/** The methods of kafkajs's admin client that `Admin` has under another name, each with the call to use instead. */
+/** Gives `Admin` the methods of kafkajs's admin client. */
 import type { Cluster } from '../cluster/cluster.ts'
 import { addForeignMethods } from '../observe/foreign-methods.ts'
 
+/** The methods that `Admin` has under another name, each with the call to use instead. */
 const RENAMED_METHODS = {
   createTopic: "use createTopics([{ name: 'orders' }])",
   deleteTopic: "use deleteTopics(['orders'])",
