@@ -115,7 +115,7 @@ const TABLE = {
   },
   corruption: {
     about: 'corrupt segments on up to all replicas',
-    known: [],
+    known: [1158448299],
     checked: seeds(1, 20),
     load: async () => {
       const { drawCorruptionPlan, runCorruptionSeed } = await import('./corruption/corruption-run.ts')

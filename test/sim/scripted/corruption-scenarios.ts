@@ -10,6 +10,7 @@ import {
   segmentsOf,
   SETTLED_MS,
   settledTopic,
+  storedBatches,
   TOMBSTONES_GONE_MS,
 } from '../corruption/corrupted-topic.ts'
 import { SHAPE as WITH_REMOTE_STORAGE } from './bucket-topic.ts'
@@ -52,6 +53,25 @@ const everyReplica: ScriptedScenario = {
       flip(node, 3 + 5 * at, 'records')
     }
     for (const node of cluster.brokers) node.start()
+    topic.requireRepaired()
+  },
+}
+
+const epochInTail: ScriptedScenario = {
+  id: 'corrupt-epoch-in-tail',
+  title:
+    "a follower that can't repair a wrong leader epoch above its recovery point cuts that batch, and catches up",
+  shape: { ...THREE, journalBytes: 0 },
+  script(cluster) {
+    const topic = new CorruptedTopic(cluster)
+    topic.writeMany(20)
+    const node = followersOf(cluster)[0]!
+    node.kill()
+    // The next batch now begins far beyond the leader's log end, so no copy can fill the range before it.
+    const { path, position } = storedBatches(node).at(-1)!
+    flip(node, 18, 'epoch')
+    node.machine.disk.flipBit(path, position + FIELDS.baseOffset - 1, 2)
+    node.start()
     topic.requireRepaired()
   },
 }
@@ -231,6 +251,7 @@ const noCopy: ScriptedScenario = {
 export const corruptionScenarios: readonly ScriptedScenario[] = [
   everyField,
   everyReplica,
+  epochInTail,
   newLog,
   lastCopy,
   forFollower,

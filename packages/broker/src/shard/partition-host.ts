@@ -278,10 +278,17 @@ export class PartitionHost {
     }
   }
 
-  #repairPolicy({ id, name }: TopicEntry, index: number, cutsTornTail = false): RepairPolicy | undefined {
+  #repairPolicy(
+    { id, name }: TopicEntry,
+    index: number,
+    { cutsTornTail = false, checksTailEpochs }: TailOptions = {},
+  ): RepairPolicy | undefined {
     if (!hasPeers(this.#image.topics.byId(id)!.partitions[index]!, this.#options.config.nodeId))
       return undefined
-    return { keepsTornTail: !cutsTornTail && this.#settingsOf(name).flushPolicy === 'commit' }
+    return {
+      keepsTornTail: !cutsTornTail && this.#settingsOf(name).flushPolicy === 'commit',
+      checksTailEpochs,
+    }
   }
 
   #createPartition(entry: TopicEntry, index: number, image: PartitionImage, settings: TopicSettings): void {
@@ -357,7 +364,7 @@ export class PartitionHost {
     try {
       if (attempt.prepare !== undefined) await attempt.prepare()
       if (!this.#isStillUnopened(attempt)) return
-      const repair = this.#repairPolicy(entry, index, attempt.cutsTornTail)
+      const repair = this.#repairPolicy(entry, index, attempt)
       const log = await logs.recover(identityOf(entry, index), this.#settingsOf(entry.name).logConfig, repair)
       if (!this.#isStillUnopened(attempt)) return void (await closeLog(log))
       const image = this.#image.topics.byId(entry.id)!.partitions[index]!
@@ -549,8 +556,9 @@ interface PartitionOpenOptions {
   readonly resume?: ((partition: Partition) => void) | undefined
 }
 
-interface ReopenAttempt
-  extends Pick<PartitionOpenOptions, 'resumesEpochs'>, Pick<ReopenOptions, 'cutsTornTail'> {
+type TailOptions = Pick<ReopenOptions, 'cutsTornTail' | 'checksTailEpochs'>
+
+interface ReopenAttempt extends Pick<PartitionOpenOptions, 'resumesEpochs'>, TailOptions {
   /** Must succeed before the log is recovered. */
   readonly prepare?: () => Promise<void>
   readonly entry: TopicEntry

@@ -28,6 +28,11 @@ export interface ReopenOptions {
   readonly whileClosed?: () => void | Promise<void>
   /** Whether recovery may truncate a tail that looks like a torn write. Set when no other copy has those batches. */
   readonly cutsTornTail?: boolean
+  /**
+   * Whether that tail begins at a batch whose leader epoch differs from the checkpoint's. Set only if the leader has all committed
+   * records, because the checkpoint may be at fault: it lags if the batch was written under another flush policy.
+   */
+  readonly checksTailEpochs?: boolean
 }
 
 export interface RepairServices {

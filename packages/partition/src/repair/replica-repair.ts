@@ -275,7 +275,7 @@ export class ReplicaRepair {
     }
     const hasWaited = this.#dependencies.clock.monoMs() - this.#openedAtMs >= TORN_TAIL_WAIT_MS
     if (log.corruption !== null && (isLeaderComplete || hasWaited || sources.failures.length === 0))
-      this.reopen({ cutsTornTail: true })
+      this.reopen({ cutsTornTail: true, checksTailEpochs: isLeaderComplete })
   }
 
   /**

@@ -49,8 +49,9 @@ export class RecoveredEpochs {
   checkAndAssign({ partitionLeaderEpoch: epoch, baseOffset }: RecordBatchView): BatchProblem | null {
     const { cleanShutdown, recoveryPoint, repair } = this.#input
     const isAbove = !cleanShutdown && baseOffset >= recoveryPoint
+    const isChecked = repair?.keepsTornTail === true || repair?.checksTailEpochs === true
     const saved =
-      isAbove && repair?.keepsTornTail === true && this.hasChecksum
+      isAbove && isChecked && this.hasChecksum
         ? this.#saved!.findLast((each) => each.startOffset <= baseOffset)
         : undefined
     if (saved !== undefined && saved.epoch !== epoch)

@@ -10,6 +10,11 @@ export interface RepairPolicy {
    * acknowledged. The leader epoch checkpoint must cover all acknowledged batches, as it does under `flush.policy=commit`.
    */
   readonly keepsTornTail: boolean
+  /**
+   * Whether a batch above the recovery point is bad if its leader epoch differs from the checkpoint's. `keepsTornTail` implies
+   * that. Without it, the log is truncated at such a batch.
+   */
+  readonly checksTailEpochs?: boolean | undefined
 }
 
 export interface RecoveryInput {
