@@ -13,7 +13,7 @@ const hasTools = ['kcat', 'jq', 'zstd'].every((tool) => findTool(tool, tool) !==
 
 it('there is something of every release', () =>
   expect([...new Set(names.map((name) => name.split('-')[0]))]).toEqual(
-    expect.arrayContaining(['89368c1', '729e1df', '7b65888', '3845457', '3463568']),
+    expect.arrayContaining(['89368c1', '729e1df', '7b65888', '3845457', '3463568', 'b3f5ff9']),
   ))
 
 it.runIf(hasTools).each(names)('%s opens whole', async (name) => {
