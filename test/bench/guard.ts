@@ -16,7 +16,7 @@
  * Needs Linux, gcc, librdkafka-dev, and 4 GB of free memory and disk. The first run builds the release, which takes a minute.
  */
 import { availableParallelism } from 'node:os'
-import { releases } from '../previous/releases.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { hashOf, installedMain } from '../rig/installed-main.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { compiled, requireLinux } from '../rig/system.ts'
@@ -101,7 +101,7 @@ async function main(): Promise<void> {
   const stages = chosenStages()
   const loads = stages.flatMap((stage) => stage.loads)
   const plant = chosenPlant(loads)
-  const release = releases()[0]!
+  const release = LAST_RELEASE
   const commit = hashOf(flags.commit ?? release.commit).slice(0, 10)
   const baseline = flags.commit === undefined ? `release ${release.version}` : commit
   requireLinux()

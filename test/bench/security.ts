@@ -13,7 +13,7 @@
  * `--against` defaults to the last release. `--scale` multiplies the sizes of the loads.
  */
 import { cpus, loadavg } from 'node:os'
-import { releases } from '../previous/releases.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { hashOf } from '../rig/installed-main.ts'
 import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 import { requireLinux } from '../rig/system.ts'
@@ -36,7 +36,7 @@ const rounds = (usual: number): number => Number(flags.rounds ?? usual)
 const parts: Record<string, () => Promise<void>> = {
   tls: () => compareTls(rounds(5), scale),
   acls: () => compareAcls(rounds(5), scale),
-  open: () => compareOpen(rounds(5), scale, hashOf(flags.against ?? releases()[0]!.commit).slice(0, 10)),
+  open: () => compareOpen(rounds(5), scale, hashOf(flags.against ?? LAST_RELEASE.commit).slice(0, 10)),
   'half-open': () => floodWithLogins(rounds(3), scale),
   certificates: () => changeCertificates(rounds(8)),
 }

@@ -2,7 +2,7 @@
 import type { ClientEnv } from './env.ts'
 
 /** test/tidy/version.test.ts checks that the manifests, the chart and the docs have the same number. */
-export const VERSION: string = '0.6.0'
+export const VERSION: string = '0.7.0'
 
 /**
  * The version reported in simulations. It never changes: the simulator splits messages at random bytes, so a version of another
