@@ -8,9 +8,6 @@ import { describe, expect, it } from 'vitest'
 import { anchorsOf, sectionsOf } from '../../docs/.tools/markdown.ts'
 import { filesBelow, packages, root } from './sources.ts'
 
-/** Released versions name these paths, so each stays as a pointer to its page. */
-const MOVED = ['config.md', 'durability.md', 'kubernetes.md', 'metrics.md', 'migrating.md', 'schemas.md']
-
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 describe('documents', () => {
@@ -35,7 +32,7 @@ describe('documents', () => {
     const pages = filesBelow('docs', '.md').map((path) => path.slice('docs/'.length))
     // The API reference has its own index.
     const unlisted = pages.filter((page) => !listed.includes(page.replace(/(?<=\/api\/).*/, 'README.md')))
-    expect(unlisted.toSorted()).toEqual(['README.md', ...MOVED])
+    expect(unlisted.toSorted()).toEqual(['README.md'])
   })
 
   it('exist where sources, scripts and Docker files name them', () => {
