@@ -170,7 +170,7 @@ async function consumeAndVerify(bootstrap: string, sent: FlightCollector): Promi
   await using consumer = new Consumer({ bootstrap })
   await consumer.connect()
   const startedMs = performance.now()
-  for await (const { key, value } of consumer.read(flightsTopic, { from: 'beginning', until: 'end' })) {
+  for await (const { key, value } of consumer.read(flightsTopic, { from: 'earliest', until: 'end' })) {
     found.add(key, JSON.stringify(value))
   }
   const problems = differences(sent, found)

@@ -36,7 +36,7 @@ export async function finalRead(options: FinalReadOptions): Promise<void> {
         recorder.record({ proc, f: 'poll', type: 'ok', mops: [['p', { [key]: polled }]] })
       polled = []
     }
-    const assignment = { topic, partition, from: 'beginning' as const, until: { offset: endOffset } }
+    const assignment = { topic, partition, from: 'earliest' as const, until: { offset: endOffset } }
     for await (const { offset, value } of consumer.assign([assignment], { signal })) {
       polled.push([offset, Number(value!.toString())])
       if (polled.length === POLL_RECORDS) poll()
@@ -57,7 +57,7 @@ async function endOf(
   await using admin = new Admin({ bootstrap, tls, sasl, ...PATIENT_CLIENT })
   const deadline = performance.now() + END_WAIT_MS
   for (;;) {
-    const [end] = await admin.listOffsets([{ topic, partition, at: 'end' }], { signal })
+    const [end] = await admin.listOffsets([{ topic, partition, at: 'latest' }], { signal })
     if (end!.offset >= endOffsetMin || performance.now() > deadline) return end!.offset
     await delay(POLL_MS)
   }

@@ -49,7 +49,7 @@ export class FollowingReader {
     const { places, recorder } = this.#options
     const assignments = places.map(({ topic, partition, key }) => {
       const next = this.#next.get(key)
-      return { topic, partition, from: next === undefined ? ('beginning' as const) : { offset: next } }
+      return { topic, partition, from: next === undefined ? ('earliest' as const) : { offset: next } }
     })
     const reader = consumer.assign(assignments, { signal: this.#abort.signal })
     for await (const batch of reader.batches()) {

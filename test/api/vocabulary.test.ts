@@ -34,9 +34,7 @@ async function firstValue(reader, sendNew) {
 
 describe.each([
   ['earliest', 'old'],
-  ['beginning', 'old'],
   ['latest', 'new'],
-  ['end', 'new'],
 ])('%s starts at the %s record', (from, expected) => {
   it.each([
     ['read', (consumer) => consumer.read(orders, { from })],
@@ -88,6 +86,34 @@ describe.each([
       expect((await response.text()).includes('old')).toBe(expected === 'old')
     }))
 })
+
+it.each(['beginning', 'end'])('every call rejects %s as a start', (from) =>
+  withOrders(async ({ options, admin, consumer }) => {
+    const reader = consumer.read(orders, { from: 'earliest' })
+    await reader.connect()
+    for (const call of [
+      () => consumer.read(orders, { from }),
+      () => consumer.assign([{ ...FIRST, from }]),
+      () => consumer.subscribe(orders, { from }),
+      ...['run', 'work', 'transform'].map((method) => () => consumer[method](orders, () => {}, { from })),
+      () => reader.seek(0, from),
+      () => new Consumer({ ...options, offsetReset: from }),
+    ])
+      expect(call).toThrow(/must be 'earliest'/)
+    await expect(admin.listOffsets([{ ...FIRST, at: from }])).rejects.toThrow(/must be 'earliest'/)
+    await using feed = new Feed(consumer, orders)
+    const response = await feed.respond(new Request(`http://feed/?offset=${from}`), { filter: () => true })
+    expect(response.status).toBe(400)
+  }),
+)
+
+it.each(['end', 'latest'])('a reader stops at %s', (until) =>
+  withOrders(async ({ consumer }) => {
+    const range = { from: 'earliest', until }
+    for (const reader of [consumer.read(orders, range), consumer.assign([{ ...FIRST, ...range }])])
+      expect(await Array.fromAsync(reader)).toHaveLength(1)
+  }),
+)
 
 it('Admin takes a typed topic for every topic name', () =>
   withOrders(async ({ admin }) => {

@@ -115,7 +115,7 @@ class Trial {
   }
 
   async #watchLetters(reader: Consumer): Promise<void> {
-    for await (const { value } of reader.read({ ...orders, name: 'dlq.billing' }, { from: 'beginning' }))
+    for await (const { value } of reader.read({ ...orders, name: 'dlq.billing' }, { from: 'earliest' }))
       this.#letters.add(value.number)
   }
 

@@ -125,14 +125,14 @@ export const CLIENTS: Readonly<Record<string, Client>> = {
     const consumer = await ownConsumer(load)
     const isLast = counter(load)
     begin()
-    for await (const batch of consumer.read(load.topic, { from: 'beginning' }).batches())
+    for await (const batch of consumer.read(load.topic, { from: 'earliest' }).batches())
       for (const message of batch) if (isLast(message)) return
   },
   async 'consume millrace messages'(load, begin) {
     const consumer = await ownConsumer(load)
     const isLast = counter(load)
     begin()
-    for await (const message of consumer.read(load.topic, { from: 'beginning' })) if (isLast(message)) return
+    for await (const message of consumer.read(load.topic, { from: 'earliest' })) if (isLast(message)) return
   },
   async 'consume millrace group'(load, begin) {
     const consumer = await ownConsumer(load, newGroup())

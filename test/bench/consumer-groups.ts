@@ -79,7 +79,7 @@ async function createTopics(
     options,
   )
   const ends = names.flatMap((topic) =>
-    upTo(partitions).map((partition) => ({ topic, partition, at: 'end' as const })),
+    upTo(partitions).map((partition) => ({ topic, partition, at: 'latest' as const })),
   )
   await admin.listOffsets(ends, options)
 }

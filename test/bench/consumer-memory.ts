@@ -36,7 +36,7 @@ async function read(bootstrap: string, records: number): Promise<Reading> {
   const startedMs = performance.now()
   const before = process.cpuUsage()
   let [count, bytes] = [0, 0]
-  for await (const { value } of consumer.read(TOPIC, { from: 'beginning' })) {
+  for await (const { value } of consumer.read(TOPIC, { from: 'earliest' })) {
     bytes += value!.length
     if (++count === records) break
   }

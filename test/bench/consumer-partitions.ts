@@ -39,7 +39,7 @@ type Kind = (
 
 const KINDS: Record<string, Kind> = {
   read: async (consumer, topics, onRecord, signal) => {
-    for await (const message of consumer.read(topics, { from: 'beginning' })) {
+    for await (const message of consumer.read(topics, { from: 'earliest' })) {
       onRecord(message)
       if (signal.aborted) break
     }

@@ -64,7 +64,7 @@ async function measureRepair(
   writeSync(file, 'y', 500)
   const startMs = performance.now()
   await using consumer = new Consumer({ bootstrap: cluster.bootstrap })
-  for await (const { offset, value } of consumer.read('large', { from: 'beginning' })) {
+  for await (const { offset, value } of consumer.read('large', { from: 'earliest' })) {
     assert.ok(offset === 0 && VALUE.equals(value!), 'the first record has changed')
     break
   }

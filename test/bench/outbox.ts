@@ -81,6 +81,6 @@ console.log(`median ${ratios.toSorted((a, b) => a - b)[rounds >> 1]!.toFixed(2)}
 
 const consumer = stack.use(new Consumer({ bootstrap: system.bootstrap }))
 let count = 0
-const reader = consumer.read(TOPIC, { from: 'beginning', until: 'end' })
+const reader = consumer.read(TOPIC, { from: 'earliest', until: 'end' })
 for await (const { key } of reader) if (key !== null) count++
 check(count === rounds * rows, `${rounds * rows} rows became ${count} records`)

@@ -109,7 +109,7 @@ async function openMillrace(stops) {
     workers: new Workers('Millrace', bootstrap),
     add: (value) => producer.send(jobs, { value }),
     async failedIds() {
-      await using reader = consumer.read(deadLetters, { from: 'beginning', until: 'end' })
+      await using reader = consumer.read(deadLetters, { from: 'earliest', until: 'end' })
       return await Array.fromAsync(reader, ({ value }) => value.id)
     },
   }

@@ -32,7 +32,7 @@ async function measure(topic: string, rack: string | undefined): Promise<Record<
   const assignments = BROKERS.map((leader) => [leader, ...BROKERS.filter((id) => id !== leader)])
   await admin.createTopics([{ name: topic, assignments }])
   await using consumer = new Consumer({ bootstrap, rack })
-  const messages = consumer.read(topic, { from: 'beginning' })[Symbol.asyncIterator]()
+  const messages = consumer.read(topic, { from: 'earliest' })[Symbol.asyncIterator]()
   const tookMs: number[] = []
   for (let i = 0; i < WARM_UP_RECORDS + Number(flags.records); i++) {
     const partition = i % BROKERS.length

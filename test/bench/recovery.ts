@@ -45,7 +45,7 @@ function logGigabytes(data: string): number {
 async function readAnywhere(bootstrap: string): Promise<void> {
   await using admin = new Admin({ bootstrap })
   await using consumer = new Consumer({ bootstrap, maxBytes: 64 * 1024 })
-  const [end] = await admin.listOffsets([{ topic: TOPIC, partition: 0, at: 'end' }])
+  const [end] = await admin.listOffsets([{ topic: TOPIC, partition: 0, at: 'latest' }])
   for (let index = 0; index < READS; index++) {
     const offset = Math.floor((Number(end!.offset) * index) / READS)
     for await (const message of consumer.read(TOPIC, { from: { offset }, partitions: [0] })) {

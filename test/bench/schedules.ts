@@ -131,6 +131,6 @@ console.log(
 await successor.stop()
 
 const keys: string[] = []
-for await (const { key } of consumer.read(NAME, { from: 'beginning', until: 'end' })) keys.push(String(key))
+for await (const { key } of consumer.read(NAME, { from: 'earliest', until: 'end' })) keys.push(String(key))
 const expected = [dueCount, LAST_COUNT].flatMap((length) => Array.from({ length }, (_, index) => idOf(index)))
 check(keys.sort().join() === expected.sort().join(), 'a message is missing, or was sent twice')

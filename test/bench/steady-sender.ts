@@ -186,7 +186,7 @@ export class LibrdkafkaSender implements SteadySender {
 export async function countLost(client: ClientOptions, topic: string, acknowledged: ReadonlySet<string>) {
   const seen = new Map<string, number>()
   await using consumer = new Consumer(client)
-  for await (const { value } of consumer.read(topic, { from: 'beginning', until: 'end' })) {
+  for await (const { value } of consumer.read(topic, { from: 'earliest', until: 'end' })) {
     const text = value!.toString()
     seen.set(text, (seen.get(text) ?? 0) + 1)
   }

@@ -176,7 +176,7 @@ describe.concurrent('a group', () => {
     await group.commits()
     await using consumer = new Consumer({ bootstrap: place.cluster.bootstrap })
     await vi.waitFor(async () => {
-      const copies = await Array.fromAsync(consumer.read(output, { from: 'beginning', until: 'end' }))
+      const copies = await Array.fromAsync(consumer.read(output, { from: 'earliest', until: 'end' }))
       expect(copies.map(({ value }) => String(value)).sort()).toEqual(group.sent.toSorted())
     }, PATIENCE)
   })

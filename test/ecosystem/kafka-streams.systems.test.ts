@@ -73,7 +73,7 @@ async function setUp(jars: string, guarantee: 'at_least_once' | 'exactly_once_v2
   const start = (state: string, ...more: readonly string[]): JavaProgram =>
     new JavaProgram(jars, folder, [source, bootstrap, join(folder, state), guarantee, ...more])
   const countsAreExact = async (): Promise<void> => {
-    const records = await Array.fromAsync(consumer.read('counts', { from: 'beginning', until: 'end' }))
+    const records = await Array.fromAsync(consumer.read('counts', { from: 'earliest', until: 'end' }))
     const counts = new Map(records.map(({ key, value }) => [String(key), Number(String(value))]))
     expect(counts).toEqual(input.expected)
   }
@@ -93,7 +93,7 @@ it('Kafka Streams counts exactly after losing its local state and a broker', asy
   await input.send(400)
   await first.until(countsAreExact)
   await first.until(async () => {
-    const [logStart] = await admin.listOffsets([{ topic: WORDS, partition: 0, at: 'beginning' }])
+    const [logStart] = await admin.listOffsets([{ topic: WORDS, partition: 0, at: 'earliest' }])
     expect(logStart!.offset, 'Streams purges its repartition topics').toBeGreaterThan(0)
   })
   await first.stop()
@@ -121,7 +121,7 @@ it('with exactly_once_v2, it counts exactly after it and its coordinator are kil
   await input.send(1, 'hang')
   await using uncommitted = new Consumer({ bootstrap, isolationLevel: 'read_uncommitted' })
   await first.until(async () => {
-    const records = await Array.fromAsync(uncommitted.read(WORDS, { from: 'beginning', until: 'end' }))
+    const records = await Array.fromAsync(uncommitted.read(WORDS, { from: 'earliest', until: 'end' }))
     expect(records.map(({ key }) => String(key))).toContain('hang')
   })
   await first.kill()

@@ -57,7 +57,7 @@ async function expectRecords(cluster: { bootstrap: string }, count: number): Pro
   await using admin = new Admin(cluster)
   await admin.describeTopics(['orders'])
   await using consumer = new Consumer(cluster)
-  const records = await Array.fromAsync(consumer.read('orders', { from: 'beginning', until: 'end' }))
+  const records = await Array.fromAsync(consumer.read('orders', { from: 'earliest', until: 'end' }))
   expect(records.map(({ key, value }) => [String(key), String(value)])).toEqual(
     keys(0, count).map((key) => [key, `value of ${key}`]),
   )

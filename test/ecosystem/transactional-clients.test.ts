@@ -46,7 +46,7 @@ async function withTopic(name: string): Promise<string> {
 async function expectOutcome(name: string): Promise<void> {
   await using consumer = new Consumer({ bootstrap })
   const read = async (): Promise<string[]> => {
-    const records = await Array.fromAsync(consumer.read(name, { from: 'beginning', until: 'end' }))
+    const records = await Array.fromAsync(consumer.read(name, { from: 'earliest', until: 'end' }))
     return records.map(({ partition, value }) => `${partition} ${String(value)}`).sort()
   }
   await expect

@@ -43,7 +43,7 @@ it('an aggregate waits for a transform whose outage outlasts the idle timeout', 
   await admin.createTopics(['raw', 'copied', 'chained', 'direct'].map((name) => ({ name, partitions: 3 })))
   const read = (name) =>
     Array.fromAsync(
-      reader.read(topic(name, { key: string(), value: json() }), { from: 'beginning', until: 'end' }),
+      reader.read(topic(name, { key: string(), value: json() }), { from: 'earliest', until: 'end' }),
       ({ key, value }) => [key, value],
     )
   const count = { window: { sizeMs: 1000 }, initial: () => 0, add: (sum) => sum + 1 }

@@ -131,7 +131,7 @@ describe('our clients', () => {
       const options = { ...ours(login), group: login, sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
       const records = consumers
         .use(new Consumer(options))
-        .subscribe('busy', { from: 'beginning' })
+        .subscribe('busy', { from: 'earliest' })
         [Symbol.asyncIterator]()
       await records.next()
       await records.return?.()

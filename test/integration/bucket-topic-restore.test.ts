@@ -111,9 +111,7 @@ it('undoes a wrong retention, and keeps the records that were written since', as
   await admin.alterConfigs([{ type: 'topic', name: 'events', set: { 'retention.ms': '3000' } }])
   const starts = async (): Promise<number[]> =>
     (
-      await admin.listOffsets(
-        PARTITIONS.map((partition) => ({ topic: 'events', partition, at: 'beginning' })),
-      )
+      await admin.listOffsets(PARTITIONS.map((partition) => ({ topic: 'events', partition, at: 'earliest' })))
     ).map(({ offset }) => Number(offset))
   await vi.waitFor(async () => expect(Math.min(...(await starts()))).toBeGreaterThan(saved.length), WAIT)
 

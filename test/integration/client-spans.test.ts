@@ -8,7 +8,7 @@ import { Producer, string, topic } from '@millrace/producer-client'
 import { startCluster } from '../../packages/testkit/src/index.ts'
 import type { TestCluster } from '../../packages/testkit/src/index.ts'
 
-const ALL = { from: 'beginning', until: 'end' } as const
+const ALL = { from: 'earliest', until: 'end' } as const
 /** The example of the W3C recommendation. */
 const FOREIGN = { traceId: '0af7651916cd43dd8448eb211c80319c', spanId: 'b7ad6b7169203331' }
 const traceparent = `00-${FOREIGN.traceId}-${FOREIGN.spanId}-01`

@@ -210,7 +210,7 @@ describe('a compaction in trouble', () => {
     await expect.poll(() => broker.output, PATIENCE).toMatch(/many-keys.*log\.cleaner\.dedupe\.buffer\.size/)
     await using consumer = new Consumer({ bootstrap: broker.bootstrap })
     const left = await Array.fromAsync(
-      consumer.read(states.name, { from: 'beginning', until: 'end' }),
+      consumer.read(states.name, { from: 'earliest', until: 'end' }),
       ({ offset }) => offset,
     )
     expect([left[0], left.length]).toEqual([40_000, 40_001])

@@ -57,7 +57,7 @@ it('a cluster that has lost all its volumes is restored from the bucket', async 
   expect(await shell(cluster, 'millrace topic list')).not.toContain('greetings')
   expect(await shell(cluster, 'millrace cluster restore')).toContain('every partition serves')
   await shell(cluster, 'echo fr:salut | millrace produce greetings --key-separator :')
-  const read = await shell(cluster, 'millrace consume greetings --from beginning --exit-at-end')
+  const read = await shell(cluster, 'millrace consume greetings --from earliest --exit-at-end')
   expect(read.match(/hallo|hello|salut/g)?.toSorted()).toEqual(['hallo', 'hello', 'salut'])
   await shell(cluster, 'millrace backup now')
   expect(await shell(cluster, 'millrace backup verify')).toContain('is intact')

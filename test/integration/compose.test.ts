@@ -373,7 +373,7 @@ async function text(program: string, args: readonly string[], input: string): Pr
 }
 
 async function consumed(topic: string): Promise<string[]> {
-  return sortedLines(await millrace('consume', topic, '--from', 'beginning', '--exit-at-end'))
+  return sortedLines(await millrace('consume', topic, '--from', 'earliest', '--exit-at-end'))
 }
 
 /** Keyed, so that they spread over the partitions. */

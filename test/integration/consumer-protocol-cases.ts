@@ -160,7 +160,7 @@ function rebalances(isKafka: boolean): void {
 
 function subscriptions(): void {
   it("keeps a RegExp's meaning, and waits for its first topic", async () => {
-    const reader = member({}, new RegExp(`(?<=${name}-)(.)\\1`, 'i'), { from: 'end' })
+    const reader = member({}, new RegExp(`(?<=${name}-)(.)\\1`, 'i'), { from: 'latest' })
     await reader.connect()
     await Promise.all([create(`${name}-xX-eu`), create(`${name}-xy`)])
     await send(`${name}-xX-eu`)
@@ -184,11 +184,11 @@ function subscriptions(): void {
   )
 
   it.each(['consumer', 'classic'] as const)(
-    "with from: 'end', a %s member skips nothing in partitions that appeared just before it",
+    "with from: 'latest', a %s member skips nothing in partitions that appeared just before it",
     async (groupProtocol) => {
       const topics = new RegExp(`^${name}(-late)?$`)
       await producer.send(name, { value: '-1' })
-      const first = member({}, topics, { from: 'end' })
+      const first = member({}, topics, { from: 'latest' })
       await vi.waitFor(async () => expect(await admin.listGroupOffsets(name)).toHaveLength(PARTITIONS), WAIT)
       await first.close()
       await member({}, /^nothing$/).connect()
@@ -199,7 +199,7 @@ function subscriptions(): void {
       producer = running.use(new Producer({ bootstrap }))
       await producer.send(name, { value: String(sent.push(0) - 1), partition: PARTITIONS })
       await send(`${name}-late`)
-      member({ groupProtocol }, [name, topics], { from: 'end' })
+      member({ groupProtocol }, [name, topics], { from: 'latest' })
       await allReadOnce()
     },
   )

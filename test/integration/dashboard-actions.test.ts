@@ -227,7 +227,7 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
     }
     await using consumer = new Consumer({ bootstrap, group: 'billing' })
     await using run = consumer.run('charges', charge, {
-      from: 'beginning',
+      from: 'earliest',
       retry: { attempts: 1 },
       onFailure: 'dead-letter',
     })
@@ -267,7 +267,7 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
   it('counts messages that are not due yet as waiting for a retry, and not as lag', async () => {
     await filled('mails', 2)
     await using consumer = new Consumer({ bootstrap, group: 'mailer' })
-    const options = { from: 'beginning', retry: { attempts: 1, delaysMs: [3_600_000] } } as const
+    const options = { from: 'earliest', retry: { attempts: 1, delaysMs: [3_600_000] } } as const
     await using run = consumer.run('mails', () => Promise.reject(new Error('later')), options)
     await run.ready
     await expect.poll(() => stored('retry.mailer.3600000')).toHaveLength(2)
@@ -435,7 +435,7 @@ async function stored(topic: string): Promise<object[]> {
   await using consumer = new Consumer({ bootstrap })
   const [described] = await admin.describeTopics([topic])
   const places = described!.partitions.map(
-    ({ partition }) => ({ topic, partition, from: 'beginning', until: 'end' }) as const,
+    ({ partition }) => ({ topic, partition, from: 'earliest', until: 'end' }) as const,
   )
   const messages = await Array.fromAsync(consumer.assign(places))
   return messages.map(({ key, value, headers }) => ({ key, value, headers: [...headers] }))
@@ -505,7 +505,7 @@ async function everyAction(node: RunningServer, topic: string) {
     await using consumer = new Consumer({ ...options, group: topic })
     return await Promise.all([
       reader.listTopics(),
-      reader.listOffsets([{ topic, partition: 0, at: 'end' }]),
+      reader.listOffsets([{ topic, partition: 0, at: 'latest' }]),
       reader.listGroupOffsets(topic),
       ownConfigs(reader, topic),
       consumer.deadLetters().count(),

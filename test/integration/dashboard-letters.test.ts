@@ -202,7 +202,7 @@ it.skipIf(browser === null)('a group’s row shows that its run is at its rate l
   await producer.sendMany('mails', [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   await using consumer = new Consumer({ bootstrap, group: 'mailer' })
   const rateLimit = { max: 1, perMs: 3_600_000 }
-  await using run = consumer.run('mails', () => undefined, { from: 'beginning', rateLimit })
+  await using run = consumer.run('mails', () => undefined, { from: 'earliest', rateLimit })
   await run.ready
   const page = await open('/')
   await page.locator('.group').filter({ hasText: 'mailer' }).getByText('At its rate limit').waitFor()
@@ -233,7 +233,7 @@ async function failing(name: string, records: readonly object[]) {
       if (!isMended) throw new BadRequestException('Bad Request', { cause: '<b>amount</b> must be a number' })
       handled.push({ key, value, headers: headers.filter((header) => !header.key.startsWith('__dlq.')) })
     },
-    { from: 'beginning', retry: { attempts: 1 }, onFailure: 'dead-letter' },
+    { from: 'earliest', retry: { attempts: 1 }, onFailure: 'dead-letter' },
   )
   await run.ready
   const waiting = async (): Promise<unknown> => (await consumer.deadLetters().count())?.waiting

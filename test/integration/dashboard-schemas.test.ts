@@ -322,7 +322,7 @@ function framed(id: number, hex: string): Buffer {
 }
 
 function stored(topic: string): Promise<(Buffer | null)[]> {
-  return Array.fromAsync(consumer.read(topic, { from: 'beginning', until: 'end' }), ({ value }) => value)
+  return Array.fromAsync(consumer.read(topic, { from: 'earliest', until: 'end' }), ({ value }) => value)
 }
 
 async function post(path: string, body: object, url = server.httpUrl!): Promise<Record<string, unknown>> {

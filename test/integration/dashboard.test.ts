@@ -94,7 +94,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
       headers: header,
     })
     await using consumer = new Consumer({ bootstrap, group: markup })
-    await consumer.subscribe('flights', { from: 'beginning' }).messages().next()
+    await consumer.subscribe('flights', { from: 'earliest' }).messages().next()
     const { page, failures } = await open('/?topic=flights&record=0-0')
     const shown = `<img src=x onerror="document.title='run'">'"&amp;\\u202e\\u0007`
     await page.getByRole('article').getByText(shown, { exact: true }).first().waitFor()
@@ -181,7 +181,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
       'blocked',
     ])
     site.closeAllConnections()
-    expect(await admin.listOffsets([{ topic: 'guarded', partition: 0, at: 'end' }])).toMatchObject([
+    expect(await admin.listOffsets([{ topic: 'guarded', partition: 0, at: 'latest' }])).toMatchObject([
       { offset: 1 },
     ])
   })

@@ -93,7 +93,7 @@ print(consumer.position(partition))`
 
 it.each(['native', 'kafka'] as const)('our consumer reaches the end on the %s wire', async (wire) => {
   await using consumer = new Consumer({ bootstrap: broker.bootstrap, wire })
-  const records = await Array.fromAsync(consumer.read('old', { from: 'beginning', until: 'end' }))
+  const records = await Array.fromAsync(consumer.read('old', { from: 'earliest', until: 'end' }))
   expect(records.map(({ value }) => String(value)).sort()).toEqual(['a', 'b', 'c', 'd', 'e'])
 })
 

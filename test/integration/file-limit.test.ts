@@ -26,7 +26,7 @@ it('a broker holds more partitions than it may open files', async () => {
     await broker.startAgain()
     await using consumer = new Consumer({ bootstrap })
     const read: string[] = []
-    for await (const { value } of consumer.read('many', { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read('many', { from: 'earliest', until: 'end' }))
       read.push(String(value))
     expect(read.toSorted()).toEqual(values.toSorted())
   }

@@ -118,7 +118,7 @@ describe('clients that log in', () => {
       sessionTimeoutMs: 6000,
       heartbeatIntervalMs: 500,
     })
-    const records = consumer.subscribe(words, { from: 'beginning' })[Symbol.asyncIterator]()
+    const records = consumer.subscribe(words, { from: 'earliest' })[Symbol.asyncIterator]()
     expect((await records.next()).value).toMatchObject({ value: login })
     await records.return?.()
     const printed = inspect([admin, producer, consumer], { depth: Infinity, showHidden: true, getters: true })
@@ -306,7 +306,7 @@ describe('the command line', () => {
       MILLRACE_SASL_MECHANISM: 'OAUTHBEARER',
       MILLRACE_SASL_OAUTHBEARER_TOKEN: unsignedToken(),
     }
-    const read = await runCli(['consume', 'cli', '--from', 'beginning', '--max', '1'], { environment })
+    const read = await runCli(['consume', 'cli', '--from', 'earliest', '--max', '1'], { environment })
     expect(read).toMatchObject({ code: 0, stdout: expect.stringContaining('hello') })
   })
 

@@ -127,7 +127,7 @@ it('a broker of the packages has its shards and its jobs on threads of their own
   try {
     await using consumer = new Consumer({ bootstrap })
     const values: string[] = []
-    for await (const { value } of consumer.read(flights, { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read(flights, { from: 'earliest', until: 'end' }))
       values.push(value!)
     expect(values).toEqual(['BOS'])
   } finally {

@@ -127,7 +127,7 @@ it('clients with only their own ACLs use transactions and groups, while the node
   })
   await using consumer = new Consumer({ ...as('bob'), group: 'billing' })
   const partitions: number[] = []
-  for await (const { partition } of consumer.subscribe('orders', { from: 'beginning' }))
+  for await (const { partition } of consumer.subscribe('orders', { from: 'earliest' }))
     if (partitions.push(partition) === 2) break
   expect(partitions.toSorted((a, b) => a - b)).toEqual([0, 1])
   expect(logged.filter(({ principal }) => principal !== undefined)).toEqual([])
@@ -267,7 +267,7 @@ describe('a refused client fails at once, and names the ACL that it lacks', () =
     ])
     const read = async (group: string, topic: string): Promise<void> => {
       await using consumer = new Consumer({ ...as('bob'), group })
-      for await (const _ of consumer.subscribe(topic, { from: 'beginning' })) return
+      for await (const _ of consumer.subscribe(topic, { from: 'earliest' })) return
     }
     await expect(read('audit', 'orders')).rejects.toThrow(advice('User:bob', 'read --group=audit'))
     await expect(read('billing', 'fresh')).rejects.toThrow(advice('User:bob', 'read --topic=fresh'))

@@ -72,7 +72,7 @@ test('a read-only user restores into another server, which then needs the source
   expect(await cli(restore, READER)).toMatchObject({ code: 0 })
   await source.down()
   for (const topic of ['clicks', 'orders'])
-    expect((await cli(`consume ${topic} --from beginning --exit-at-end`)).stdout).toBe(
+    expect((await cli(`consume ${topic} --from earliest --exit-at-end`)).stdout).toBe(
       `${values.join('\n')}\n`,
     )
   for (const command of ['backup now', 'backup verify']) expect(await cli(command)).toMatchObject({ code: 0 })

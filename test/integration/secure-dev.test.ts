@@ -195,7 +195,7 @@ describe('millrace dev --secure', () => {
     const { bootstrap, security } = JSON.parse(secured.output())
     const { ca, mechanism, username, password } = security
     expect({ bootstrap, tls: { ca }, sasl: { mechanism, username, password } }).toEqual(options)
-    expect(await asAdmin('millrace consume flights --from beginning --exit-at-end')).toBe('SFO\n')
+    expect(await asAdmin('millrace consume flights --from earliest --exit-at-end')).toBe('SFO\n')
   })
 })
 

@@ -52,7 +52,7 @@ function startWorkers(bootstrap) {
 }
 
 async function originsIn(consumer, name) {
-  const copies = await Array.fromAsync(consumer.read(name, { from: 'beginning', until: 'end' }))
+  const copies = await Array.fromAsync(consumer.read(name, { from: 'earliest', until: 'end' }))
   return new Set(copies.map(({ headers }) => readFailure(headers).failure.origin.offset))
 }
 

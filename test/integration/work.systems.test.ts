@@ -169,11 +169,11 @@ describe.runIf(javaWorks()).concurrent('work on Apache Kafka', () => {
     expect(rig.named('lock-lost')).toEqual([])
   })
 
-  it("starts at the end with from: 'end', and skips markers and aborted records", async ({ expect }) => {
+  it("starts at the end with from: 'latest', and skips markers and aborted records", async ({ expect }) => {
     await using rig = await queue('late', 5)
     await using writer = new Producer({ bootstrap, transactionalId: 'late' })
     const done = []
-    await rig.consumer.work(rig.jobs, ({ value }) => done.push(value), { from: 'end' }).ready
+    await rig.consumer.work(rig.jobs, ({ value }) => done.push(value), { from: 'latest' }).ready
     const aborted = writer.transaction(async (tx) => {
       await tx.send(rig.jobs, { value: 'aborted' })
       throw new Error('abort')

@@ -15,7 +15,7 @@ export function producing(broker: () => BrokerUnderTest): void {
       const topic = `acks-${acks}`
       await admin.createTopics([{ name: topic, partitions: 1 }])
       // A leader that is not ready yet would drop records with acks 0.
-      await admin.listOffsets([{ topic, partition: 0, at: 'end' }])
+      await admin.listOffsets([{ topic, partition: 0, at: 'latest' }])
       const sent = Array.from({ length: RECORDS }, (_, index) => String(index))
       await using producer = new Producer({ bootstrap, acks, compression: 'gzip' })
       const results = await Promise.all(sent.map((value) => producer.send(topic, { value })))
@@ -37,7 +37,7 @@ export function producing(broker: () => BrokerUnderTest): void {
     // Without answers, a request that the broker refuses is not sent again in another shape.
     await using producer = new Producer({ bootstrap, acks: 0 })
     const partitions = [0, 1, 2, 3]
-    await admin.listOffsets(partitions.map((partition) => ({ topic: 'wide', partition, at: 'end' })))
+    await admin.listOffsets(partitions.map((partition) => ({ topic: 'wide', partition, at: 'latest' })))
     await Promise.all(
       partitions.map((partition) => producer.send('wide', { partition, value: 'x'.repeat(262_000) })),
     )

@@ -41,7 +41,7 @@ export function threeBrokers(version: Exclude<KafkaVersion, '2.8'>): void {
       rack: 'rack-2',
       dial: notingFetches(fetchedFrom),
     })
-    const messages = consumer.read('near', { from: 'beginning' }).messages()
+    const messages = consumer.read('near', { from: 'earliest' }).messages()
     expect(await messages.next()).toMatchObject({ value: { offset: 0 } })
     expect(fetchedFrom.at(-1)).toBe(kafka.port(2))
     await kafka.kill(2)

@@ -58,7 +58,7 @@ export function transactions(broker: () => BrokerUnderTest): void {
     expect(await read('read_committed')).toBe('abcdef')
     expect(await read('read_uncommitted')).toBe('ab--c-de-fgh')
     const end = async (isolationLevel?: IsolationLevel): Promise<number> =>
-      (await admin.listOffsets([{ topic, partition: 0, at: 'end' }], { isolationLevel }))[0]!.offset
+      (await admin.listOffsets([{ topic, partition: 0, at: 'latest' }], { isolationLevel }))[0]!.offset
     expect((await end('read_uncommitted')) - (await end())).toBe(2)
 
     await using consumer = new Consumer({ bootstrap, group: 'committed-only' })

@@ -9,7 +9,7 @@ export async function valuesOf(
 ): Promise<string[]> {
   await using consumer = new Consumer({ ...options, bootstrap })
   const values: string[] = []
-  for await (const { value } of consumer.read(topic, { from: 'beginning', until: 'end' }))
+  for await (const { value } of consumer.read(topic, { from: 'earliest', until: 'end' }))
     values.push(String(value))
   return values
 }

@@ -78,7 +78,7 @@ function newRun({ surface, broker, admin }: Setting, clients: Client[], seen: Ma
       await admin.createTopics([{ name, partitions, configs }])
       // Kafka names a leader a moment before that leader has its log. This call retries until then.
       await admin.listOffsets(
-        Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at: 'end' })),
+        Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at: 'latest' })),
       )
       return name
     },

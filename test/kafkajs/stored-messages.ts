@@ -21,7 +21,7 @@ export async function storedMessages(broker: Broker, topic: string): Promise<Sto
   })
   const messages: StoredMessage[] = []
   for await (const { partition, key, value, headers, timestamp } of consumer.read(topic, {
-    from: 'beginning',
+    from: 'earliest',
     until: 'end',
   })) {
     messages.push({

@@ -38,7 +38,7 @@ export class Bulk {
   async verify(): Promise<number> {
     await using consumer = new Consumer(this.#login)
     const all = PARTITIONS.map(
-      (partition) => ({ topic: BULK.name, partition, from: 'beginning', until: 'end' }) as const,
+      (partition) => ({ topic: BULK.name, partition, from: 'earliest', until: 'end' }) as const,
     )
     let read = 0
     for await (const { partition, offset, key, value } of consumer.assign(all)) {

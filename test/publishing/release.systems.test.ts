@@ -115,7 +115,7 @@ it('`npx millrace dev` starts a cluster that stores a record', async () => {
     const commands = [
       `npx millrace topic create greetings ${flags} >&2`,
       `echo hello | npx millrace produce greetings ${flags} >&2`,
-      `npx millrace consume greetings --from beginning --exit-at-end ${flags}`,
+      `npx millrace consume greetings --from earliest --exit-at-end ${flags}`,
     ]
     expect((await run('sh', ['-c', commands.join(' && ')], user)).stdout).toContain('hello')
   } finally {

@@ -38,7 +38,7 @@ export async function sendThrottled(
   await Promise.all(values.map((value) => producer.send(topic, { value })))
   // With acks 0 the last record has left long before the broker reads it.
   await using admin = new Admin({ bootstrap })
-  const end = { topic, partition: 0, at: 'end' } as const
+  const end = { topic, partition: 0, at: 'latest' } as const
   const deadline = AbortSignal.timeout(WAIT_MS)
   while ((await admin.listOffsets([end], { signal: deadline }))[0]!.offset < values.length) await delay(50)
 }

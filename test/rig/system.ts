@@ -209,7 +209,7 @@ const kafka: System = {
         // Kafka responds before it leads the partitions, and the light client tries nothing twice.
         await using admin = new Admin({ bootstrap: `127.0.0.1:${kafkaPort}`, wire: 'kafka' })
         await admin.listOffsets(
-          Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at: 'end' })),
+          Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at: 'latest' })),
         )
       },
       stop: async () => {

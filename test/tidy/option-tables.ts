@@ -73,7 +73,7 @@ export function optionsPage(): string {
 
 ${GENERATED}
 
-An option's name ends in its unit, such as \`Ms\` or \`Bytes\`. A \`PositionInput\` is \`'earliest'\`, \`'latest'\`, \`'beginning'\`, \`'end'\`, \`{ offset }\` or \`{ timestamp }\`.
+An option's name ends in its unit, such as \`Ms\` or \`Bytes\`. A \`Position\` is \`'earliest'\`, \`'latest'\`, \`{ offset }\` or \`{ timestamp }\`.
 A run also takes \`from\`, \`signal\` and the callbacks of [\`subscribe\`](#consumersubscribe). A \`Disposal\` is \`'skip'\`, \`'dead-letter'\` or
 \`{ deadLetter: TOPIC }\`, and an \`Item\` is a message. The [API reference](api/README.md) has the other types.
 A pipeline also takes the options of [a run with state](#a-run-with-state), except \`time\`. A stream's \`aggregate\` and \`join\` also take

@@ -22,11 +22,11 @@ const COUNTERS = {
       state.set(counts, (state.get(counts) ?? 0) + 1)
       output.send(numbers(`${group}-out`), { key, value: state.get(counts) })
     }
-    return consumer.transform(numbers(`${group}-in`), count, { stores: [counts], from: 'beginning' })
+    return consumer.transform(numbers(`${group}-in`), count, { stores: [counts], from: 'earliest' })
   },
   aggregate: (consumer: Consumer, group: string) =>
     consumer.aggregate(numbers(`${group}-in`), {
-      ...{ from: 'beginning', by: ({ key }) => key, window: { sizeMs: 1e13 }, emit: 'updates' },
+      ...{ from: 'earliest', by: ({ key }) => key, window: { sizeMs: 1e13 }, emit: 'updates' },
       ...{ initial: () => 0, add: (sum) => sum + 1, to: `${group}-out` },
     }),
   pipeline: (consumer: Consumer, group: string) =>
@@ -40,7 +40,7 @@ const COUNTERS = {
           add: (sum) => sum + 1,
         })
         .to(`${group}-out`),
-      { from: 'beginning' },
+      { from: 'earliest' },
     ),
 }
 
@@ -109,7 +109,7 @@ export class ApplicationRig {
 
   async awaitCounts(group: string, expected: Record<string, number>): Promise<void> {
     const counts = async () => {
-      const read = this.consumer.read(`${group}-out`, { from: 'beginning', until: 'end' })
+      const read = this.consumer.read(`${group}-out`, { from: 'earliest', until: 'end' })
       const results = (await Array.fromAsync(read)).map(({ key, value }) => [
         String(key),
         JSON.parse(String(value)),
@@ -123,10 +123,10 @@ export class ApplicationRig {
   async retry(group: string): Promise<void> {
     await this.send(group, 'a')
     await using consumer = new Consumer({ bootstrap: this.bootstrap, group })
-    consumer.run(`${group}-in`, fail, { from: 'beginning', retry: { attempts: 1, delaysMs: [HOUR_MS] } })
+    consumer.run(`${group}-in`, fail, { from: 'earliest', retry: { attempts: 1, delaysMs: [HOUR_MS] } })
     await until(
       async () =>
-        (await this.cli(`consume retry.${group}.${HOUR_MS} --from beginning --exit-at-end`)).stdout !== '',
+        (await this.cli(`consume retry.${group}.${HOUR_MS} --from earliest --exit-at-end`)).stdout !== '',
       true,
     )
   }
@@ -136,7 +136,7 @@ export class ApplicationRig {
     await this.send(group, 'a')
     {
       await using consumer = new Consumer({ bootstrap: this.bootstrap, group })
-      consumer.work(`${group}-in`, fail, { from: 'beginning', retry: { attempts: 2, backoffMs: HOUR_MS } })
+      consumer.work(`${group}-in`, fail, { from: 'earliest', retry: { attempts: 2, backoffMs: HOUR_MS } })
       await until(() => this.scheduledCount(`retry.${group}.jobs.${group}-in`), 1)
     }
     // A pause that creates its topic waits several seconds for the workers.

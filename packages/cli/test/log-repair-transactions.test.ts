@@ -95,7 +95,7 @@ async function resume(folder: string): Promise<[number, string]> {
   await node.commit()
   await using consumer = new Consumer({ bootstrap: node.bootstrap })
   let values = ''
-  for await (const { value } of consumer.read('orders', { from: 'beginning', until: 'end' }))
+  for await (const { value } of consumer.read('orders', { from: 'earliest', until: 'end' }))
     values += String(value)
   return [topics[0]?.partitions[0]?.committedOffset ?? -1, values]
 }

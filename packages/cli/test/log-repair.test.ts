@@ -51,7 +51,7 @@ async function send(
 async function readOrders(bootstrap: string): Promise<string[]> {
   await using consumer = new Consumer({ bootstrap, ...PATIENT })
   const read: string[] = []
-  for await (const { offset, value } of consumer.read('orders', { from: 'beginning', until: 'end' }))
+  for await (const { offset, value } of consumer.read('orders', { from: 'earliest', until: 'end' }))
     read.push(`${offset}${String(value)}`)
   return read
 }

@@ -66,7 +66,7 @@ describe.each(['native', 'kafka'] as const)('with TLS, on the %s wire', (wire) =
     await Promise.all([0, 1, 2, 3].map((partition) => producer.send(topic, { partition, value })))
     await using consumer = new Consumer(options)
     const received = []
-    for await (const message of consumer.read(topic, { from: 'beginning', until: 'end' }))
+    for await (const message of consumer.read(topic, { from: 'earliest', until: 'end' }))
       received.push(Buffer.compare(message.value as Buffer, value))
     expect(received).toEqual([0, 0, 0, 0])
     expect(proxy.askedNames).toContain('localhost')
@@ -179,7 +179,7 @@ describe('what is wrong with TLS is said at once, and what to do', () => {
       await expect(producer.send(rawTopic('any'), { value: 'x' })).rejects.toMatchObject({ code: 'TLS' })
     } else {
       await using consumer = new Consumer(options)
-      const reading = Array.fromAsync(consumer.read(rawTopic('any'), { from: 'beginning', until: 'end' }))
+      const reading = Array.fromAsync(consumer.read(rawTopic('any'), { from: 'earliest', until: 'end' }))
       await expect(reading).rejects.toMatchObject({ code: 'TLS' })
     }
   })

@@ -29,7 +29,7 @@ export async function transactionalTopic(bootstrap: string, name: string): Promi
 
 /** A producer hears of its commit before the markers are written. */
 export async function whenStableAt(admin: Admin, topic: string, offset: number): Promise<void> {
-  while ((await admin.listOffsets([{ topic, partition: 0, at: 'end' }]))[0]!.offset < offset) continue
+  while ((await admin.listOffsets([{ topic, partition: 0, at: 'latest' }]))[0]!.offset < offset) continue
 }
 
 /** Writes one record in a transaction. @returns a function that commits it, and closes the producer */

@@ -10,13 +10,13 @@ const options = { bootstrap: '127.0.0.1:1' }
 it("another request's calls fail with the remedy", async () => {
   const nextRequest = pretendWorkers()
   const [producer, consumer, admin] = [new Producer(options), new Consumer(options), new Admin(options)]
-  const reader = consumer.read('orders', { from: 'beginning' })
+  const reader = consumer.read('orders', { from: 'earliest' })
   await producer.flush()
   nextRequest()
   const remedy = /requests can't share a client.*await using/
   for (const call of [producer.send('orders', { value: '' }), producer.close(), admin.listTopics()])
     await expect(call).rejects.toThrow(remedy)
-  expect(() => consumer.read('orders', { from: 'beginning' })).toThrow(remedy)
+  expect(() => consumer.read('orders', { from: 'earliest' })).toThrow(remedy)
   expect(() => reader[Symbol.asyncIterator]()).toThrow(remedy)
 })
 

@@ -168,7 +168,8 @@ export class ConsumerCore {
     isBackground = this.#options.isBackground,
   ): GroupMember {
     const offsetReset =
-      this.#explicitOptions.offsetReset ?? (parseGroupStart(plan.subscribe) === 'end' ? 'latest' : 'earliest')
+      this.#explicitOptions.offsetReset ??
+      (parseGroupStart(plan.subscribe) === 'latest' ? 'latest' : 'earliest')
     const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
     const shares = plan.work instanceof LoopWork ? 'batches' : undefined
     const groupMember = new GroupMember({
@@ -288,7 +289,7 @@ export class ConsumerCore {
       cluster,
       group: group.group,
       topics,
-      from: parseGroupStart(options) === 'end' ? 'end' : 'beginning',
+      from: parseGroupStart(options) === 'latest' ? 'latest' : 'earliest',
       process: this.#clientOptions.sharing!.process,
       isPrioritized: (options as WorkOptions).prioritized === true,
       fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },

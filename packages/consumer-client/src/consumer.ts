@@ -9,6 +9,7 @@ import {
   newCursor,
   createReadPlan,
   parsePosition,
+  parseUntil,
   READ_OPTION_NAMES,
   Reader,
   requireSubscribeOptions,
@@ -213,7 +214,7 @@ export class Consumer {
       const { topic, partition, from, until } = assignment
       return newCursor(topic, partition, {
         from: parsePosition('from', from),
-        until: until === undefined ? undefined : parsePosition('until', until),
+        until: parseUntil(until),
       })
     })
     const { key, value } = rawTopic('')

@@ -28,7 +28,7 @@ export async function findDelayRanges(
     return delayMs === null ? [] : partitions.map((_, partition) => ({ topic: name!, partition, delayMs }))
   })
   if (places.length === 0) return []
-  const offsetsAt = (at: 'beginning' | 'end'): ReturnType<typeof listOffsets> =>
+  const offsetsAt = (at: 'earliest' | 'latest'): ReturnType<typeof listOffsets> =>
     listOffsets(
       cluster,
       places.map(({ topic, partition }) => ({ topic, partition, at })),
@@ -36,8 +36,8 @@ export async function findDelayRanges(
     )
   const [commits, starts, ends] = await Promise.all([
     listGroupOffsets(cluster, retryGroup(group), false, scope),
-    offsetsAt('beginning'),
-    offsetsAt('end'),
+    offsetsAt('earliest'),
+    offsetsAt('latest'),
   ])
   const ranges = places.map((place, index) => {
     const commit = commits.find(

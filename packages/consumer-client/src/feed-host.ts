@@ -18,11 +18,11 @@ export function createFeedHost(core: ConsumerCore): FeedHost {
       const scope = cluster.scope({ timeoutMs, signal })
       await cluster.retrying(`look up topic ${topic}`, scope, () => cluster.refresh([topic]))
       const { topicId, partitions } = await cluster.topic(topic, scope)
-      const list = async (at: 'beginning' | 'end'): Promise<number[]> => {
+      const list = async (at: 'earliest' | 'latest'): Promise<number[]> => {
         const queries = partitions.map((_, partition) => ({ topic, partition, at }))
         return (await listOffsets(cluster, queries, scope)).map(({ offset }) => offset)
       }
-      return { topicId, startOffsets: await list('beginning'), endOffsets: await list('end') }
+      return { topicId, startOffsets: await list('earliest'), endOffsets: await list('latest') }
     },
     topicIdOf: (topic) => cluster.metadata.topic(topic)?.topicId,
     follow: (topic, offsets) => core.openReader(planOf(topic, offsets), STRICT),

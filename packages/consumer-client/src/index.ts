@@ -14,7 +14,6 @@ export type {
   PartitionRef,
   PipeOptions,
   Position,
-  PositionInput,
   RawMessage,
   ReaderReset,
   ReaderStatus,

@@ -175,7 +175,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     signal: AbortSignal,
     onCaughtUp: () => void,
   ): Promise<void> {
-    const options = { from: 'beginning', until: 'end', missingTopic: 'wait', signal } as const
+    const options = { from: 'earliest', until: 'end', missingTopic: 'wait', signal } as const
     await using reader = this.#context.open(withTableSerdes(this.#topic), options)
     this.#reader = reader
     for await (const message of reader) this.#applyRecord(message, filling)

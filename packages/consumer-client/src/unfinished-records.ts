@@ -70,8 +70,8 @@ export class UnfinishedRecords {
     const bounds = await listOffsets(
       cluster,
       partitions.flatMap((partition, at) => [
-        { topic, partition, at: 'beginning' as const },
-        { topic, partition, at: 'end' as const, skippedFrom: [unreadFrom[at]!] },
+        { topic, partition, at: 'earliest' as const },
+        { topic, partition, at: 'latest' as const, skippedFrom: [unreadFrom[at]!] },
       ]),
       scope,
       this.#isolationLevel,

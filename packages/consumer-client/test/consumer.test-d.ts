@@ -8,16 +8,16 @@ declare const schema: StandardSchema<{ origin: string }, { origin: string; delay
 it('a message has the types of its topic', async () => {
   const flights = topic('flights', { value: json<{ delay: number }>() })
   expectTypeOf(flights.name).toEqualTypeOf<'flights'>()
-  for await (const message of consumer.read(flights, { from: 'beginning' })) {
+  for await (const message of consumer.read(flights, { from: 'earliest' })) {
     expectTypeOf(message.value).toEqualTypeOf<{ delay: number }>()
     expectTypeOf(message.key).toEqualTypeOf<Buffer | null>()
   }
 })
 
 it('a reader has the output type of its schema, and needs a start', () => {
-  const typed = consumer.read(topic('t', { key: int32(), value: json(schema) }), { from: 'end' })
+  const typed = consumer.read(topic('t', { key: int32(), value: json(schema) }), { from: 'latest' })
   expectTypeOf(typed).toEqualTypeOf<Reader<number, { origin: string; delay: number }>>()
-  expectTypeOf(consumer.read('t', { from: 'end' })).toEqualTypeOf<Reader<Buffer | null, Buffer | null>>()
+  expectTypeOf(consumer.read('t', { from: 'latest' })).toEqualTypeOf<Reader<Buffer | null, Buffer | null>>()
   expectTypeOf(typed.messages()).toEqualTypeOf<
     AsyncIterableIterator<Message<number, { origin: string; delay: number }>>
   >()
@@ -44,5 +44,5 @@ it('a pattern has the types of its serdes, and is only for groups', () => {
     expectTypeOf(key).toEqualTypeOf<Buffer | null>()
   })
   // @ts-expect-error `read` takes topics by name
-  consumer.read(tables, { from: 'end' })
+  consumer.read(tables, { from: 'latest' })
 })

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { FIRST, looping, values, watched } from '../../reader/test/watched-rig.ts'
 
 const flights = topic('flights', { key: string(), value: string() })
-const START = { from: 'beginning' }
+const START = { from: 'earliest' }
 const handler = () => {}
 
 it('a call that cannot work is refused at once, with what is wrong', () =>
@@ -21,7 +21,7 @@ it('a call that cannot work is refused at once, with what is wrong', () =>
       [() => assign({}, { unfinished: 'later' }), /unfinished must be/],
       [() => assign({}, { missingTopic: 'skip' }), /missingTopic must be/],
       [() => assign().seek(0, 'start'), /to must be/],
-      [() => assign().seek(1, 'end'), /does not read flights-1/],
+      [() => assign().seek(1, 'latest'), /does not read flights-1/],
       [() => client.read([], START), /needs a topic/],
       [() => client.read([{}], START), /takes topics by name/],
       [() => client.read('flights', { from: null }), /from must be/],
@@ -82,7 +82,7 @@ it('a closed consumer starts nothing, and its readers refuse to go on', () =>
       () => client.read('flights', START),
       () => client.subscribe('flights'),
       () => client.run('flights', handler),
-      () => reader.seek(0, 'end'),
+      () => reader.seek(0, 'latest'),
     ]
     for (const call of calls) expect(call).toThrow(ClosedError)
     await expect(reader.connect()).rejects.toThrow(ClosedError)
@@ -150,10 +150,10 @@ it("a consumer's close resolves only when its runs have finished their messages 
   }))
 
 it.each([
-  [{}, 'beginning', [2, 3]],
-  [{}, 'end', []],
-  [{ offsetReset: 'earliest' }, 'end', [2, 3]],
-  [{ offsetReset: 'error' }, 'beginning', ['OFFSET_OUT_OF_RANGE']],
+  [{}, 'earliest', [2, 3]],
+  [{}, 'latest', []],
+  [{ offsetReset: 'earliest' }, 'latest', [2, 3]],
+  [{ offsetReset: 'error' }, 'earliest', ['OFFSET_OUT_OF_RANGE']],
 ])('with %j and from: %s, a member with a deleted offset gets %j', (options, from, expected) =>
   watched(async ({ consumer, cluster, until, advance, put, expectWarnings }) => {
     put(values(4))

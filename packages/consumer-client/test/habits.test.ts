@@ -9,7 +9,7 @@ import { inSimulation, orders } from '../../handlers/test/run/run-rig.ts'
 import { startCluster } from '../../testkit/src/index.ts'
 
 const { api } = recordSpans()
-const ALL = { from: 'beginning', until: 'end' }
+const ALL = { from: 'earliest', until: 'end' }
 const ORDER = { key: 'ada', value: 'tea', headers: { tenant: 'north' }, timestamp: 1000 }
 const nothing = () => undefined
 const only = (pattern) => [expect.stringMatching(pattern)]

@@ -1,5 +1,5 @@
-/** Applications describe a consumer with interfaces of their own, for dependency injection. Each has compiled in a release. */
-import type { Consumer, GroupReader, Message, Position, PositionInput } from '@millrace/consumer-client'
+/** Applications describe a consumer with interfaces of their own, for dependency injection. */
+import type { Consumer, GroupReader, Message, Position } from '@millrace/consumer-client'
 import type { Reader, ReadOptions, Run, Topic } from '@millrace/consumer-client'
 import { expectTypeOf, it } from 'vitest'
 
@@ -30,8 +30,9 @@ it('a consumer fits an interface that takes a typed topic', () => {
   }
 })
 
-it('a Position has one name for each end of the log, and options take both', () => {
-  expectTypeOf<Extract<Position, string>>().toEqualTypeOf<'beginning' | 'end'>()
-  expectTypeOf<Position | 'earliest' | 'latest'>().toEqualTypeOf<PositionInput>()
-  consumer.read('orders', { from: 'earliest', until: 'latest' })
+it('a Position has one name for each end of the log, and a reader can also stop at the end', () => {
+  expectTypeOf<Extract<Position, string>>().toEqualTypeOf<'earliest' | 'latest'>()
+  consumer.read('orders', { from: 'earliest', until: 'end' })
+  // @ts-expect-error: `end` is no start.
+  consumer.read('orders', { from: 'end' })
 })

@@ -88,7 +88,7 @@ describe('C1: nothing is skipped in silence', () => {
   it.each(['read', 'subscribe'])('in the unread rest of a batch that %s gave', async (way) => {
     const { cluster, consumer } = await started()
     const reader =
-      way === 'read' ? consumer.read('flights', { from: 'beginning' }) : consumer.subscribe('flights')
+      way === 'read' ? consumer.read('flights', { from: 'earliest' }) : consumer.subscribe('flights')
     const batches = reader.batches()
     for (const { offset } of (await cluster.until(batches.next())).value) if (offset === 3) break
     await batches.return!()
@@ -109,21 +109,21 @@ describe('C1: nothing is skipped in silence', () => {
     })
   })
 
-  it("in a new partition that goes to a new member with from: 'end'", async () => {
+  it("in a new partition that goes to a new member with from: 'latest'", async () => {
     const { rig, cluster, consumer } = await started()
-    reading(consumer.subscribe('flights', { from: 'end' }))
+    reading(consumer.subscribe('flights', { from: 'latest' }))
     await cluster.advance(1000)
     const { partitions } = cluster.topics.get('flights')!
     partitions.push(cluster.createTopic('spare').partitions[0]!)
     fill(cluster, 3, 1)
-    const values = reading(rig.consumer().subscribe('flights', { from: 'end' }))
+    const values = reading(rig.consumer().subscribe('flights', { from: 'latest' }))
     await cluster.advance(10_000)
     expect(values).toEqual(numbers(0, 3))
   })
 
-  it("in a partition that had nothing to commit, with from: 'end' and commits by hand", async () => {
+  it("in a partition that had nothing to commit, with from: 'latest' and commits by hand", async () => {
     const { rig, cluster, consumer } = await started(2)
-    const reader = consumer.subscribe('flights', { from: 'end', commit: 'manual' })
+    const reader = consumer.subscribe('flights', { from: 'latest', commit: 'manual' })
     const next = reader.messages().next()
     await cluster.advance(1000)
     fill(cluster, 1)
@@ -132,9 +132,9 @@ describe('C1: nothing is skipped in silence', () => {
     expect([rig.committed(0), rig.committed(1)]).toEqual([11, 10])
   })
 
-  it("before the first commit by hand, with from: 'end'", async () => {
+  it("before the first commit by hand, with from: 'latest'", async () => {
     const { cluster, consumer, warnings } = await started(2)
-    reading(consumer.subscribe('flights', { from: 'end', commit: 'manual' }))
+    reading(consumer.subscribe('flights', { from: 'latest', commit: 'manual' }))
     await cluster.advance(1000)
     expect(warnings).toEqual([expect.stringContaining('a restart skips')])
   })
@@ -207,7 +207,7 @@ it.each(['commit', 'close'] as const)('C3: %s stores where a seek has gone', asy
   const { rig, cluster, consumer } = await started()
   const reader = consumer.subscribe('flights')
   await cluster.until(reader.connect())
-  reader.seek(first, 'end')
+  reader.seek(first, 'latest')
   await cluster.until(reader[call]())
   expect(rig.committed()).toBe(10)
 })
@@ -236,7 +236,7 @@ it('C4: a member without answers stops, aborts its signal and calls onLost', asy
 
 it('C5: partitions and topics that match get an owner within 10 s, and start at their beginning', async () => {
   const { cluster, consumer } = await started()
-  const values = reading(consumer.subscribe(/^fl/g, { from: 'end' }))
+  const values = reading(consumer.subscribe(/^fl/g, { from: 'latest' }))
   await cluster.advance(2000)
   for (const name of ['floods', 'trips']) cluster.createTopic(name).partitions[0]!.append(batchOf([name]))
   await cluster.advance(10_000)
@@ -273,7 +273,7 @@ describe('C6: every call settles', () => {
     expect(values).toEqual(['7', '8', '9'])
     await cluster.until(reader.close())
     reader.resume([first])
-    reader.seek(first, 'end')
+    reader.seek(first, 'latest')
   })
 })
 
@@ -281,7 +281,7 @@ describe('C7, C8, C9: an outage of minutes', () => {
   it.each(['read', 'subscribe'])('is outlasted by %s, told once, and gives no lag', async (way) => {
     const { cluster, consumer, warnings } = await started()
     const reader =
-      way === 'read' ? consumer.read('flights', { from: 'beginning' }) : consumer.subscribe('flights')
+      way === 'read' ? consumer.read('flights', { from: 'earliest' }) : consumer.subscribe('flights')
     const values = reading(reader)
     await cluster.advance(6000)
     await cluster.killBroker(1)
@@ -312,7 +312,7 @@ describe('C7, C8, C9: an outage of minutes', () => {
 it('C7: a deleted topic stops no other', async () => {
   const { cluster, consumer } = await started()
   cluster.createTopic('trips')
-  const reader = consumer.read(['flights', 'trips'], { from: 'end' })
+  const reader = consumer.read(['flights', 'trips'], { from: 'latest' })
   const values = reading(reader)
   await cluster.advance(1000)
   cluster.topics.delete('trips')
@@ -331,7 +331,7 @@ it("a slow handler's backlog in one partition keeps another waiting for seconds 
   fill(cluster, 20_000)
   const seen: [number[], number[]] = [[], []]
   void (async () => {
-    for await (const { partition, offset } of consumer.read('flights', { from: 'beginning' })) {
+    for await (const { partition, offset } of consumer.read('flights', { from: 'earliest' })) {
       seen[partition]!.push(offset)
       await new Promise<void>((resolve) => cluster.env.timers.after(50, resolve))
     }
@@ -403,7 +403,7 @@ describe('what people reach for', () => {
       value: json(),
     })
     const { value: message } = await cluster.until(
-      consumer.read(counted, { from: 'beginning' }).messages().next(),
+      consumer.read(counted, { from: 'earliest' }).messages().next(),
     )
     expect(message.raw).toEqual({ key: Buffer.from('12345678'), value: Buffer.from('{') })
     expect(JSON.parse(JSON.stringify(message))).toMatchObject({

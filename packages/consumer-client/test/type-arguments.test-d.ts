@@ -15,7 +15,7 @@ declare const consumer: Consumer
 declare const producer: Producer
 const orders = topic('orders', { key: int32(), value: json<Order>() })
 const refunds = topic('refunds', { value: string() })
-const START = { from: 'end' } as const
+const START = { from: 'latest' } as const
 
 it('the key and the value can be explicit', () => {
   consumer.run<number, Order>(orders, (message) =>

@@ -112,7 +112,7 @@ test('a transaction that has been open for long is named, with its start', async
   const topics = [...(await reader.describeTopics(signal)).values()]
   const open = await reader.fetchOpenTransactions(
     topics,
-    await reader.fetchOffsets(topics, 'end', signal),
+    await reader.fetchOffsets(topics, 'latest', signal),
     signal,
   )
   memory.onTransactions(open)
@@ -169,7 +169,7 @@ test.for<StartPoint>([{ kind: 'newest' }, { kind: 'offset', offset: 0 }])(
 test('a group is past the end only above the high watermark, whatever a transaction holds back', async () => {
   const { admin } = clients
   const place = { topic: 'paid', partition: 0 }
-  const [end] = await admin.listOffsets([{ ...place, at: 'end' }], { isolationLevel: 'read_uncommitted' })
+  const [end] = await admin.listOffsets([{ ...place, at: 'latest' }], { isolationLevel: 'read_uncommitted' })
   await admin.alterGroupOffsets('eager', [end!])
   await admin.alterGroupOffsets('lost', [{ ...place, offset: end!.offset + 1 }])
   const watch = new ClusterWatch(clients, { bootstrap: [], isReadOnly: false })

@@ -38,7 +38,7 @@ export class FeedSource {
   /** @throws Rejection for an expired cursor; ClosedError; the errors of a lookup */
   async resolve(start: Start): Promise<ResolvedStart> {
     this.#closing.signal.throwIfAborted()
-    if (start === 'beginning') {
+    if (start === 'earliest') {
       const { startOffsets } = await this.#lookUp()
       return { ...this.#readers!, offsets: startOffsets }
     }

@@ -255,7 +255,7 @@ export class Commits {
     if (!this.isIdle) outbox.isDueOrSetTimer(this.#nextAutoCommitAtMs)
     for (const partition of isAutoCommitDue ? this.#owned.values() : this.#starting) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
-      // Commit the start offset only if the application has called `commit`. With `from: 'end'`, an application that
+      // Commit the start offset only if the application has called `commit`. With `from: 'latest'`, an application that
       // never commits expects to start at the end each time.
       if (this.#wasCommitCalled) partition.requestStartCommit()
       const isStart = partition.mustCommitStart && partition.position >= 0

@@ -1,6 +1,6 @@
 /**
  * Finds out what the group knew before this member started: the topics for which it has offsets, and the summaries that other
- * members have left (`known-topics.ts`). A member with `from: 'end'` uses them to tell which partitions are newly created.
+ * members have left (`known-topics.ts`). A member with `from: 'latest'` uses them to tell which partitions are newly created.
  *
  * Other clients and earlier releases leave no summaries. If the coordinator assigns the partitions, there is also no group leader
  * to mark the new ones, so the member guesses from the offsets. For that, it fetches them before joining if possible. Later, they
@@ -53,12 +53,12 @@ export class EarlierOffsets {
    * partition is probably new if the group has committed offsets for its topic, or for other topics of the same pattern.
    * That is only a guess, so reading then starts a short time in the past, rather than at the beginning of a possibly long log.
    */
-  chooseStart(partition: OwnedPartition): 'beginning' | 'default' | { readonly agoMs: number } {
+  chooseStart(partition: OwnedPartition): 'earliest' | 'default' | { readonly agoMs: number } {
     const { topic, topicId } = partition
     const { config, nowMs } = this.#outbox
     const known = this.#topics
     if (known === null) return 'default'
-    if (this.#summaries.isNewPartition(partition, topicId) || this.#isNewMatch(topic)) return 'beginning'
+    if (this.#summaries.isNewPartition(partition, topicId) || this.#isNewMatch(topic)) return 'earliest'
     if (known.size > 0 && !this.#hasOffsets(topic) && config.warnsOfSkipIn?.(topic))
       this.#outbox.warn(
         'unknown-topic',

@@ -83,12 +83,12 @@ export type MemberEffect =
       readonly partition: TopicPartition
       readonly topicId: Uuid
       /**
-       * Where reading starts. `default`: at the subscription's `from`. `beginning`: for a partition created after subscribing.
+       * Where reading starts. `default`: at the subscription's `from`. `earliest`: for a partition created after subscribing.
        * `agoMs`: that long ago, for a partition that may be new.
        */
       readonly at:
         | 'default'
-        | 'beginning'
+        | 'earliest'
         | { readonly agoMs: number }
         | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
       /** The metadata that was committed with the offset; empty if there is none. */

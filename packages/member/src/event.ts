@@ -69,7 +69,7 @@ export interface TopicState {
 export interface ReadProgress extends TopicPartition {
   /** The offset of the next message to hand out; −1 while it is being looked up. */
   readonly position: number
-  /** The offset at which reading began if the start was `end`; −1 for any other start. */
+  /** The offset at which reading began if the start was `latest`; −1 for any other start. */
   readonly startOffset: number
   /** The first offset of each range that was handed out and is not finished, in any order. */
   readonly unfinished: readonly number[]

@@ -1,5 +1,5 @@
 /**
- * What a member with `from: 'end'` found when it started: each named topic's partition count, and which topics matched its
+ * What a member with `from: 'latest'` found when it started: each named topic's partition count, and which topics matched its
  * pattern. Whatever was created later must be read from its beginning, but a member that starts later can't tell that it is new.
  * So members leave this summary in their commit metadata. In the consumer protocol they also append it to their member id, because
  * a group that waits for its only topic has nothing to commit.

@@ -113,7 +113,7 @@ export class OwnedPartition implements TopicPartition {
   }
 
   /**
-   * Asks to commit the offset at which reading began with `from: 'end'`. Without a commit, the next owner would start
+   * Asks to commit the offset at which reading began with `from: 'latest'`. Without a commit, the next owner would start
    * at a later end of the log, and skip the records in between.
    */
   requestStartCommit(): void {

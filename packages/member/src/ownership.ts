@@ -188,7 +188,7 @@ export class Ownership {
   #isDrained(draining: readonly OwnedPartition[]): boolean {
     const { outbox } = this.#deps
     const { group, maxPollIntervalMs, startsAtEnd } = outbox.config
-    // Wait for the offset of a seek, because the last commit should store it. With `from: 'end'`, also wait for the start offset,
+    // Wait for the offset of a seek, because the last commit should store it. With `from: 'latest'`, also wait for the start offset,
     // because the next owner would start at a later end.
     const seeking = draining.find(
       ({ isSeeking, mustCommitStart, position }) =>

@@ -115,10 +115,10 @@ export class StartOffsets {
     const stored = parseCommitMetadata(committed?.metadata)
     let at: StartPosition
     if (committed === undefined || committed.committedOffset < 0) {
-      at = this.#topics.isNew(partition) ? 'beginning' : this.earlier.chooseStart(partition)
+      at = this.#topics.isNew(partition) ? 'earliest' : this.earlier.chooseStart(partition)
       partition.mustCommitStart = commit === 'processed'
     } else if (isForOtherTopic(stored, this.#topics.clusterId, topicId)) {
-      at = 'beginning'
+      at = 'earliest'
       // The committed offset belongs to an earlier topic with the same name, so overwrite it. Other clients don't check the topic
       // id, and would resume at that offset.
       partition.mustCommitStart = true

@@ -138,7 +138,7 @@ describe('a member', () => {
     ['this topic', 'topic:cluster1:first-topic-id-0000000', { offset: 40, leaderEpoch: 3 }],
     ['another client', 'anything', { offset: 40, leaderEpoch: 3 }],
     ['another cluster', 'topic:cluster2:other-topic-id-0000000', { offset: 40, leaderEpoch: 3 }],
-    ['an earlier topic of the same name', 'topic:cluster1:other-topic-id-0000000', 'beginning'],
+    ['an earlier topic of the same name', 'topic:cluster1:other-topic-id-0000000', 'earliest'],
   ])('knows where to start with an offset of %s', (_, metadata, at) => {
     expect(new Rig({ committedOffset: 40, metadata }).last('start').at).toEqual(at)
   })

@@ -77,23 +77,23 @@ async function listOffsetRanges(
   targets: readonly PartitionQuery[],
   timeoutMs: number,
 ): Promise<[string, PartitionRange][]> {
-  const offsetsAt = (at: 'beginning' | 'end') =>
+  const offsetsAt = (at: 'earliest' | 'latest') =>
     admin.listOffsets(
       targets.map(({ topic, partition, readOffset }) => {
-        const skippedFrom = at === 'end' && readOffset !== undefined ? [readOffset] : undefined
+        const skippedFrom = at === 'latest' && readOffset !== undefined ? [readOffset] : undefined
         return { topic, partition, at, skippedFrom }
       }),
       { timeoutMs },
     )
   // Fetch high watermarks before last stable offsets, or records written in between would look like an open transaction.
   const read = targets.filter(({ readOffset }) => readOffset !== undefined)
-  const queries = read.map(({ topic, partition }) => ({ topic, partition, at: 'end' as const }))
+  const queries = read.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }))
   const written =
     read.length === 0
       ? []
       : await admin.listOffsets(queries, { timeoutMs, isolationLevel: 'read_uncommitted' })
   const highWatermarks = new Map(written.map((found) => [partitionName(found), found.offset]))
-  const [starts, ends] = await Promise.all([offsetsAt('beginning'), offsetsAt('end')])
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')])
   const dueEnds = await listDueEndOffsets(admin, read, timeoutMs)
   return targets.map((target, index) => {
     const { offset: endOffset, skipped } = ends[index]!

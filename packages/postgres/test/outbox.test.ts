@@ -48,7 +48,7 @@ async function setUp(options: Partial<OutboxOptions> = {}, configs: Record<strin
 
 async function readAll(name: string) {
   await using consumer = new Consumer({ ...PATIENT_CLIENT, bootstrap: cluster.bootstrap })
-  return await Array.fromAsync(consumer.read(name, { from: 'beginning', until: 'end' }))
+  return await Array.fromAsync(consumer.read(name, { from: 'earliest', until: 'end' }))
 }
 
 /** A database whose statements go through `intercept`. */

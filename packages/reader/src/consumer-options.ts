@@ -9,7 +9,7 @@ import {
 import type { ClientOptions, IsolationLevel, TracingOptions } from '@millrace/client'
 import type { GroupOptions } from './group/group-options.ts'
 import type { PartitionOffsets } from './start-offsets.ts'
-import type { PositionInput } from './position.ts'
+import type { Position } from './position.ts'
 import type { Unfinished } from './delivery/unfinished.ts'
 
 /** Only `bootstrap` is required; the defaults are for throughput. */
@@ -35,7 +35,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
    * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
    * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'latest'`, else `earliest`.
    */
-  readonly offsetReset?: OffsetReset | 'beginning' | 'end' | undefined
+  readonly offsetReset?: OffsetReset | undefined
   /**
    * `read_committed`, the default, skips records of aborted transactions. It holds back an open transaction's records,
    * and everything after them. `read_uncommitted` delivers everything as soon as it is replicated.
@@ -83,14 +83,14 @@ export interface ReadOptions {
    * Where each partition starts. A time after the last record means the end. Also takes an offset per partition, as
    * `reader.positions` returns them; partitions without one start at their beginning.
    */
-  readonly from: PositionInput | PartitionOffsets
+  readonly from: Position | PartitionOffsets
   /**
    * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
    * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, reading stops at
    * its new end. That can happen to an unreplicated partition with `log.flush.policy=os`. If `until` is an explicit
    * offset, the reader still waits for that offset.
    */
-  readonly until?: PositionInput | undefined
+  readonly until?: Position | 'end' | undefined
   /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
   readonly partitions?: readonly number[] | undefined
   /**
@@ -114,8 +114,8 @@ export type MissingTopic = 'wait' | 'error'
 export interface Assignment {
   readonly topic: string
   readonly partition: number
-  readonly from: PositionInput
-  readonly until?: PositionInput | undefined
+  readonly from: Position
+  readonly until?: Position | 'end' | undefined
 }
 
 const DEFAULTS: ResolvedConsumerOptions = {
@@ -170,8 +170,6 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
 }
 
 function parseOffsetReset(given: ConsumerOptions['offsetReset']): OffsetReset | undefined {
-  if (given === 'beginning') return 'earliest'
-  if (given === 'end') return 'latest'
   if (given === undefined || ['earliest', 'latest', 'error'].includes(given)) return given
   throw new ConfigError(`offsetReset must be 'earliest', 'latest' or 'error', not ${JSON.stringify(given)}`)
 }

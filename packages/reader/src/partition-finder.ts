@@ -59,8 +59,9 @@ export class PartitionFinder {
         this.addCursor(name, partition, wholeTopics!.starts.of(name, partition))
     }
     for (const cursor of this.#cursors.values()) {
-      // If the topic was created during the wait, start at the beginning even for `end`: all its records are new.
-      if (this.#awaitedTopics.has(cursor.topic) && cursor.unresolvedStart === 'end') cursor.seek('beginning')
+      // If the topic was created during the wait, start at the beginning even for `latest`: all its records are new.
+      if (this.#awaitedTopics.has(cursor.topic) && cursor.unresolvedStart === 'latest')
+        cursor.seek('earliest')
       const { partitions } = await cluster.topic(cursor.topic, scope)
       if (cursor.partition < partitions.length) continue
       // The application named a missing partition, as in a seek. Drop its cursor, so that the reader still works for
@@ -91,7 +92,7 @@ export class PartitionFinder {
     for (const topic of wholeTopics.names) {
       const count = metadata.topic(topic)?.partitions.length ?? 0
       if (count === 0 || this.#cursors.get({ topic, partition: count - 1 }) !== undefined) continue
-      for (let partition = 0; partition < count; partition++) this.addCursor(topic, partition, 'beginning')
+      for (let partition = 0; partition < count; partition++) this.addCursor(topic, partition, 'earliest')
     }
   }
 
@@ -101,9 +102,9 @@ export class PartitionFinder {
   }
 
   #startsAtEnd(topic: string): boolean {
-    if (this.#plan.wholeTopics?.starts.of(topic, 0) === 'end') return true
+    if (this.#plan.wholeTopics?.starts.of(topic, 0) === 'latest') return true
     return [...this.#cursors.values()].some(
-      (cursor) => cursor.topic === topic && cursor.unresolvedStart === 'end',
+      (cursor) => cursor.topic === topic && cursor.unresolvedStart === 'latest',
     )
   }
 

@@ -3,18 +3,14 @@ import { ConfigError } from '@millrace/client'
 
 /** A position in a partition: an offset, the first record at or after a timestamp, or the start or end of the log. */
 export type Position =
-  | 'beginning'
-  | 'end'
+  | 'earliest'
+  | 'latest'
   | { readonly offset: number }
   | { readonly timestamp: number | Date }
 
-/** A position as options and `seek` take it. `earliest` and `latest` mean the same as `beginning` and `end`. */
-export type PositionInput = 'earliest' | 'latest' | Position
-
 /** @throws ConfigError */
-export function parsePosition(option: string, position: PositionInput): Position {
-  if (position === 'earliest' || position === 'beginning') return 'beginning'
-  if (position === 'latest' || position === 'end') return 'end'
+export function parsePosition(option: string, position: Position): Position {
+  if (position === 'earliest' || position === 'latest') return position
   if (typeof position === 'object' && position !== null) {
     // If a position has both an offset and a timestamp, as `listOffsets` results do, check the offset: readers use that.
     const isValid =
@@ -28,11 +24,13 @@ export function parsePosition(option: string, position: PositionInput): Position
   throw new ConfigError(`${option} must be ${names}, { offset } or { timestamp }, not ${given}`)
 }
 
+/** Where a reader stops; undefined if it never does. @throws ConfigError */
+export function parseUntil(until: Position | 'end' | undefined): Position | undefined {
+  if (until === undefined) return undefined
+  return until === 'end' ? 'latest' : parsePosition('until', until)
+}
+
 /** Where a group starts in a partition for which it has no offset. @throws ConfigError */
-export function parseGroupStart({
-  from = 'earliest',
-}: {
-  readonly from?: PositionInput | undefined
-}): Position {
+export function parseGroupStart({ from = 'earliest' }: { readonly from?: Position | undefined }): Position {
   return parsePosition('from', from)
 }

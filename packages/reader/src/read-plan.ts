@@ -7,7 +7,7 @@ import { PartitionCursor } from './fetch/partition-cursor.ts'
 import type { FetcherOptions } from './fetch/fetcher-options.ts'
 import type { PartitionSource } from './partition-source.ts'
 import type { WaitTimeout } from './wait-timeout.ts'
-import { type Position, parsePosition } from './position.ts'
+import { type Position, parseUntil } from './position.ts'
 import { type StartPositions, parseStartPositions } from './start-offsets.ts'
 import { serdesByTopic } from './subscription.ts'
 import type { OneOrMore } from './subscription.ts'
@@ -58,7 +58,7 @@ export function createReadPlan<Key, Value>(
   checkUnfinishedOption(unfinished)
   const serdes = serdesByTopic('read', topics)
   const names = [...serdes.keys()]
-  const until = givenUntil === undefined ? undefined : parsePosition('until', givenUntil)
+  const until = parseUntil(givenUntil)
   const starts = parseStartPositions(from, names)
   if (partitions !== undefined && names.length > 1)
     throw new ConfigError('the option partitions needs a single topic: use assign for partitions of several')

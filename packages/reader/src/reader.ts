@@ -10,7 +10,7 @@ import {
 } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { ResolvedConsumerOptions } from './consumer-options.ts'
-import type { PositionInput } from './position.ts'
+import type { Position } from './position.ts'
 import { parsePosition } from './position.ts'
 import { Delivery } from './delivery/delivery.ts'
 import { batchIterator, transferIterator, messageIterator } from './delivery/iterators.ts'
@@ -280,7 +280,7 @@ export class Reader<
   }
 
   /** Continues from another position, and drops the partition's prefetched records. */
-  seek(partition: PartitionRef, to: PositionInput): void {
+  seek(partition: PartitionRef, to: Position): void {
     const position = parsePosition('to', to)
     const isInGroup = this.#plan.source !== undefined
     if (!isInGroup) this.#requireOpen()
@@ -464,7 +464,7 @@ export class Reader<
     }
     // A rebalance changes many partitions at once. Handle them in one microtask, so that they share fetch requests.
     const scheduleUpdate = oncePerMicrotask(() => this.#onPartitionsChanged())
-    // With `from: 'end'`, the start offsets are committed even if the application is not iterating yet.
+    // With `from: 'latest'`, the start offsets are committed even if the application is not iterating yet.
     const lookUpStarts = oncePerMicrotask(() => this.#fetcher.resolveSeekOffsets())
     return {
       inProgress: this.#inProgress,

@@ -1,7 +1,7 @@
 /** Resolves where each partition starts, including a `from` with saved offsets per partition. Pure. */
 import { ConfigError, partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { Position, PositionInput } from './position.ts'
+import type { Position } from './position.ts'
 import { parsePosition } from './position.ts'
 
 /** Offset of the next record to read of a partition. */
@@ -23,7 +23,7 @@ export interface StartPositions {
 
 /** @throws ConfigError for an entry that names no partition of these topics, or no valid offset */
 export function parseStartPositions(
-  from: PositionInput | PartitionOffsets,
+  from: Position | PartitionOffsets,
   topics: readonly string[],
 ): StartPositions {
   if (typeof from !== 'object' || from === null || !(Symbol.iterator in from)) {
@@ -46,7 +46,7 @@ export function parseStartPositions(
     offsets.set(partitionName({ topic: name, partition }), { offset })
   }
   // A partition without a saved offset has not been read yet, so it starts at the beginning.
-  return { named, of: (topic, partition) => offsets.get(partitionName({ topic, partition })) ?? 'beginning' }
+  return { named, of: (topic, partition) => offsets.get(partitionName({ topic, partition })) ?? 'earliest' }
 }
 
 function asPartitionOffset(entry: readonly [number, number] | PartitionOffset): PartitionOffset {

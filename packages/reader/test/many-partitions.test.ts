@@ -26,7 +26,7 @@ it.each(['read', 'subscribe', 'run'] as const)(
     const all = Promise.withResolvers<unknown>()
     let count = 0
     if (kind === 'run') consumer.run('flights', () => void (++count === 10 * PARTITIONS && all.resolve(null)))
-    else all.resolve(take(consumer[kind]('flights', { from: 'beginning' }).messages(), 10 * PARTITIONS))
+    else all.resolve(take(consumer[kind]('flights', { from: 'earliest' }).messages(), 10 * PARTITIONS))
     await rig.cluster.until(all.promise)
     expect(checks.mock.calls.length / PARTITIONS).toBeLessThan(20)
     await rig.cluster.until(consumer.close())
@@ -51,7 +51,7 @@ it('a backlog in a few partitions is fetched without naming the others each time
   const { cluster } = rig
   fill(cluster, 300, 7)
   const consumer = rig.consumer({ partitionMaxBytes: 1 })
-  await cluster.until(take(consumer.read('flights', { from: 'beginning' }).messages(), 300))
+  await cluster.until(take(consumer.read('flights', { from: 'earliest' }).messages(), 300))
   const sizes = cluster.requests('Fetch').map(({ topics }) => topics[0]!.partitions.length)
   expect(sizes.length).toBeGreaterThanOrEqual(30)
   expect(sizes.filter((size) => size > 1).length).toBeLessThan(5)
@@ -104,7 +104,7 @@ it('a lookup that times out is split into a few, not into one for each partition
     return new Promise((resolve) => cluster.env.timers.after(4500, () => resolve({ topics: [] })))
   })
   const consumer = rig.consumer()
-  await cluster.until(consumer.read('flights', { from: 'end' }).connect())
+  await cluster.until(consumer.read('flights', { from: 'latest' }).connect())
   expect(cluster.requests('ListOffsets')).toHaveLength(17)
   await cluster.until(consumer.close())
 })

@@ -6,7 +6,7 @@ import { recordSpans } from '../../../test/rig/recorded-spans.ts'
 import { batch, range, values, watched } from './watched-rig.ts'
 
 const { api, exporter } = recordSpans()
-const ALL = { from: 'beginning', until: 'end' }
+const ALL = { from: 'earliest', until: 'end' }
 
 it('a header is found by its key, and a null value differs from a missing header', () =>
   watched(async ({ consumer, put, until }) => {

@@ -78,7 +78,7 @@ class Application {
         const { partition, offset } = error
         if (offset >= this.#start(partition) && offset <= this.#end(partition))
           this.problems.push(String(error))
-        this.#reader.seek(partition, 'beginning')
+        this.#reader.seek(partition, 'earliest')
       })
       .finally(() => (this.#isWaiting = false))
   }
@@ -106,10 +106,10 @@ class Application {
     const end = this.#end(partition)
     const kind = this.#rng.below(4)
     if (kind === 0) {
-      this.#reader.seek(partition, 'beginning')
+      this.#reader.seek(partition, 'earliest')
       this.#next[partition] = this.#start(partition)
     } else if (kind === 1) {
-      this.#reader.seek(partition, 'end')
+      this.#reader.seek(partition, 'latest')
       this.#next[partition] = null
     } else {
       const start = this.#start(partition)
@@ -191,7 +191,7 @@ async function run(seed: number): Promise<void> {
   const { cluster, consumer } = await readerRig(options, { partitions: PARTITIONS, brokers: BROKERS })
   cluster.nativeWire = rng.below(2) * NATIVE_WIRE_VERSION
   cluster.hasFetchSessions = rng.below(4) > 0
-  const application = new Application(cluster, rng, consumer.read('flights', { from: 'beginning' }))
+  const application = new Application(cluster, rng, consumer.read('flights', { from: 'earliest' }))
   const append = (): void => {
     const log = cluster.partition('flights', rng.below(PARTITIONS))
     const from = log.endOffset

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest'
 import { FIRST, looping, SECOND, values, watched } from './watched-rig.ts'
 
-const START = { from: 'beginning' }
+const START = { from: 'earliest' }
 
 it('a missing topic shows in the status until it exists, and none of its records is skipped', () =>
   watched(async ({ consumer, cluster, put, advance, now, expectWarnings }) => {
     const reader = consumer({ unknownTopicTimeoutMs: 500, retryBackoffMs: 100 }).read('trips', {
-      from: 'end',
+      from: 'latest',
     })
     const [seen, since] = [looping(reader), now()]
     await advance(7000)
@@ -20,14 +20,14 @@ it('a missing topic shows in the status until it exists, and none of its records
     expect([seen, reader.status().waiting]).toEqual([[0, 1], []])
   }))
 
-it("a topic that one broker does not know yet keeps its old records from a reader from 'end'", () =>
+it("a topic that one broker does not know yet keeps its old records from a reader from 'latest'", () =>
   watched(async ({ consumer, cluster, put, advance }) => {
     put(values(2))
     const known = cluster.topics.get('flights')
     cluster.topics.delete('flights')
     let asked = 0
     cluster.intercept('Metadata', () => void (++asked === 2 && cluster.topics.set('flights', known)))
-    const seen = looping(consumer().read('flights', { from: 'end' }))
+    const seen = looping(consumer().read('flights', { from: 'latest' }))
     await advance(1000)
     put(['new'])
     await advance(0)

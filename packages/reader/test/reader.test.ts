@@ -57,7 +57,7 @@ describe('an offset for each partition', () => {
 
   it('is what a reader says of itself, for several topics, and after JSON', async () => {
     const { cluster, consumer, places } = await twoTopics()
-    const reader = consumer.read(['flights', 'trips'], { from: 'beginning' })
+    const reader = consumer.read(['flights', 'trips'], { from: 'earliest' })
     const iterator = reader.messages()
     const read = new Set<string>()
     for (let count = 0; count < 33; count++) {
@@ -71,7 +71,7 @@ describe('an offset for each partition', () => {
     }
     await cluster.until(again())
     expect(read.size).toBe(70)
-    expect(await cluster.until(places(consumer.read('trips', { from: 'beginning', until: 'end' })))).toEqual({
+    expect(await cluster.until(places(consumer.read('trips', { from: 'earliest', until: 'end' })))).toEqual({
       'trips-0': 0,
     })
   })
@@ -94,7 +94,7 @@ describe('reading', () => {
   it('delivers everything in order and ends at the end as it was', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 35)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const first = await cluster.until(take(reader.messages(), 5))
     fill(cluster, 10)
     const rest = await cluster.until(all(reader))
@@ -119,7 +119,7 @@ describe('reading', () => {
         })
       const timers = { ...env.timers, endOfTurn }
       const consumer = new Consumer({ bootstrap: cluster.bootstrap, env: { ...env, clock, timers } })
-      const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+      const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
       let longestTurnMs = 0
       const work = async (): Promise<void> => {
         for await (const { partition } of kind === 'messages' ? reader : reader.batches()) {
@@ -137,7 +137,7 @@ describe('reading', () => {
   it('ends where the log ends now, when it has lost the end that was to be read up to', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 30)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     let isFirst = true
     cluster.intercept('Fetch', () => {
       if (isFirst) cluster.partition('flights').batches.splice(2)
@@ -151,7 +151,7 @@ describe('reading', () => {
   it('waits for an end that it was given as a number', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 20)
-    const reading = all(consumer.read('flights', { from: 'beginning', until: { offset: 30 } }))
+    const reading = all(consumer.read('flights', { from: 'earliest', until: { offset: 30 } }))
     await cluster.advance(2000)
     fill(cluster, 20)
     expect(await cluster.until(reading)).toHaveLength(30)
@@ -160,7 +160,7 @@ describe('reading', () => {
   it('reports an end that was lost together with what was read already', async () => {
     const { cluster, consumer } = await readerRig({ partitionMaxBytes: 1 })
     fill(cluster, 40)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     let fetches = 0
     cluster.intercept('Fetch', () => {
       fetches += 1
@@ -178,9 +178,7 @@ describe('reading', () => {
 
   it('ends at once where there is nothing', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 3 })
-    expect(await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))).toEqual(
-      [],
-    )
+    expect(await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))).toEqual([])
   })
 
   it.each([0, NATIVE_WIRE_VERSION])(
@@ -190,7 +188,7 @@ describe('reading', () => {
       cluster.nativeWire = nativeWire
       fill(cluster, 20, 0)
       fill(cluster, 20, 1)
-      const values = await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+      const values = await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
       expect(values.toSorted()).toEqual([...numbers(0, 20), ...numbers(0, 20)].toSorted())
       await cluster.until(consumer.close())
     },
@@ -198,7 +196,7 @@ describe('reading', () => {
 
   it('waits for what is produced later', async () => {
     const { cluster, consumer } = await readerRig()
-    const iterator = consumer.read('flights', { from: 'end' }).messages()
+    const iterator = consumer.read('flights', { from: 'latest' }).messages()
     const next = take(iterator, 2)
     await cluster.advance(5_000)
     cluster.partition('flights').append(batchOf(['a']))
@@ -213,7 +211,7 @@ describe('reading', () => {
     [{ timestamp: 23 }, 23],
     [{ timestamp: new Date(29) }, 29],
     [{ timestamp: -1 }, 0],
-    ['beginning', 0],
+    ['earliest', 0],
   ] as const)('starts at %j, in the middle of a batch if need be', async (from, first) => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 40)
@@ -236,7 +234,7 @@ describe('reading', () => {
   it.each([[{ offset: 17 }], [{ timestamp: 17 }]])('stops before %j', async (until) => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 40)
-    const reader = consumer.read('flights', { from: 'beginning', until })
+    const reader = consumer.read('flights', { from: 'earliest', until })
     expect(await cluster.until(all(reader))).toEqual(numbers(0, 17))
     expect(reader.position(0)).toBe(17)
   })
@@ -270,7 +268,7 @@ describe('reading', () => {
     log.append(batchOf(['marker'], { isControl: true }))
     log.append(batchOf(['2']))
     log.append(batchOf(['marker'], { isControl: true }))
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     expect(await cluster.until(all(reader))).toEqual(['0', '2'])
     expect(reader.position(0)).toBe(4)
   })
@@ -282,7 +280,7 @@ describe('reading', () => {
     cluster.partition('other').append(batchOf(['x', 'y']))
     const reader = consumer.assign([
       { topic: 'flights', partition: 1, from: { offset: 18 }, until: 'end' },
-      { topic: 'other', partition: 0, from: 'beginning', until: 'end' },
+      { topic: 'other', partition: 0, from: 'earliest', until: 'end' },
     ])
     expect((await cluster.until(all(reader))).toSorted()).toEqual(['18', '19', 'x', 'y'])
     expect(() => reader.position(1)).toThrow('several topics')
@@ -291,7 +289,7 @@ describe('reading', () => {
 
   it('takes in partitions that are added to the topic', async () => {
     const { cluster, consumer } = await readerRig({ metadataMaxAgeMs: 1000 })
-    const next = take(consumer.read('flights', { from: 'end' }).messages(), 1)
+    const next = take(consumer.read('flights', { from: 'latest' }).messages(), 1)
     await cluster.advance(2_000)
     const added = cluster.createTopic('scratch').partitions[0]!
     cluster.topics.get('flights')!.partitions.push(added)
@@ -305,11 +303,11 @@ describe('reading', () => {
     ['a partition by number', [1]],
   ])('knows partitions that were added since the consumer read last: %s', async (_what, partitions) => {
     const { cluster, consumer } = await readerRig()
-    await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+    await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
     const added = cluster.createTopic('scratch').partitions[0]!
     cluster.topics.get('flights')!.partitions.push(added)
     added.append(batchOf(['new']))
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end', partitions })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end', partitions })
     expect(await cluster.until(all(reader))).toEqual(['new'])
   })
 
@@ -321,7 +319,7 @@ describe('reading', () => {
       partitionMaxBytes: 890,
     })
     fill(cluster, 10)
-    await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+    await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
     const [request] = cluster.requests('Fetch')
     expect(request).toMatchObject({ minBytes: 7, maxWaitMs: 123, maxBytes: 4567 })
     expect(request!.topics[0]!.partitions[0]).toMatchObject({ partitionMaxBytes: 890, currentLeaderEpoch: 0 })
@@ -354,7 +352,7 @@ describe('batches', () => {
   it('and messages can be read in turns', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 30)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     expect(await cluster.until(take(reader.messages(), 3))).toEqual(numbers(0, 3))
     const { value: batch } = await cluster.until(reader.batches().next())
     expect(batch!.firstOffset).toBe(3)
@@ -373,7 +371,7 @@ describe('messages', () => {
     const flights = topic('flights', { value: json<{ delay: number }>() })
     const seen: unknown[] = []
     const read = async (): Promise<void> => {
-      for await (const message of consumer.read(flights, { from: 'beginning', until: 'end' })) {
+      for await (const message of consumer.read(flights, { from: 'earliest', until: 'end' })) {
         const { offset, timestamp, partition, key, value, headers } = message
         seen.push({
           offset,
@@ -408,7 +406,7 @@ describe('messages', () => {
     const flights = topic('flights', { key: string(), value: json() })
     const values: unknown[] = []
     const read = async (): Promise<void> => {
-      for await (const message of consumer.read(flights, { from: 'beginning', until: 'end' })) {
+      for await (const message of consumer.read(flights, { from: 'earliest', until: 'end' })) {
         try {
           values.push(message.value)
         } catch (error) {
@@ -427,7 +425,7 @@ describe('iteration', () => {
   it('goes on where the last loop was left, inside a batch too', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 25)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const some = async (): Promise<string[]> => {
       const values: string[] = []
       for await (const { value } of reader) {
@@ -445,7 +443,7 @@ describe('iteration', () => {
   it('asks brokers for nothing while nobody iterates', async () => {
     const { cluster, consumer } = await readerRig({ maxWaitMs: 100 })
     fill(cluster, 10)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const iterator = reader.messages()
     await cluster.until(take(iterator, 10))
     await iterator.return!()
@@ -459,7 +457,7 @@ describe('iteration', () => {
   it('asks brokers for nothing when the loop was left before the partitions were known', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     const next = iterator.next()
     await iterator.return!()
     expect(await cluster.until(next)).toMatchObject({ done: true })
@@ -472,9 +470,9 @@ describe('iteration', () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 20)
     const { signal } = new AbortController()
-    const left = consumer.read('flights', { from: 'beginning', signal })
+    const left = consumer.read('flights', { from: 'earliest', signal })
     for (let round = 0; round < 5; round++) {
-      const reader = consumer.read('flights', { from: 'beginning', until: 'end', signal })
+      const reader = consumer.read('flights', { from: 'earliest', until: 'end', signal })
       expect(await cluster.until(all(reader))).toEqual(numbers(0, 20))
       const iterator = left.messages()
       expect(await cluster.until(take(iterator, 2))).toEqual(numbers(2 * round, 2 * round + 2))
@@ -490,7 +488,7 @@ describe('iteration', () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 10)
     cluster.intercept('Fetch', () => 'drop')
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const next = take(reader.messages(), 1)
     await cluster.advance(100)
     await reader.messages().return!()
@@ -501,7 +499,7 @@ describe('iteration', () => {
 
   it('answers requests for more in the order in which they were made', async () => {
     const { cluster, consumer } = await readerRig()
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     const nexts = Promise.all([1, 2, 3].map(() => iterator.next()))
     await cluster.advance(10)
     fill(cluster, 10)
@@ -521,7 +519,7 @@ describe('iteration', () => {
       turns++
       if (isReading) cluster.env.timers.endOfTurn(count)
     }
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     await cluster.until(take(reader.messages(), 1))
     cluster.env.timers.endOfTurn(count)
     await cluster.until(all(reader).finally(() => (isReading = false)))
@@ -532,12 +530,12 @@ describe('iteration', () => {
     for (const what of ['reader', 'consumer'] as const) {
       const { cluster, consumer } = await readerRig()
       fill(cluster, 30)
-      const reader = consumer.read('flights', { from: 'beginning' })
+      const reader = consumer.read('flights', { from: 'earliest' })
       const iterator = reader.messages()
       expect(await cluster.until(take(iterator, 3))).toEqual(numbers(0, 3))
       await (what === 'reader' ? reader : consumer).close()
       expect(await cluster.until(iterator.next())).toEqual({ done: true, value: undefined })
-      expect(() => reader.seek(0, 'end')).toThrow('the reader is closed')
+      expect(() => reader.seek(0, 'latest')).toThrow('the reader is closed')
       await cluster.until(consumer.close())
       // What the fake brokers had parked.
       await cluster.advance(2_000)
@@ -550,7 +548,7 @@ describe('iteration', () => {
     async (what) => {
       const { cluster, consumer } = await readerRig()
       cluster.intercept('Metadata', () => 'ignore')
-      const reader = consumer.read('flights', { from: 'beginning' })
+      const reader = consumer.read('flights', { from: 'earliest' })
       const reading = all(reader)
       await cluster.advance(100)
       await (what === 'reader' ? reader : consumer).close()
@@ -562,7 +560,7 @@ describe('iteration', () => {
   it('throws the reason when it is aborted while it waits', async () => {
     const { cluster, consumer } = await readerRig()
     const controller = new AbortController()
-    const reader = consumer.read('flights', { from: 'beginning', signal: controller.signal })
+    const reader = consumer.read('flights', { from: 'earliest', signal: controller.signal })
     const rejected = expect(all(reader)).rejects.toBe('enough')
     await cluster.advance(100)
     // Another loop that ends is no reason to miss it.
@@ -579,13 +577,13 @@ describe('seek, pause, position and lag', () => {
   it('a seek drops what was fetched, in the middle of a batch too', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 50)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const iterator = reader.messages()
     await cluster.until(take(iterator, 3))
     reader.seek(0, { offset: 42 })
     expect(reader.position(0)).toBe(42)
     expect(await cluster.until(take(iterator, 100))).toEqual(numbers(42, 50))
-    reader.seek(0, 'beginning')
+    reader.seek(0, 'earliest')
     expect(reader.position(0)).toBeNull()
     expect(await cluster.until(take(reader.messages(), 2))).toEqual(['0', '1'])
     reader.seek(0, { timestamp: 48 })
@@ -595,7 +593,7 @@ describe('seek, pause, position and lag', () => {
   it('a seek before the first message overrules the start', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     fill(cluster, 20, 1)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     reader.seek(1, { offset: 15 })
     expect(await cluster.until(all(reader))).toEqual(numbers(15, 20))
   })
@@ -603,7 +601,7 @@ describe('seek, pause, position and lag', () => {
   it('a seek before the first message to a partition that the topic lacks fails once', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     for (const partition of [0, 1]) fill(cluster, 10, partition)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     reader.seek(7, { offset: 3 })
     await expect(cluster.until(all(reader))).rejects.toThrow(
       'topic flights has no partition 7: it has 0 to 1',
@@ -615,7 +613,7 @@ describe('seek, pause, position and lag', () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     fill(cluster, 20, 0)
     fill(cluster, 50, 1)
-    const reader = consumer.read('flights', { from: 'end' })
+    const reader = consumer.read('flights', { from: 'latest' })
     await cluster.until(reader.connect())
     const next = take(reader.messages(), 1)
     reader.seek(0, { offset: 3 })
@@ -625,7 +623,7 @@ describe('seek, pause, position and lag', () => {
 
   it('an answer to a question from before the seek is ignored', async () => {
     const { cluster, consumer } = await readerRig()
-    const reader = consumer.read('flights', { from: 'end' })
+    const reader = consumer.read('flights', { from: 'latest' })
     const next = take(reader.messages(), 1)
     await cluster.advance(50)
     fill(cluster, 20)
@@ -638,7 +636,7 @@ describe('seek, pause, position and lag', () => {
     const { cluster, consumer } = await readerRig({ maxWaitMs: 60_000 })
     cluster.nativeWire = NATIVE_WIRE_VERSION
     fill(cluster, 20)
-    const reader = consumer.read('flights', { from: 'end' })
+    const reader = consumer.read('flights', { from: 'latest' })
     const next = take(reader.messages(), 1)
     await cluster.advance(1_000)
     reader.seek(0, { offset: 13 })
@@ -665,7 +663,7 @@ describe('seek, pause, position and lag', () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     fill(cluster, 30, 0)
     cluster.partition('flights', 1).append(batchOf(['a', 'b', 'c']))
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const iterator = reader.messages()
     await cluster.until(reader.connect())
     reader.pause([0])
@@ -682,7 +680,7 @@ describe('seek, pause, position and lag', () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 4 })
     cluster.nativeWire = NATIVE_WIRE_VERSION
     cluster.hasFetchSessions = false
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const next = take(reader.messages(), 1)
     await cluster.advance(100)
     reader.pause()
@@ -698,7 +696,7 @@ describe('seek, pause, position and lag', () => {
   it('a pause before the partitions are known holds for all of them', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     fill(cluster, 10, 1)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     reader.pause()
     const next = take(reader.messages(), 10)
     await cluster.advance(1_000)
@@ -711,7 +709,7 @@ describe('seek, pause, position and lag', () => {
   it('a pause while an error is still to be told leaves the partition readable', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 20)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     expect(await cluster.until(take(reader.messages(), 1))).toEqual(['0'])
     cluster.partition('flights').logStartOffset = 30
     cluster.partition('flights').notify()
@@ -726,7 +724,7 @@ describe('seek, pause, position and lag', () => {
   it('a pause in the middle of a batch keeps the position', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 20)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const iterator = reader.messages()
     await cluster.until(take(iterator, 4))
     reader.pause()
@@ -740,7 +738,7 @@ describe('seek, pause, position and lag', () => {
   it('position and lag are unknown at first, then exact', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     fill(cluster, 20, 0)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     expect([reader.lag(), reader.partitions]).toEqual([null, []])
     await cluster.until(take(reader.messages(), 6))
     await cluster.rest()
@@ -765,7 +763,7 @@ describe('memory', () => {
       for (let batch = 0; batch < 50; batch++)
         cluster.partition('flights', partition).append(batchOf([value]))
     }
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const iterator = reader.messages()
     await cluster.until(take(iterator, 1))
     await cluster.advance(1_000)
@@ -778,7 +776,7 @@ describe('memory', () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 20, brokers: 20 })
     for (let partition = 0; partition < 20; partition++)
       cluster.moveLeader('flights', partition, partition + 1)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     const values = numbers(0, 20).toReversed()
     for (const value of values) {
       const next = take(iterator, 1)
@@ -793,7 +791,7 @@ describe('memory', () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 20, brokers: 20 })
     for (let partition = 0; partition < 20; partition++)
       cluster.moveLeader('flights', partition, partition + 1)
-    const next = take(consumer.read('flights', { from: 'beginning' }).messages(), 1)
+    const next = take(consumer.read('flights', { from: 'earliest' }).messages(), 1)
     await cluster.advance(10)
     cluster.partition('flights', 19).append(batchOf(['x']))
     expect(await cluster.until(next, 10)).toEqual(['x'])
@@ -807,7 +805,7 @@ describe('memory', () => {
     )
     for (let partition = 0; partition < 16; partition++)
       cluster.moveLeader('flights', partition, partition + 1)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const iterator = reader.batches()
     const first = iterator.next()
     await cluster.advance(100)
@@ -830,7 +828,7 @@ describe('memory', () => {
     const seen = new Set<number>()
     const read = async (): Promise<void> => {
       let count = 0
-      for await (const { partition } of consumer.read('flights', { from: 'beginning' })) {
+      for await (const { partition } of consumer.read('flights', { from: 'earliest' })) {
         seen.add(partition)
         if (++count === 200) break
       }
@@ -852,7 +850,7 @@ describe('memory', () => {
       const answer = answerRequest(cluster, 1, { api: 'Fetch', body } as never, context)
       return new Promise((resolve) => cluster.world.timers.after(10, () => resolve(answer)))
     })
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const iterator = reader.batches()
     await cluster.until(iterator.next())
     reader.pause([2, 3])
@@ -875,7 +873,7 @@ describe('memory', () => {
     cluster.partition('flights').append(batchOf(['x'.repeat(100_000)]))
     cluster.partition('flights').append(batchOf(['y']))
     expect(
-      (await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))).map(
+      (await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))).map(
         ({ length }) => length,
       ),
     ).toEqual([100_000, 1])
@@ -884,7 +882,7 @@ describe('memory', () => {
   it('a compressed batch that unpacks to too much is refused', async () => {
     const { cluster, consumer } = await readerRig({ decompressedBytesMax: 10_000 })
     cluster.partition('flights').append(batchOf(['x'.repeat(20_000)], { compression: 'zstd' }))
-    const read = cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+    const read = cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
     await expect(read).rejects.toBeInstanceOf(CorruptBatchError)
     await expect(read).rejects.toThrow('raise decompressedBytesMax')
   })
@@ -911,7 +909,7 @@ describe('failures', () => {
   it('of a leader that has moved make the reader follow it', async () => {
     const { cluster, consumer } = await readerRig({}, { brokers: 2 })
     fill(cluster, 20)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     expect(await cluster.until(take(iterator, 20))).toEqual(numbers(0, 20))
     const next = take(iterator, 1)
     await cluster.advance(100)
@@ -926,7 +924,7 @@ describe('failures', () => {
   it('of a leader to hear that it was replaced keep a reader from what is new for seconds, not for ever', async () => {
     const { cluster, consumer } = await readerRig({}, { brokers: 3 })
     fill(cluster, 10)
-    const messages = consumer.read('flights', { from: 'beginning' }).messages()
+    const messages = consumer.read('flights', { from: 'earliest' }).messages()
     expect(await cluster.until(take(messages, 10))).toEqual(numbers(0, 10))
     // Cut off from the others, but not from clients: it goes on as before.
     const { topicId } = cluster.topics.get('flights')!
@@ -950,7 +948,7 @@ describe('failures', () => {
     const options = { retryBackoffMs: 3000, retryBackoffMaxMs: 3000, metadataMaxAgeMs: 1_000_000 }
     const { cluster, consumer } = await readerRig(options, { brokers: 2 })
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     await cluster.until(take(iterator, 10))
     const next = take(iterator, 1)
     // Metadata is not asked for more often than that.
@@ -964,7 +962,7 @@ describe('failures', () => {
   it('are tried again as soon as there is a leader, however long there was none', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     await cluster.until(take(iterator, 10))
     const next = take(iterator, 1)
     cluster.moveLeader('flights', 0, -1)
@@ -980,14 +978,14 @@ describe('failures', () => {
     fill(cluster, 200)
     let calls = 0
     cluster.intercept('Fetch', () => (++calls % 3 === 0 ? 'drop' : undefined))
-    expect(await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))).toEqual(
+    expect(await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))).toEqual(
       numbers(0, 200),
     )
   })
 
   it('from before a long break count for nothing after it', async () => {
     const { cluster, consumer } = await readerRig()
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     let drops = 0
     cluster.intercept('Fetch', () => (drops-- > 0 ? 'drop' : undefined))
     const failOnce = async (): Promise<void> => {
@@ -1014,7 +1012,7 @@ describe('failures', () => {
   it('that last are reported after what came before them, and reading can be tried again', async () => {
     const { cluster, consumer } = await readerRig({ apiTimeoutMs: 2_000 })
     fill(cluster, 10)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     const iterator = reader.messages()
     await cluster.until(take(iterator, 10))
     cluster.intercept('Fetch', () => 'drop')
@@ -1053,7 +1051,7 @@ describe('failures', () => {
   it('of an offset that is gone lose nothing that was fetched before', async () => {
     const { cluster, consumer } = await readerRig({ offsetReset: 'earliest' })
     fill(cluster, 30)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     expect(await cluster.until(take(reader.messages(), 1))).toEqual(['0'])
     const log = cluster.partition('flights')
     log.batches.splice(0)
@@ -1087,7 +1085,7 @@ describe('failures', () => {
       isFirst = false
       return undefined
     })
-    const values = await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+    const values = await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
     expect(values).toEqual(numbers(7, 20))
   })
 
@@ -1096,7 +1094,7 @@ describe('failures', () => {
     fill(cluster, 30)
     const broken = cluster.partition('flights').batches[1]!.bytes
     broken[broken.length - 1]! ^= 1
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const values: string[] = []
     const read = async (): Promise<void> => {
       for await (const { value } of reader) values.push(value!.toString())
@@ -1124,7 +1122,7 @@ describe('failures', () => {
     // A compression that this version does not know, as after an upgrade of the producers.
     bytes.writeInt16BE(5, 21)
     bytes.writeUInt32BE(new RecordBatchView(bytes).computeCrc(), 17)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     const first = await cluster.until(take(reader.messages(), 10))
     const error: unknown = await cluster.until(take(reader.messages(), 1)).catch((caught: unknown) => caught)
     expect(error).toBeInstanceOf(UnreadableBatchError)
@@ -1149,7 +1147,7 @@ describe('failures', () => {
     for (const batch of [small, small, large]) log.append(batch)
     const broken = log.batches[1]!.bytes
     broken[broken.length - 1]! ^= 1
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     expect(await cluster.until(take(reader.messages(), 1))).toEqual(['0'])
     await cluster.advance(1_000)
     for (let round = 0; round < 2; round++)
@@ -1162,7 +1160,7 @@ describe('failures', () => {
     fill(cluster, 10)
     cluster.partition('flights').batches[0]!.bytes[17]! ^= 1
     expect(
-      (await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))).length,
+      (await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))).length,
     ).toBe(10)
   })
 
@@ -1180,7 +1178,7 @@ describe('failures', () => {
         })),
       })),
     }))
-    await expect(cluster.until(all(consumer.read('flights', { from: 'beginning' })))).rejects.toThrow(
+    await expect(cluster.until(all(consumer.read('flights', { from: 'earliest' })))).rejects.toThrow(
       'holds no whole batch',
     )
     await cluster.until(consumer.close())
@@ -1209,7 +1207,7 @@ describe('failures', () => {
         ],
       }
     })
-    const values = await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+    const values = await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
     expect(values).toEqual([...numbers(0, 10), ...numbers(0, 10)])
   })
 
@@ -1221,17 +1219,17 @@ describe('failures', () => {
     cluster.intercept('Fetch', ({ topics: [asked] }) => ({
       responses: [{ topic: asked!.topic, topicId: asked!.topicId, partitions }],
     }))
-    const batches = consumer.read('flights', { from: 'beginning', until: 'end' }).batches()
+    const batches = consumer.read('flights', { from: 'earliest', until: 'end' }).batches()
     expect((await cluster.until(batches.next())).value).toMatchObject({ endOffset: 10, highWatermark: 10 })
     await cluster.until(consumer.close())
   })
 
   it('of a topic that does not exist, or is deleted, end reading', async () => {
     const { cluster, consumer } = await readerRig()
-    const missing = cluster.until(all(consumer.read('nope', { from: 'beginning', until: 'end' })))
+    const missing = cluster.until(all(consumer.read('nope', { from: 'earliest', until: 'end' })))
     await expect(missing).rejects.toMatchObject({ code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning', missingTopic: 'error' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest', missingTopic: 'error' }).messages()
     await cluster.until(take(iterator, 10))
     cluster.topics.delete('flights')
     await expect(cluster.until(iterator.next())).rejects.toThrow('the topic was deleted')
@@ -1239,11 +1237,11 @@ describe('failures', () => {
   })
 
   it.each([
-    ['read', (consumer: Consumer) => consumer.read('new', { from: 'end' }), 0],
+    ['read', (consumer: Consumer) => consumer.read('new', { from: 'latest' }), 0],
     ['read from an offset', (consumer: Consumer) => consumer.read('new', { from: { offset: 4 } }), 4],
     [
       'assign',
-      (consumer: Consumer) => consumer.assign([{ topic: 'new', partition: 0, from: 'beginning' }]),
+      (consumer: Consumer) => consumer.assign([{ topic: 'new', partition: 0, from: 'earliest' }]),
       0,
     ],
   ])('of a topic that does not exist yet are waited for by an endless %s', async (_, open, first) => {
@@ -1263,7 +1261,7 @@ describe('failures', () => {
     const { cluster, consumer } = await readerRig()
     const controller = new AbortController()
     const [closed, aborted] = [undefined, controller.signal].map((signal) =>
-      consumer.read('new', { from: 'beginning', signal }),
+      consumer.read('new', { from: 'earliest', signal }),
     )
     const all = Promise.allSettled([closed!, aborted!].map((reader) => reader.messages().next()))
     await cluster.advance(20_000)
@@ -1280,9 +1278,9 @@ describe('failures', () => {
 
   it('of a topic are an error at once for who wants that', async () => {
     const { cluster, consumer } = await readerRig()
-    const reader = consumer.read('nope', { from: 'beginning', missingTopic: 'error' })
+    const reader = consumer.read('nope', { from: 'earliest', missingTopic: 'error' })
     await expect(cluster.until(all(reader))).rejects.toMatchObject({ code: 'UNKNOWN_TOPIC_OR_PARTITION' })
-    expect(() => consumer.read('nope', { from: 'end', missingTopic: 'never' as 'wait' })).toThrow(
+    expect(() => consumer.read('nope', { from: 'latest', missingTopic: 'never' as 'wait' })).toThrow(
       'missingTopic',
     )
   })
@@ -1315,7 +1313,7 @@ describe('failures', () => {
     cluster.moveLeader('flights', 1, 2)
     cluster.moveLeader('flights', 2, -1)
     cluster.moveLeader('flights', 3, -1)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     expect(await cluster.until(take(iterator, 20), 1_000)).toHaveLength(20)
     const next = take(iterator, 10)
     await cluster.advance(1_000)
@@ -1337,7 +1335,7 @@ describe('failures', () => {
         ),
       })),
     }))
-    const iterator = consumer.read('flights', { from: 'end' }).messages()
+    const iterator = consumer.read('flights', { from: 'latest' }).messages()
     const next = take(iterator, 20)
     await cluster.advance(5_000)
     for (const partition of [0, 2]) fill(cluster, 10, partition)
@@ -1363,7 +1361,7 @@ describe('failures', () => {
         ),
       })),
     }))
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     await expect(cluster.until(reader.messages().next())).rejects.toThrow('list offsets of flights-1')
     await cluster.advance(10)
     expect([0, 1, 2].map((partition) => reader.position(partition))).toEqual([0, null, 0])
@@ -1379,7 +1377,7 @@ describe('failures', () => {
   it('of metadata that lacks the topic for a moment end no reading, however long fetches have failed', async () => {
     const { cluster, consumer } = await readerRig()
     cluster.intercept('Fetch', () => 'drop')
-    const next = take(consumer.read('flights', { from: 'beginning' }).messages(), 10)
+    const next = take(consumer.read('flights', { from: 'earliest' }).messages(), 10)
     await cluster.advance(10_000)
     const topic = cluster.topics.get('flights')!
     cluster.topics.delete('flights')
@@ -1397,7 +1395,7 @@ describe('failures', () => {
       { partitions: 2, brokers: 2 },
     )
     cluster.moveLeader('flights', 1, 2)
-    const next = take(consumer.read('flights', { from: 'beginning' }).messages(), 10)
+    const next = take(consumer.read('flights', { from: 'earliest' }).messages(), 10)
     await cluster.advance(200)
     const topic = cluster.topics.get('flights')!
     cluster.topics.delete('flights')
@@ -1413,7 +1411,7 @@ describe('failures', () => {
   it('of a topic that was replaced by another of the same name end reading', async () => {
     const { cluster, consumer } = await readerRig({ metadataMaxAgeMs: 1_000 })
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     await cluster.until(take(iterator, 10))
     cluster.createTopic('flights')
     await expect(cluster.until(iterator.next())).rejects.toMatchObject({ code: 'INCONSISTENT_TOPIC_ID' })
@@ -1423,7 +1421,7 @@ describe('failures', () => {
   it('of a history that the leader does not share are a position that is gone', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     await cluster.until(take(iterator, 10))
     cluster.intercept('Fetch', ({ topics: [asked] }) => parted(asked!, 5, 5))
     await expect(cluster.until(iterator.next())).rejects.toBeInstanceOf(OffsetOutOfRangeError)
@@ -1435,7 +1433,7 @@ describe('failures', () => {
     async (offsetReset) => {
       const { cluster, consumer } = await readerRig({ offsetReset })
       fill(cluster, 30)
-      const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+      const iterator = consumer.read('flights', { from: 'earliest' }).messages()
       await cluster.until(take(iterator, 30))
       const log = cluster.partition('flights')
       log.batches.splice(2)
@@ -1454,7 +1452,7 @@ describe('failures', () => {
   it('of a history that has parted leave no memory to what was fetched of it', async () => {
     const { cluster, consumer } = await readerRig({ offsetReset: 'earliest' })
     fill(cluster, 30)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     cluster.intercept('Fetch', ({ topics: [asked] }) => {
       if (asked!.partitions[0]!.fetchOffset < 30) return undefined
       cluster.partition('flights').batches.length = 0
@@ -1469,7 +1467,7 @@ describe('failures', () => {
   it('of a history that parts again before anything new was read are passed from there', async () => {
     const { cluster, consumer } = await readerRig({ offsetReset: 'earliest' })
     fill(cluster, 30)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'earliest' }).messages()
     await cluster.until(take(iterator, 30))
     const log = cluster.partition('flights')
     let commonEnd = 20
@@ -1501,7 +1499,7 @@ describe('failures', () => {
   it('of a history that parted during a pause are found, and found again until somebody seeks', async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 30)
-    const reader = consumer.read('flights', { from: 'beginning' })
+    const reader = consumer.read('flights', { from: 'earliest' })
     await cluster.until(take(reader.messages(), 25))
     reader.pause()
     const log = cluster.partition('flights')
@@ -1538,7 +1536,7 @@ describe('failures', () => {
       })),
     }))
     await expect(
-      cluster.until(all(consumer.read('flights', { from: 'beginning' })), 100),
+      cluster.until(all(consumer.read('flights', { from: 'earliest' })), 100),
     ).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
     await cluster.until(consumer.close())
   })
@@ -1546,7 +1544,7 @@ describe('failures', () => {
   it('of a partition that the topic lacks are named before anything is read', async () => {
     const { cluster, consumer } = await readerRig({}, { partitions: 2 })
     await expect(
-      cluster.until(all(consumer.read('flights', { from: 'beginning', partitions: [2] }))),
+      cluster.until(all(consumer.read('flights', { from: 'earliest', partitions: [2] }))),
     ).rejects.toThrow('no partition 2: it has 0 to 1')
   })
 })
@@ -1577,7 +1575,7 @@ describe('a call from JavaScript', () => {
     'is refused with %o for a topic',
     async (given) => {
       const { consumer } = await readerRig()
-      expect(() => consumer.read(given as never, { from: 'end' })).toThrow(
+      expect(() => consumer.read(given as never, { from: 'latest' })).toThrow(
         "read takes topics by name, such as 'orders'",
       )
     },

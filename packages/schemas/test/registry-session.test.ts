@@ -12,8 +12,8 @@ import type { Rig } from './registry-rig.ts'
 
 const value = new SchemaRegistry().json(z.object({ n: z.int() }))
 const [input, output] = [topic('in', { value }), topic('out', { value })]
-const STRICT = { from: 'beginning', retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
-const WHOLE = { from: 'beginning', until: 'end' } as const
+const STRICT = { from: 'earliest', retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
+const WHOLE = { from: 'earliest', until: 'end' } as const
 
 async function awayForTwoMinutes({ sim, fake }: Rig): Promise<void> {
   const pages = [404, 200].map((status) => ({ status, body: '<html>' }))
@@ -58,7 +58,7 @@ it('a loop stays in its group, and reads its other topics meanwhile', () =>
     const plain = topic('out', { value: string() })
     for (const record of numbered(2)) await producer.send(input, record)
     const seen: unknown[] = []
-    const reader = consumer.subscribe([input, plain], { from: 'beginning' })
+    const reader = consumer.subscribe([input, plain], { from: 'earliest' })
     const loop = Array.fromAsync(reader, (message) => seen.push(message.value))
     await Promise.all([
       awayForTwoMinutes(rig),
@@ -264,7 +264,7 @@ it('many waiting partitions hold up another topic no longer than one does', () =
       numbered(20).map((record, partition) => ({ ...record, partition })),
     )
     fake.fault = DOWN
-    const reader = consumer.subscribe([many, topic('out')], { from: 'beginning' })
+    const reader = consumer.subscribe([many, topic('out')], { from: 'earliest' })
     const seen: string[] = []
     const loop = Array.fromAsync(reader, (message) => seen.push(message.topic))
     await sim.waitFor(() => reader.status().waiting.some((wait) => wait.for === 'registry'))

@@ -12,7 +12,7 @@ const registry = new SchemaRegistry()
 const CARD = { type: 'record', name: 'Card', fields: [{ name: 'number', type: 'string' }] } as const
 const STORED = { schemaType: 'AVRO', schema: JSON.stringify(CARD), references: [] } as const
 const ENCRYPT = { name: 'hide', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITEREAD' }
-const STRICT = { from: 'beginning', retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
+const STRICT = { from: 'earliest', retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
 const cards = topic('cards', { value: registry.avro(CARD) })
 const card = { value: { number: '4111' } }
 

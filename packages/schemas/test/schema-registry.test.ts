@@ -11,7 +11,7 @@ const registry = new SchemaRegistry()
 const COUNT = { type: 'record', name: 'shop.Count', fields: [{ name: 'n', type: 'int' }] } as const
 const count = registry.avro(COUNT)
 const counts = topic('in', { value: count })
-const WHOLE = { from: 'beginning', until: 'end' } as const
+const WHOLE = { from: 'earliest', until: 'end' } as const
 
 it('one serde serves keys, values and several clusters, each with its own ids', async () => {
   const both = topic('in', { key: count, value: count })
@@ -79,7 +79,7 @@ it('unknown ids make dead letters at a limited pace, and an id that appears late
       'in',
       Array.from({ length: 400 }, (_, index) => ({ value: encodeIdPrefix(index % 200) })),
     )
-    const run = consumer.run(counts, ({ value }) => value, { from: 'beginning', onFailure: 'dead-letter' })
+    const run = consumer.run(counts, ({ value }) => value, { from: 'earliest', onFailure: 'dead-letter' })
     await sim.waitFor(() => fake.requests.length > 0)
     await sim.sleep(1000)
     expect(fake.requests.length).toBeLessThan(120)

@@ -55,7 +55,7 @@ it.each([
     await producer.send(cards, record)
     await producer.send(cards, record)
     await producer.send('in', { value: '' })
-    const options = { from: 'beginning', time: ({ timestamp }: { timestamp: number }) => timestamp } as const
+    const options = { from: 'earliest', time: ({ timestamp }: { timestamp: number }) => timestamp } as const
     consumer.transform('in', (_, output) => output.send(cards, record), options)
     const records = await sim.waitForRecords(generic, 3)
     expect(records.map((each) => [each.key, each.value])).toEqual([

@@ -37,7 +37,7 @@ test('every record that was acknowledged by three replicas is there, in order an
   expect((await partition()).leader).toBe(leader)
   await using consumer = new Consumer({ bootstrap: cluster.bootstrap })
   const read: string[] = []
-  for await (const { value } of consumer.read(TOPIC, { from: 'beginning', until: 'end' })) {
+  for await (const { value } of consumer.read(TOPIC, { from: 'earliest', until: 'end' })) {
     read.push(String(value))
   }
   expect(read).toEqual(values)

@@ -64,7 +64,7 @@ export function withPipeline(test, { partitions = 1, pricePartitions = partition
         async late(count = 0) {
           await sim.waitForRecords(LATE_TOPIC, count)
           const messages = await Array.fromAsync(
-            consumer().read(LATE_TOPIC, { from: 'beginning', until: 'end' }),
+            consumer().read(LATE_TOPIC, { from: 'earliest', until: 'end' }),
           )
           return messages.map((message) => ({
             key: String(message.key),

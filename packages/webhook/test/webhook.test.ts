@@ -245,7 +245,7 @@ describe('a bad message becomes a dead letter', () => {
     }
     const { consumer, until, logged, events } = deliver(name, hook, IMPATIENT)
     await until('deadLettered', 1)
-    const [letter] = await Array.fromAsync(consumer.read(`dlq.${name}`, { from: 'beginning', until: 'end' }))
+    const [letter] = await Array.fromAsync(consumer.read(`dlq.${name}`, { from: 'earliest', until: 'end' }))
     const stored = letter!.headers.map(({ value }) => String(value)).join('\n')
     expect(stored).toContain(
       'status 400: größer /hook/[hidden]?key=[hidden] [hidden] v1,[hidden] whsec_[hidden] 😀',

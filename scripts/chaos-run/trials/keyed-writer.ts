@@ -61,7 +61,7 @@ export class KeyedWriter implements Writer {
     const read = new Map<string, number>()
     const signal = AbortSignal.timeout(WAIT_MS)
     for await (const { key, value } of consumer.read(COMPACTED_TOPIC, {
-      from: 'beginning',
+      from: 'earliest',
       until: 'end',
       signal,
     }))

@@ -163,7 +163,7 @@ export class TrialCluster implements AsyncDisposable {
       const { highWatermark } = await this.#admin.describeQuorum(CALL)
       return replicaDifference({ directories, kind: 'metadata', endOffset: highWatermark })
     }
-    const [end] = await this.#admin.listOffsets([{ ...partition, at: 'end' }], {
+    const [end] = await this.#admin.listOffsets([{ ...partition, at: 'latest' }], {
       ...CALL,
       isolationLevel: 'read_uncommitted',
     })

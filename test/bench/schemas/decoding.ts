@@ -15,7 +15,7 @@ import { type Format, formatsOf } from './formats.ts'
 
 const ADD_ON = { name: '@kafkajs/confluent-schema-registry', version: '4.1.0' }
 const BATCH_RECORDS = 1000
-const ALL = { from: 'beginning', until: 'end' } as const
+const ALL = { from: 'earliest', until: 'end' } as const
 const RIVALS = ['Millrace', 'kafkajs', 'bare'] as const
 
 interface AddOn {

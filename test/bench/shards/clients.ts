@@ -82,7 +82,7 @@ function millrace(): LoadClient {
       onEachConnection(load, async () => {
         await using consumer = new Consumer(target.client)
         let count = 0
-        for await (const batch of consumer.read(name, { from: 'beginning', until: 'end' }).batches())
+        for await (const batch of consumer.read(name, { from: 'earliest', until: 'end' }).batches())
           count += batch.endOffset - batch.firstOffset
         if (count !== load.records) throw new Error(`${name} has ${count} records, not ${load.records}`)
       }),

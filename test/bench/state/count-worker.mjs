@@ -9,7 +9,7 @@ const run = consumer.aggregate(topic(input, { key: string() }), {
   initial: () => 0,
   add: (count) => count + 1,
   to,
-  from: 'beginning',
+  from: 'earliest',
   idleMs: Infinity,
   stateDirectory,
   commitIntervalMs: Number(commitIntervalMs),

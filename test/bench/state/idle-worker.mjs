@@ -18,7 +18,7 @@ async function endOffsets(admin) {
   const sums = { 'own topics': 0, __consumer_offsets: 0, __transaction_state: 0 }
   const names = (await admin.listTopics()).map(({ name }) => name)
   const queries = (await admin.describeTopics(names)).flatMap(({ name, partitions: all }) =>
-    all.map((_, partition) => ({ topic: name, partition, at: 'end' })),
+    all.map((_, partition) => ({ topic: name, partition, at: 'latest' })),
   )
   for (const end of await admin.listOffsets(queries))
     sums[end.topic in sums ? end.topic : 'own topics'] += end.offset

@@ -11,7 +11,7 @@ const consumer = new Consumer({ bootstrap, group })
 const [visits, pages] = [input, to].map((name) => topic(name, { key: string(), value: string() }))
 const pageOf = ({ value }) => value.slice(0, value.indexOf(' '))
 const count = { window: { sizeMs, graceMs }, initial: () => 0, add: (sum) => sum + 1 }
-const stateless = { from: 'beginning', commitIntervalMs }
+const stateless = { from: 'earliest', commitIntervalMs }
 const stateful = { ...stateless, idleMs: Infinity, stateDirectory }
 
 const jobs = {

@@ -61,7 +61,7 @@ class Payments {
     await using consumer = new Consumer({ bootstrap })
     const counts = new Map<string, number>()
     for await (const { key, value } of consumer.read(`${this.name}-counts`, {
-      from: 'beginning',
+      from: 'earliest',
       until: 'end',
     })) {
       const count = (counts.get(String(key)) ?? 0) + 1

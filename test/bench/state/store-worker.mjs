@@ -24,7 +24,7 @@ function handle({ key, value, partition }, output, { state }) {
 const consumer = new Consumer({ bootstrap, group: name, groupInstanceId: 'worker' })
 const run = consumer.transform(topic(name, { key: string(), value: json() }), handle, {
   stores: [accounts],
-  from: 'beginning',
+  from: 'earliest',
   stateDirectory,
   commitIntervalMs,
   onAssigned: () => void (assignedMs ??= performance.now()),

@@ -75,7 +75,11 @@ async function finishPhase(
 ): Promise<void> {
   const finish = async (name: string): Promise<void> => {
     const ends = await admin.listOffsets(
-      Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition, at: 'end' as const })),
+      Array.from({ length: partitions }, (_, partition) => ({
+        topic: name,
+        partition,
+        at: 'latest' as const,
+      })),
     )
     await application.until(async () => {
       const committed = await committedOffsets(admin, group, name)
@@ -142,7 +146,7 @@ async function measure({ name, job, command }: Contender, group: string, directo
   await producer.transaction((tx) => tx.sendMany(input, visits.closing()))
   const results = topic(output, { key: string(), value: string() })
   for await (const { key, value } of consumer.read(results, {
-    from: 'beginning',
+    from: 'earliest',
     signal: AbortSignal.timeout(WAIT_MS),
   })) {
     visits.accountFor(key, value)

@@ -66,7 +66,7 @@ class Events {
     })
     await using consumer = new Consumer({ bootstrap })
     let checked = 0
-    for await (const { key, value } of consumer.read(results, { from: 'beginning', until: 'end' })) {
+    for await (const { key, value } of consumer.read(results, { from: 'earliest', until: 'end' })) {
       const cell = ((value.start - this.#startMs) / WINDOW_MS) * keys + Number(key.slice('key-'.length))
       if (value.value !== missing[cell] || value.end !== value.start + WINDOW_MS)
         assert.fail(`${output} has a wrong or repeated result for ${key}: ${JSON.stringify(value)}`)

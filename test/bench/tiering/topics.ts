@@ -33,7 +33,7 @@ export async function fill(
 export async function read({ bootstrap }: Cluster, topic: string, records: number): Promise<void> {
   await using consumer = new Consumer({ bootstrap })
   let next = 0
-  for await (const batch of consumer.read(topic, { from: 'beginning' }).batches())
+  for await (const batch of consumer.read(topic, { from: 'earliest' }).batches())
     for (const { offset } of batch) {
       if (offset !== next) throw new Error(`${topic} gave offset ${offset} instead of ${next}`)
       if (++next === records) return

@@ -78,7 +78,7 @@ export class ShareFlooder implements Disposable {
     const { partitions } = this.#flood
     await using admin = new Admin({ bootstrap: `127.0.0.1:${this.#port}`, apiTimeoutMs: WAIT_MS })
     const [created] = await admin.createTopics([{ name: TOPIC, partitions }])
-    await admin.listOffsets(this.#indexes.map((partition) => ({ topic: TOPIC, partition, at: 'end' })))
+    await admin.listOffsets(this.#indexes.map((partition) => ({ topic: TOPIC, partition, at: 'latest' })))
     // This waits until the coordinators exist.
     await admin.alterGroupOffsets(TOPIC, [{ topic: TOPIC, partition: 0, offset: 0 }])
     using connection = await RawConnection.open(this.#port, 'kafka')

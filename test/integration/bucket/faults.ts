@@ -48,7 +48,7 @@ function startReaders({ cluster: { bootstrap } }: BucketCluster): {
   const lists = [ours]
   const consumer = new Consumer({ bootstrap })
   const reading = (async () => {
-    for await (const { value } of consumer.read(TOPIC, { from: 'beginning' }))
+    for await (const { value } of consumer.read(TOPIC, { from: 'earliest' }))
       ours.push(Number.parseInt(String(value)))
   })()
   onTestFinished(() => consumer.close().then(() => reading))

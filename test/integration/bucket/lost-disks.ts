@@ -201,7 +201,7 @@ async function expectExactResults(
       ({ key }) => key,
     )
   await using consumer = new Consumer(login('admin'))
-  const whole = { from: 'beginning', until: 'end' } as const
+  const whole = { from: 'earliest', until: 'end' } as const
   await applications.until(async () =>
     expect((await Array.fromAsync(consumer.read(totals, whole))).length).toBeGreaterThanOrEqual(
       summed.length,

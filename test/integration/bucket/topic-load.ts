@@ -75,7 +75,7 @@ export class Readers implements AsyncDisposable {
     const { native, kafkajs } = readers.#seen
     const consumer = readers.#stack.use(new Consumer({ bootstrap, group: `${name}-native` }))
     readers.#stack.use(
-      consumer.run(numbers(name), ({ value }) => void native.add(value!), { from: 'beginning' }),
+      consumer.run(numbers(name), ({ value }) => void native.add(value!), { from: 'earliest' }),
     )
     const kafka = new Kafka({
       brokers: bootstrap.split(','),
@@ -105,7 +105,7 @@ export class Readers implements AsyncDisposable {
 
 export async function readAll(bootstrap: string, name: string): Promise<Entry[]> {
   await using consumer = new Consumer({ bootstrap })
-  const messages = await Array.fromAsync(consumer.read(numbers(name), { from: 'beginning', until: 'end' }))
+  const messages = await Array.fromAsync(consumer.read(numbers(name), { from: 'earliest', until: 'end' }))
   return messages.map(({ partition, offset, value }) => ({ partition, offset, value: value! }))
 }
 

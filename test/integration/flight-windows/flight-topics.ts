@@ -73,7 +73,7 @@ export class FlightTopics implements AsyncDisposable {
 
   /** @returns a line for each committed record */
   async results(topic: string): Promise<string[]> {
-    const records = this.#consumer.read(topic, { from: 'beginning', until: 'end' })
+    const records = this.#consumer.read(topic, { from: 'earliest', until: 'end' })
     return await Array.fromAsync(records, ({ key, value }) => lineOf(String(key), JSON.parse(String(value))))
   }
 

@@ -27,7 +27,7 @@ const SUMS = {
 function start(consumer: Consumer, job: Job): Run {
   const shared = {
     to: job,
-    from: 'beginning',
+    from: 'earliest',
     idleMs: Infinity,
     stateDirectory,
     stateBytesMax,

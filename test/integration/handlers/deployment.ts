@@ -84,7 +84,7 @@ export class Deployment implements AsyncDisposable {
   /** All records of a retry or dead-letter topic. */
   async copies(topic: string): Promise<Copy[]> {
     await using consumer = new Consumer({ bootstrap: this.bootstrap })
-    const messages = await Array.fromAsync(consumer.read(topic, { from: 'beginning', until: 'end' }))
+    const messages = await Array.fromAsync(consumer.read(topic, { from: 'earliest', until: 'end' }))
     return messages.map(({ raw, headers }) => ({ ...raw, ...readFailure(headers) }))
   }
 

@@ -152,14 +152,14 @@ function deadLetters(current: () => Deployment): void {
 }
 
 function topics(current: () => Deployment): void {
-  it("with `from: 'end'` a new group leaves out older messages, but no retry and nothing after its start", async () => {
+  it("with `from: 'latest'` a new group leaves out older messages, but no retry and nothing after its start", async () => {
     await current().create('latest', ['old'])
     const seen: string[] = []
     const handler = (message: RawMessage, { number }: Attempt): void => {
       seen.push(`${String(message.value)} ${number}`)
       if (number === 1) refuseBad(message)
     }
-    const options = { from: 'end', retry: { attempts: 1, delaysMs: [200] } } as const
+    const options = { from: 'latest', retry: { attempts: 1, delaysMs: [200] } } as const
     await using consumer = current().consumer('latest')
     const first = consumer.run('latest', handler, options)
     await first.ready

@@ -100,7 +100,7 @@ export async function queryWithCrashes(bootstrap: string): Promise<void> {
   const workers = [first, second]
   const auctions = new Auctions(admin, producer, workers)
   const read = (name: string): Promise<string[]> =>
-    Array.fromAsync(consumer.read(name, { from: 'beginning', until: 'end' }), ({ value }) => String(value))
+    Array.fromAsync(consumer.read(name, { from: 'earliest', until: 'end' }), ({ value }) => String(value))
 
   await admin.createTopics(
     [events.name, ...Object.keys(SQL)].map((name) => ({ name, partitions: PARTITIONS.length })),

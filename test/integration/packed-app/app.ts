@@ -26,6 +26,6 @@ const { partition, offset } = await producer.send(flights, { key: 'SFO', value: 
 producer.send(flights, { key: 'SFO', value: { to: 'BOS' } }).catch((error: Error) => console.log(error.name))
 
 await using consumer = new Consumer({ bootstrap })
-for await (const message of consumer.read(flights, { from: 'beginning', until: 'end' })) {
+for await (const message of consumer.read(flights, { from: 'earliest', until: 'end' })) {
   console.log(message.key, message.value.to, message.value.delay + 1, partition, offset)
 }

@@ -14,5 +14,5 @@ const { offset } = await producer.send(flights, { key: 'SFO', value: { to: 'BOS'
 const refusal: unknown = await producer.send('flights', { value: '', partition: 99 }).catch((error) => error)
 
 await using consumer = new Consumer({ bootstrap })
-for await (const { key, value } of consumer.read(flights, { from: 'beginning', until: 'end' }))
+for await (const { key, value } of consumer.read(flights, { from: 'earliest', until: 'end' }))
   console.log(key, value.to, value.delay + 1, offset, refusal instanceof MillraceError && refusal.code)

@@ -19,7 +19,7 @@ async function valuesOf({ Consumer }, topic) {
   const consumer = new Consumer(options)
   const values = []
   try {
-    for await (const { value } of consumer.read(topic, { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read(topic, { from: 'earliest', until: 'end' }))
       values.push(String(value))
   } finally {
     await consumer.close()

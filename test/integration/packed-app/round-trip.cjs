@@ -15,7 +15,7 @@ exports.roundTrip = async function roundTrip({
     await producer.close()
   }
   const consumer = new Consumer({ bootstrap })
-  for await (const { value } of consumer.read('flights', { from: 'beginning', until: 'end' }))
+  for await (const { value } of consumer.read('flights', { from: 'earliest', until: 'end' }))
     found.push(value.toString().slice(0, value.length / 100))
   try {
     for await (const _ of consumer.read('flights', { from: { offset: 99 }, partitions: [0] }));

@@ -24,7 +24,7 @@ async function main() {
   for (const [format, serde] of Object.entries(serdes)) {
     const typed = topic(`${way}-${format}`, { value: serde })
     await producer.send(typed, { value: { value: format } })
-    for await (const { value } of consumer.read(typed, { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read(typed, { from: 'earliest', until: 'end' }))
       read.push(value.value)
   }
   await Promise.all([producer.close(), consumer.close()])

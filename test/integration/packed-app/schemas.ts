@@ -23,7 +23,7 @@ await producer.send(ticks, { value: create(TimestampSchema, { seconds: 6n }) })
 const wrong = async () => await producer.send(orders, { key: { shop: 'east' }, value: { id: true } })
 console.log(await wrong().catch((error) => error instanceof millrace.SerdeError))
 
-const all = { from: 'beginning', until: 'end' } as const
+const all = { from: 'earliest', until: 'end' } as const
 await using first = new millrace.Consumer({ bootstrap })
 for await (const { key, value } of first.read(orders, all)) console.log(key.shop, value.id + 1n)
 await using second = new Consumer({ bootstrap })

@@ -12,7 +12,7 @@ async function trace(tracing) {
     const producer = new Producer({ bootstrap: cluster.bootstrap, tracing })
     const consumer = new Consumer({ bootstrap: cluster.bootstrap, tracing })
     await producer.send('flights', { value: 'BOS' })
-    await Array.fromAsync(consumer.read('flights', { from: 'beginning', until: 'end' }))
+    await Array.fromAsync(consumer.read('flights', { from: 'earliest', until: 'end' }))
     await Promise.all([producer.close(), consumer.close()])
   } finally {
     await cluster.close()

@@ -93,7 +93,7 @@ export async function billWithCrashes(bootstrap: string): Promise<void> {
   await using first = new WorkerProcess('first', bootstrap, directory.path, undefined, program)
   await using second = new WorkerProcess('second', bootstrap, directory.path, undefined, program)
   const billing = new Billing(admin, producer, [first, second])
-  const read = (name: string) => Array.fromAsync(consumer.read(name, { from: 'beginning', until: 'end' }))
+  const read = (name: string) => Array.fromAsync(consumer.read(name, { from: 'earliest', until: 'end' }))
   const expected = queryInvoices()
   const invoiced = (months: number): Promise<void> =>
     untilPassing(

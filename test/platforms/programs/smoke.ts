@@ -179,7 +179,7 @@ async function assertAllTopics(): Promise<void> {
 async function assertTopic(name: string): Promise<void> {
   const consumer = new Consumer(CLIENT)
   try {
-    const reader = consumer.read(typed(name), { from: 'beginning', until: 'end' })
+    const reader = consumer.read(typed(name), { from: 'earliest', until: 'end' })
     assert.deepEqual(comparable(await Array.fromAsync(reader)), comparable(expected.get(name)!))
   } finally {
     await consumer.close()

@@ -16,7 +16,7 @@ await admin.createTopics(['codecs', 'clicks', 'kafkajs'].map((name) => ({ name, 
 
 async function valuesOf(topic) {
   const consumer = new Consumer(options)
-  const messages = consumer.read(topic, { from: 'beginning', until: 'end' })
+  const messages = consumer.read(topic, { from: 'earliest', until: 'end' })
   return await Array.fromAsync(messages, ({ value }) => String(value)).finally(() => consumer.close())
 }
 

@@ -15,7 +15,7 @@ for (const typed of [
   topic('protobuf', { value: registry.protobuf(StringValueSchema) }),
 ]) {
   await producer.send(typed, { value: { value: typed.name } })
-  for await (const { value } of consumer.read(typed, { from: 'beginning', until: 'end' }))
+  for await (const { value } of consumer.read(typed, { from: 'earliest', until: 'end' }))
     console.log(value.value)
 }
 await Promise.all([producer.close(), consumer.close()])

@@ -40,7 +40,7 @@ async function largeFetches() {
   for (const wire of ['native', 'kafka']) {
     const consumer = new Consumer({ bootstrap: server.bootstrap, wire })
     let intact = 0
-    for await (const message of consumer.read('large', { from: 'beginning', until: 'end' })) {
+    for await (const message of consumer.read('large', { from: 'earliest', until: 'end' })) {
       if (value.equals(message.value)) intact += 1
       // While this thread is blocked, the shards fill their sockets.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)

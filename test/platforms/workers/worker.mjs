@@ -17,7 +17,7 @@ async function outcomeOf(work) {
 async function valuesOf(options, name, count) {
   await using consumer = new Consumer(options)
   const values = []
-  for await (const { value } of consumer.read(name, { from: 'beginning' }))
+  for await (const { value } of consumer.read(name, { from: 'earliest' }))
     if (values.push(String(value)) === count) return values
 }
 
@@ -94,7 +94,7 @@ const checks = {
     await legacy.send({ topic: name, messages: [{ key: 'tea', value: '2' }] })
     await producer.send(name, { key: 'tea', value: '3' })
     const table = consumer.table(topic(name, { key: string(), value: string() }))
-    const reader = consumer.read(name, { from: 'beginning' })
+    const reader = consumer.read(name, { from: 'earliest' })
     await Promise.all([table.caughtUp, reader.connect(), admin.listTopics()])
     kept = { producer, consumer, admin, table, reader, legacy }
     return table.get('tea')
@@ -107,7 +107,7 @@ const checks = {
       () => producer.transaction(() => {}),
       () => producer.close(),
       () => admin.listTopics(),
-      () => consumer.read(name, { from: 'beginning' }),
+      () => consumer.read(name, { from: 'earliest' }),
       () => Array.fromAsync(reader),
       () => table.get('tea'),
       () => legacy.send({ topic: name, messages: [{ value: 'late' }] }),

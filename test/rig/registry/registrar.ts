@@ -164,7 +164,7 @@ export class Registrar {
 export async function insistingValues(consumer: Consumer): Promise<Buffer[]> {
   const places = Array.from(
     { length: NEW_INSISTING_TOPIC.partitions },
-    (_, partition) => ({ topic: INSISTING_TOPIC, partition, from: 'beginning', until: 'end' }) as const,
+    (_, partition) => ({ topic: INSISTING_TOPIC, partition, from: 'earliest', until: 'end' }) as const,
   )
   const values: Buffer[] = []
   for await (const { value } of consumer.assign(places)) values.push(Buffer.from(value!))

@@ -47,7 +47,7 @@ export class JobQueue {
       CALL_MS,
     )
     this.#call(async () => {
-      const options = { from: 'beginning', missingTopic: 'wait' } as const
+      const options = { from: 'earliest', missingTopic: 'wait' } as const
       for await (const { value } of this.#consumer.read(`dlq.${GROUP}`, options))
         service.ledger.onDeadLetter(this.#jobOfLetter(String(value)))
     })

@@ -158,9 +158,7 @@ class OutboxRun {
       this.#reader,
       async (env) => {
         await using consumer = new Consumer({ env, bootstrap })
-        const messages = await Array.fromAsync(
-          consumer.read([...TOPICS], { from: 'beginning', until: 'end' }),
-        )
+        const messages = await Array.fromAsync(consumer.read([...TOPICS], { from: 'earliest', until: 'end' }))
         return messages.map(({ topic, key, value }) => ({ topic, key, id: String(value) }))
       },
       CALL_MS,

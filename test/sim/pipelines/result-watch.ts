@@ -42,7 +42,7 @@ export class ResultWatch {
     this.#topics = new TypedTopics(plan, prefix)
     const reader = consumer.read(
       writtenTopicsOf(plan).map((name) => prefix + name),
-      { from: 'beginning' },
+      { from: 'earliest' },
     )
     const following = (async () => {
       for await (const message of reader) this.#seenMs.set(nameOf(message), env.clock.wallMs())
@@ -61,7 +61,7 @@ export class ResultWatch {
     const results = new Map(writtenTopicsOf(plan).map((name) => [name, [] as Result[]]))
     await using reader = consumer.read(
       [...results.keys()].map((name) => this.#topics.get(name)),
-      { from: 'beginning', until: 'end' },
+      { from: 'earliest', until: 'end' },
     )
     for await (const message of reader) {
       const isJsonNull = hasOnlyPipelines && message.value === null && message.raw.value !== null
@@ -81,7 +81,7 @@ export class ResultWatch {
     const reports = new Map(plan.runs.map(({ group }) => [group, [] as Report[]]))
     const topics = (await admin.listTopics()).map(({ name }) => name).filter((name) => groups.has(name))
     if (topics.length === 0) return reports
-    await using reader = consumer.read(topics, { from: 'beginning', until: 'end' })
+    await using reader = consumer.read(topics, { from: 'earliest', until: 'end' })
     for await (const message of reader) {
       const { step, reason } = JSON.parse(message.header('millrace.late')!) as Report
       reports.get(groups.get(message.topic)!)!.push({

@@ -216,13 +216,15 @@ export class QueueClients {
 
   async #deleteRecords(admin: Admin, rng: Rng): Promise<void> {
     const place = { topic: TRIMMED, partition: 0 }
-    const [end] = await admin.listOffsets([{ ...place, at: 'end' }], { isolationLevel: 'read_uncommitted' })
+    const [end] = await admin.listOffsets([{ ...place, at: 'latest' }], {
+      isolationLevel: 'read_uncommitted',
+    })
     await admin.deleteRecords([{ ...place, before: Math.max(0, end!.offset - rng.below(20)) }])
   }
 
   async #reset(admin: Admin, cluster: Cluster, { name, offsetReset }: GroupPlan, rng: Rng): Promise<void> {
     const place = pick(rng, partitionsOf(SHARED_TOPICS))
-    const [end] = await admin.listOffsets([{ ...place, at: 'end' }])
+    const [end] = await admin.listOffsets([{ ...place, at: 'latest' }])
     const deletes = offsetReset === 'earliest' && rng.below(4) === 0
     const startOffset = deletes ? null : Math.max(0, end!.offset - rng.below(40))
     this.#emptied.add(name)

@@ -52,7 +52,7 @@ export class ShareExaminer {
   /** Waits until the group's members have completed all records of these partitions. @throws Violation */
   requireDrained(group: string, partitions: readonly TopicPartition[]): void {
     this.require('queue-drains', async (cluster, admin) => {
-      const queries = partitions.map((place) => ({ ...place, at: 'end' as const }))
+      const queries = partitions.map((place) => ({ ...place, at: 'latest' as const }))
       const ends = await admin.listOffsets(queries, { isolationLevel: 'read_uncommitted' })
       const offsets = new Map(
         (await describeOffsets(cluster, group)).map((each) => [partitionName(each), each]),
@@ -141,7 +141,7 @@ export class ShareExaminer {
     const records: LoggedRecord[] = []
     for (const place of partitions)
       for await (const { offset, key, value, headers } of consumer.assign([
-        { ...place, from: 'beginning', until: 'end' },
+        { ...place, from: 'earliest', until: 'end' },
       ]))
         records.push({ offset, key: key?.toString() ?? null, value: String(value), headers })
     return records

@@ -142,7 +142,7 @@ export class Deployment {
       const read: Records = new Map()
       const consumer = new Consumer({ ...this.#clientOptions(env), apiTimeoutMs: READ_MS })
       const reading = async (): Promise<void> => {
-        for await (const { offset, value } of consumer.read(topic, { from: 'beginning', until: 'end' }))
+        for await (const { offset, value } of consumer.read(topic, { from: 'earliest', until: 'end' }))
           read.set(offset, String(value))
       }
       await Promise.race([unlessFailed(reading()), pause(env, READ_MS)])

@@ -19,7 +19,7 @@ export class Bystander {
     this.#env = env
     const client = { bootstrap: run.stage.bootstrap, env, log: quietLog(() => (this.warnings += 1)) }
     this.#consumer = new Consumer({ ...client, offsetReset: 'earliest' })
-    this.reader = this.#consumer.read(run.topic, { from: 'beginning' })
+    this.reader = this.#consumer.read(run.topic, { from: 'earliest' })
     this.#table = this.#consumer.table(topic(run.topic, { key: string(), value: string() }))
     this.#table.caughtUp.catch((error: unknown) =>
       run.judge.violate('C7', `the table failed: ${String(error)}`),

@@ -28,7 +28,7 @@ function consumeDuringOutage(cluster: SimCluster, groupProtocol: Protocol): void
   let handled = 0
   world.addNode('member').start((env) => {
     const consumer = new Consumer({ env, bootstrap, group: GROUP, groupProtocol })
-    consumer.run('data', () => void handled++, { from: 'beginning' })
+    consumer.run('data', () => void handled++, { from: 'earliest' })
   })
   const down = [cluster.controllers[0]!, follower!]
   for (let round = 1; round <= ROUNDS; round++) {

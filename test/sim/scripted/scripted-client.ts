@@ -140,14 +140,14 @@ export class ScriptedClient {
 
   beginning(topic: string): number {
     return this.#perform(async ({ admin }) => {
-      const [found] = await admin.listOffsets([{ topic, partition: 0, at: 'beginning' }])
+      const [found] = await admin.listOffsets([{ topic, partition: 0, at: 'earliest' }])
       return Number(found!.offset)
     })
   }
 
   end(topic: string): number {
     return this.#perform(async ({ admin }) => {
-      const [found] = await admin.listOffsets([{ topic, partition: 0, at: 'end' }])
+      const [found] = await admin.listOffsets([{ topic, partition: 0, at: 'latest' }])
       return Number(found!.offset)
     })
   }

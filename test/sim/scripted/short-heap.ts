@@ -95,7 +95,7 @@ export const shortHeap: ScriptedScenario = {
       await pause(env, 5 * STEP_MS)
       await using consumer = new Consumer({ env, bootstrap })
       const values: number[] = []
-      for await (const { value } of consumer.assign([{ ...PLACE, from: 'beginning', until: 'end' }]))
+      for await (const { value } of consumer.assign([{ ...PLACE, from: 'earliest', until: 'end' }]))
         values.push(Number(String(value)))
       const expected = [JOB_IDS, PATIENT_VALUE, ...Array(JOB_IDS).keys()]
       assert(values.join() === expected.join(), `the committed records are ${values.join()}`)

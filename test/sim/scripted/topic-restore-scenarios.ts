@@ -349,7 +349,7 @@ const groups: ScriptedScenario = {
             ({ value }) => {
               if (values.push(String(Buffer.from(value!))) >= count) resolve()
             },
-            { from: 'beginning' },
+            { from: 'earliest' },
           )
           await Promise.race([promise, run.done])
           return values
@@ -498,9 +498,8 @@ const transactions: ScriptedScenario = {
       world.node('client'),
       async (env: Env) => {
         await using consumer = new Consumer({ env, bootstrap })
-        return await Array.fromAsync(
-          consumer.read('data', { from: 'beginning', until: 'end' }),
-          ({ value }) => String(Buffer.from(value!)),
+        return await Array.fromAsync(consumer.read('data', { from: 'earliest', until: 'end' }), ({ value }) =>
+          String(Buffer.from(value!)),
         )
       },
       CHANGE_MS,

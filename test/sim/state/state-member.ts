@@ -96,7 +96,7 @@ export class StateMember {
     const { plan, outputs } = this.#options
     const rng = this.#rng
     return {
-      from: 'beginning' as const,
+      from: 'earliest' as const,
       time: plan.lagMs === null ? undefined : ({ value }: InputMessage) => value.time,
       idleMs: plan.idleMs ?? Infinity,
       stateBytesMax: pick(rng, [0, 3000, 3000, undefined]),

@@ -120,7 +120,7 @@ export class StateOperator {
   #read(topics: readonly string[]): Promise<Row[]> {
     return this.#persist(async () => {
       const rows: Row[] = []
-      await using reader = this.#consumer.read(topics, { from: 'beginning', until: 'end' })
+      await using reader = this.#consumer.read(topics, { from: 'earliest', until: 'end' })
       for await (const batch of reader.batches())
         for (const { topic, partition, offset, key, value } of batch)
           if (String(key) !== SENTINEL)

@@ -219,8 +219,7 @@ export class Examination {
     const logs = this.#userLogs.filter(({ identity }) => isCommittedOnly || !identity.isCompacted)
     const reads = new Map(logs.map((log) => [log, [] as Omit<PlainRecord, 'timestamp'>[]]))
     const assignments = logs.map(
-      ({ identity: { topic, partition } }) =>
-        ({ topic, partition, from: 'beginning', until: 'end' }) as const,
+      ({ identity: { topic, partition } }) => ({ topic, partition, from: 'earliest', until: 'end' }) as const,
     )
     for await (const message of consumer.assign(assignments)) {
       const { offset, key, value } = message

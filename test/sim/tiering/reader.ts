@@ -59,7 +59,7 @@ export class Reader {
 
   async #startOf(log: CommittedLog): Promise<number> {
     const deleted = log.deletedAt(this.#ledger.nowMs)
-    const [found] = await this.#admin.listOffsets([{ ...log.identity, at: 'beginning' }])
+    const [found] = await this.#admin.listOffsets([{ ...log.identity, at: 'earliest' }])
     const { offset } = found!
     if (offset > log.keptFrom)
       this.#violate(

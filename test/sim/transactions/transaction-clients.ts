@@ -141,7 +141,7 @@ export class TransactionClients {
       rack: this.#rack,
     })
     const read = async (): Promise<void> => {
-      const reader = consumer.assign(READ.map((partition) => ({ ...partition, from: 'beginning' })))
+      const reader = consumer.assign(READ.map((partition) => ({ ...partition, from: 'earliest' })))
       for await (const batch of reader.batches()) {
         const records = [...batch].map(({ offset, value }) => [offset, Number(String(value))] as const)
         this.#history.add({ proc, f: 'poll', type: 'ok', mops: [['p', { [partitionName(batch)]: records }]] })
@@ -180,7 +180,9 @@ export class TransactionClients {
     if (choice === 1) {
       const place = { topic: EXPIRING, partition: 0 }
       // This may cut into an open transaction.
-      const [end] = await admin.listOffsets([{ ...place, at: 'end' }], { isolationLevel: 'read_uncommitted' })
+      const [end] = await admin.listOffsets([{ ...place, at: 'latest' }], {
+        isolationLevel: 'read_uncommitted',
+      })
       return await admin.deleteRecords([{ ...place, before: Math.max(0, end!.offset - rng.below(4)) }])
     }
     const ids = this.#cluster.brokers.map(({ id }) => id)

@@ -287,10 +287,10 @@ export class TransactionRun implements Disposable {
     const reads = new Map<string, FinalRead>()
     for (const place of partitions) {
       const records: [number, number][] = []
-      for await (const { offset, value } of consumer.assign([{ ...place, from: 'beginning', until: 'end' }]))
+      for await (const { offset, value } of consumer.assign([{ ...place, from: 'earliest', until: 'end' }]))
         records.push([offset, Number(String(value))])
-      const [start] = await admin.listOffsets([{ ...place, at: 'beginning' }])
-      const [end] = await admin.listOffsets([{ ...place, at: 'end' }])
+      const [start] = await admin.listOffsets([{ ...place, at: 'earliest' }])
+      const [end] = await admin.listOffsets([{ ...place, at: 'latest' }])
       reads.set(partitionName(place), { records, startOffset: start!.offset, endOffset: end!.offset })
     }
     return reads

@@ -88,7 +88,7 @@ export class SimClient {
     const read = new Map<string, string>()
     const assignments = partitions.map((partition) => ({
       ...partition,
-      from: 'beginning' as const,
+      from: 'earliest' as const,
       until: 'end' as const,
     }))
     if (assignments.length === 0) return read
@@ -100,7 +100,7 @@ export class SimClient {
 
   /** Reads the partition from its beginning, and never ends. */
   async follow(partition: Omit<Stored, 'offset' | 'value'>, onValue: (value: string) => void): Promise<void> {
-    for await (const { value } of this.#live.consumer.assign([{ ...partition, from: 'beginning' }])) {
+    for await (const { value } of this.#live.consumer.assign([{ ...partition, from: 'earliest' }])) {
       onValue(value?.toString('utf8') ?? '')
     }
   }
@@ -217,7 +217,7 @@ export class SimClient {
     const { history } = this.#options
     const { admin } = this.#live
     const { topic, partition, keep } = operation
-    const [end] = await admin.listOffsets([{ topic, partition, at: 'end' }])
+    const [end] = await admin.listOffsets([{ topic, partition, at: 'latest' }])
     const before = Math.max(0, Number(end!.offset) - keep)
     history.of(operation).requestDeletion(before, keep === 0)
     await admin.deleteRecords([{ topic, partition, before }])
@@ -233,7 +233,7 @@ export class SimClient {
       abort.abort(new MillraceError('TIMEOUT', 'the end was not reached', true))
     })
     const { signal } = abort
-    const reader = consumer.read(topic, { from: 'beginning', until: 'end', signal })
+    const reader = consumer.read(topic, { from: 'earliest', until: 'end', signal })
     for await (const { partition, offset, value } of reader) {
       history.of({ topic, partition }).read([offset, value?.toString('utf8') ?? ''])
     }

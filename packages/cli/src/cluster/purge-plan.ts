@@ -127,7 +127,7 @@ async function measureGroup(
   if (own.size === 0 && !subscribed.has(topic)) return []
   const ends = await admin.listOffsets(
     partitions.map(({ partition, startOffset }) => {
-      return { topic, partition, at: 'end', skippedFrom: [own.get(partition)?.offset ?? startOffset] }
+      return { topic, partition, at: 'latest', skippedFrom: [own.get(partition)?.offset ?? startOffset] }
     }),
   )
   const unread = partitions.reduce((sum, { partition, startOffset, endOffset }, at) => {

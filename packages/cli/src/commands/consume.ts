@@ -188,7 +188,7 @@ async function* readBatches(
   signal: AbortSignal,
 ): AsyncGenerator<Iterable<RawMessage>> {
   const { last, partitions } = options
-  let from: StartPosition | ReadonlyMap<number, number> = options.from ?? 'beginning'
+  let from: StartPosition | ReadonlyMap<number, number> = options.from ?? 'earliest'
   if (last !== undefined) {
     const [{ withAdmin }, { fetchReadableRanges, readLastRecords }] = await Promise.all([
       import('../connection/client-session.ts'),
@@ -217,7 +217,7 @@ async function printRecords(
   write: MessageWriter,
   signal: AbortSignal,
 ): Promise<void> {
-  const { from = 'beginning', group, max = Infinity } = options
+  const { from = 'earliest', group, max = Infinity } = options
   if (group !== undefined)
     return await printAsGroupMember(consumer.subscribe(topic, { from, signal }), max, write)
   let total = 0

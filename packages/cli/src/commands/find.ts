@@ -123,9 +123,9 @@ function configure(command: Command): void {
 }
 
 function toStartPoint(
-  from: StartPosition = 'end',
+  from: StartPosition = 'latest',
 ): { kind: 'newest' } | { kind: 'offset'; offset: number } | { kind: 'time'; time: number } {
-  if (from === 'end') return { kind: 'newest' }
-  if (from === 'beginning') return { kind: 'offset', offset: 0 }
+  if (from === 'latest') return { kind: 'newest' }
+  if (from === 'earliest') return { kind: 'offset', offset: 0 }
   return 'offset' in from ? { kind: 'offset', offset: from.offset } : { kind: 'time', time: from.timestamp }
 }

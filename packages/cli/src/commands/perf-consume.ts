@@ -49,7 +49,7 @@ async function runBenchmark(
   signal: AbortSignal,
 ): Promise<PerfResult> {
   const measurement = new Measurement(brokerPid)
-  const reader = consumer.read(topic, { from: 'beginning', until: 'end', signal })
+  const reader = consumer.read(topic, { from: 'earliest', until: 'end', signal })
   let records = 0
   let bytes = 0
   for await (const batch of reader.batches()) {

@@ -81,7 +81,11 @@ export default defineCommand<Options>({
 async function fetchEndOffsets(topic: string, options: Options): Promise<Assignment[]> {
   return await withAdmin(options, async (admin) => {
     const [description] = await admin.describeTopics([topic])
-    const queries = description!.partitions.map(({ partition }) => ({ topic, partition, at: 'end' as const }))
+    const queries = description!.partitions.map(({ partition }) => ({
+      topic,
+      partition,
+      at: 'latest' as const,
+    }))
     const found = await admin.listOffsets(queries)
     return found.map(({ partition, offset }) => ({ topic, partition, from: { offset } }))
   })

@@ -17,7 +17,7 @@ export interface DeadLetterGroup {
 /** Reads the whole topic to find the groups, and then counts each group's waiting dead letters. Sorted by group. */
 export async function findDeadLetterGroups(consumer: Consumer, topic: string): Promise<DeadLetterGroup[]> {
   const found = new Map<string, { letters: number; lastFailedAt: number; isFromBroker: boolean }>()
-  await using reader = consumer.read(topic, { from: 'beginning', until: 'end' })
+  await using reader = consumer.read(topic, { from: 'earliest', until: 'end' })
   for await (const batch of reader.batches()) {
     for (const record of batch) {
       const { group = '', exception } = readFailure(record.headers).failure ?? {}

@@ -57,7 +57,7 @@ export async function planReset(
   const changes = await planOffsetChanges(
     admin,
     positions,
-    shiftBy === undefined ? (to ?? 'beginning') : { shiftBy },
+    shiftBy === undefined ? (to ?? 'earliest') : { shiftBy },
   )
   const topicIds = new Map(partitions.map(({ topic, topicId }) => [topic, topicId]))
   const offsets = changes.map(({ topic, partition, to: offset }) => ({
@@ -80,7 +80,9 @@ export async function maybeWarnOfRedelivery(
     (await admin.listGroupOffsets(group, { type: 'share' })).map((each) => partitionName(each)),
   )
   const moves = changes.filter((change) => shared.has(partitionName(change)))
-  const ends = await admin.listOffsets(moves.map(({ topic, partition }) => ({ topic, partition, at: 'end' })))
+  const ends = await admin.listOffsets(
+    moves.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
+  )
   if (moves.some(({ to }, index) => to < ends[index]!.offset))
     output.warn(
       `share group ${group} gets every record from the new offsets on, even those that it has finished`,

@@ -89,9 +89,9 @@ function parseSource(args: ToolArguments, { properties }: ToolConnection): Consu
     partition,
     from:
       start === 'earliest'
-        ? 'beginning'
+        ? 'earliest'
         : start === 'latest'
-          ? 'end'
+          ? 'latest'
           : { offset: parseWholeNumber(start, 'a start other than earliest and latest') },
     // Subscribing to a topic pattern requires a group, so generate a group id if none is given.
     group: named ?? (option === 'topic' ? undefined : `console-consumer-${randomInt(1e9)}`),

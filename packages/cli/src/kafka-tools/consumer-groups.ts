@@ -181,8 +181,8 @@ function parseResetOptions(args: ToolArguments, output: Output): ResetPlanOption
     'by-duration',
     'shift-by',
   )
-  if (target === 'to-earliest') return { topics, to: 'beginning' }
-  if (target === 'to-latest') return { topics, to: 'end' }
+  if (target === 'to-earliest') return { topics, to: 'earliest' }
+  if (target === 'to-latest') return { topics, to: 'latest' }
   if (target === 'to-offset') return { topics, to: { offset: args.integer(target)! } }
   if (target === 'to-current' || target === 'shift-by')
     return { topics, shiftBy: args.integer('shift-by') ?? 0 }

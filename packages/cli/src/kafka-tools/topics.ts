@@ -32,10 +32,10 @@ const FILTERS: Readonly<Record<string, (partition: PartitionDescription, isrMin:
 }
 const ACTIONS = { list, create, describe, alter, delete: deleteTopics }
 const OFFSET_SPEC_BY_TIME: ReadonlyMap<string, OffsetSpec> = new Map([
-  ['-1', 'end'],
-  ['latest', 'end'],
-  ['-2', 'beginning'],
-  ['earliest', 'beginning'],
+  ['-1', 'latest'],
+  ['latest', 'latest'],
+  ['-2', 'earliest'],
+  ['earliest', 'earliest'],
   ['-3', 'maxTimestamp'],
   ['max-timestamp', 'maxTimestamp'],
 ])

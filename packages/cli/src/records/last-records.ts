@@ -66,12 +66,12 @@ export async function fetchReadableRanges(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic} has no partition ${unknown}; its last one is ${existing.length - 1}`,
     )
-  const offsetsAt = (at: 'beginning' | 'end') =>
+  const offsetsAt = (at: 'earliest' | 'latest') =>
     admin.listOffsets(
       chosen.map((partition) => ({ topic, partition, at })),
       { isolationLevel },
     )
-  const [starts, ends] = await Promise.all([offsetsAt('beginning'), offsetsAt('end')])
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')])
   return chosen.map((partition, at) => ({
     partition,
     startOffset: starts[at]!.offset,

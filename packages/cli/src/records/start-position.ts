@@ -3,21 +3,18 @@ import { InvalidArgumentError } from 'commander'
 import { parseDuration } from '../options/duration.ts'
 import { parseDateTime } from './date-time.ts'
 
-export type StartPosition = 'beginning' | 'end' | { readonly offset: number } | { readonly timestamp: number }
+export type StartPosition =
+  | 'earliest'
+  | 'latest'
+  | { readonly offset: number }
+  | { readonly timestamp: number }
 
-const NAMED_POSITIONS: ReadonlyMap<string, StartPosition> = new Map([
-  ['beginning', 'beginning'],
-  ['earliest', 'beginning'],
-  ['end', 'end'],
-  ['latest', 'end'],
-])
 /** Numbers from this value up (September 2001 in ms) are read as timestamps, because no real offset is that large. */
 const TIMESTAMP_MIN = 1e12
 
 /** @throws InvalidArgumentError whose message lists the accepted formats */
 export function parseStartPosition(text: string): StartPosition {
-  const named = NAMED_POSITIONS.get(text)
-  if (named !== undefined) return named
+  if (text === 'earliest' || text === 'latest') return text
   if (/^\d{1,16}$/.test(text)) {
     const number = Number(text)
     return number < TIMESTAMP_MIN ? { offset: number } : { timestamp: number }
@@ -33,6 +30,6 @@ export function parseStartPosition(text: string): StartPosition {
     )
   if (text === 'json' || text === 'csv') throw new InvalidArgumentError(`Write \`--output ${text}\`.`)
   throw new InvalidArgumentError(
-    'Give earliest (beginning), latest (end), an offset, a time (2026-11-23T08:00Z, or 1795420800000 as consume prints it), or how long ago (-15m).',
+    'Give earliest, latest, an offset, a time (2026-11-23T08:00Z, or 1795420800000 as consume prints it), or how long ago (-15m).',
   )
 }

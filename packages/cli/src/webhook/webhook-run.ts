@@ -28,7 +28,7 @@ export interface WebhookCommandOptions extends RegistryOptions, WebhookSettings 
 /** @throws CliError */
 export async function runWebhook(invocation: Invocation<WebhookCommandOptions>): Promise<RunStatus> {
   const { args: topics, options, output, signal } = invocation
-  const { group, from = 'beginning', concurrency, order, rateLimit: max, attempts, onFailure } = options
+  const { group, from = 'earliest', concurrency, order, rateLimit: max, attempts, onFailure } = options
   const deliver = await createWebhook(options)
   using decoding = new RecordDecoding(options, output)
   const handler = options.decode === true ? withDecoding(deliver, decoding) : deliver

@@ -102,7 +102,7 @@ test('a short delay erases records soon, but not those of a pinned backup or of 
   expect((await cli('backup list')).stdout).toContain(
     `some objects of ${id} are pinned by the restored cluster`,
   )
-  expect((await restored.cli('consume orders --from beginning --exit-at-end')).stdout).toContain('secret')
+  expect((await restored.cli('consume orders --from earliest --exit-at-end')).stdout).toContain('secret')
   await staging.close()
 
   expect(await pin('unpin')).toMatchObject({

@@ -108,7 +108,7 @@ test('a backup is made, shown, listed, verified, and restored into a smaller clu
   expect(stdout, stderr).toMatch(/\nrestored: every partition serves\n$/)
   expect((await restored(`cluster restore --backup=${backupId}`)).stderr).toContain('goes on by itself')
   expect(
-    (await restored('consume orders --from beginning --exit-at-end')).stdout.match(/record \d+/g),
+    (await restored('consume orders --from earliest --exit-at-end')).stdout.match(/record \d+/g),
   ).toHaveLength(30)
 })
 
@@ -144,7 +144,7 @@ test('a damaged object is named by verify and by a waiting restore, and `backup 
     code: 0,
     stderr: expect.stringMatching(`warning: orders-0: .*${basename(object)}`),
   })
-  expect(await admin.listOffsets([{ topic: 'orders', partition: 0, at: 'end' }])).toMatchObject([
+  expect(await admin.listOffsets([{ topic: 'orders', partition: 0, at: 'latest' }])).toMatchObject([
     { offset: 30 },
   ])
 })
@@ -288,7 +288,7 @@ test('a restore that meets a lost object goes on once the topic accepts the loss
     .poll(async () => (await cli('backup status')).stderr)
     .toContain('unclean.leader.election.enable=true')
   await cli('topic alter orders --set unclean.leader.election.enable=true')
-  const { stdout } = await cli('consume orders --from beginning --exit-at-end --output json')
+  const { stdout } = await cli('consume orders --from earliest --exit-at-end --output json')
   expect(jsonLines(stdout).map(({ offset }) => offset)).toEqual([0, 3, 4, 5])
   expect((await cli('backup now')).stdout).toContain('is in the bucket')
 })
@@ -326,7 +326,7 @@ test('a topic that is tiered only after the cut is restored whole', async () => 
 
   await using fresh = await startEmbeddedServer({ settings })
   await cliOf(fresh)('cluster restore')
-  const { stdout } = await cliOf(fresh)('consume orders --from beginning --exit-at-end')
+  const { stdout } = await cliOf(fresh)('consume orders --from earliest --exit-at-end')
   expect(stdout).toBe('record 0\nrecord 1\nrecord 2\n')
 })
 
@@ -343,7 +343,7 @@ test('the end of tiering deletes at once what a new replica lacks, not at its el
   await moveTo('1,2')
   await using admin = new Admin({ bootstrap: cluster.bootstrap })
   const start = async () =>
-    (await admin.listOffsets([{ topic: 'clicks', partition: 0, at: 'beginning' }]))[0]!.offset
+    (await admin.listOffsets([{ topic: 'clicks', partition: 0, at: 'earliest' }]))[0]!.offset
   expect(await start()).toBe(0)
   await cli('topic alter clicks --set remote.storage.enable=false --set remote.log.delete.on.disable=true')
   await expect.poll(start).toBe(2)
@@ -376,7 +376,7 @@ test('tiering does not bring back what compaction has removed', async () => {
   const often = { 'log.retention.check.interval.ms': 20, 'log.cleaner.backoff.ms': 20 }
   await using server = await startEmbeddedServer({ settings: { ...settings, ...often } })
   const cli = cliOf(server)
-  const values = async () => (await cli('consume table --from beginning --exit-at-end')).stdout
+  const values = async () => (await cli('consume table --from earliest --exit-at-end')).stdout
   await cli('topic create table --partitions 1 --config cleanup.policy=compact')
   await using producer = new Producer({ bootstrap: server.bootstrap })
   for (const value of ['old', 'new']) await producer.send('table', { key: 'one', value })
@@ -405,7 +405,7 @@ test('without backups, deleted records stay deleted after the end of tiering', a
   await cli('topic alter clicks --set remote.storage.enable=false --set remote.log.delete.on.disable=true')
   await expect.poll(async () => (await cli('topic describe clicks')).stdout).not.toContain('TIERED')
   await write(server, 'clicks', 1)
-  expect((await cli('consume clicks --from beginning --exit-at-end')).stdout).toBe('record 2\nrecord 0\n')
+  expect((await cli('consume clicks --from earliest --exit-at-end')).stdout).toBe('record 2\nrecord 0\n')
 })
 
 test('a backup that retention would empty is taken over only on request, and can be kept', async () => {
@@ -439,7 +439,7 @@ test('a backup that retention would empty is taken over only on request, and can
   await cli('topic create later --partitions 1')
   await write(fresh, 'later', 1)
   const values = async (topic: string, on = cli) =>
-    (await on(`consume ${topic} --from beginning --exit-at-end`)).stdout
+    (await on(`consume ${topic} --from earliest --exit-at-end`)).stdout
   await expect.poll(() => values('later')).toBe('')
   for (const topic of Object.keys(topics)) expect(await values(topic), topic).toBe('kept\n')
 
@@ -477,7 +477,7 @@ test('a restore counts the records that have expired, and its advice brings them
   await using second = await startEmbeddedServer({ settings })
   const advice = /`millrace (cluster restore [^`]+)`/.exec(warned.stderr)![1]!
   expect(await cliOf(second)(advice)).toMatchObject({ code: 0 })
-  expect((await cliOf(second)('consume orders --from beginning --exit-at-end')).stdout).toBe(
+  expect((await cliOf(second)('consume orders --from earliest --exit-at-end')).stdout).toBe(
     'kept\n'.repeat(6),
   )
 })
@@ -506,7 +506,7 @@ test('`backup now` names a lost object that a broker knows of', async () => {
     'consume',
     'clicks',
     '--from',
-    'beginning',
+    'earliest',
     '--exit-at-end',
     '--bootstrap',
     fresh.bootstrap,

@@ -42,7 +42,7 @@ async function startOn({ url }: { readonly url: string }, more: Settings = {}) {
     await awaitFirstBackup(server)
     return (await cli('backup now')).stdout.split(' ')[1]!
   }
-  const read = async (topic: string) => (await cli(`consume ${topic} --from beginning --exit-at-end`)).stdout
+  const read = async (topic: string) => (await cli(`consume ${topic} --from earliest --exit-at-end`)).stdout
   return { server, cli, backUp, read }
 }
 

@@ -116,7 +116,7 @@ test('a letter whose header names a topic that the group does not read stays, un
   const origin = Object.entries({ group: 'tidy', topic: 'payments', partition: '0', offset: '0' })
   const headers = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
   await producer.send('dlq.tidy', { value: 'made up', headers })
-  const payments = () => json('consume payments --from beginning --exit-at-end')
+  const payments = () => json('consume payments --from earliest --exit-at-end')
   const redrive = 'dead-letters redrive tidy --to source'
   const stderr = expect.stringContaining('1 dead letter stays in dlq.tidy, at 0:3. Its header names payments')
   expect(await cli(redrive)).toMatchObject({ code: 0, stderr })
@@ -134,7 +134,7 @@ test('letters in a named topic go back to their source unchanged, with their eve
   expect(await json('dead-letters redrive audit --topic failed --to source --execute')).toMatchObject([
     { sent: 3 },
   ])
-  const records = await json('consume audit --from beginning --exit-at-end')
+  const records = await json('consume audit --from earliest --exit-at-end')
   const contents = records.map(({ key, value, headers }) => ({ key, value, headers }))
   expect(contents.slice(4)).toEqual(
     records.slice(0, 3).map(({ key, value, headers, timestamp }) => ({
@@ -161,7 +161,7 @@ test('the markers between letters that transactions wrote are not counted', asyn
   await using producer = new Producer({ bootstrap, transactionalId: 'bank' })
   const topic = 'failed-once'
   await admin.createTopics([{ name: topic, partitions: 1 }])
-  for await (const { key, value, headers } of consumer.read('dlq.bank', { from: 'beginning', until: 'end' }))
+  for await (const { key, value, headers } of consumer.read('dlq.bank', { from: 'earliest', until: 'end' }))
     await producer.transaction((tx) => tx.send(topic, { key, value, headers }))
   await whenStableAt(admin, topic, 6)
   const letters = consumer.deadLetters({ group: 'bank', topic })
@@ -287,7 +287,7 @@ test('find searches with the filters of the dashboard, in both directions, and p
     values.map((value) => ({ value })),
   )
   expect(await json('find sought $.n>0 --max 2')).toMatchObject([{ value: values[3] }, { offset: 2 }])
-  expect(await json('find sought $.n>1 --from beginning')).toMatchObject([{ offset: 2 }, { offset: 3 }])
+  expect(await json('find sought $.n>1 --from earliest')).toMatchObject([{ offset: 2 }, { offset: 3 }])
   expect((await cli('find sought xxx --max 1')).stderr).toContain('raise --max')
   expect(await cli('find sought absent')).toEqual({ code: 0, stdout: '', stderr: '0 found in 4 records\n' })
   expect(await cli('find sought $.n>')).toMatchObject({ code: 2 })

@@ -28,7 +28,7 @@ async function startCluster() {
     bootstrap,
     admin,
     producer,
-    read: (name) => Array.fromAsync(reader.read(name, { from: 'beginning', until: 'end' })),
+    read: (name) => Array.fromAsync(reader.read(name, { from: 'earliest', until: 'end' })),
     async close() {
       await Promise.all([admin.close(), producer.close(), reader.close()])
       await server.close()

@@ -36,7 +36,7 @@ test('with only the rights of the presets, an aggregate runs, is described, is r
   for (let round = 0; round < 2; round++) {
     await using consumer = new Consumer({ bootstrap, group: 'count' })
     consumer.aggregate('words', {
-      ...{ from: 'beginning', by: ({ value }) => String(value), window: { sizeMs: 1e13 } },
+      ...{ from: 'earliest', by: ({ value }) => String(value), window: { sizeMs: 1e13 } },
       ...{ initial: () => 0, add: (sum) => sum + 1, to: 'counts', emit: 'updates' },
     })
     const described = async () =>

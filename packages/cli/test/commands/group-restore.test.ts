@@ -31,7 +31,7 @@ async function backUp(): Promise<string> {
 
 async function deleteInput(group: string): Promise<void> {
   const ends = await rig.admin.listOffsets(
-    [0, 1].map((partition) => ({ topic: `${group}-in`, partition, at: 'end' })),
+    [0, 1].map((partition) => ({ topic: `${group}-in`, partition, at: 'latest' })),
   )
   await rig.admin.deleteRecords(
     ends.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
@@ -76,7 +76,7 @@ test.each([
         .reduce((sum, { offset }) => sum + offset, 0),
     ).toBe(3)
     await rig.count(sort, sort, 'abcd', { a: 4, b: 3, c: 2, d: 1 })
-    expect((await rig.cli(`consume store.${sort}.notes --from beginning --exit-at-end`)).stdout).toContain(
+    expect((await rig.cli(`consume store.${sort}.notes --from earliest --exit-at-end`)).stdout).toContain(
       'mine',
     )
   },

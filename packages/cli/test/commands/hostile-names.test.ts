@@ -41,10 +41,10 @@ const message = {
 await producer.send('mails', message)
 await producer.schedule('mails', message, { id: hostile('id'), cron: '0 0 1 1 *' })
 const seen = Array.from({ length: 3 }, () => Promise.withResolvers())
-consumers[0].run('mails', () => seen[0].resolve(), { from: 'beginning' })
+consumers[0].run('mails', () => seen[0].resolve(), { from: 'earliest' })
 consumers[1].work('mails', () => (seen[1].resolve(), ending.promise))
 consumers[2].run('mails', () => Promise.reject(new Error(hostile('error'))), {
-  from: 'beginning',
+  from: 'earliest',
   retry: { attempts: 1, delaysMs: [] },
   onFailure: 'dead-letter',
 })
@@ -85,8 +85,8 @@ const COMMANDS = [
   ...[group, share, idle].map((name) => own('group', 'describe', name)),
   own('group', 'describe', hostile('unknown')),
   own('group', 'alter', share, '--set', 'share.record.lock.duration.ms=20000'),
-  own('group', 'reset-offsets', idle, '--topic', 'mails', '--to', 'end', '--execute'),
-  own('group', 'reset-offsets', group, '--topic', 'mails', '--to', 'end', '--execute'),
+  own('group', 'reset-offsets', idle, '--topic', 'mails', '--to', 'latest', '--execute'),
+  own('group', 'reset-offsets', group, '--topic', 'mails', '--to', 'latest', '--execute'),
   own('group', 'delete-offsets', idle, '--topic', 'other'),
   own('group', 'delete', group),
   own('queue', 'list'),
@@ -96,7 +96,7 @@ const COMMANDS = [
   own('schedule', 'cancel', 'mails', hostile('absent')),
   own('dead-letters', 'list', 'failing'),
   own('dead-letters', 'show', 'failing', '0:0'),
-  own('consume', 'mails', '--from', 'beginning', '--max', '1', '--format', 'full'),
+  own('consume', 'mails', '--from', 'earliest', '--max', '1', '--format', 'full'),
   own('transaction', 'list'),
   own('transaction', 'describe', transactionalId),
   own('transaction', 'abort', transactionalId),

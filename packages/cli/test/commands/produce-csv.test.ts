@@ -192,7 +192,5 @@ test.each([
   expect(csv).toMatch(/^__key,orderId,.*\.city,.*__offset\n-1,-9007199254740993,/)
   await succeeds(`produce ${to} --csv --file ${file('in', csv)}`)
   expect(await recordsOf(to)).toBe(await recordsOf(from))
-  expect(await succeeds(`find ${from} key:-1 --from beginning --output csv`)).toBe(
-    csv.replace(/^5,.*\n/m, ''),
-  )
+  expect(await succeeds(`find ${from} key:-1 --from earliest --output csv`)).toBe(csv.replace(/^5,.*\n/m, ''))
 })

@@ -100,9 +100,7 @@ describe.each([
         { value },
       )
     await using consumer = new Consumer({ bootstrap })
-    const records = await Array.fromAsync(
-      consumer.read(`${type}.orders`, { from: 'beginning', until: 'end' }),
-    )
+    const records = await Array.fromAsync(consumer.read(`${type}.orders`, { from: 'earliest', until: 'end' }))
     expect(records.map((record) => record.value!.readInt32BE(1))).toEqual([id, id])
     expect(await succeeds(`schema register ${root} --subject ${subjects[3]}`)).toContain(
       `unchanged, version 1, id ${id}`,

@@ -350,7 +350,7 @@ test('the commands that open several clients log in with each', async () => {
   await succeeds(`produce seen --file ${fileWith('records', 'one\n')}`)
   await succeeds('group reset-offsets readers --topic seen --to earliest --execute')
   for (const line of [
-    'consume seen --from beginning --max 1',
+    'consume seen --from earliest --max 1',
     'group describe readers',
     'cluster describe',
     'broker list',

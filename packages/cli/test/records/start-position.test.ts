@@ -5,10 +5,8 @@ import { parseStartPosition } from '../../src/records/start-position.ts'
 afterEach(() => vi.unstubAllEnvs())
 
 test.each([
-  ['beginning', 'beginning'],
-  ['end', 'end'],
-  ['earliest', 'beginning'],
-  ['latest', 'end'],
+  ['earliest', 'earliest'],
+  ['latest', 'latest'],
   ['42', { offset: 42 }],
   ['999999999999', { offset: 999_999_999_999 }],
   [String(Date.UTC(2026, 10, 23, 8)), { timestamp: Date.UTC(2026, 10, 23, 8) }],
@@ -45,6 +43,8 @@ test('-15m is fifteen minutes ago', () => {
 test.each([
   '',
   'start',
+  'beginning',
+  'end',
   '1.5',
   '2026-13-45',
   '2026-02-31',
@@ -52,7 +52,7 @@ test.each([
   '2026-11-23T25:00Z',
   'yesterday',
 ])('%j is refused', (text) => {
-  expect(() => parseStartPosition(text)).toThrow('Give earliest (beginning), latest (end), an offset')
+  expect(() => parseStartPosition(text)).toThrow('Give earliest, latest, an offset')
 })
 
 test('partitions are numbers and ranges', () => {

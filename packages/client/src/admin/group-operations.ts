@@ -226,7 +226,7 @@ function warnOfNegativeOffsets(cluster: Cluster, group: string, offsets: readonl
     if (target.offset >= 0) continue
     const problem =
       `the offset ${target.offset} for ${partitionName(target)} leaves group ${group} without an offset there. ` +
-      "listOffsets gives -1 for a time after the last record: use the offset at 'end' then. " +
+      "listOffsets gives -1 for a time after the last record: use the offset at 'latest' then. " +
       'To remove an offset, call deleteGroupOffsets or pass allowNegative: true'
     cluster.warnings.warn(`negative-offset:${group}`, problem, { group })
   }

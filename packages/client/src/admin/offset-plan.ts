@@ -17,8 +17,8 @@ export interface GroupPosition extends TopicPartition {
 }
 
 export type ResetTarget =
-  | 'beginning'
-  | 'end'
+  | 'earliest'
+  | 'latest'
   | { readonly offset: number }
   | { readonly timestamp: number }
   | { readonly shiftBy: number }
@@ -39,8 +39,8 @@ export async function groupPositions(
 ): Promise<GroupPosition[]> {
   const committed = new Map(groupOffsets.map((entry) => [partitionName(entry), entry.offset]))
   const [starts, ends] = await Promise.all([
-    listOffsetsAt(admin, partitions, 'beginning'),
-    listOffsetsAt(admin, partitions, 'end'),
+    listOffsetsAt(admin, partitions, 'earliest'),
+    listOffsetsAt(admin, partitions, 'latest'),
   ])
   return partitions.map((entry, index) => ({
     ...entry,
@@ -73,8 +73,8 @@ async function resolveResetTarget(
   positions: readonly GroupPosition[],
   target: ResetTarget,
 ): Promise<(number | null)[]> {
-  if (target === 'beginning') return positions.map(({ startOffset }) => startOffset)
-  if (target === 'end') return positions.map(({ endOffset }) => endOffset)
+  if (target === 'earliest') return positions.map(({ startOffset }) => startOffset)
+  if (target === 'latest') return positions.map(({ endOffset }) => endOffset)
   if ('offset' in target) return positions.map(() => target.offset)
   if ('shiftBy' in target)
     return positions.map(({ committed }) => (committed === null ? null : committed + target.shiftBy))

@@ -38,7 +38,7 @@ export async function findOpenTransactions(
   scope: CallScope,
 ): Promise<OpenTransaction[]> {
   requireList('findOpenTransactions', partitions, { topic: 'orders', partition: 0 })
-  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'end' as const }))
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }))
   const [stable, written] = await Promise.all([
     listOffsets(cluster, queries, scope, 'read_committed'),
     listOffsets(cluster, queries, scope, 'read_uncommitted'),

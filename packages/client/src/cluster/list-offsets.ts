@@ -20,15 +20,9 @@ export type IsolationLevel = 'read_committed' | 'read_uncommitted'
 /**
  * `earliest`: the first record in the log. `latest`: just after the last record that may be read. `maxTimestamp`: the
  * record with the greatest timestamp (KIP-734). A timestamp: the first record that is not older than that time, given
- * in ms since 1970 or a Date. `beginning` and `end` mean the same as `earliest` and `latest`.
+ * in ms since 1970 or a Date.
  */
-export type OffsetSpec =
-  | 'earliest'
-  | 'latest'
-  | 'beginning'
-  | 'end'
-  | 'maxTimestamp'
-  | { readonly timestamp: number | Date }
+export type OffsetSpec = 'earliest' | 'latest' | 'maxTimestamp' | { readonly timestamp: number | Date }
 
 export interface OffsetQuery extends TopicPartition {
   readonly at: OffsetSpec
@@ -185,10 +179,8 @@ async function listOffsetsRound(
 function toWireTimestamp(at: OffsetSpec): number {
   switch (at) {
     case 'earliest':
-    case 'beginning':
       return EARLIEST
     case 'latest':
-    case 'end':
       return LATEST
     case 'maxTimestamp':
       return MAX_TIMESTAMP

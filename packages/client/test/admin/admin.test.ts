@@ -171,12 +171,12 @@ describe('admin client', () => {
     fake.createTopic('flights', 2)
     fake.partition('flights', 1).logStartOffset = 5
     fake.moveLeader('flights', 1, 2)
-    await fake.until(admin.listOffsets([{ topic: 'flights', partition: 0, at: 'end' }]))
+    await fake.until(admin.listOffsets([{ topic: 'flights', partition: 0, at: 'latest' }]))
     fake.moveLeader('flights', 0, 2)
     const found = await fake.until(
       admin.listOffsets([
-        { topic: 'flights', partition: 1, at: 'beginning' },
-        { topic: 'flights', partition: 0, at: 'end' },
+        { topic: 'flights', partition: 1, at: 'earliest' },
+        { topic: 'flights', partition: 0, at: 'latest' },
       ]),
     )
     expect(found.map(({ partition, offset }) => [partition, offset])).toEqual([
@@ -201,8 +201,8 @@ describe('admin client', () => {
     const place = { topic: 'flights', partition: 0 }
     const found = await fake.until(
       admin.listOffsets([
-        { ...place, at: 'beginning' },
-        { ...place, at: 'end' },
+        { ...place, at: 'earliest' },
+        { ...place, at: 'latest' },
       ]),
     )
     expect(found.map((each) => each.offset)).toEqual([5, 9])
@@ -211,10 +211,10 @@ describe('admin client', () => {
   it('does not look for ever for the offsets of a topic that was deleted', async () => {
     const { fake, admin } = await rig()
     fake.createTopic('flights')
-    await fake.until(admin.listOffsets([{ topic: 'flights', partition: 0, at: 'end' }]))
+    await fake.until(admin.listOffsets([{ topic: 'flights', partition: 0, at: 'latest' }]))
     fake.topics.delete('flights')
     const startMs = fake.world.clock.monoMs()
-    const found = fake.until(admin.listOffsets([{ topic: 'flights', partition: 0, at: 'end' }]))
+    const found = fake.until(admin.listOffsets([{ topic: 'flights', partition: 0, at: 'latest' }]))
     await expect(found).rejects.toMatchObject({ code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     expect(fake.world.clock.monoMs() - startMs).toBeLessThan(7_000)
   })
@@ -231,7 +231,7 @@ describe('admin client', () => {
     const { fake, admin } = await rig()
     fake.createTopic('flights', 2)
     const found = fake.until(
-      admin.listOffsets([{ topic: 'flights', partition: 2, at: 'end' }], { timeoutMs: 1000 }),
+      admin.listOffsets([{ topic: 'flights', partition: 2, at: 'latest' }], { timeoutMs: 1000 }),
     )
     await expect(found).rejects.toThrow('partitions 0 to 1')
   })

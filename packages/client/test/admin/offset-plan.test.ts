@@ -5,7 +5,7 @@ import type { Admin, CommittedOffset, OffsetQuery } from '../../src/index.ts'
 /** Topic `a` has offsets 10 to 19, and `b` has 0 to 4. A record's timestamp is 1000 times its offset. */
 function offsetOf({ topic, at }: OffsetQuery): number {
   const [start, end] = topic === 'a' ? [10, 20] : [0, 5]
-  if (typeof at === 'string') return at === 'beginning' ? start : end
+  if (typeof at === 'string') return at === 'earliest' ? start : end
   const offset = Math.max(start, at.timestamp / 1000)
   return offset < end ? offset : -1
 }
@@ -25,8 +25,8 @@ async function plan(target: ResetTarget) {
 }
 
 it.for<[ResetTarget, number, number]>([
-  ['beginning', 10, 0],
-  ['end', 20, 5],
+  ['earliest', 10, 0],
+  ['latest', 20, 5],
   [{ offset: 3 }, 10, 3],
   [{ offset: 12 }, 12, 5],
   [{ timestamp: 0 }, 10, 0],

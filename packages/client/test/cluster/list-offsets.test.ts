@@ -17,7 +17,7 @@ it('a broker that takes the greatest timestamp for a time (before version 7) is 
   const asked = listOffsets(cluster, [{ ...place, at: 'maxTimestamp' }], cluster.scope())
   await expect(fake.until(asked)).rejects.toThrow(/too old.*Apache Kafka 3\.0/)
   expect(fake.requests('ListOffsets')).toEqual([])
-  const end = listOffsets(cluster, [{ ...place, at: 'end' }], cluster.scope())
+  const end = listOffsets(cluster, [{ ...place, at: 'latest' }], cluster.scope())
   expect(await fake.until(end)).toMatchObject([{ offset: 0 }])
   cluster.close()
 })

@@ -96,7 +96,7 @@ it('a reader moves a partition with its next records, and leaves the others in t
   withShards(async ({ cluster, consumer, partition, put, advance, takePorts }) => {
     cluster.partition('flights', 1).shardPort = FIRST
     const seen = looping(
-      consumer({ maxWaitMs: 50, metadataMaxAgeMs: 100 }).read('flights', { from: 'beginning' }),
+      consumer({ maxWaitMs: 50, metadataMaxAgeMs: 100 }).read('flights', { from: 'earliest' }),
     )
     await advance(300)
     expect(takePorts('Fetch')).toEqual([MAIN, ...Array(6).fill(FIRST)])
@@ -113,7 +113,7 @@ it('a reader moves a partition with its next records, and leaves the others in t
 
 it('a reader returns to the main port if the direct one has no such leader', () =>
   withShards(async ({ consumer, refuseFetches, advance, takePorts }) => {
-    looping(consumer({ maxWaitMs: 50 }).read('flights', { from: 'beginning', partitions: [0] }))
+    looping(consumer({ maxWaitMs: 50 }).read('flights', { from: 'earliest', partitions: [0] }))
     await advance(120)
     takePorts('Fetch')
     refuseFetches('NOT_LEADER_OR_FOLLOWER')
@@ -149,7 +149,7 @@ it('a producer forgets a direct port whose connection breaks, although its leade
 
 it('a reader forgets a direct port whose connection breaks, although its leader names no other', () =>
   withShards(async ({ cluster, partition, consumer, advance, takePorts }) => {
-    looping(consumer({ maxWaitMs: 50 }).read('flights', { from: 'beginning', partitions: [0] }))
+    looping(consumer({ maxWaitMs: 50 }).read('flights', { from: 'earliest', partitions: [0] }))
     await advance(120)
     takePorts('Fetch')
     partition.shardPort = 0

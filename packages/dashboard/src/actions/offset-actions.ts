@@ -120,7 +120,7 @@ async function planChangesWithLag(
 ): Promise<OffsetPlan['changes']> {
   const changes = await planOffsetChanges(admin, positions, target)
   const ends = await admin.listOffsets(
-    changes.map(({ topic, partition, to }) => ({ topic, partition, at: 'end', skippedFrom: [to] })),
+    changes.map(({ topic, partition, to }) => ({ topic, partition, at: 'latest', skippedFrom: [to] })),
   )
   return changes.map(({ partition, from, to }, index) => {
     const end = ends[index]!
@@ -221,5 +221,5 @@ async function readRecordToSkip(
 function toResetTarget(target: OffsetTarget): ResetTarget {
   if ('offset' in target) return { offset: target.offset }
   if (target.kind === 'time') return { timestamp: target.time }
-  return target.kind === 'latest' ? 'end' : 'beginning'
+  return target.kind
 }

@@ -22,7 +22,7 @@ export async function readRecord(
 ): Promise<RawRecord> {
   const { topic, partition, offset } = location
   const endAt = async (isolationLevel: IsolationLevel) => {
-    const query = { topic, partition, at: 'end', skippedFrom: [offset] } as const
+    const query = { topic, partition, at: 'latest', skippedFrom: [offset] } as const
     return (await admin.listOffsets([query], { timeoutMs: TIMEOUT_MS, isolationLevel }))[0]!
   }
   const where = `offset ${offset} of ${topic}-${partition}`

@@ -149,7 +149,7 @@ export class ClusterReader {
   /** Omits partitions whose leader is missing or does not respond. */
   async fetchOffsets(
     topics: Iterable<TopicDescription>,
-    at: 'beginning' | 'end',
+    at: 'earliest' | 'latest',
     signal: AbortSignal,
     onFailure?: OnFailure,
   ): Promise<Offsets> {
@@ -164,7 +164,7 @@ export class ClusterReader {
     signal: AbortSignal,
     onFailure: OnFailure,
   ): Promise<ReadableEndOffsets> {
-    const found = await this.#listOffsets(topics, 'end', signal, onFailure, commits)
+    const found = await this.#listOffsets(topics, 'latest', signal, onFailure, commits)
     return { ends: offsetsOf(found), skipped: indexSkippedOffsets(found, commits) }
   }
 
@@ -180,7 +180,7 @@ export class ClusterReader {
     onFailure: OnFailure,
   ): Promise<Offsets> {
     const options = { timeoutMs: TIMEOUT_MS, signal, isolationLevel: 'read_uncommitted' } as const
-    const requests = queriesByLeader(topics, 'end', new Map()).flatMap((queries) => {
+    const requests = queriesByLeader(topics, 'latest', new Map()).flatMap((queries) => {
       const suspects = queries.filter(({ topic, partition }) => {
         const key = partitionKey(topic, partition)
         return commits.get(key)?.some((offset) => offset > (ends.get(key) ?? Infinity)) === true
@@ -278,7 +278,7 @@ export class ClusterReader {
     const { admin } = this.#clients
     const options = { timeoutMs: TIMEOUT_MS, signal }
     const readable = [...topics].filter(({ name }) => this.#permissions.isAllowedOnTopic('Read', name))
-    const requests = queriesByLeader(readable, 'end', new Map()).map(async (queries) => {
+    const requests = queriesByLeader(readable, 'latest', new Map()).map(async (queries) => {
       const resting = queries.filter(({ topic, partition }) => ends.has(partitionKey(topic, partition)))
       const written = await admin.listOffsets(resting, { ...options, isolationLevel: 'read_uncommitted' })
       return written.filter(

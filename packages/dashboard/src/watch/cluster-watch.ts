@@ -276,7 +276,7 @@ export class ClusterWatch {
     const retryTopics = topics.filter(({ name }) => owners.get(name)?.role === 'retry')
     const commits = commitsOf(groups, retryTopics)
     const [starts, { ends, skipped }] = await Promise.all([
-      this.#reader.fetchOffsets(topics, 'beginning', signal, onFailure),
+      this.#reader.fetchOffsets(topics, 'earliest', signal, onFailure),
       this.#reader.fetchEndOffsets(topics, commits, signal, onFailure),
     ])
     const dueEnds = await Promise.all(
@@ -374,7 +374,7 @@ export class ClusterWatch {
     const topics = this.#model.topics ?? (await this.#reader.describeTopics(signal))
     const [sizes, starts] = await Promise.all([
       this.#reader.fetchSizes(signal),
-      this.#reader.fetchOffsets(topics.values(), 'beginning', signal),
+      this.#reader.fetchOffsets(topics.values(), 'earliest', signal),
     ])
     this.#model.onSizes(sizes)
     this.#model.onStartOffsets(starts)

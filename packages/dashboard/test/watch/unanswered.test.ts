@@ -44,7 +44,7 @@ function watchTwoBrokers(state: { silent: number | null; full?: number }) {
     listOffsets: (queries: readonly OffsetQuery[]) =>
       answer(
         queries.map(({ partition }) => partition),
-        queries.map((query) => ({ ...query, offset: query.at === 'end' ? 10 : 0, timestamp: -1 })),
+        queries.map((query) => ({ ...query, offset: query.at === 'latest' ? 10 : 0, timestamp: -1 })),
       ),
     listGroups({ broker }: { readonly broker?: number }) {
       const asked = broker === undefined ? ids : [broker]

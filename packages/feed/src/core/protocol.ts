@@ -7,7 +7,7 @@
 import { parseCursor } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
 
-export type Start = Cursor | 'beginning' | 'now'
+export type Start = Cursor | 'earliest' | 'now'
 export type ResponseHeaders = Readonly<Record<string, string>>
 
 export interface HttpRequest {
@@ -141,8 +141,8 @@ function isEventSource(request: HttpRequest): boolean {
 }
 
 function parseStart(text: string): Start {
-  if (['earliest', 'beginning', '-1'].includes(text)) return 'beginning'
-  if (['latest', 'end', 'now'].includes(text)) return 'now'
+  if (text === 'earliest' || text === '-1') return 'earliest'
+  if (text === 'latest' || text === 'now') return 'now'
   if (text === EXPIRED_ID) throw expired('the cursor has expired')
   const cursor = parseCursor(text)
   if (cursor !== null) return cursor

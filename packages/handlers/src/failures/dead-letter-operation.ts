@@ -93,7 +93,7 @@ export class DeadLetterOperation {
     const described = await this.describeTopic(topic)
     if (described === null) return null
     const { cluster } = this.host
-    const offsets = async (at: 'beginning' | 'end'): Promise<number[]> => {
+    const offsets = async (at: 'earliest' | 'latest'): Promise<number[]> => {
       const queries = Array.from({ length: described.partitions }, (_, partition) => ({
         topic,
         partition,
@@ -107,7 +107,7 @@ export class DeadLetterOperation {
       )
       return found.map(({ offset }) => offset)
     }
-    const [starts, ends] = await Promise.all([offsets('beginning'), offsets('end')])
+    const [starts, ends] = await Promise.all([offsets('earliest'), offsets('latest')])
     return {
       topicId: described.topicId,
       ranges: starts.map((start, at) => [start, Math.max(start, ends[at]!)]),

@@ -153,7 +153,7 @@ export interface WorkOptions extends HandlerOptions {
    * Where the group starts in a topic that it has never read. Default `earliest`. With `latest`, partitions that are added
    * later start at their beginning, and so do topics that are created while a worker runs.
    */
-  readonly from?: 'earliest' | 'latest' | 'beginning' | 'end' | undefined
+  readonly from?: 'earliest' | 'latest' | undefined
   /** Whether the topics are listed from the highest priority to the lowest. A free slot then goes to the first that has a job. Default false. */
   readonly prioritized?: boolean | undefined
   /** Aborting closes the run. */

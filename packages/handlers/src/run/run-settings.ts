@@ -123,7 +123,7 @@ export function resolveWorkSettings(options: AnyRunOptions, group: ResolvedGroup
     throw new ConfigError(
       "work can't stop at a failed job, because other workers would get it: set onFailure to 'dead-letter' or 'skip', or use run",
     )
-  if (typeof from !== 'string' || !['earliest', 'latest', 'beginning', 'end'].includes(from))
+  if (from !== 'earliest' && from !== 'latest')
     throw new ConfigError(
       `from must be 'earliest' or 'latest' for work, not ${JSON.stringify(from)}. To start elsewhere, set the group's offsets`,
     )

@@ -266,7 +266,7 @@ export class RunWork implements GroupWork<PartitionFeed> {
     return this.#waitUntil(() => this.held.bytes < 2 * this.held.bytesMax || this.scheduler.isStarving)
   }
 
-  /** Resolves when all partitions have looked up a `from: 'end'` offset, and the sink is ready; null if that is so already. */
+  /** Resolves when all partitions have looked up a `from: 'latest'` offset, and the sink is ready; null if that is so already. */
   waitForPartitionsReady(): Promise<void> | null {
     const hasStart = ({ startsAtEnd, cursor }: PartitionFeed): boolean => !startsAtEnd || cursor.position >= 0
     const isSinkReady = (): boolean =>

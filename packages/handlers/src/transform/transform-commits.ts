@@ -277,7 +277,7 @@ export class TransformCommits implements CommitSink {
   #maybeShortenMetadata(): boolean {
     if (this.hasShortMetadata || this.#hooks.onShortMetadata === null) return false
     const { cluster, group } = this.#options
-    const text = `group ${group} can't store its watermark and its list of topics in the commit metadata, so downstream runs don't wait for it, and from: 'end' may skip the first records of a new topic: raise the brokers' offset.metadata.max.bytes to its default of 4096`
+    const text = `group ${group} can't store its watermark and its list of topics in the commit metadata, so downstream runs don't wait for it, and from: 'latest' may skip the first records of a new topic: raise the brokers' offset.metadata.max.bytes to its default of 4096`
     cluster.warnings.warn(`transform:metadata:${group}`, text)
     this.hasShortMetadata = true
     this.#hooks.onShortMetadata()

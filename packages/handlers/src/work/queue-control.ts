@@ -135,13 +135,13 @@ export class QueueControl {
         // A pause that has ended must not take effect while the old records are read.
         const paused = new Set<string>()
         let offset = -1
-        for await (const record of read(name, { ...options, from: 'beginning', until: 'end' })) {
+        for await (const record of read(name, { ...options, from: 'earliest', until: 'end' })) {
           applyRecord(record, paused, this.history)
           offset = record.offset
         }
         if (!signal.aborted) this.#setPaused(paused)
         onCaughtUp()
-        const from = offset < 0 ? 'beginning' : { offset: offset + 1 }
+        const from = offset < 0 ? 'earliest' : { offset: offset + 1 }
         for await (const record of read(name, { ...options, from }))
           if (applyRecord(record, paused, this.history)) this.#setPaused(paused)
       } catch (error) {
@@ -193,7 +193,7 @@ export async function isQueuePaused(
   const name = queueControlTopic(group)
   if (!(await hasTopic(host.cluster, name, signal))) return false
   const paused = new Set<string>()
-  const options = { partitions: [0], from: 'beginning', until: 'end', tracing: false, signal } as const
+  const options = { partitions: [0], from: 'earliest', until: 'end', tracing: false, signal } as const
   await using reader = host.read(name, options, { offsetReset: 'earliest', minBytes: 1 })
   for await (const record of reader) applyRecord(record, paused, null)
   signal.throwIfAborted()

@@ -9,7 +9,7 @@ export interface ShareGroupSetup {
   readonly admin: Admin
   readonly group: string
   readonly topics: readonly string[]
-  readonly from: 'beginning' | 'end'
+  readonly from: 'earliest' | 'latest'
   readonly isolationLevel: IsolationLevel
   readonly signal: AbortSignal
 }
@@ -88,7 +88,7 @@ async function requireFeatureLevel({ admin, group, signal }: ShareGroupSetup): P
 
 /**
  * A share group starts at the end of each partition by default, and delivers aborted records. So this sets both configs, unless
- * the group has its own values. It always sets `earliest`, and implements `from: 'end'` with start offsets, because `latest` would
+ * the group has its own values. It always sets `earliest`, and implements `from: 'latest'` with start offsets, because `latest` would
  * also skip the first records of every partition that is added later.
  *
  * @throws MillraceError `GROUP_AUTHORIZATION_FAILED` with the remedy; or a retriable error
@@ -116,7 +116,7 @@ export async function confirmShareGroup(setup: ShareGroupSetup, isRetry: boolean
   const valueOf = await setMissingConfigs(setup, (names) => {
     wasMissing = true
     const remedy =
-      from === 'beginning' && names.includes(OFFSET_RESET)
+      from === 'earliest' && names.includes(OFFSET_RESET)
         ? `. The group may have skipped the jobs that were waiting. To handle them, stop its workers and run \`millrace group reset-offsets ${shellWord(group)} --to earliest --execute\``
         : ''
     const text = `the config of group ${group} was removed while a worker was joining, and is set again${remedy}`
@@ -142,7 +142,7 @@ async function setMissingConfigs(
       const entry = configs.find((each) => each.name === name)
       if (
         entry?.value === value ||
-        (entry?.source === 'dynamic-group' && entry.value === 'latest' && from === 'end')
+        (entry?.source === 'dynamic-group' && entry.value === 'latest' && from === 'latest')
       )
         continue
       if (entry?.source !== 'dynamic-group') set[name] = value
@@ -219,7 +219,7 @@ async function skipLeftRetries(setup: ShareGroupSetup): Promise<void> {
   const names = topics.map((topic) => jobRetryTopic(group, topic))
   const left = (await admin.listTopics({ signal })).filter(({ name }) => names.includes(name))
   const queries = left.flatMap(({ name: topic, partitions }) =>
-    Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'end' as const })),
+    Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'latest' as const })),
   )
   if (queries.length === 0) return
   const ends = (await admin.listOffsets(queries, { signal })).filter(({ offset }) => offset > 0)
@@ -259,7 +259,7 @@ async function startAtEnd(setup: ShareGroupSetup, isNew: boolean): Promise<void>
     (cluster.metadata.topic(topic)?.partitions ?? []).map(({ partition }) => ({
       topic,
       partition,
-      at: 'end' as const,
+      at: 'latest' as const,
     })),
   )
   if (queries.length === 0) return

@@ -34,7 +34,7 @@ export interface SharePlan
     Pick<QueueControlOptions, 'read'>,
     Pick<JobStoreOptions, 'onScheduled'>,
     Pick<QueueLagOptions, 'countScheduled'> {
-  readonly from: 'beginning' | 'end'
+  readonly from: 'earliest' | 'latest'
   readonly isPrioritized: boolean
   /** Stands for the process, or for the simulated machine. */
   readonly process: object
@@ -133,10 +133,10 @@ export class ShareRun implements RunInput {
     const setup = this.#describeSetup(signal)
     const isNew = await topics.withRetries('find its coordinator', signal, () => requireShareGroups(setup))
     const configs = await topics.withRetries("set its group's configs", signal, () =>
-      configureShareGroup({ ...setup, setsOffsets: this.#from === 'end' }, isNew),
+      configureShareGroup({ ...setup, setsOffsets: this.#from === 'latest' }, isNew),
     )
     // A topic that appears while the worker runs starts at its beginning.
-    this.#from = 'beginning'
+    this.#from = 'earliest'
     this.source.outcomes.configuredDeliveryLimit = configs.deliveryLimit
     this.#store.startsAtBeginning = configs.startsAtBeginning
     const existing = await topics.prepareDeadLetterTopic(signal)

@@ -128,7 +128,7 @@ it('a retry topic is read from its beginning, whatever `from` and `offsetReset` 
   watched(async ({ consumer, cluster, put, advance, expectWarnings }) => {
     cluster.createTopic(RETRY.topic)
     put([copyFrom('flights')], RETRY)
-    const run = consumer({ offsetReset: 'error' }).run('flights', () => {}, { ...DELAYED, from: 'end' })
+    const run = consumer({ offsetReset: 'error' }).run('flights', () => {}, { ...DELAYED, from: 'latest' })
     await advance(100)
     Object.assign(cluster.partition(RETRY.topic), { batches: [], logStartOffset: 5 })
     put([copyFrom('flights')], RETRY)

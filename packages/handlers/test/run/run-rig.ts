@@ -43,7 +43,7 @@ function rigOf(sim) {
     },
     async letters(name = 'dlq.billing') {
       await using reader = new Consumer({ bootstrap })
-      const messages = await Array.fromAsync(reader.read(name, { from: 'beginning', until: 'end' }))
+      const messages = await Array.fromAsync(reader.read(name, { from: 'earliest', until: 'end' }))
       return messages.map(({ raw, headers }) => ({ ...raw, ...readFailure(headers) }))
     },
   }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import { inSimulation, orders } from './run-rig.ts'
 
-it("with `from: 'end'`, `ready` waits until the end is known, so nothing that is sent afterwards is left out", () =>
+it("with `from: 'latest'`, `ready` waits until the end is known, so nothing that is sent afterwards is left out", () =>
   inSimulation(async ({ sim, consumer, send, committed }) => {
     await send(10)
     const seen = []
-    const start = () => consumer().run(orders, ({ value }) => seen.push(value), { from: 'end' })
+    const start = () => consumer().run(orders, ({ value }) => seen.push(value), { from: 'latest' })
     const first = start()
     await first.ready
     await first.close()

@@ -131,7 +131,7 @@ describe('failures', () => {
         const run = consumer(slow).run(orders, handler, {
           retry,
           onFailure: 'dead-letter',
-          from: 'beginning',
+          from: 'earliest',
         })
         await sim.sleep(longMs + 100_000).finally(stop)
         expect(calls.map(({ number }) => number)).toEqual([1, 2, 3, 4])
@@ -273,7 +273,7 @@ describe('failures', () => {
       })
       await sim.waitFor(() => first.status().delayed === 1)
       await first.close()
-      const second = consumer().run(orders, () => {}, { retry: { delaysMs: [5] }, from: 'end' })
+      const second = consumer().run(orders, () => {}, { retry: { delaysMs: [5] }, from: 'latest' })
       await sim.waitFor(() => second.status().handled === 1)
     }))
 

@@ -57,7 +57,7 @@ it('a worker whose group was deleted during an outage prepares it again, and ski
     const done = []
     rig.sim.start(
       'worker',
-      () => rig.consumer().work(orders, ({ offset }) => done.push(offset), { from: 'end' }).done,
+      () => rig.consumer().work(orders, ({ offset }) => done.push(offset), { from: 'latest' }).done,
     )
     await rig.sim.sleep(1000)
     rig.sim.cutOff('worker')

@@ -52,10 +52,10 @@ describe('jobs that are deleted before they are handled', () => {
     }))
 })
 
-it("from: 'end' warns if it skips the jobs of a topic that was recreated while no worker ran", () =>
+it("from: 'latest' warns if it skips the jobs of a topic that was recreated while no worker ran", () =>
   inSimulation(async (rig) => {
     const startAndClose = async () => {
-      await using run = rig.consumer().work(orders, () => undefined, { from: 'end' })
+      await using run = rig.consumer().work(orders, () => undefined, { from: 'latest' })
       await run.ready
     }
     await rig.send(2)
@@ -69,8 +69,8 @@ it("from: 'end' warns if it skips the jobs of a topic that was recreated while n
   }))
 
 it.each([
-  ['end', 2],
-  ['beginning', 3],
+  ['latest', 2],
+  ['earliest', 3],
 ])("from: '%s' does not repeat the retries of a deleted group with the same name", (from, total) =>
   inSimulation(async (rig) => {
     await rig.send(1)

@@ -70,12 +70,12 @@ describe('workers', () => {
       expect(done).toEqual([1, 3])
     }))
 
-  it("with from: 'end' skip old jobs, but not those of a partition or topic that appears later", () =>
+  it("with from: 'latest' skip old jobs, but not those of a partition or topic that appears later", () =>
     inSimulation(async (rig) => {
       const later = topic('later', { key: string(), value: string() })
       const done = []
       await rig.send(5)
-      await rig.consumer().work([orders, later], ({ value }) => done.push(value), { from: 'end' }).ready
+      await rig.consumer().work([orders, later], ({ value }) => done.push(value), { from: 'latest' }).ready
       await rig.admin.createPartitions([{ name: 'orders', totalPartitions: 2 }])
       await rig.sim.createTopic('later')
       const producer = new Producer({ bootstrap: rig.sim.bootstrap })

@@ -106,7 +106,7 @@ async function resolveSentinelOffsets<Each extends PartitionOffset>(
     client,
     topic,
     partitionsToResolve,
-    sentinel === LATEST ? 'end' : 'beginning',
+    sentinel === LATEST ? 'latest' : 'earliest',
   )
   const resolved = new Map(partitionsToResolve.map((partition, index) => [partition, offsets[index]]))
   return positions.map((position) => {

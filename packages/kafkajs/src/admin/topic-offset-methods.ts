@@ -61,8 +61,8 @@ export async function fetchTopicOffsets(
 ): ReturnType<Admin['fetchTopicOffsets']> {
   const partitions = await waitForPartitionIds(call, topic)
   // Look up `low` first, so that it is never above `high` even if records are deleted meanwhile.
-  const lows = await listOffsetsAt(call.client, topic, partitions, 'beginning')
-  const highs = await listOffsetsAt(call.client, topic, partitions, 'end')
+  const lows = await listOffsetsAt(call.client, topic, partitions, 'earliest')
+  const highs = await listOffsetsAt(call.client, topic, partitions, 'latest')
   return partitions.map((partition, index) => {
     const high = String(highs[index])
     return { partition, offset: high, high, low: String(lows[index]) }
@@ -77,9 +77,9 @@ export async function fetchTopicOffsetsByTimestamp(
   const partitions = await waitForPartitionIds(call, topic)
   // The end offset is the fallback if no record matches. Fetch it first: if fetched after the timestamp lookup, it could lie
   // beyond a matching record that was produced in between.
-  const ends = await listOffsetsAt(call.client, topic, partitions, 'end')
+  const ends = await listOffsetsAt(call.client, topic, partitions, 'latest')
   const time = Number(timestamp ?? LATEST)
-  const at = time === EARLIEST ? 'beginning' : { timestamp: time }
+  const at = time === EARLIEST ? 'earliest' : { timestamp: time }
   const found = time === LATEST ? ends : await listOffsetsAt(call.client, topic, partitions, at)
   return partitions.map((partition, index) => ({
     partition,

@@ -17,8 +17,8 @@ export interface TopicSelection {
 }
 
 const SYMBOLIC_OFFSETS = new Map<number, Position>([
-  [-2, 'beginning'],
-  [-1, 'end'],
+  [-2, 'earliest'],
+  [-1, 'latest'],
 ])
 const NEGATIVE_OFFSET_MESSAGE = 'Offset must not be a negative number'
 

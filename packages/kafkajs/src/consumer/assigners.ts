@@ -154,7 +154,7 @@ async function fetchPartitionOffsets(
   { topic, partitions, fromBeginning, fromTimestamp }: Parameters<Cluster['fetchTopicsOffset']>[0][number],
 ): Promise<TopicOffsets> {
   const at =
-    fromTimestamp === undefined ? (fromBeginning ? 'beginning' : 'end') : { timestamp: fromTimestamp }
+    fromTimestamp === undefined ? (fromBeginning ? 'earliest' : 'latest') : { timestamp: fromTimestamp }
   const queries = partitions.map(({ partition }) => ({ topic, partition, at }) as const)
   const found = await connection.withCluster((cluster) => listOffsets(cluster, queries, cluster.scope()))
   return { topic, partitions: found.map(({ partition, offset }) => ({ partition, offset: String(offset) })) }

@@ -43,7 +43,7 @@ export function createConsumer(context: KafkaContext, config: ConsumerConfig): C
     customAssignors: toCustomAssignors(config.partitionAssigners, { groupId, logger, connection }),
   }
   let lifecycle = new Lifecycle(settings, connection)
-  const topics = new Map<string, 'beginning' | 'end'>()
+  const topics = new Map<string, 'earliest' | 'latest'>()
   const resetIfDead = (): void => {
     if (!connection.dropIfDead()) return
     lifecycle = new Lifecycle(settings, connection)
@@ -72,7 +72,7 @@ export function createConsumer(context: KafkaContext, config: ConsumerConfig): C
       const names = hasPattern ? await expandTopicPatterns(connection, given) : (given as string[])
       // Register the topics before the lookup, because some applications call `run` without awaiting `subscribe`.
       const added = names.filter((name) => !topics.has(name))
-      for (const name of names) topics.set(name, subscription.fromBeginning ? 'beginning' : 'end')
+      for (const name of names) topics.set(name, subscription.fromBeginning ? 'earliest' : 'latest')
       await connection.lookUpTopics(names).catch((error: unknown) => {
         for (const name of added) topics.delete(name)
         throw error

@@ -132,7 +132,7 @@ export class OffsetCommits {
     const starting = changed.filter((buffer) => {
       const isNew = buffer.storedOffset < 0 && this.#stateOf(buffer).sentOffset === null
       const isAtStart = buffer.finishedOffset >= 0 && !this.#isUncommitted(buffer)
-      return isNew && isAtStart && settings.topics.get(buffer.topic) === 'end'
+      return isNew && isAtStart && settings.topics.get(buffer.topic) === 'latest'
     })
     const moved = this.#takeUncommittedOffsets(changed)
     await Promise.all([

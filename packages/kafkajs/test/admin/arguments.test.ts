@@ -34,7 +34,7 @@ function rig(state = 'Empty') {
     describeTopics: async () => [{ name: 'a', partitions: [{ partition: 0 }] }],
     describeGroups: async () => [{ state, members: [] }],
     listOffsets: async (queries) =>
-      queries.map(({ at: place }) => ({ offset: place === 'beginning' ? 0 : 9 })),
+      queries.map(({ at: place }) => ({ offset: place === 'earliest' ? 0 : 9 })),
   }
   const note =
     (name) =>

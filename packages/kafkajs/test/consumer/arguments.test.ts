@@ -5,7 +5,7 @@ import { createConsumer } from '../../src/consumer/consumer.ts'
 import { fakeContext } from '../fake-context.ts'
 
 test('0 is an offset, and −2 and −1 stand for the ends', () => {
-  expect(['0', '-2', -1n].map(parseSeekPosition)).toEqual([{ offset: 0 }, 'beginning', 'end'])
+  expect(['0', '-2', -1n].map(parseSeekPosition)).toEqual([{ offset: 0 }, 'earliest', 'latest'])
   expect(parseOffsetToCommit({ topic: 'a', partition: '1', offset: '0', metadata: 'mine' })).toEqual({
     topic: 'a',
     partition: 1,

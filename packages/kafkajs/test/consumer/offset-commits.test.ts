@@ -8,7 +8,7 @@ import { resolveRunSettings } from '../../src/consumer/run-settings.ts'
 
 const PLACE = { topic: 'orders', partition: 0 }
 
-function rig(own = {}, config = {}, start = 'end') {
+function rig(own = {}, config = {}, start = 'latest') {
   const world = new VirtualWorld()
   const buffer = {
     ...PLACE,
@@ -60,14 +60,14 @@ test('without autoCommit, nothing is committed by itself', async () => {
 })
 
 test.each([
-  [{ storedOffset: -1 }, 'end', [5], []],
-  [{ storedOffset: -1, startOffset: 0, finishedOffset: 0 }, 'end', [0], []],
-  [{ storedOffset: -1 }, 'beginning', [], []],
-  [{ storedOffset: -1, finishedOffset: -1 }, 'end', [], []],
-  [{ storedOffset: -1, finishedOffset: 7 }, 'end', [7], ['event']],
-  [{ storedOffset: 0, finishedOffset: 0 }, 'end', [], []],
-  [{ finishedOffset: 0 }, 'end', [0], ['event']],
-  [{ finishedOffset: 7, hasSliceInProgress: true }, 'end', [], []],
+  [{ storedOffset: -1 }, 'latest', [5], []],
+  [{ storedOffset: -1, startOffset: 0, finishedOffset: 0 }, 'latest', [0], []],
+  [{ storedOffset: -1 }, 'earliest', [], []],
+  [{ storedOffset: -1, finishedOffset: -1 }, 'latest', [], []],
+  [{ storedOffset: -1, finishedOffset: 7 }, 'latest', [7], ['event']],
+  [{ storedOffset: 0, finishedOffset: 0 }, 'latest', [], []],
+  [{ finishedOffset: 0 }, 'latest', [0], ['event']],
+  [{ finishedOffset: 7, hasSliceInProgress: true }, 'latest', [], []],
 ])('at rest, a partition with %j that starts at the %s commits %j, once', async (own, start, ...expected) => {
   const { world, commits, sent, told } = rig(own, {}, start)
   for (let tick = 0; tick < 2; tick++) {

@@ -56,7 +56,7 @@ describe.each(Object.entries(WAYS))('with %s', (way, commit) => {
         expect(rig.logged).toContainEqual(expect.stringMatching(/offsets of .*orders.* not stored/))
       if (way.includes('transaction')) {
         await rig.sim.sleep(1000)
-        const queries = [{ topic: 'invoices', partition: 0, at: 'end' }]
+        const queries = [{ topic: 'invoices', partition: 0, at: 'latest' }]
         const ends = await rig.admin.listOffsets(queries, { isolationLevel: 'read_committed' })
         expect(ends[0].offset).toBeGreaterThan(0)
       }

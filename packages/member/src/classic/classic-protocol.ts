@@ -298,7 +298,7 @@ export class ClassicProtocol implements JoinProtocol {
     if (joined.skipAssignment) return this.#fetchExistingAssignment(joined, [...counts.keys()])
     if (this.#outbox.config.customAssignors !== undefined) return this.#runCustomAssignor(joined)
     const assignor: Assignor | undefined = assignors[joined.protocolName as keyof typeof assignors]
-    // Mark newly created partitions in the assignment only if this member uses `from: 'end'`. The marks have a cost: they are
+    // Mark newly created partitions in the assignment only if this member uses `from: 'latest'`. The marks have a cost: they are
     // stored in the assignment's user data, and Kafka lets no KIP-848 member join a group whose assignments have user data.
     const isMarked = (each: TopicPartition): boolean =>
       this.#outbox.config.startsAtEnd && this.#topics.isNew(each)

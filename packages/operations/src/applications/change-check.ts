@@ -219,7 +219,7 @@ class ChangeCheck {
   async #countSkipped(target: string, { moves }: OffsetMove): Promise<number> {
     const { admin } = this.#clients
     const starts = await admin.listOffsets(
-      moves.map(({ topic, partition }) => ({ topic, partition, at: 'beginning' })),
+      moves.map(({ topic, partition }) => ({ topic, partition, at: 'earliest' })),
     )
     const passed = moves.map(({ from, to }, at) => ({
       count: Math.max(0, to - Math.max(from ?? 0, starts[at]!.offset)),

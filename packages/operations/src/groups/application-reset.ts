@@ -149,12 +149,12 @@ async function listOpenTransactions(admin: Admin, group: string): Promise<string
 }
 
 async function isEmpty(admin: Admin, topic: TopicListing): Promise<boolean> {
-  const listAt = (at: 'beginning' | 'end') =>
+  const listAt = (at: 'earliest' | 'latest') =>
     admin.listOffsets(
       topicPartitionsOf(topic).map((each) => ({ ...each, at })),
       { isolationLevel: 'read_uncommitted' },
     )
-  const [starts, ends] = await Promise.all([listAt('beginning'), listAt('end')])
+  const [starts, ends] = await Promise.all([listAt('earliest'), listAt('latest')])
   return ends.every(({ offset }, index) => offset === starts[index]!.offset)
 }
 

@@ -61,8 +61,8 @@ export async function planApplicationRestore(
   const inputs = offsets.filter(({ topic }) => !topics.includes(topic))
   const continued = inputs.filter(({ isContinued }) => isContinued)
   const [starts, ends] = await Promise.all([
-    listOffsetsAt(admin, continued, 'beginning'),
-    listOffsetsAt(admin, continued, 'end'),
+    listOffsetsAt(admin, continued, 'earliest'),
+    listOffsetsAt(admin, continued, 'latest'),
   ])
   const incomplete = inputs.filter((commit) => {
     const name = partitionName(commit)
@@ -134,7 +134,7 @@ async function commitOffsets(admin: Admin, plan: RestorePlan): Promise<Set<strin
   // A restored topic without records starts behind the offsets of the deleted one. An input that was complete keeps its offsets,
   // so that the application stops if retention has deleted records since the plan.
   const movable = possible.filter(({ topic }) => topics.includes(topic) || incompleteInputs.includes(topic))
-  const starts = await listOffsetsAt(admin, movable, 'beginning')
+  const starts = await listOffsetsAt(admin, movable, 'earliest')
   const planned = possible.map((commit) => {
     const { topic, partition, offset } = commit
     const metadata = parseCommitMetadata(commit.metadata)
@@ -157,7 +157,7 @@ async function commitOffsets(admin: Admin, plan: RestorePlan): Promise<Set<strin
 async function listOffsetsAt(
   admin: Admin,
   commits: readonly CommittedOffset[],
-  at: 'beginning' | 'end',
+  at: 'earliest' | 'latest',
 ): Promise<Map<string, number>> {
   const queries = commits.map(({ topic, partition }) => ({ topic, partition, at }))
   const found = await admin.listOffsets(queries, { isolationLevel: 'read_uncommitted' })

@@ -225,9 +225,9 @@ async function readTail(
   from: (endOffset: number) => number,
   isEnough: (tail: Tail) => boolean,
 ): Promise<Tail> {
-  const offsetAt = async (at: 'beginning' | 'end'): Promise<number> =>
+  const offsetAt = async (at: 'earliest' | 'latest'): Promise<number> =>
     (await admin.listOffsets([{ topic, partition, at }], { isolationLevel: 'read_committed' }))[0]!.offset
-  const [startOffset, endOffset] = await Promise.all([offsetAt('beginning'), offsetAt('end')])
+  const [startOffset, endOffset] = await Promise.all([offsetAt('earliest'), offsetAt('latest')])
   for (let count = SEARCH_OFFSETS; ; count *= SEARCH_OFFSETS) {
     const offset = Math.max(startOffset, Math.min(from(endOffset), endOffset) - count)
     const tail = { offsets: [] as number[], checksums: [] as number[], endOffset }

@@ -109,14 +109,14 @@ export class Search<Match extends RecordPosition> {
     const [described] = await this.#clients.admin.describeTopics([topic], { signal: this.#signal })
     const partitions = described!.partitions.filter(({ partition }) => only === null || partition === only)
     if (partitions.length === 0) throw new ConfigError(`${topic} has no partition ${only}`)
-    const offsets = async (at: 'beginning' | 'end' | { readonly timestamp: number }): Promise<number[]> => {
+    const offsets = async (at: 'earliest' | 'latest' | { readonly timestamp: number }): Promise<number[]> => {
       const queries = partitions.map(({ partition }) => ({ topic, partition, at }))
       const found = await this.#clients.admin.listOffsets(queries, { signal: this.#signal })
       return found.map(({ offset }) => offset)
     }
     const [starts, ends, times] = await Promise.all([
-      offsets('beginning'),
-      offsets('end'),
+      offsets('earliest'),
+      offsets('latest'),
       from.kind === 'time' ? offsets({ timestamp: from.time }) : null,
     ])
     const known = new Map(from.kind === 'newest' ? [] : positions)

@@ -24,7 +24,7 @@ function fetchFromKafka(offsets: object[], skipped = 0) {
     listOffsets: async (queries: { at: string }[]) =>
       queries.map((query) => ({
         ...query,
-        offset: query.at === 'end' ? 10 : 0,
+        offset: query.at === 'latest' ? 10 : 0,
         skipped: [{ count: skipped }],
       })),
   }

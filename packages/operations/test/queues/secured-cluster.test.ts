@@ -19,7 +19,7 @@ test('the documented ACLs give all counts, and a missing one hides only its own'
   await cluster.createTopic('mails')
   await using producer = new Producer(cluster.admin)
   await using worker = new Consumer({ ...cluster.admin, group: 'mailer', log: SILENT })
-  const run = worker.work('mails', () => expect.unreachable(), { from: 'end', retry: { attempts: 1 } })
+  const run = worker.work('mails', () => expect.unreachable(), { from: 'latest', retry: { attempts: 1 } })
   await cluster.consumerReady('mailer', { timeoutMs: WAIT_MS })
   await producer.send('mails', { value: 'now' })
   await producer.schedule('mails', { value: 'later' }, { delayMs: 3_600_000 })

@@ -66,7 +66,7 @@ export class CheckpointTopic {
 
   /** May miss the newest checkpoint, so it only serves to find out whose topic this is. */
   async peek(scope: CallScope): Promise<Checkpoint | null> {
-    const [end] = await listOffsets(this.#cluster, [{ topic: this.name, partition: 0, at: 'end' }], scope)
+    const [end] = await listOffsets(this.#cluster, [{ topic: this.name, partition: 0, at: 'latest' }], scope)
     return await this.readLast(end!.offset, scope.signal)
   }
 

@@ -84,7 +84,7 @@ export class UnreadCallWatch {
     const queries = Array.from({ length: SCHEDULE_PARTITIONS }, (_, partition) => ({
       topic,
       partition,
-      at: 'beginning' as const,
+      at: 'earliest' as const,
     }))
     try {
       const starts = await listOffsets(cluster, queries, cluster.scope({ signal: cluster.closing }))

@@ -67,7 +67,7 @@ export interface CommitMetadata {
   readonly statistics?: StateStatistics | undefined
   /** In a scheduler, the earliest due time of the partition's messages, in milliseconds since 1970. It is for metrics only. */
   readonly due?: number | undefined
-  /** The topics that a member with `from: 'end'` found when it started. `member/src/known-topics.ts` has the format. */
+  /** The topics that a member with `from: 'latest'` found when it started. `member/src/known-topics.ts` has the format. */
   readonly known?: string | undefined
   /** Unknown, malformed and repeated fields, kept verbatim so that rewriting the metadata preserves a newer release's fields. */
   readonly unknown?: readonly string[] | undefined

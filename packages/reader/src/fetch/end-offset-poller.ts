@@ -78,7 +78,7 @@ export class EndOffsetPoller {
     const { cluster, isolationLevel } = this.#options
     for (const cursor of cursors) this.#inFlight.add(cursor)
     try {
-      const queries = cursors.map(({ topic, partition }) => ({ topic, partition, at: 'end' as const }))
+      const queries = cursors.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }))
       const scope = cluster.scope({ timeoutMs: POLL_MS, signal: this.#stopping.signal })
       const ends = await listOffsets(cluster, queries, scope, isolationLevel)
       for (const [index, cursor] of cursors.entries()) cursor.onReadableEnd(ends[index]!.offset, askedAtMs)

@@ -134,7 +134,7 @@ export class FetchOutcomes {
       // The recreated topic has only records newer than the reader, so start at the beginning even with `latest`.
       this.#fetchStatus.onReset(cursor, 'earliest', 'was deleted and created again')
       cursor.topicId = topicId
-      cursor.seek('beginning')
+      cursor.seek('earliest')
       cursor.retryAtMs = this.#env.clock.monoMs() + 1
       this.#queue.prune()
     } else {

@@ -15,7 +15,7 @@ export interface FetcherOptions {
   readonly discoverPartitions: () => void
   /** Called when an entry is added to the prefetch queue, or when a partition has reached its end offset. */
   readonly onArrival: () => void
-  /** Called when a group's partition with `from: 'end'` knows its start offset, which should be committed at once. */
+  /** Called when a group's partition with `from: 'latest'` knows its start offset, which should be committed at once. */
   readonly onStartFound: () => void
   readonly fetchStatus: FetchStatus
   /** How long a partition may fail before the application gets the error; Infinity: forever. */

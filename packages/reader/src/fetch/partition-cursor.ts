@@ -46,9 +46,9 @@ export class PartitionCursor {
   seekCount = 0
   /** The leader epochs of recently delivered records, oldest first. */
   epochs: readonly EpochStart[] = []
-  /** The offset at which reading began if the start was `end`; −1 for any other start. */
+  /** The offset at which reading began if the start was `latest`; −1 for any other start. */
   startOffset = UNKNOWN
-  /** Whether the application asked to start at `end`. For a new partition, the group member chooses an earlier offset. */
+  /** Whether the application asked to start at `latest`. For a new partition, the group member chooses an earlier offset. */
   startsNearEnd = false
   /** Whether any record of the partition has been delivered or skipped. */
   hasDelivered = false
@@ -208,7 +208,7 @@ export class PartitionCursor {
   }
 
   onStartResolved(offset: number): void {
-    if ((this.#start === 'end' || this.startsNearEnd) && this.seekCount === 0) this.startOffset = offset
+    if ((this.#start === 'latest' || this.startsNearEnd) && this.seekCount === 0) this.startOffset = offset
     this.position = offset
     this.fetchOffset = offset
     this.lookupSizeMax = Infinity
@@ -284,7 +284,7 @@ export class PartitionCursor {
   }
 
   /**
-   * The requested start position, if it is `beginning`, `end` or a time. Null if it is an offset, or once records have been
+   * The requested start position, if it is `earliest`, `latest` or a time. Null if it is an offset, or once records have been
    * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
    */
   get symbolicStart(): Position | null {
@@ -441,6 +441,7 @@ export class PartitionCursor {
 
   /** If the position is past the known end offset, schedules a new lookup to tell whether it is really out of range. */
   #recheckEndIfPassed(): void {
-    if (this.#requestedUntil === 'end' && this.position > this.endOffset) this.#until = this.#requestedUntil
+    if (this.#requestedUntil === 'latest' && this.position > this.endOffset)
+      this.#until = this.#requestedUntil
   }
 }

@@ -13,6 +13,6 @@ export function positionAfterReset(
   rejectedOffset: number,
   logStartOffset: number,
 ): Position {
-  if (to === 'latest') return 'end'
-  return logStartOffset > rejectedOffset ? { offset: logStartOffset } : 'beginning'
+  if (to === 'latest') return to
+  return logStartOffset > rejectedOffset ? { offset: logStartOffset } : 'earliest'
 }

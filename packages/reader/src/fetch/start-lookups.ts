@@ -17,7 +17,7 @@ export interface StartLookupsOptions {
   /** How long a lookup may fail before the application gets the error; Infinity: forever. */
   readonly giveUpMs: number
   readonly signal: AbortSignal
-  /** Called when the cursor's position is known. `isBeyondEnd`: the reader stops at `end`, and the position is past it. */
+  /** Called when the cursor's position is known. `isBeyondEnd`: the reader stops at the log end, and the position is past it. */
   readonly onFound: (cursor: PartitionCursor, isBeyondEnd: boolean) => void
   /** Called when a leader has responded for the partition, even if a seek has made the response obsolete. */
   readonly onAnswered: (cursor: PartitionCursor) => void
@@ -97,7 +97,7 @@ export class StartLookups {
         if (cursor.generation === generation) {
           if (offset !== undefined) cursor.onStartResolved(offset)
           // A position beyond the end must be reported. Otherwise it would look as if everything had been read.
-          this.#options.onFound(cursor, until === 'end' && end !== undefined && cursor.position > end)
+          this.#options.onFound(cursor, until === 'latest' && end !== undefined && cursor.position > end)
         }
         this.#options.onAnswered(cursor)
       }

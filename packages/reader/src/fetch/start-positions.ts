@@ -20,7 +20,7 @@ export async function resolvePositions(
   const byTime = unresolved.filter(({ at }) => typeof at === 'object')
   const ends = await listOffsets(
     cluster,
-    byTime.map((query) => ({ ...query, at: 'end' })),
+    byTime.map((query) => ({ ...query, at: 'latest' })),
     scope,
     isolationLevel,
   )

@@ -1,4 +1,4 @@
-/** Waits until partitions read from `end` know their start offset. Records produced before then may be skipped. */
+/** Waits until partitions read from `latest` know their start offset. Records produced before then may be skipped. */
 import { delay, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { PartitionCursor } from './partition-cursor.ts'
@@ -16,10 +16,10 @@ export async function waitForEndOffsets(
 ): Promise<void> {
   const untilMs = env.clock.monoMs() + WAIT_MS_MAX
   for (;;) {
-    const unresolved = [...cursors()].find(({ unresolvedStart: start }) => start === 'end')
+    const unresolved = [...cursors()].find(({ unresolvedStart: start }) => start === 'latest')
     if (unresolved === undefined) return
     if (env.clock.monoMs() >= untilMs) {
-      const text = `the end of ${partitionName(unresolved)} is not known yet, so reading from 'end' will skip the records that it gets until its leader responds`
+      const text = `the end of ${partitionName(unresolved)} is not known yet, so reading from 'latest' will skip the records that it gets until its leader responds`
       return warnings.warn(`end-unknown:${unresolved.topic}`, text)
     }
     lookUp()

@@ -6,7 +6,7 @@ import type { AssignorName } from '@millrace/member'
 import { checkUnfinishedOption } from '../delivery/unfinished.ts'
 import { parsePosition } from '../position.ts'
 import type { Unfinished } from '../delivery/unfinished.ts'
-import type { PositionInput } from '../position.ts'
+import type { Position } from '../position.ts'
 
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 export interface GroupOptions {
@@ -57,7 +57,7 @@ export interface SubscribeOptions {
    * Where a partition starts if the group has no offset for it. Default `earliest`, so that a new group skips nothing.
    * With `latest`, topics and partitions that appear while the member runs start at their beginning.
    */
-  readonly from?: PositionInput | undefined
+  readonly from?: Position | undefined
   /**
    * `processed`, the default: a message counts as processed when the loop asks for the next one. `manual`: only `commit()`
    * commits.

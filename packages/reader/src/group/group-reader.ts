@@ -1,7 +1,7 @@
 /** The reader that `Consumer.subscribe` returns. It delivers the messages of the member's assigned partitions. */
 import { ConfigError } from '@millrace/client'
 import type { GroupOffsets, TopicPartition } from '@millrace/client'
-import type { PositionInput } from '../position.ts'
+import type { Position } from '../position.ts'
 import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
 import type { GroupReaderStatus } from '../reader-status.ts'
@@ -124,7 +124,7 @@ export class GroupReader<
   }
 
   /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
-  seek(partition: TopicPartition, to: PositionInput): void {
+  seek(partition: TopicPartition, to: Position): void {
     this.#member.driver.reportProgress([partition])
     this.#reader.seek(partition, to)
   }

@@ -101,7 +101,7 @@ export class MemberDriver implements PartitionSource {
     this.#member = new Member({
       ...group,
       ...subscription,
-      startsAtEnd: parseGroupStart(options.subscribe) === 'end',
+      startsAtEnd: parseGroupStart(options.subscribe) === 'latest',
       rack: rack === '' ? null : rack,
       newMemberId: () => Buffer.from(cluster.env.entropy.bytes(MEMBER_ID_BYTES)).toString('base64url'),
       requestTimeoutMs,
@@ -385,14 +385,14 @@ export class MemberDriver implements PartitionSource {
     this.options.observer?.onTopic(partition.topic)
     const lost = new AbortController()
     const readsFromBeginning = this.#work.readsFromBeginning?.(partition.topic) === true
-    const from = readsFromBeginning ? 'beginning' : parseGroupStart(this.options.subscribe)
+    const from = readsFromBeginning ? 'earliest' : parseGroupStart(this.options.subscribe)
     const start = chooseStartPosition(at, from, this.#cluster.env.clock.wallMs())
     const cursor = this.#reader.addPartition(partition, { start, topicId, lost: lost.signal })
     cursor.isNewcomer = this.options.group.groupProtocol === 'consumer'
     if (readsFromBeginning) cursor.offsetReset = 'earliest'
     const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
-    const startsAtEnd = from === 'end' && storedOffset < 0 && start !== 'beginning'
-    cursor.startsNearEnd = from === 'end' && storedOffset < 0
+    const startsAtEnd = from === 'latest' && storedOffset < 0 && start !== 'earliest'
+    cursor.startsNearEnd = from === 'latest' && storedOffset < 0
     const shared = { all: this.#work.held, clock: this.#cluster.env.clock, fetchMore: this.#reader.fetchMore }
     this.#work.onPartitionAdded({ cursor, metadata, storedOffset, startsAtEnd, lost, ...shared })
   }
@@ -457,13 +457,13 @@ export class MemberDriver implements PartitionSource {
 }
 
 /**
- * Uses the committed offset, or else `from`. With `from: 'end'`, a newly created partition starts earlier, so that the records
+ * Uses the committed offset, or else `from`. With `from: 'latest'`, a newly created partition starts earlier, so that the records
  * written since the subscription began are not skipped.
  */
 function chooseStartPosition(at: Effect<'start'>['at'], from: Position, wallMs: number): Position {
   if (typeof at === 'object' && 'offset' in at) return at
-  if (at === 'default' || from !== 'end') return from
-  return at === 'beginning' ? at : { timestamp: Math.max(0, Math.floor(wallMs - at.agoMs)) }
+  if (at === 'default' || from !== 'latest') return from
+  return at === 'earliest' ? at : { timestamp: Math.max(0, Math.floor(wallMs - at.agoMs)) }
 }
 
 /** Marks the promise as handled, because the reader's loops report the failure themselves. */

@@ -9,7 +9,7 @@ const PLACE = { topic: 'flights', partition: 0 }
 async function rig(unfinished, options) {
   const { cluster, consumer } = await readerRig(options)
   fill(cluster, 20)
-  return { cluster, reader: consumer.read('flights', { from: 'beginning', until: 'end', unfinished }) }
+  return { cluster, reader: consumer.read('flights', { from: 'earliest', until: 'end', unfinished }) }
 }
 
 const EXITS = {

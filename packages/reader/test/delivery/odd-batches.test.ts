@@ -53,7 +53,7 @@ it('a reader goes on behind the last old message, and tells their stored size', 
   watched(async ({ consumer, cluster, put, until }) => {
     put(['0'])
     const { length } = putOld(cluster, [1, 2])
-    const loop = consumer().read('flights', { from: 'beginning' }).batches()
+    const loop = consumer().read('flights', { from: 'earliest' }).batches()
     await until(loop.next())
     expect((await until(loop.next())).value).toMatchObject({
       firstOffset: 1,
@@ -66,7 +66,7 @@ it('a reader goes on behind the last old message, and tells their stored size', 
 it('an old message with a wrong checksum is reported with the offset after it', () =>
   watched(async ({ consumer, cluster, until, expectWarnings }) => {
     putOld(cluster, [5])[34] ^= 1
-    const reading = Array.fromAsync(consumer().read('flights', { from: 'beginning' }))
+    const reading = Array.fromAsync(consumer().read('flights', { from: 'earliest' }))
     await expect(until(reading)).rejects.toMatchObject({ name: 'CorruptBatchError', nextOffset: 6 })
     expectWarnings(/may still repair/)
   }))
@@ -79,7 +79,7 @@ it.each([
 ])('a reader of %s gets the records before a broken one, and then the range of its batch', (_, flights) =>
   watched(async ({ consumer, cluster, until }) => {
     cluster.partition('flights').append(brokenAtLast())
-    const loop = consumer({ checkCrc: false }).read(flights, { from: 'beginning' }).messages()
+    const loop = consumer({ checkCrc: false }).read(flights, { from: 'earliest' }).messages()
     for (const offset of [0, 1]) expect((await until(loop.next())).value.offset).toBe(offset)
     await expect(until(loop.next())).rejects.toMatchObject({ ...CORRUPT, offset: 0, nextOffset: 3 })
   }),
@@ -108,7 +108,7 @@ it('a reader stops at an end that lies in a gap before the next batch', () =>
   watched(async ({ consumer, cluster, put, until }) => {
     for (const count of [2, 3, 2]) put(values(count))
     cluster.partition('flights').batches.splice(1, 1)
-    const reader = consumer().read('flights', { from: 'beginning', until: { offset: 4 } })
+    const reader = consumer().read('flights', { from: 'earliest', until: { offset: 4 } })
     expect(await until(Array.fromAsync(reader))).toHaveLength(2)
     expect(reader.positions).toEqual([{ topic: 'flights', partition: 0, offset: 4 }])
   }))

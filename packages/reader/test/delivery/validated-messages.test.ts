@@ -10,7 +10,7 @@ async function rig(delayMsOf: (value: number) => number | null, options?: JsonOp
   const { cluster, consumer } = await readerRig()
   const schema = numberSchema(cluster.env.timers, delayMsOf)
   const flights = topic('flights', { value: nullable(json(schema, options)) })
-  return { cluster, consumer, schema, reader: consumer.read(flights, { from: 'beginning', until: 'end' }) }
+  return { cluster, consumer, schema, reader: consumer.read(flights, { from: 'earliest', until: 'end' }) }
 }
 
 function valueOrError(message: Message<unknown, string | null>): string | null {

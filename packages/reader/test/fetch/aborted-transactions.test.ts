@@ -78,7 +78,7 @@ describe('aborted transactions', () => {
 
   it('are passed over, those at the end too', async () => {
     const { cluster, consumer, lastStableOffset } = await rig({})
-    const reader = consumer.read('flights', { from: 'beginning', until: { offset: lastStableOffset } })
+    const reader = consumer.read('flights', { from: 'earliest', until: { offset: lastStableOffset } })
     expect(await cluster.until(all(reader))).toEqual(['a', 'b', 'c'])
     expect([reader.position(0), reader.lag()]).toEqual([lastStableOffset, 0])
     expect(new Set(cluster.requests('ListOffsets').map(({ isolationLevel }) => isolationLevel))).toEqual(
@@ -88,11 +88,11 @@ describe('aborted transactions', () => {
 
   it('are no lag, nor are markers, so the lag is 0 at the last message, also after a seek', async () => {
     const { cluster, consumer, lastStableOffset } = await rig({})
-    const reader = consumer.read('flights', { from: 'beginning', until: { offset: lastStableOffset } })
+    const reader = consumer.read('flights', { from: 'earliest', until: { offset: lastStableOffset } })
     const lags: (number | null)[] = []
     const read = async (): Promise<void> => {
       for await (const { partition } of reader)
-        if (lags.push(reader.lag()) === 2) reader.seek(partition, 'beginning')
+        if (lags.push(reader.lag()) === 2) reader.seek(partition, 'earliest')
     }
     await cluster.until(read())
     expect(lags).toEqual([2, 1, 2, 1, 0])
@@ -100,14 +100,14 @@ describe('aborted transactions', () => {
 
   it('are delivered to who reads what is uncommitted', async () => {
     const { cluster, consumer } = await rig({ isolationLevel: 'read_uncommitted' })
-    const values = await cluster.until(all(consumer.read('flights', { from: 'beginning', until: 'end' })))
+    const values = await cluster.until(all(consumer.read('flights', { from: 'earliest', until: 'end' })))
     expect(values.join('')).toBe('xxxabxcxxxopen')
   })
 
   it('are no reason to overlook a broken batch', async () => {
     const { cluster, consumer, log } = await rig({})
     log.batches[1]!.bytes[64]! ^= 1
-    const reader = consumer.read('flights', { from: 'beginning', until: { offset: 5 } })
+    const reader = consumer.read('flights', { from: 'earliest', until: { offset: 5 } })
     await expect(cluster.until(all(reader))).rejects.toThrow('flights-0 at offset 2: wrong checksum')
   })
 })

@@ -32,7 +32,7 @@ describe('a broker', () => {
     const { cluster, consumer } = await readerRig({ partitionMaxBytes: 1000 })
     serveUpTo(cluster, { Fetch: 11 })
     fill(cluster, 500)
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     expect(await cluster.until(all(reader))).toEqual(numbers(0, 500))
     expect(cluster.requests('Fetch').length).toBeGreaterThan(3)
   })
@@ -48,7 +48,7 @@ describe('a broker', () => {
       return undefined
     })
     fill(cluster, 20)
-    const messages = consumer.read('flights', { from: 'beginning' }).messages()
+    const messages = consumer.read('flights', { from: 'earliest' }).messages()
     expect(await cluster.until(take(messages, 20))).toEqual(numbers(0, 20))
     expect([...versions]).toEqual([12])
     lacksIds = false
@@ -68,7 +68,7 @@ describe('a broker', () => {
       atMs.push(cluster.env.clock.monoMs())
       return atMs.length <= 2 ? { throttleTimeMs: 700, responses: [] } : undefined
     })
-    const reader = consumer.read('flights', { from: 'beginning', until: 'end' })
+    const reader = consumer.read('flights', { from: 'earliest', until: 'end' })
     expect(await cluster.until(all(reader))).toEqual(numbers(0, 30))
     expect(atMs[1]! - atMs[0]!).toBeGreaterThanOrEqual(700)
     expect(atMs[2]! - atMs[1]!).toBeGreaterThanOrEqual(700)

@@ -5,7 +5,7 @@ import { fetchTargetOf } from '../../src/fetch/fetch-request.ts'
 import { PartitionCursor } from '../../src/fetch/partition-cursor.ts'
 
 it('a fetch names the topic that its offset belongs to, although that has been replaced', () => {
-  const cursor = new PartitionCursor('flights', 0, 'beginning', undefined)
+  const cursor = new PartitionCursor('flights', 0, 'earliest', undefined)
   cursor.onStartResolved(40)
   cursor.topicId = 'old' as Uuid
   const metadata = {

@@ -5,7 +5,7 @@ import { FakeSessions } from '../../../client/test/fake/fake-sessions.ts'
 import { PartitionCursor } from '../../src/fetch/partition-cursor.ts'
 import { looping, range, watched } from '../watched-rig.ts'
 
-const START = { from: 'beginning' }
+const START = { from: 'earliest' }
 const THREE = { partitions: 3 }
 
 afterEach(() => void vi.restoreAllMocks())

@@ -8,7 +8,7 @@ it.each([
   [false, 2],
 ])('with records arriving: %s, a reader doubts its leader %i times in 12 s', async (isBusy, count) => {
   const { cluster, consumer } = await readerRig()
-  void all(consumer.read('flights', { from: 'end', partitions: [0] }))
+  void all(consumer.read('flights', { from: 'latest', partitions: [0] }))
   await cluster.advance(100)
   cluster.seen.length = 0
   for (let step = 0; step < 120; step++) {
@@ -30,7 +30,7 @@ it('reports each retry, fetch and final error, and leaves no timer after its clo
       .mockReturnValueOnce(refusal('REQUEST_TIMED_OUT'))
       .mockReturnValueOnce(undefined),
   )
-  await expect(cluster.until(all(consumer.read('flights', { from: 'beginning' })))).rejects.toMatchObject({
+  await expect(cluster.until(all(consumer.read('flights', { from: 'earliest' })))).rejects.toMatchObject({
     code: 'TOPIC_AUTHORIZATION_FAILED',
   })
   expect(events.filter(({ name }) => /^(retry|fetch)/.test(name))).toMatchObject([
@@ -45,7 +45,7 @@ it('reports each retry, fetch and final error, and leaves no timer after its clo
 it("once the lag is wanted, asks for a paused partition's end every two seconds", async () => {
   const { cluster, consumer } = await readerRig()
   fill(cluster, 10)
-  const reader = consumer.read('flights', { from: 'beginning' })
+  const reader = consumer.read('flights', { from: 'earliest' })
   await cluster.until(take(reader[Symbol.asyncIterator](), 1))
   reader.lag()
   reader.pause([{ topic: 'flights', partition: 0 }])

@@ -4,14 +4,14 @@ import type { Position } from '@millrace/consumer-client'
 import { PartitionCursor } from '../../src/fetch/partition-cursor.ts'
 
 function started(at = 10, until?: Position): PartitionCursor {
-  const cursor = new PartitionCursor('flights', 0, 'beginning', until)
+  const cursor = new PartitionCursor('flights', 0, 'earliest', until)
   cursor.onStartResolved(at)
   return cursor
 }
 
 describe('partition cursor', () => {
   it('fetches nothing before it knows where to start and where to stop', () => {
-    const cursor = new PartitionCursor('flights', 0, 'beginning', 'end')
+    const cursor = new PartitionCursor('flights', 0, 'earliest', 'latest')
     expect([cursor.canFetch(0), cursor.needsOffsetLookup(0)]).toEqual([false, true])
     cursor.onStartResolved(3)
     expect([cursor.canFetch(0), cursor.needsOffsetLookup(0)]).toEqual([false, true])
@@ -20,7 +20,7 @@ describe('partition cursor', () => {
   })
 
   it('is finished at its end, by position and not by what was fetched', () => {
-    const cursor = started(0, 'end')
+    const cursor = started(0, 'latest')
     cursor.onEndResolved(5)
     cursor.onFetched(8, leaderEpoch(1))
     expect([cursor.canFetch(0), cursor.isFinished]).toEqual([false, false])
@@ -29,7 +29,7 @@ describe('partition cursor', () => {
   })
 
   it('is finished at once where there is nothing to read', () => {
-    const cursor = started(7, 'end')
+    const cursor = started(7, 'latest')
     cursor.onEndResolved(7)
     expect(cursor.isFinished).toBe(true)
   })
@@ -60,7 +60,7 @@ describe('partition cursor', () => {
     generations.push(cursor.generation)
     expect([cursor.fetchOffset, cursor.lastFetchedEpoch, cursor.canFetch(0)]).toEqual([10, -1, false])
     cursor.resume()
-    cursor.seek('end')
+    cursor.seek('latest')
     generations.push(cursor.generation)
     cursor.fail()
     cursor.recover()

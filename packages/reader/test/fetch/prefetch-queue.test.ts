@@ -77,7 +77,7 @@ describe('prefetch queue', () => {
     push(0, 10)
     push(1, 20)
     push(0, 30)
-    cursors[0]!.seek('end')
+    cursors[0]!.seek('latest')
     queue.prune()
     expect(queue.bytes).toBe(20)
     expect(queue.peek()!.cursor).toBe(cursors[1])

@@ -46,7 +46,7 @@ describe('a consumer with a rack', () => {
     const { cluster, consumer } = await readerRig({ rack: 'east', log })
     cluster.rack = rack
     fill(cluster, 10)
-    await cluster.until(take(consumer.read('flights', { from: 'beginning' }).messages(), 10))
+    await cluster.until(take(consumer.read('flights', { from: 'earliest' }).messages(), 10))
     expect(warnings).toEqual(expected)
   })
 

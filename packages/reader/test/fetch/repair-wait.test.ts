@@ -19,7 +19,7 @@ it.each([
   watched(async (rig) => {
     const flip = threeBatches(rig, position, bits)
     flip()
-    const reader = rig.consumer().read('flights', { from: 'beginning', until: 'end' })
+    const reader = rig.consumer().read('flights', { from: 'earliest', until: 'end' })
     const seen = looping(reader)
     await rig.advance(12_000)
     expect(seen).toEqual([0, 1])
@@ -36,7 +36,7 @@ it('other partitions are read during the wait', () =>
   watched(
     async (rig) => {
       threeBatches(rig, 67, 1)()
-      const seen = looping(rig.consumer().read('flights', { from: 'beginning' }))
+      const seen = looping(rig.consumer().read('flights', { from: 'earliest' }))
       await rig.advance(3000)
       rig.put(values(3), { partition: 1 })
       await rig.advance(10)
@@ -51,7 +51,7 @@ it.each([67, 24])(
     watched(async (rig) => {
       threeBatches(rig, position, 1)()
       const startedMs = rig.now()
-      const reading = Array.fromAsync(rig.consumer().read('flights', { from: 'beginning' }))
+      const reading = Array.fromAsync(rig.consumer().read('flights', { from: 'earliest' }))
       await expect(rig.until(reading)).rejects.toMatchObject({
         name: 'CorruptBatchError',
         offset: 2,
@@ -66,7 +66,7 @@ it('a reader waits while the broker repairs, and suggests skipping only a lost r
   watched(async ({ put, consumer, refuseFetches, advance, until, warnings }) => {
     put(values(9))
     refuseFetches('KAFKA_STORAGE_ERROR')
-    const reading = Array.fromAsync(consumer().read('flights', { from: 'beginning' })).catch((error) => error)
+    const reading = Array.fromAsync(consumer().read('flights', { from: 'earliest' })).catch((error) => error)
     await advance(40_000)
     expect(warnings.splice(0)[0]).toMatch('the consumer is waiting')
     refuseFetches('CORRUPT_MESSAGE', { corruptEndOffset: 7 })

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { looping, range, values, watched } from '../watched-rig.ts'
 
-const START = { from: 'beginning' }
+const START = { from: 'earliest' }
 const partitionCounts = (cluster, api) =>
   cluster.requests(api).map(({ topics }) => topics[0].partitions.length)
 

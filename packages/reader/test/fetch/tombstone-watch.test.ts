@@ -20,7 +20,7 @@ it.each([
   watched(async (rig) => {
     const { consumer, put, advance, stall, expectWarnings } = rig
     put(['first'])
-    const reader = consumer({ partitionMaxBytes: 100 }).read('flights', { from: 'beginning' })
+    const reader = consumer({ partitionMaxBytes: 100 }).read('flights', { from: 'earliest' })
     const seen = looping(reader)
     await advance(100)
     reader.pause([FIRST])
@@ -53,7 +53,7 @@ it('does not warn a reader that begins, or begins again, in a compacted log', ()
   watched(async (rig) => {
     const { consumer, advance, stall } = rig
     putCompacted(rig)
-    const reader = consumer().read('flights', { from: 'beginning' })
+    const reader = consumer().read('flights', { from: 'earliest' })
     const seen = looping(reader)
     await advance(100)
     reader.pause([FIRST])

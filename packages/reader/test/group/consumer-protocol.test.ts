@@ -190,8 +190,8 @@ describe('a change of the assignment', () => {
     expect(owned()).toEqual([0])
   })
 
-  it("that follows connect() starts from: 'end' at the time of connect()", async () => {
-    const { cluster, assign, connectedAtMs } = await start({ from: 'end' })
+  it("that follows connect() starts from: 'latest' at the time of connect()", async () => {
+    const { cluster, assign, connectedAtMs } = await start({ from: 'latest' })
     assign(2, [0, 1])
     await cluster.advance(INTERVAL_MS)
     const [{ timestamp }] = cluster.requests('ListOffsets').at(-1).topics[0].partitions
@@ -221,8 +221,8 @@ describe('a change of the assignment', () => {
 })
 
 it.each([
-  ['end', [expect.stringMatching(/topic later does not exist.*may skip its first records/)]],
-  ['beginning', [expect.stringMatching(/topic later does not exist$/)]],
+  ['latest', [expect.stringMatching(/topic later does not exist.*may skip its first records/)]],
+  ['earliest', [expect.stringMatching(/topic later does not exist$/)]],
 ])('a missing topic is a risk only for a start at the end: %s', async (from, expected) => {
   const { cluster, seen } = await start({ from, topics: ['flights', 'later'] })
   await cluster.advance(7000)
@@ -235,7 +235,7 @@ it('a classic member names that risk too, because the next member may convert th
   const log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) }
   const consumer = rig.consumer({ log })
   onTestFinished(() => rig.cluster.until(consumer.close()))
-  await rig.cluster.until(consumer.subscribe(['flights', 'later'], { from: 'end' }).connect())
+  await rig.cluster.until(consumer.subscribe(['flights', 'later'], { from: 'latest' }).connect())
   await rig.cluster.advance(7000)
   expect(warnings).toEqual([expect.stringMatching(/topic later does not exist.*may skip its first records/)])
 })

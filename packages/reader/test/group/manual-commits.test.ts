@@ -166,7 +166,7 @@ it('what was processed before a seek is committed while its target is still look
     put(values(3))
     await advance(0)
     cluster.intercept('ListOffsets', () => 'drop')
-    reader.seek(FIRST, 'end')
+    reader.seek(FIRST, 'latest')
     await advance(600)
     expect([reader.position(FIRST), group.committed()]).toEqual([null, 3])
     cluster.intercept('ListOffsets', () => undefined)

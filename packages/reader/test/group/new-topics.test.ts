@@ -1,4 +1,4 @@
-/** With `from: 'end'`, old records are skipped, but none of a topic or partition that was created after the consumer started. */
+/** With `from: 'latest'`, old records are skipped, but none of a topic or partition that was created after the consumer started. */
 import { describe, expect, it } from 'vitest'
 import { inSimulation, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
@@ -25,7 +25,7 @@ function scenario(test) {
       },
       async start(topics, groupProtocol, options = {}) {
         const member = consumer({ groupProtocol, sessionTimeoutMs: undefined })
-        await member.run(topics, ({ value }) => void seen.push(String(value)), { from: 'end', ...options })
+        await member.run(topics, ({ value }) => void seen.push(String(value)), { from: 'latest', ...options })
           .ready
         return member
       },
@@ -119,7 +119,7 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
   it('skips nothing of a topic created while it was stopped, if it commits in transactions', () =>
     scenario(async ({ sim, consumer, send, start, create, expectSeen }) => {
       const first = consumer({ groupProtocol: protocol, sessionTimeoutMs: undefined })
-      const reader = first.subscribe(['orders', 'late'], { from: 'end', commit: 'manual' })
+      const reader = first.subscribe(['orders', 'late'], { from: 'latest', commit: 'manual' })
       await reader.connect()
       await send('orders', ['0'])
       await using producer = new Producer({ bootstrap: sim.bootstrap, transactionalId: 'billing' })
@@ -144,7 +144,7 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
   it('commits the start of a new topic even if the application has not asked for a message', () =>
     scenario(async ({ sim, consumer, start, create, expectSeen }) => {
       const first = consumer({ groupProtocol: protocol, sessionTimeoutMs: undefined })
-      await first.subscribe('late', { from: 'end' }).connect()
+      await first.subscribe('late', { from: 'latest' }).connect()
       await create('late')
       await sim.sleep(10_000)
       await first.close()
@@ -171,9 +171,9 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
 it.each([0, 8000])('a reader without a group skips nothing of topics that appear after %i ms', (afterMs) =>
   scenario(async ({ sim, consumer, create }) => {
     const readers = [
-      consumer().read(['late', 'later'], { from: 'end' }),
-      consumer().read('late', { from: 'end', partitions: [1] }),
-      consumer().assign([{ topic: 'later', partition: 2, from: 'end' }]),
+      consumer().read(['late', 'later'], { from: 'latest' }),
+      consumer().read('late', { from: 'latest', partitions: [1] }),
+      consumer().assign([{ topic: 'later', partition: 2, from: 'latest' }]),
     ]
     const seen = readers.map((reader) => {
       const values = []

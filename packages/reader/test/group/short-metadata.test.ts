@@ -6,9 +6,9 @@ import { Kafka, logLevel } from '../../../kafkajs/src/index.ts'
 const OPTIONS = { config: { 'offset.metadata.max.bytes': 40 } }
 const ONLY_TAG = { offset: 1, metadata: expect.stringMatching(/^topic:[^;]*$/) }
 
-it("a member with from: 'end' commits without its summary of topics, and warns", () =>
+it("a member with from: 'latest' commits without its summary of topics, and warns", () =>
   inSimulation(async ({ sim, send, consumer, committed, warnings }) => {
-    const reader = consumer().subscribe(orders, { from: 'end', commit: 'manual' })
+    const reader = consumer().subscribe(orders, { from: 'latest', commit: 'manual' })
     const first = reader[Symbol.asyncIterator]().next()
     await sim.sleep(5000)
     await send(1)
@@ -35,7 +35,7 @@ it('the progress of single messages goes before the summary, because its loss on
   inSimulation(
     async ({ sim, send, consumer, committed, warnings }) => {
       const handler = ({ offset }) => (offset % 2 === 1 ? sim.sleep(600_000) : undefined)
-      consumer().run(orders, handler, { from: 'end', concurrency: 500, order: 'none' })
+      consumer().run(orders, handler, { from: 'latest', concurrency: 500, order: 'none' })
       await sim.sleep(5000)
       await send(800)
       await sim.sleep(20_000)

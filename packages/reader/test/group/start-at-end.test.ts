@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import { inSimulation, orders } from '../../../handlers/test/run/run-rig.ts'
 
-it.each(['subscribe', 'read'])("after connect, %s from 'end' misses no later record", (method) =>
+it.each(['subscribe', 'read'])("after connect, %s from 'latest' misses no later record", (method) =>
   inSimulation(
     async ({ consumer, send }) => {
       await send(3)
-      const reader = consumer()[method](orders, { from: 'end' })
+      const reader = consumer()[method](orders, { from: 'latest' })
       await reader.connect()
       await send(1, { from: 3 })
       const first = reader.messages().next()
@@ -20,7 +20,7 @@ it('connect waits only briefly for the end of a partition without a leader, and 
     async ({ sim, consumer, warnings }) => {
       await sim.createTopic('single', { partitions: 3, replicas: 1 })
       await sim.kill(2)
-      await consumer().read('single', { from: 'end' }).connect()
+      await consumer().read('single', { from: 'latest' }).connect()
       expect(warnings).toContainEqual(expect.stringMatching(/the end of single-\d is not known yet/))
     },
     { brokers: 3 },

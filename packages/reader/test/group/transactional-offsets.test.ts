@@ -74,13 +74,13 @@ it('gives readers, tables and runs the committed records, and moves them past ma
     await write('-', abort).catch(() => {})
     await sim.sleep(100)
     const client = consumer()
-    const all = client.read(orders, { from: 'beginning', until: 'end' })
+    const all = client.read(orders, { from: 'earliest', until: 'end' })
     expect((await Array.fromAsync(all)).map(({ value }) => value)).toEqual(['a'])
     expect(all.position(0)).toBe(4)
     const table = client.table(topic('orders', { key: string(), value: string() }))
     const seen = []
     const run = client.run(orders, ({ value }) => seen.push(value))
-    const tail = client.read(orders, { from: 'end' })
+    const tail = client.read(orders, { from: 'latest' })
     await write('b', async () => {
       await producer.send(orders, { key: 'other', value: 'c' })
       await Promise.all([table.caughtUp, tail.connect(), run.ready, sim.sleep(1000)])

@@ -97,7 +97,7 @@ it('a pattern of tables in all formats is read exactly, by every kind of consume
       [name, { id: 2n }, null],
     ])
     const tables = topic(/^db\./, serdes)
-    const from = 'beginning'
+    const from = 'earliest'
     for (const method of ['run', 'transform', 'subscribe', 'read'] as const) {
       await using consumer = new Consumer({ bootstrap: sim.bootstrap, group: method })
       const seen: [string, unknown, unknown][] = []

@@ -12,7 +12,7 @@ const ID = 1_234_567_890_123_456_789n
 const WITH_ID = { type: 'object', properties: { id: { type: 'integer', minimum: 0, multipleOf: 3 } } }
 
 async function readAll({ consumer }: Rig, value: Serde<unknown, never>): Promise<unknown[]> {
-  const messages = consumer.read(topic('in', { value }), { from: 'beginning', until: 'end' })
+  const messages = consumer.read(topic('in', { value }), { from: 'earliest', until: 'end' })
   return await Array.fromAsync(messages, (message) => message.value)
 }
 

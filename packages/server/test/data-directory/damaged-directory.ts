@@ -64,7 +64,7 @@ export async function fill(bootstrap: string, replicationFactor: number): Promis
 export async function readAll(bootstrap: string, signal?: AbortSignal): Promise<string[]> {
   await using consumer = new Consumer({ bootstrap })
   const read: string[] = []
-  for await (const { value } of consumer.read(TOPIC, { from: 'beginning', until: 'end', signal })) {
+  for await (const { value } of consumer.read(TOPIC, { from: 'earliest', until: 'end', signal })) {
     read.push(String(value))
   }
   return read

@@ -65,7 +65,7 @@ async function threeNodes() {
 async function readAll(options: ClientOptions): Promise<string[]> {
   await using consumer = new Consumer(options)
   const values: string[] = []
-  for await (const { value } of consumer.read(TOPIC.name, { from: 'beginning', until: 'end' }))
+  for await (const { value } of consumer.read(TOPIC.name, { from: 'earliest', until: 'end' }))
     values.push(String(value))
   return values
 }

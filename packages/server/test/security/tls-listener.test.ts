@@ -49,7 +49,7 @@ describe('a single node with an SSL listener', () => {
     await Promise.all(values.map((value) => producer.send('sizes', { value })))
     await using consumer = new Consumer(options)
     const read: boolean[] = []
-    for await (const { value } of consumer.read('sizes', { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read('sizes', { from: 'earliest', until: 'end' }))
       read.push(values[read.length]!.equals(value!))
     expect(read).toEqual(values.map(() => true))
   })

@@ -86,7 +86,7 @@ async function followCalls(host: DeadLetterHost, topic: string, signal: AbortSig
     tick()
     await using reader = host.read(
       topic,
-      { from: 'beginning', tracing: false, signal: AbortSignal.any([signal, needed.signal]) },
+      { from: 'earliest', tracing: false, signal: AbortSignal.any([signal, needed.signal]) },
       {
         // An open transaction must not hide later calls.
         isolationLevel: 'read_uncommitted',
@@ -125,6 +125,6 @@ async function hasDeletedCalls(
   const { partitions } = await cluster.topic(topic, scope)
   const queries = partitions
     .slice(0, SCHEDULE_PARTITIONS)
-    .map((_, partition) => ({ topic, partition, at: 'beginning' as const }))
+    .map((_, partition) => ({ topic, partition, at: 'earliest' as const }))
   return (await listOffsets(cluster, queries, scope)).some(({ offset }) => offset > 0)
 }

@@ -50,7 +50,7 @@ export class ScheduleReader {
   /** The last stable offset of each partition. */
   async endOffsets({ name: topic, partitions }: TopicMetadata): Promise<number[]> {
     const { cluster } = this.#host
-    const queries = partitions.map((_, partition) => ({ topic, partition, at: 'end' as const }))
+    const queries = partitions.map((_, partition) => ({ topic, partition, at: 'latest' as const }))
     const ends = await listOffsets(cluster, queries, cluster.scope({ signal: this.#signal }))
     return ends.map(({ offset }) => offset)
   }
@@ -78,7 +78,7 @@ export class ScheduleReader {
     offset: number,
     visit: (message: RawMessage, call: ScheduleCall | null) => 'stop' | void,
   ): Promise<void> {
-    for (let from: ReadOptions['from'] = offset > 0 ? { offset } : 'beginning'; ; from = 'beginning') {
+    for (let from: ReadOptions['from'] = offset > 0 ? { offset } : 'earliest'; ; from = 'earliest') {
       try {
         const range = { from, partitions: [partition] }
         return await this.#read(
@@ -104,7 +104,7 @@ export class ScheduleReader {
     const entries = new Map<string, StoredEntry>()
     const name = changelogTopicOf(this.name, store)
     if ((await this.describe(name)) === undefined) return entries
-    await this.#read(name, { from: 'beginning', partitions: [partition] }, (message) => {
+    await this.#read(name, { from: 'earliest', partitions: [partition] }, (message) => {
       const id = Message.keyBytes(message) ?? ''
       if (!isWanted(id)) return
       if (message.value === null) entries.delete(id)

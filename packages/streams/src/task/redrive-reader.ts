@@ -88,7 +88,7 @@ export class RedriveReader {
       const offset = Math.min(...behind.map(offsetOf))
       await using reader = this.#host.read(topic, {
         partitions: [partition],
-        from: offset === 0 ? 'beginning' : { offset },
+        from: offset === 0 ? 'earliest' : { offset },
         until: { offset: endOffset },
         signal: this.#signal,
       })
@@ -128,7 +128,7 @@ export class RedriveReader {
   }
 
   async #fetchEndOffsets(partitions: readonly TopicPartition[]): Promise<number[]> {
-    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'end' as const }))
+    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }))
     const options = { signal: this.#signal, isolationLevel: 'read_committed' } as const
     return (await this.#host.topics.admin.listOffsets(queries, options)).map(({ offset }) => offset)
   }

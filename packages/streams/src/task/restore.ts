@@ -192,7 +192,7 @@ export class StateRestorer {
     const queries = distinct.map((name) => ({
       topic: changelogTopicOf(group, name),
       partition,
-      at: 'end' as const,
+      at: 'latest' as const,
     }))
     const ends = await topics.withRetries('find the ends of its stores', signal, async () => {
       await this.#host.stateTopics.requireUnchanged(signal)
@@ -279,7 +279,7 @@ export class StateRestorer {
   #openReader(store: string, offset: number, endOffset: number): ReturnType<RestoreHost['read']> {
     return this.#host.read(changelogTopicOf(this.#host.group, store), {
       partitions: [this.#holder.partition],
-      from: offset === 0 ? 'beginning' : { offset },
+      from: offset === 0 ? 'earliest' : { offset },
       until: { offset: endOffset },
       signal: this.#signal,
     })

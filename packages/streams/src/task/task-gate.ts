@@ -70,7 +70,12 @@ export class TaskGate {
     const { topic, partition } = input.options.feed
     const scope = cluster.scope({ signal, timeoutMs: LOOKUP_TIMEOUT_MS })
     try {
-      const [end] = await listOffsets(cluster, [{ topic, partition, at: 'end' }], scope, 'read_uncommitted')
+      const [end] = await listOffsets(
+        cluster,
+        [{ topic, partition, at: 'latest' }],
+        scope,
+        'read_uncommitted',
+      )
       this.core.onLookup(end!.offset)
     } catch (error) {
       this.core.onLookup(null)

@@ -28,7 +28,7 @@ export class UnreadRecords {
     const scope = cluster.scope(call)
     const committed = new Map(commits.map((each) => [partitionName(each), each.offset]))
     const queries = (await topics.admin.describeTopics(names, call)).flatMap(({ name, partitions }) =>
-      partitions.map(({ partition }) => ({ topic: name, partition, at: 'end' as const })),
+      partitions.map(({ partition }) => ({ topic: name, partition, at: 'latest' as const })),
     )
     const behind = (await listOffsets(cluster, queries, scope, 'read_uncommitted'))
       .map((end) => ({ ...end, offset: committed.get(partitionName(end)) ?? 0, endOffset: end.offset }))
@@ -36,8 +36,8 @@ export class UnreadRecords {
     const bounds = await listOffsets(
       cluster,
       behind.flatMap(({ topic, partition, offset }) => [
-        { topic, partition, at: 'beginning' as const },
-        { topic, partition, at: 'end' as const, skippedFrom: [offset] },
+        { topic, partition, at: 'earliest' as const },
+        { topic, partition, at: 'latest' as const, skippedFrom: [offset] },
       ]),
       scope,
     )

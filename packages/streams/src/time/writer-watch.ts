@@ -80,7 +80,7 @@ export class WriterWatch {
       const queries = updates.map(({ partition: { topic, partition } }) => ({
         topic,
         partition,
-        at: 'end' as const,
+        at: 'latest' as const,
       }))
       const scope = cluster.scope({ signal, timeoutMs: TIMEOUT_MS })
       const ends = queries.length === 0 ? [] : await listOffsets(cluster, queries, scope, 'read_uncommitted')

@@ -48,7 +48,7 @@ function withOwners(test, settings = {}) {
     await admin.createTopics(['mails', 'mails2'].map((name) => ({ name, partitions: 1 })))
     for (const name of ['shop', 'blog']) await addUser(name)
     await admin.createAcls([...aclsOf('shop'), ...aclsOf('blog')])
-    const read = (topic) => Array.fromAsync(consumer.read(topic, { from: 'beginning', until: 'end' }))
+    const read = (topic) => Array.fromAsync(consumer.read(topic, { from: 'earliest', until: 'end' }))
     await test({
       as,
       admin,

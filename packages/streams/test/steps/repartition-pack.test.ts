@@ -8,7 +8,7 @@ const keyed = source().keyBy('k', () => 'a')
 
 /** The number of records that were ever written to the topic, with the transactions' markers. */
 async function endOffsetOf(admin, topic) {
-  return (await admin.listOffsets([{ topic, partition: 0, at: 'end' }]))[0].offset
+  return (await admin.listOffsets([{ topic, partition: 0, at: 'latest' }]))[0].offset
 }
 
 it.each([

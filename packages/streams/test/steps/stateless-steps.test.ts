@@ -78,7 +78,7 @@ it('headers survive buffers and changes of key, but not a window', () =>
         .to(results),
     )
     expect(await values(2)).toEqual(['é\n', 'none'])
-    const found = await Array.fromAsync(consumer().read(results, { from: 'beginning', until: 'end' }))
+    const found = await Array.fromAsync(consumer().read(results, { from: 'earliest', until: 'end' }))
     const timeHeader = { key: 'millrace.time' }
     expect(found.map((message) => message.headers)).toMatchObject([[...headers, timeHeader], [timeHeader]])
   }))
@@ -165,7 +165,7 @@ it('copies undecoded bytes and tombstones, and drops the schema header of a repl
         .to('results'),
     )
     await sim.waitForRecords('results', 4)
-    const found = await Array.fromAsync(consumer().read('results', { from: 'beginning', until: 'end' }))
+    const found = await Array.fromAsync(consumer().read('results', { from: 'earliest', until: 'end' }))
     expect(
       found.map((message) => [
         message.value?.toString(),

@@ -99,7 +99,7 @@ it('reads a quiet table from its beginning, and puts an invalid row aside', () =
     await put(at(5))
     await finished(
       start(priced({ time: undefined }).to(results), {
-        from: 'end',
+        from: 'latest',
         onFailure: 'dead-letter',
         idleMs: 1000,
         futureMaxMs: 1000,

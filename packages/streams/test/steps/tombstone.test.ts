@@ -48,7 +48,7 @@ it.each([
         start(nulls.to(topic('results', { key: string(), value })))
         expect(await sim.waitForRecords('results', 1)).toMatchObject([{ key: 'a', value: null }])
         const [message] = await Array.fromAsync(
-          consumer().read(topic('results', { value: reader }), { from: 'beginning', until: 'end' }),
+          consumer().read(topic('results', { value: reader }), { from: 'earliest', until: 'end' }),
         )
         if (read === null || read === 'null') expect(message.value).toBe(read)
         else expect(() => message.value).toThrow(read)

@@ -165,7 +165,7 @@ it.each(['classic', 'consumer'])(
         expect([...seen]).toEqual(['["orders","k",1]'])
         expect(runs[0].status().handled + runs[1].status().handled).toBe(3003)
         const starts = await admin.listOffsets(
-          range(3).map((partition) => ({ topic: 'store.billing._by', partition, at: 'beginning' })),
+          range(3).map((partition) => ({ topic: 'store.billing._by', partition, at: 'earliest' })),
         )
         expect(starts.reduce((sum, { offset }) => sum + offset, 0)).toBeGreaterThan(3000)
       },

@@ -18,7 +18,7 @@ async function replaceByCopies(
   await admin.deleteGroups([group])
   for (const { name, partitions } of await admin.listTopics()) {
     if (!name.startsWith(`store.${group}.`) && !commits.some(({ topic }) => topic === name)) continue
-    const records = await Array.fromAsync(consumer().read(name, { from: 'beginning', until: 'end' }))
+    const records = await Array.fromAsync(consumer().read(name, { from: 'earliest', until: 'end' }))
     await admin.deleteTopics([name])
     await sim.sleep(100)
     if (without.test(name)) continue
@@ -167,7 +167,7 @@ it('stops a copied scheduler until it is migrated, and then sends each message o
     await commitAgain(rig, SCHEDULE_TOPIC, commits, () => 0, mirrored)
     await expect(rig.consumer().runScheduler(orders).done).rejects.toMatchObject(COPIED)
     for (const commit of commits)
-      [{ offset: commit.offset }] = await rig.admin.listOffsets([{ ...commit, at: 'end' }])
+      [{ offset: commit.offset }] = await rig.admin.listOffsets([{ ...commit, at: 'latest' }])
     await commitAgain(rig, SCHEDULE_TOPIC, commits, (offset) => offset, migrated(rig))
     await rig.startScheduler()
     await rig.sim.waitForRecords('orders', 2, { timeoutMs: 120_000 })

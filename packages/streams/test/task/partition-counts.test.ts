@@ -19,7 +19,7 @@ const partitionsOf = async (admin, name) => (await admin.describeTopics([name]))
 
 describe.each(['live', 'in an outage'])('if partitions are added %s', (when) => {
   it.each([
-    ['keyBy', '_by-k', ({ start }) => start(counting, { from: 'end' })],
+    ['keyBy', '_by-k', ({ start }) => start(counting, { from: 'latest' })],
     [
       'by',
       '_by',

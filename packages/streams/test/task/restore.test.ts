@@ -336,7 +336,7 @@ it('does not take the end for the offset of a deleted group', () =>
     await admin.deleteGroups(['billing'])
     await put([['a', 10]])
     for (let start = 0; start < 2; start++) {
-      await expect(consumer().transform(events, addUp, { stores, from: 'end' }).done).rejects.toThrow(
+      await expect(consumer().transform(events, addUp, { stores, from: 'latest' }).done).rejects.toThrow(
         /has no offset there/,
       )
       await sim.sleep(500)

@@ -67,7 +67,7 @@ it('an idle pipeline writes nothing to its topics, and commits less often after 
         ['_by-all', '_checkpoint'].map((name) => ({
           topic: `store.billing.${name}`,
           partition: 0,
-          at: 'end',
+          at: 'latest',
         })),
       )
     const distinctIn40Seconds = async () => {

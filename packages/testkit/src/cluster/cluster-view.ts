@@ -166,7 +166,7 @@ export class ClusterView {
     if (!topics.includes(topic.name))
       throw new Error(`there is no topic ${topic.name}${formatExistingNames(topics)}`)
     const found: TestRecord<Key, Value>[] = []
-    for await (const message of this.#consumer.read(topic, { from: 'beginning', until: 'end' }))
+    for await (const message of this.#consumer.read(topic, { from: 'earliest', until: 'end' }))
       found.push(toTestRecord(message))
     return found.sort(byPartitionAndOffset)
   }
@@ -187,7 +187,7 @@ export class ClusterView {
     const abort = new AbortController()
     const timer = this.#env.timers.after(timeoutMs, () => abort.abort(timeUp))
     try {
-      const reader = this.#consumer.read(topic, { from: 'beginning', signal: abort.signal })
+      const reader = this.#consumer.read(topic, { from: 'earliest', signal: abort.signal })
       if (count > 0) for await (const message of reader) if (found.push(toTestRecord(message)) >= count) break
       // Read the topic again, because it may have more than `count` records by now, and the test must see them all.
       return await this.records(topic)

@@ -90,7 +90,7 @@ export class EventTimeAdvance {
     }
     // The ends are read after the commits, so they include the output of those commits.
     const ends = await this.#admin.listOffsets(
-      inputs.map(({ topic, partition }) => ({ topic, partition, at: 'end' })),
+      inputs.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
       { ...this.#call, isolationLevel: 'read_uncommitted' },
     )
     const behind = inputs.find(({ offset }, at) => offset < ends[at]!.offset)

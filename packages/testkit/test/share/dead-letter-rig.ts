@@ -72,7 +72,7 @@ export class DeadLetterRig {
 
   /** The value of each record is its offset. */
   async produce(count: number): Promise<void> {
-    const [{ offset }] = await this.admin.listOffsets([{ topic: 'jobs', partition: 0, at: 'end' }])
+    const [{ offset }] = await this.admin.listOffsets([{ topic: 'jobs', partition: 0, at: 'latest' }])
     await this.producer.sendMany(
       'jobs',
       Array.from({ length: count }, (_, at) => ({ partition: 0, value: `${offset + at}` })),
@@ -86,7 +86,7 @@ export class DeadLetterRig {
   /** The records of a topic as they are stored. */
   async stored(topic = 'dlq.g') {
     const records = []
-    for await (const record of this.consumer.read(topic, { from: 'beginning', until: 'end' }))
+    for await (const record of this.consumer.read(topic, { from: 'earliest', until: 'end' }))
       records.push(record)
     return records
   }

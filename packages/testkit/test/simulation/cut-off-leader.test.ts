@@ -17,7 +17,7 @@ it('a leader without controllers names its end only while no other replica can h
     ])
     for (const topic of ['shared', 'alone']) await producer.send(topic, { value: 'a' })
     const endOf = (topic: string) =>
-      admin.listOffsets([{ topic, partition: 0, at: 'end' }], { timeoutMs: 5000 }).then(
+      admin.listOffsets([{ topic, partition: 0, at: 'latest' }], { timeoutMs: 5000 }).then(
         ([end]) => end!.offset,
         (error: Error) => error.name,
       )
@@ -25,7 +25,7 @@ it('a leader without controllers names its end only while no other replica can h
     for (const id of CONTROLLERS) sim.cutOff(id)
     await sim.sleep(10_000)
     expect([await endOf('shared'), await endOf('alone')]).toEqual([1, 1])
-    const reader = consumer.assign([{ topic: 'shared', partition: 0, from: 'beginning' }])
+    const reader = consumer.assign([{ topic: 'shared', partition: 0, from: 'earliest' }])
     await reader[Symbol.asyncIterator]().next()
     await sim.sleep(5000)
     expect(reader.status().waiting).toEqual([])

@@ -14,7 +14,7 @@ it.each(['kill', 'cutOff'] as const)(
       for (const group of GROUPS) {
         sim.start(group, async () => {
           await using consumer = new Consumer({ bootstrap: sim.bootstrap, group })
-          for await (const message of consumer.subscribe('orders', { from: 'beginning' })) void message
+          for await (const message of consumer.subscribe('orders', { from: 'earliest' })) void message
         })
       }
       // The broker goes while groups are being written, so that answers wait for records that it never gets.

@@ -16,7 +16,7 @@ async function failureOf(run: Promise<void>): Promise<SimulationError> {
 function startBilling(sim: Simulation, charge: (order: string) => unknown): void {
   const main = async (): Promise<void> => {
     await using consumer = new Consumer({ bootstrap: sim.bootstrap, group: 'billing' })
-    for await (const { value } of consumer.subscribe('orders', { from: 'beginning' }))
+    for await (const { value } of consumer.subscribe('orders', { from: 'earliest' }))
       await charge(String(value))
   }
   sim.start('billing', main, { restartOnError: true })

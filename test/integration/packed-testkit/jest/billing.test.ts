@@ -9,7 +9,7 @@ afterAll(() => cluster.close())
 
 /** The application: reads orders as a member of a group, writes invoices. */
 async function bill(consumer: Consumer, producer: Producer): Promise<void> {
-  for await (const { key, value } of consumer.subscribe('orders', { from: 'end' }))
+  for await (const { key, value } of consumer.subscribe('orders', { from: 'latest' }))
     await producer.send('invoices', { key, value: `1 ${String(value)}` })
 }
 

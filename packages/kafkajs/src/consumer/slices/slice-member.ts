@@ -75,10 +75,10 @@ export class SliceMember {
         ...joining,
         topics: [...topics.keys()],
         pattern: null,
-        warnsOfSkipIn: (topic) => topics.get(topic) === 'end',
+        warnsOfSkipIn: (topic) => topics.get(topic) === 'latest',
         commit: 'manual',
       },
-      subscribe: { from: 'end', onRevoked: (partitions) => listener.onRevoked(partitions) },
+      subscribe: { from: 'latest', onRevoked: (partitions) => listener.onRevoked(partitions) },
       waitTimeout: new WaitTimeout(Infinity),
       lane: `${lane}-group`,
       rack: options.rack,
@@ -259,7 +259,7 @@ export class SliceMember {
     return {
       held: this.#held,
       drainMs: CLOSE_TIMEOUT_MS,
-      readsFromBeginning: (topic) => topics.get(topic) === 'beginning',
+      readsFromBeginning: (topic) => topics.get(topic) === 'earliest',
       onPartitionAdded: (start) => listener.onStart(this.#held.add(new PartitionBuffer(start, host))),
       onStep: (mayDeliver) => {
         this.#mayDeliver = mayDeliver

@@ -7,7 +7,7 @@ export interface SliceMemberOptions {
   /** The group and fetch options. Connection options come from the `Cluster` object. */
   readonly consumer: Omit<ConsumerOptions, 'bootstrap'>
   /** Where to start reading each topic if the committed offset is missing or out of range. */
-  readonly topics: ReadonlyMap<string, 'beginning' | 'end'>
+  readonly topics: ReadonlyMap<string, 'earliest' | 'latest'>
   /** How long the group waits for this member in a rebalance. At most `maxPollIntervalMs`. */
   readonly rebalanceTimeoutMs: number
   readonly customAssignors: CustomAssignors | undefined

@@ -13,7 +13,7 @@ const sized = (bytes) => ['x'.repeat(bytes - 70)]
 /** A slice has 4,000 bytes at most. */
 function withMember(
   test,
-  { partitions = 1, from = 'beginning', consumer = {}, before = () => {}, customAssignors } = {},
+  { partitions = 1, from = 'earliest', consumer = {}, before = () => {}, customAssignors } = {},
 ) {
   return watched(
     async (rig) => {
@@ -69,7 +69,7 @@ it('the listener hears of the join, confirmed heartbeats, answers and new slices
       expect(listener.onReady.mock.calls.length).toBeGreaterThan(1)
       expect(cluster.requests('JoinGroup').at(-1).protocols[0].metadata.includes('west')).toBe(true)
     },
-    { from: 'end', consumer: { rack: 'west' }, before: ({ put }) => put(values(2)) },
+    { from: 'latest', consumer: { rack: 'west' }, before: ({ put }) => put(values(2)) },
   ))
 
 it('a broken batch ends the reading only after the slices before it are completed', () =>

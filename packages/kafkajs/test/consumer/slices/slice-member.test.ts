@@ -27,7 +27,7 @@ function withMember(test, partitions = 1) {
           maxWaitMs: 100,
           assignors: ['range'],
         },
-        topics: new Map([['orders', 'beginning']]),
+        topics: new Map([['orders', 'earliest']]),
         rebalanceTimeoutMs: 10_000,
         listener,
       })

@@ -108,7 +108,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   expect(sum(all, 'kafka_log_log_logendoffset{topic="flights",partition="3"}')).toBe(10)
 
   await using consumer = new Consumer({ bootstrap })
-  const messages = consumer.read('flights', { from: 'beginning' })[Symbol.asyncIterator]()
+  const messages = consumer.read('flights', { from: 'earliest' })[Symbol.asyncIterator]()
   for (let read = 0; read < 40; read++) await messages.next()
   await messages.return?.()
   const bytesOut = 'kafka_server_brokertopicmetrics_bytesout_total{topic="flights"}'
@@ -307,7 +307,7 @@ test('a group is past the end only above the high watermark, whatever a transact
   await transactionalTopic(bootstrap, 'paid')
   const commit = await openTransaction(bootstrap, 'worker', 'paid')
   const place = { topic: 'paid', partition: 0 }
-  const [end] = await admin.listOffsets([{ ...place, at: 'end' }], { isolationLevel: 'read_uncommitted' })
+  const [end] = await admin.listOffsets([{ ...place, at: 'latest' }], { isolationLevel: 'read_uncommitted' })
   await admin.alterGroupOffsets('eager', [end!])
   await admin.alterGroupOffsets('lost', [{ ...place, offset: end!.offset + 1 }])
   const pastEnd = async () => [...(await scrape(httpListener))].filter(([name]) => name.includes('past_end'))
