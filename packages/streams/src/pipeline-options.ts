@@ -33,11 +33,6 @@ export interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' |
   readonly concurrency?: number | undefined
   /** The names of former steps whose open windows, timers and unmatched join records are deleted, with a warning. Default: none. */
   readonly removedSteps?: readonly string[] | undefined
-  /**
-   * Whether several records share one record of a repartition or changelog topic, which is much faster. Workers of 0.5.0 can't read
-   * that. Default: true, unless 0.5.0 has created the pipeline's topics.
-   */
-  readonly packRecords?: boolean | undefined
   /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined
 }

@@ -52,7 +52,7 @@ const OPTIONS_BY_METHOD = {
   join: { time: true, to: true, onLate: true, ...JOIN_OPTIONS } satisfies OwnOptions<
     JoinOptions<never, never, never>
   >,
-  pipeline: { onLate: true, removedSteps: true, packRecords: true } satisfies OwnOptions<PipelineOptions>,
+  pipeline: { onLate: true, removedSteps: true } satisfies OwnOptions<PipelineOptions>,
 }
 
 /** The default `concurrency` of a pipeline with a concurrent `map`, whose partitions would otherwise take turns. */
@@ -178,10 +178,8 @@ function createStatePlan(
 ): StatePlan {
   const options = call.options as AnyOptions
   const { onLate, onTimer, time, stores = [] } = options
-  const { removedSteps = [], packRecords } = call.options as PipelineOptions
+  const { removedSteps = [] } = call.options as PipelineOptions
   if (!Array.isArray(removedSteps)) throw new ConfigError("removedSteps must be a list of steps' names")
-  if (packRecords !== undefined && typeof packRecords !== 'boolean')
-    throw new ConfigError('packRecords must be true or false')
   if (onLate !== undefined) requireFunction('onLate', onLate, '(message, output) => output.send(…)')
   for (const stage of stages) {
     const own = [stage.checkpointStore, ...stage.stores.map(({ changelog }) => changelog)].map((name) =>
@@ -205,7 +203,6 @@ function createStatePlan(
       topics.length > 1 ||
       stores.some(({ ttlMs }) => ttlMs < Infinity),
     removedSteps,
-    packRecords: call.method === 'pipeline' && packRecords,
     hasLateRecords,
     reportsFutureRecords,
     failsFutureRecords: (options.futureMaxMs ?? options.onFailure) !== undefined,

@@ -9,6 +9,7 @@ import { buckets, joinOptions, PipelineBuilder, timeOf } from './pipeline-builde
 import type { PipelinePlan, RunPlan } from './pipeline-plan.ts'
 import { choiceOf, entryOf, idOf, newKeyOf, TIMER_GRACE_MS, type Value, valuesOf } from './step-logic.ts'
 import { TypedTopics } from './typed-topics.ts'
+import { disablePacking } from './unpacked-worker.ts'
 
 interface MemberOptions {
   readonly plan: PipelinePlan
@@ -17,7 +18,7 @@ interface MemberOptions {
   readonly prefix: string
   /** Whether a deploy has changed the pipeline. */
   readonly isChanged: boolean
-  readonly packRecords: boolean | undefined
+  readonly packsRecords: boolean
   readonly env: ClientEnv
   readonly bootstrap: string
   readonly onStopped: (error: unknown) => void
@@ -45,6 +46,7 @@ export class PipelineMember {
   constructor(options: MemberOptions) {
     const { bootstrap, env, prefix, run } = options
     this.#options = options
+    if (!options.packsRecords) disablePacking(env)
     this.#topics = new TypedTopics(options.plan, prefix)
     this.#consumer = new Consumer({
       bootstrap,
@@ -83,7 +85,7 @@ export class PipelineMember {
     const ends = builder.endsOf(this.#options.run)
     this.#hasUnalignedKeys = builder.hasUnalignedKeys
     try {
-      return this.#consumer.pipeline(ends, { packRecords: this.#options.packRecords })
+      return this.#consumer.pipeline(ends)
     } catch (error) {
       // A merge has no name for a topic of its own, so it asks for a `keyBy` if only one branch has passed one.
       if (!separatesBranches && /step merge would wait for itself.*add keyBy/.test(messageOf(error)))

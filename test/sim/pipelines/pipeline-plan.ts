@@ -36,7 +36,7 @@ export interface PipelinePlan {
   readonly flaw: Flaw
   /** How far the clock of one run's first member is ahead. */
   readonly workerClock: { readonly run: number; readonly aheadMs: number } | null
-  /** `unpacked` is the storage format of 0.5.0. With `both`, each new member writes the other format. */
+  /** How workers store records. With `both`, each new member writes the other format. */
   readonly format: 'packed' | 'unpacked' | 'both'
   readonly hasReplay: boolean
   /** Whether some windows close only hours after the input. */

@@ -115,9 +115,7 @@ class PipelineDirector {
               run,
               prefix: this.#prefix,
               isChanged: this.#changed.has(slot),
-              packRecords: { packed: undefined, unpacked: false, both: (member + start) % 2 === 0 }[
-                plan.format
-              ],
+              packsRecords: { packed: true, unpacked: false, both: (member + start) % 2 === 0 }[plan.format],
               env: own,
               bootstrap,
               onStopped,

@@ -25,7 +25,7 @@ export interface Application extends GroupEvidence {
 
 type Commit = Pick<CommittedOffset, 'metadata'>
 
-/** The `segment.bytes` with which runs create their changelog topics. */
+/** The `segment.bytes` with which runs create their changelog topics. Those of older pipelines have the second value. */
 const CHANGELOG_SEGMENT_BYTES = [32 * 1024 * 1024, 32 * 1024 * 1024 + 2]
 
 /** @throws MillraceError, for example if ACLs hide the group */

@@ -9,7 +9,7 @@ import type { ClockStart, NewestRecord } from './input-clock.ts'
 import type { StoredShape } from './stored-shape.ts'
 
 export interface Checkpoint {
-  /** With 2, the state and the repartition topics may hold packs. A release that can't read those finds no checkpoint, and stops. */
+  /** Stored checkpoints can have version 1, which has the same fields. */
   readonly version: 1 | 2
   /** The partition's checkpoints are numbered from 1. The commit metadata stores this number. */
   readonly sequence: number
@@ -31,7 +31,7 @@ export interface Checkpoint {
   readonly floors?: readonly (readonly [store: string, floorMs: number | null])[]
   /** The operator of each of a pipeline's stores. */
   readonly shapes?: readonly (readonly [store: string, shape: StoredShape])[]
-  /** Where each of a pipeline's buffers is, for a deploy that removes it. Release 0.5.0 drops this field. */
+  /** Where each of a pipeline's buffers is, for a deploy that removes it. Older checkpoints lack it. */
   readonly places?: readonly StorePlace[] | undefined
   readonly partitionCount?: number
   readonly newest: readonly [timeMs: number | null, writtenMs: number | null]
@@ -79,7 +79,6 @@ export interface StateLayout {
   readonly checkpointTopicId: string | undefined
   readonly partitionCount: number
   readonly graceMs: number
-  readonly packsRecords: boolean
   /** `floorShiftMs` converts the `floorMs` of an earlier release to the store's floor. */
   readonly stores: readonly {
     readonly name: string
@@ -95,17 +94,7 @@ export interface StateLayout {
 
 export function createCheckpoint(
   position: TaskPosition,
-  {
-    shape,
-    inputs,
-    stores,
-    places = [],
-    ttls,
-    graceMs,
-    partitionCount,
-    checkpointTopicId,
-    packsRecords,
-  }: StateLayout,
+  { shape, inputs, stores, places = [], ttls, graceMs, partitionCount, checkpointTopicId }: StateLayout,
   earlier: Checkpoint | null,
   totals: ReadonlyMap<string, StateTotals>,
   { newestMs, delayMs }: NewestRecord,
@@ -113,7 +102,7 @@ export function createCheckpoint(
   const removedInputs =
     earlier?.inputs.filter(({ topic }) => !inputs.some((input) => input.topic === topic)) ?? []
   return {
-    version: packsRecords ? 2 : (earlier?.version ?? 1),
+    version: 2,
     sequence: (earlier?.sequence ?? 0) + 1,
     topicId: checkpointTopicId,
     shape,

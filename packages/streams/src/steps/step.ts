@@ -44,7 +44,7 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly isClosed: boolean
   /** Whether the run looks for what crashes the process. The application's code must then run only within its own job. */
   readonly isSearching: boolean
-  /** See `PipelineOptions.packRecords`. */
+  /** Whether several records may share one record of a repartition or changelog topic. */
   readonly packsRecords: boolean
   /** Whether the records of a source partition arrive in the order of their offsets. After a second change of key, they don't. */
   readonly keepsOffsetOrder: boolean

@@ -13,8 +13,6 @@ export interface StatePlan extends StateSettings, Pick<Route, 'serdesOf'> {
   readonly stages: readonly Stage[]
   readonly isPipeline: boolean
   readonly removedSteps: readonly string[]
-  /** Undefined leaves the choice to the release that has created the pipeline's topics. */
-  readonly packRecords?: boolean | undefined
   /** Whether a message without an event time fails. */
   readonly needsTime: boolean
   readonly hasLateRecords: boolean

@@ -22,17 +22,12 @@ const MESSAGE_BYTES_DEFAULT = 1_048_588
 const RECORD_OVERHEAD_BYTES = 128
 /** Segments are kept small, because the active segment is never compacted and a restore reads all of it. */
 const SEGMENT_BYTES = 32 * 1024 * 1024
-/**
- * Marks the store topics of a pipeline that packs records by default. Earlier releases can't read packs, so the mark must be there
- * from the topics' creation on, and a topic has no other place for an application's data.
- */
-const PACKING_SEGMENT_BYTES = SEGMENT_BYTES + 2
 const LOOKUPS_MAX = 100
 
 export class StateTopics {
   /** Null if the run needs no topic for late records, or may not create it. */
   lateTopic: string | null = null
-  /** Known after `prepare`. */
+  /** Whether this is a pipeline whose topics are known to accept records of a pack's size. Set by `prepare`. */
   packsRecords = false
   /** The number of partitions of each stage's input topics. Empty before `prepare`. */
   #partitionCounts = new Map<string, number>()
@@ -273,8 +268,6 @@ export class StateTopics {
   }
 
   #configsOf(name: string): Record<string, string> {
-    const { isPipeline, packRecords } = this.#plan
-    const marksPacking = isPipeline && packRecords !== false
     return !this.#storeTopics.includes(name)
       ? {
           'cleanup.policy': 'delete',
@@ -284,7 +277,7 @@ export class StateTopics {
         }
       : {
           'cleanup.policy': 'compact',
-          'segment.bytes': String(marksPacking ? PACKING_SEGMENT_BYTES : SEGMENT_BYTES),
+          'segment.bytes': String(SEGMENT_BYTES),
         }
   }
 
@@ -339,16 +332,14 @@ export class StateTopics {
   }
 
   async #readConfigs(signal: AbortSignal): Promise<void> {
-    const names = ['cleanup.policy', 'max.message.bytes', 'segment.bytes']
+    const names = ['cleanup.policy', 'max.message.bytes']
     for (const { name, configs } of await tryDescribeConfigs(this.#topics.admin, this.#storeTopics, names, {
       signal,
     })) {
-      const [policy, bytesMax, segmentBytes] = names.map(
-        (key) => configs.find((entry) => entry.name === key)?.value,
-      )
-      // A deploy may add the changelog topic, so only the checkpoint topic tells which release has created the application.
-      if (storeOfTopic(this.#group, name) === '_checkpoint' && Number(bytesMax) >= 2 * PACK_BYTES_MAX)
-        this.packsRecords = this.#plan.packRecords ?? Number(segmentBytes) === PACKING_SEGMENT_BYTES
+      const [policy, bytesMax] = names.map((key) => configs.find((entry) => entry.name === key)?.value)
+      // Every pipeline has a checkpoint topic, and its other topics were created with the same limit.
+      if (storeOfTopic(this.#group, name) === '_checkpoint')
+        this.packsRecords = this.#plan.isPipeline && Number(bytesMax) >= 2 * PACK_BYTES_MAX
       for (const store of this.#plan.stages.flatMap(({ stores }) => stores))
         if (Number(bytesMax) > 0 && store.changelog === storeOfTopic(this.#group, name))
           this.#bytesMax.set(store.name, Number(bytesMax) - store.keyPrefix.length)

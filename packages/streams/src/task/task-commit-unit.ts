@@ -217,7 +217,7 @@ export class TaskCommitUnit extends CommitUnit {
   }
 
   #partsOf({ partCounts }: TaskPosition, input: number, offset: number): CommitMetadata['parts'] {
-    const mayHavePacks = this.#layout!.packsRecords && this.#task.stage.inputs[input]!.upstream !== null
+    const mayHavePacks = this.#task.packsRecords && this.#task.stage.inputs[input]!.upstream !== null
     return mayHavePacks || partCounts[input]! > 0 ? [[offset, partCounts[input]!]] : undefined
   }
 

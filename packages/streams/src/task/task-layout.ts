@@ -24,7 +24,6 @@ export function describeLayout(
     checkpointTopicId: checkpointTopicId === ZERO_UUID ? undefined : checkpointTopicId,
     partitionCount: topics.partitionCountOf(stage.inputs[0]!.topic),
     graceMs: stage.stores[0]?.step.graceMs ?? 0,
-    packsRecords: topics.packsRecords,
     stores: stage.stores.map((store) => (plan.isPipeline ? store : { ...store, shape: undefined })),
     otherStores: plan.stages.flatMap((other) =>
       other.stores === stage.stores ? [] : other.stores.map(({ name }) => name),

@@ -31,8 +31,8 @@ const POSITION = {
   lateCount: 3,
 }
 
-/** The format of releases without pipelines. They read these fields after a rollback. */
-const RELEASED = {
+/** The oldest stored format. */
+const OLDEST = {
   version: 1,
   sequence: 1,
   shape: 'a transform',
@@ -54,7 +54,8 @@ const RELEASED = {
   ttls: [['seen', 60]],
 }
 const CURRENT = {
-  ...RELEASED,
+  ...OLDEST,
+  version: 2,
   floors: [
     ['sums', 700],
     ['seen', null],
@@ -65,10 +66,10 @@ const CURRENT = {
 
 const reread = (checkpoint) => parseCheckpoint(JSON.stringify(checkpoint))
 
-it('writes all fields of the released format, and reads that format', () => {
+it('writes version 2, and also reads the oldest format', () => {
   const newest = { newestMs: 900, delayMs: 30 }
-  expect(reread(createCheckpoint(POSITION, LAYOUT, null, new Map(RELEASED.stores), newest))).toEqual(CURRENT)
-  expect(reread(RELEASED)).toEqual(RELEASED)
+  expect(reread(createCheckpoint(POSITION, LAYOUT, null, new Map(OLDEST.stores), newest))).toEqual(CURRENT)
+  expect(reread(OLDEST)).toEqual(OLDEST)
 })
 
 it('keeps the inputs and stores that a deployment has removed, for a rollback', () => {
@@ -83,7 +84,7 @@ it('keeps the inputs and stores that a deployment has removed, for a rollback', 
   const position = { ...POSITION, offsets: [25], floors: [40] }
   expect(createCheckpoint(position, layout, earlier, new Map([['seen', TOTALS]]), NEW_CLOCK)).toMatchObject({
     sequence: 2,
-    inputs: [{ topic: 'payments', offset: 25 }, RELEASED.inputs[0]],
+    inputs: [{ topic: 'payments', offset: 25 }, OLDEST.inputs[0]],
     floors: [
       ['sums', 700],
       ['seen', 40],
@@ -107,8 +108,8 @@ it.each([
   ['no checkpoint', null, [-Infinity, -Infinity], 0],
   ['a checkpoint', CURRENT, [700, -Infinity], 3],
   ['a checkpoint that lacks a store', { ...CURRENT, floors: [['seen', 5]] }, [-Infinity, 5], 3],
-  ['the released format', RELEASED, [750, 700], 3],
-  ['the released format without a floor', { ...RELEASED, floorMs: null }, [-Infinity, -Infinity], 3],
+  ['the released format', OLDEST, [750, 700], 3],
+  ['the released format without a floor', { ...OLDEST, floorMs: null }, [-Infinity, -Infinity], 3],
 ])("resumes each store's floor from %s", (_, checkpoint, floors, lateCount) => {
   expect(resumePosition(checkpoint, LAYOUT, [1, 2])).toEqual({
     offsets: [10, 20],
@@ -127,7 +128,7 @@ it.each([
   ['payments', [900, 930], {}],
   ['unknown', [900, 930], {}],
 ])('resumes the clock of %s from the newest record %j', (topic, newest, expected) => {
-  expect(checkpointedClock({ ...RELEASED, newest }, topic)).toEqual({ ...NEW_CLOCK, ...expected })
+  expect(checkpointedClock({ ...OLDEST, newest }, topic)).toEqual({ ...NEW_CLOCK, ...expected })
 })
 
 it('starts without a checkpoint only if no offset refers to one', () => {
@@ -157,7 +158,7 @@ describe('the layout check', () => {
     ['an empty store in another stage', { otherStores: ['seen'] }],
   ])('accepts %s', (_, change) => {
     expect(findLayoutMismatch(CURRENT, { ...LAYOUT, ...change })).toBeNull()
-    expect(findLayoutMismatch(RELEASED, { ...LAYOUT, ...change, partitionCount: 9 })).toBeNull()
+    expect(findLayoutMismatch(OLDEST, { ...LAYOUT, ...change, partitionCount: 9 })).toBeNull()
   })
 
   it.each([
@@ -211,7 +212,7 @@ it.each([
 })
 
 it('resumes inside a pack whose offset a migration has changed, but not after a tool has moved the offset', () => {
-  const checkpoint = { ...CURRENT, inputs: [{ ...RELEASED.inputs[0], partCount: 3 }] }
+  const checkpoint = { ...CURRENT, inputs: [{ ...OLDEST.inputs[0], partCount: 3 }] }
   const partCountAt = (input) =>
     resumePosition(checkpoint, { ...LAYOUT, inputs: [{ ...ORDERS, ...input }] }, [1]).partCounts[0]
   expect(partCountAt({ topicId: 'copy', offset: 4 })).toBe(3)

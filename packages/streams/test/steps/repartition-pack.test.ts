@@ -12,21 +12,28 @@ async function endOffsetOf(admin, topic) {
 }
 
 it.each([
-  ['a new pipeline', [undefined], true],
-  ['a pipeline that opts out', [false], false],
-  ['the topics of a release without packs', [false, undefined], false],
-  ['such topics, if the pipeline opts in', [false, true], true],
-])('decides whether to pack for %s', (_, deploys, isPacked) =>
+  ['a new pipeline', [], true],
+  ['topics that accept only small records', ['8191'], false],
+  ['such topics, once their limit is raised', ['8191', '8192'], true],
+])('decides whether to pack for %s', (_, limits, isPacked) =>
   withPipeline(async ({ put, advance, drain, admin, values }) => {
     const steps = keyed.process('p', passOn).to(results)
-    for (const packRecords of deploys.slice(0, -1)) await drain(steps, { packRecords })
+    const setLimit = (bytes) =>
+      admin.alterConfigs([
+        { type: 'topic', name: 'store.billing._checkpoint', set: { 'max.message.bytes': bytes } },
+      ])
+    for (const bytes of limits) {
+      await drain(steps)
+      await setLimit(bytes)
+    }
     await put(at(...range(1000)))
-    await drain(steps, { packRecords: deploys.at(-1) })
+    await drain(steps)
     for (const topic of [REPARTITION, 'store.billing._state'])
       expect((await endOffsetOf(admin, topic)) < 100).toBe(isPacked)
-    // Either format is read, whatever the option says now.
+    // Either format is read, whichever the worker writes.
     await advance()
-    await drain(steps, { packRecords: !isPacked })
+    await setLimit(isPacked ? '8191' : '8192')
+    await drain(steps)
     expect(await values(1000)).toEqual(range(1000))
   }),
 )
@@ -111,13 +118,10 @@ it('stops at a pack that is cut off', () =>
     await expect(run.done).rejects.toThrow('a packed record is cut off')
   }))
 
-it.each([true, false])(
-  "does not take a producer's record for a pack because of its header (%s)",
-  (packRecords) =>
-    withPipeline(async ({ producer, drain, values }) => {
-      const value = { at: 7, text: 'x'.repeat(5000) }
-      await producer.send(events, { key: 'a', value, headers: { 'millrace.pack': '1' } })
-      await drain(keyed.map(({ header }) => header('millrace.pack')).to(results), { packRecords })
-      expect(await values()).toEqual(['1'])
-    }),
-)
+it("does not take a producer's record for a pack because of its header", () =>
+  withPipeline(async ({ producer, drain, values }) => {
+    const value = { at: 7, text: 'x'.repeat(5000) }
+    await producer.send(events, { key: 'a', value, headers: { 'millrace.pack': '1' } })
+    await drain(keyed.map(({ header }) => header('millrace.pack')).to(results))
+    expect(await values()).toEqual(['1'])
+  }))
