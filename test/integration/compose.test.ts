@@ -186,7 +186,7 @@ describe.skipIf(kcat === null)('the image in place of apache/kafka', () => {
     const tool = (name: string, ...args: string[]): Promise<string> =>
       engine!.docker('exec', broker, `/opt/kafka/bin/${name}`, ...args, '--bootstrap-server=broker:19092')
     expect(await tool('kafka-topics.sh', '--list')).toBe('orders\n')
-    expect(await tool('kafka-topics.sh', '--describe', '--topic', 'orders')).toMatch(/retention\.ms +-1/)
+    expect(await tool('kafka-topics.sh', '--describe', '--topic', 'orders')).toContain('retention.ms=-1')
     const byName = ['kafka-topics.sh', '--describe', '--topic=orders', '--bootstrap-server=broker:19092']
     expect(await engine!.docker('exec', broker, ...byName)).toContain('retention.ms=-1')
     expect(await engine!.docker('exec', '--user', '0', broker, 'millrace-ready')).toBe('ready\n')

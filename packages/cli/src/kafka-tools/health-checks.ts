@@ -2,19 +2,16 @@
 import { clientSoftware } from '@millrace/base'
 import { formatEndpoint, type QuorumReplica } from '@millrace/client'
 import { apiNameOf } from '@millrace/protocol'
-import brokerList from '../commands/broker-list.ts'
 import { usageError } from '../program/cli-error.ts'
-import { awaitBrokers, parseConnection, print, runMillraceCommand, withCluster } from './kafka-tool.ts'
+import { awaitBrokers, parseConnection, print, withCluster } from './kafka-tool.ts'
 import type { KafkaTool } from './kafka-tool.ts'
 import { parseWholeNumber } from './tool-arguments.ts'
 
 export const apiVersions: KafkaTool = {
-  options: 'millrace-format',
+  options: '',
 
   run: (args, output) =>
     withCluster(parseConnection(args), output, async (admin, cluster) => {
-      if (args.usesMillraceFormat)
-        return await runMillraceCommand(brokerList, { args: [], options: parseConnection(args), output })
       const request = clientSoftware('millrace-cli', cluster.env)
       for (const broker of (await admin.describeCluster()).brokers) {
         const head = `${formatEndpoint(broker)} (id: ${broker.nodeId} rack: ${broker.rack} isFenced: false) ->`

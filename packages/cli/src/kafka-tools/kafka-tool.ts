@@ -1,5 +1,4 @@
 /** Shared code of our replacements for Kafka's CLI tools: help, connecting, and the Java error names that scripts expect. */
-import { existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { Admin, Cluster, MillraceError } from '@millrace/client'
 import { jaasSections } from '@millrace/credentials'
@@ -13,7 +12,6 @@ import {
   type ForceOption,
 } from '../options/options.ts'
 import { CliError } from '../program/cli-error.ts'
-import type { CommandSpec, Invocation } from '../program/command.ts'
 import { joinLines, type Lines, type Output } from '../terminal/output.ts'
 import { printText } from '../terminal/print-text.ts'
 import { formatVersion } from '../version.ts'
@@ -82,14 +80,6 @@ export async function runTool(
   }
 }
 
-/** @throws CliError */
-export function runMillraceCommand<Options extends ConnectionOptions>(
-  command: CommandSpec<never>,
-  invocation: Omit<Invocation<Options>, 'signal'>,
-): Promise<void> {
-  return (command as CommandSpec<Options>).run({ ...invocation, signal: new AbortController().signal })
-}
-
 export function print(lines: Lines): void {
   for (const line of [lines].flat()) printText(process.stdout, `${joinLines(line)}\n`)
 }
@@ -97,9 +87,7 @@ export function print(lines: Lines): void {
 /** @param fileOptions the tool's other names for --command-config @throws CliError */
 export function parseConnection(args: ToolArguments, ...fileOptions: readonly string[]): ToolConnection {
   const file =
-    args.value('command-config', ...fileOptions) ??
-    args.allValues('config').findLast(isConfigFile) ??
-    (process.env['MILLRACE_COMMAND_CONFIG'] || undefined)
+    args.value('command-config', ...fileOptions) ?? (process.env['MILLRACE_COMMAND_CONFIG'] || undefined)
   const given = [
     ...securityEnvVars(),
     ...args.keyValues('command-property', 'producer-property', 'consumer-property'),
@@ -128,11 +116,6 @@ export function parseConnection(args: ToolArguments, ...fileOptions: readonly st
 /** The options of `guardApplications`, for a tool that declares `force`. */
 export function parseGuardOptions(args: ToolArguments): ConnectionOptions & ForceOption {
   return { ...parseConnection(args), force: args.has('force') }
-}
-
-/** Whether a --config value names a client config file, rather than a topic config given as KEY=VALUE. */
-export function isConfigFile(text: string): boolean {
-  return !text.includes('=') && existsSync(text)
 }
 
 /** As in Java, uses the JAAS file's KafkaClient section if the properties need SASL but have no credentials. */

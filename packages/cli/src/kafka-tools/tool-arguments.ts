@@ -2,12 +2,6 @@
 import { usageError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 
-/** `--millrace-format` takes effect only if every given option is in this set. */
-const MILLRACE_FORMAT_OPTIONS: ReadonlySet<string> = new Set(
-  `millrace-format bootstrap-server command-config list create describe topic partitions replication-factor config
-    if-not-exists exclude-internal`.split(/\s+/),
-)
-
 export class ToolArguments {
   /** The positional arguments. */
   readonly words: string[] = []
@@ -40,14 +34,6 @@ export class ToolArguments {
     }
   }
 
-  /** Whether to behave like the matching `millrace` command. The Docker image's /opt/kafka/bin scripts enable this. */
-  get usesMillraceFormat(): boolean {
-    return (
-      this.has('millrace-format') &&
-      [...this.#values.keys()].every((name) => MILLRACE_FORMAT_OPTIONS.has(name))
-    )
-  }
-
   has(name: string): boolean {
     return this.#values.has(name)
   }
@@ -58,7 +44,6 @@ export class ToolArguments {
 
   /** @param names the aliases of a single option */
   value(...names: readonly string[]): string | undefined {
-    if (this.usesMillraceFormat) return this.allValues(...names).at(-1)
     const [value, other] = new Set(this.allValues(...names))
     if (other !== undefined) throw usageError(`Option ${names[0]} takes only one value`)
     return value

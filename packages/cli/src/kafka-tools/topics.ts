@@ -7,22 +7,12 @@ import {
   type OffsetSpec,
 } from '@millrace/client'
 import type { PartitionDescription, TopicDescription, TopicListing } from '@millrace/client'
-import topicCreate from '../commands/topic-create.ts'
-import topicDescribe from '../commands/topic-describe.ts'
 import { guardApplications } from '../groups/application-guard.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import type { Output } from '../terminal/output.ts'
-import {
-  parseConnection,
-  parseGuardOptions,
-  isConfigFile,
-  type KafkaTool,
-  print,
-  runMillraceCommand,
-  withCluster,
-} from './kafka-tool.ts'
-import { parseKeyValues, type ToolArguments, parseTopicPattern, parseWholeNumber } from './tool-arguments.ts'
+import { parseConnection, parseGuardOptions, type KafkaTool, print, withCluster } from './kafka-tool.ts'
+import { type ToolArguments, parseTopicPattern, parseWholeNumber } from './tool-arguments.ts'
 
 const FILTERS: Readonly<Record<string, (partition: PartitionDescription, isrMin: number) => boolean>> = {
   'under-replicated-partitions': (partition) => isUnderReplicated(partition),
@@ -42,16 +32,12 @@ const OFFSET_SPEC_BY_TIME: ReadonlyMap<string, OffsetSpec> = new Map([
 
 export const topics: KafkaTool = {
   options: `list create describe alter delete topic= partitions= replication-factor= replica-assignment= config=
-    if-exists if-not-exists force exclude-internal topics-with-overrides millrace-format ${Object.keys(FILTERS).join(' ')}`,
+    if-exists if-not-exists force exclude-internal topics-with-overrides ${Object.keys(FILTERS).join(' ')}`,
 
   async run(args, output) {
     const action = args.requireOneOf('list', 'create', 'describe', 'alter', 'delete')
     if (action !== 'list' && action !== 'describe') args.requireValue('topic')
-    if (
-      action !== 'create' &&
-      !args.usesMillraceFormat &&
-      (args.has('config') || args.has('replication-factor'))
-    )
+    if (action !== 'create' && (args.has('config') || args.has('replication-factor')))
       throw usageError(
         '--config and --replication-factor are only for --create',
         'Use kafka-configs or `millrace partition reassign`.',
@@ -61,7 +47,7 @@ export const topics: KafkaTool = {
       await withCluster(parseConnection(args), output, (admin) => ACTIONS[action](admin, args, output))
     } catch (error) {
       // Scripts expect this line on stdout. It omits broker addresses, which a script might mistake for a topic name.
-      if (error instanceof CliError && !args.usesMillraceFormat)
+      if (error instanceof CliError)
         print(
           `Error while executing topic command : ${error.code === 'TIMEOUT' ? 'Timed out.' : error.message}`,
         )
@@ -97,30 +83,16 @@ export const getOffsets: KafkaTool = {
 async function list(admin: Admin, args: ToolArguments): Promise<void> {
   const names = (await listMatchingTopics(admin, args)).map(({ name }) => name)
   // Kafka prints an empty line if there is no topic.
-  print(args.usesMillraceFormat || names.length > 0 ? names : '')
+  print(names.length > 0 ? names : '')
 }
 
-async function create(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
+async function create(admin: Admin, args: ToolArguments): Promise<void> {
   const name = args.requireValue('topic')
   const [partitions, replicationFactor] = [
     parseCountOption(args, 'partitions', 100_000),
     parseCountOption(args, 'replication-factor', 32_767),
   ]
-  const config = parseKeyValues(
-    args.allValues('config').filter((text) => !isConfigFile(text)),
-    '--config',
-  )
-  if (args.usesMillraceFormat) {
-    const options = {
-      ...parseConnection(args),
-      partitions,
-      replicationFactor,
-      config,
-      ifNotExists: args.has('if-not-exists'),
-    }
-    return await runMillraceCommand(topicCreate, { args: [name], options, output })
-  }
-  const configs = Object.fromEntries(config)
+  const configs = Object.fromEntries(args.keyValues('config'))
   try {
     await admin.createTopics([
       { name, partitions, replicationFactor, assignments: parseAssignments(args), configs },
@@ -132,12 +104,9 @@ async function create(admin: Admin, args: ToolArguments, output: Output): Promis
   }
 }
 
-async function describe(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
+async function describe(admin: Admin, args: ToolArguments): Promise<void> {
   const names = (await requireMatchingTopics(admin, args)).map(({ name }) => name)
   if (names.length === 0) return
-  const named = names.filter((name) => name === args.value('topic'))
-  if (args.usesMillraceFormat && named.length > 0)
-    return await runMillraceCommand(topicDescribe, { args: named, options: parseConnection(args), output })
   const described = await admin.describeConfigs(names.map((name) => ({ type: 'topic', name })))
   const configs = new Map(described.map((topic) => [topic.name, topic.configs]))
   for (const topic of await admin.describeTopics(names))

@@ -59,29 +59,6 @@ test('kafka-topics creates, lists, alters, describes and deletes', async () => {
   await printed('topics --delete --topic a --if-exists')
 })
 
-test('--millrace-format keeps the output and the options of the released scripts', async () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'millrace-tool-'))
-  const file = join(folder.path, 'client.properties')
-  writeFileSync(file, 'security.protocol=PLAINTEXT')
-  const own = async (...args: string[]): Promise<string> =>
-    (await callCli([...args, '--bootstrap', server.bootstrap])).stdout
-  const topics = 'topics --millrace-format --topic old'
-  expect(
-    await printed(
-      `${topics} --create --partitions 1 --partitions 2 --config ${file} --config retention.ms=-1`,
-    ),
-  ).toBe('created topic old with 2 partitions, 1 replica each\n')
-  expect(await printed(`${topics} --create --if-not-exists`)).toBe('topic old exists already\n')
-  expect(await call(`${topics} --create`)).toEqual({
-    code: 1,
-    stdout: '',
-    stderr: expect.stringMatching(/TopicExistsException.*already exists/),
-  })
-  expect(await printed(`${topics} --describe --replication-factor 1`)).toMatch(/retention\.ms +-1/)
-  expect(await printed('broker-api-versions --millrace-format')).toBe(await own('broker', 'list'))
-  expect(await printed(`${topics}.* --describe`)).toMatch(/^Topic: old\t/)
-})
-
 test('the console tools keep keys, headers and nulls, and name a bad line', async () => {
   const options =
     '--topic keyed --property parse.key=true --property key.separator=: --property null.marker=-'
@@ -203,7 +180,7 @@ test.each([
   ['topics --delete', 'Missing required argument "[topic]"'],
   ['topics --create --topic', 'requires an argument'],
   ['topics --create --topic a --partitions 0', 'from 1 to'],
-  ['topics --millrace-format --delete --topic a --topic b', 'only one value'],
+  ['topics --delete --topic a --topic b', 'only one value'],
   ['topics --list --topic *', 'invalid regex'],
   ['console-consumer --topic a --offset 1', '--offset needs --partition'],
   ['console-consumer --topic a --formatter com.acme.Avro', "can't be run"],
