@@ -148,12 +148,9 @@ it('a dead-letter topic can be a typed topic', () =>
     expect(await consumer.deadLetters({ topic: dead }).count()).toMatchObject({ total: 1 })
   }))
 
-it.each([
-  ['settings', { replicationFactor: 2, configs: { 'retention.ms': '5' } }],
-  ['config', { replicas: 2, config: { 'retention.ms': '5' } }],
-])('the testkit takes %s for a cluster, and %j for a topic', (name, options) =>
+it.each(['settings', 'config'])("the testkit takes %s for a cluster, and Admin's names for a topic", (name) =>
   simulate({ seed: 1, brokers: 3, [name]: { 'log.retention.bytes': 7 } }, async (sim) => {
-    await sim.createTopic(orders, options)
+    await sim.createTopic(orders, { replicationFactor: 2, configs: { 'retention.ms': '5' } })
     await using admin = new Admin({ bootstrap: sim.bootstrap })
     const [{ partitions }] = await admin.describeTopics([orders])
     const names = ['retention.bytes', 'retention.ms']

@@ -16,7 +16,7 @@ let events: ClientEvent[]
 
 beforeEach(async ({ task }) => {
   cluster = await startCluster()
-  await cluster.createTopic('orders', { config: { 'max.message.bytes': '1000' } })
+  await cluster.createTopic('orders', { configs: { 'max.message.bytes': '1000' } })
   await using producer = new Producer({ bootstrap: cluster.bootstrap })
   await producer.send('orders', { value: 'first' })
   options = { bootstrap: cluster.bootstrap, clientId: task.id }

@@ -31,7 +31,7 @@ async function setUp(options: Partial<OutboxOptions> = {}, configs: Record<strin
   const ignore = () => {}
   const log = { debug: ignore, info: ignore, error: ignore, warn: (_, text) => void warnings.push(text) }
   await db.exec(outbox.ddl())
-  await cluster.createTopic(name, { partitions: 1, config: configs })
+  await cluster.createTopic(name, { partitions: 1, configs })
   const start = (more: Partial<RelayOptions> = {}) => {
     const { bootstrap } = cluster
     const relay = outbox.relay({ ...PATIENT_CLIENT, bootstrap, pool: db, log, pollIntervalMs: 20, ...more })

@@ -122,7 +122,7 @@ it('a request that times out is announced and retried', () =>
 
 it('an idempotent producer goes on in order after one of its concurrent calls was refused', () =>
   simulate({ seed: 1 }, async (sim) => {
-    await sim.createTopic('orders', { partitions: 1, config: { 'cleanup.policy': 'compact' } })
+    await sim.createTopic('orders', { partitions: 1, configs: { 'cleanup.policy': 'compact' } })
     const producer = await connected(sim, { idempotent: true })
     const send = (key: string | null) => producer.send({ topic: 'orders', messages: [{ key, value: key }] })
     await send('a')

@@ -18,7 +18,7 @@ it.each(['subscribe', 'read'])("after connect, %s from 'latest' misses no later 
 it('connect waits only briefly for the end of a partition without a leader, and warns', () =>
   inSimulation(
     async ({ sim, consumer, warnings }) => {
-      await sim.createTopic('single', { partitions: 3, replicas: 1 })
+      await sim.createTopic('single', { partitions: 3, replicationFactor: 1 })
       await sim.kill(2)
       await consumer().read('single', { from: 'latest' }).connect()
       expect(warnings).toContainEqual(expect.stringMatching(/the end of single-\d is not known yet/))

@@ -332,7 +332,7 @@ it('stored messages are sent after their schedule topic was deleted and created 
 
 it('rejects at the call what the topic would reject later, and a schedule topic that could lose calls', () =>
   withSchedules(async ({ sim, producer }) => {
-    await sim.createTopic('prices', { config: { 'cleanup.policy': 'compact', 'max.message.bytes': '1000' } })
+    await sim.createTopic('prices', { configs: { 'cleanup.policy': 'compact', 'max.message.bytes': '1000' } })
     const call = (record, name = 'prices', by = producer) => by.schedule(name, record, { delayMs: 1 })
     await expect(call({ key: 'k', value: 'é'.repeat(500) })).rejects.toMatchObject({
       code: 'MESSAGE_TOO_LARGE',

@@ -145,7 +145,7 @@ it.each([
 
 it('commits the aggregate as of the last record whose output is accepted', () =>
   withPipeline(async ({ sim, put, start, drain, advance, values }) => {
-    await sim.createTopic('small', { partitions: 1, config: { 'max.message.bytes': '1000' } })
+    await sim.createTopic('small', { partitions: 1, configs: { 'max.message.bytes': '1000' } })
     const lists = (bad) => [
       source()
         .map(({ value }) => (value.at === bad ? PADDING : ''))

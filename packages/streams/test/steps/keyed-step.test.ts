@@ -55,7 +55,7 @@ describe('state', () => {
 
   it.each(['skip', 'stop'])('undoes the state of a message whose output a topic refuses: %s', (onFailure) =>
     withState(async ({ sim, put, consumer, written, committed }) => {
-      await sim.createTopic('small', { config: { 'max.message.bytes': '500' } })
+      await sim.createTopic('small', { configs: { 'max.message.bytes': '500' } })
       await put([
         ['a', 1],
         ['a', 1000],

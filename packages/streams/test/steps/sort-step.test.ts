@@ -95,7 +95,7 @@ describe('a buffered record that keeps failing', () => {
 
 it('a buffered record whose output a topic rejects stops the run, or is reported with onFailure', () =>
   withPipeline(async ({ sim, put, start, advance, values, late }) => {
-    await sim.createTopic('small', { partitions: 1, config: { 'max.message.bytes': '500' } })
+    await sim.createTopic('small', { partitions: 1, configs: { 'max.message.bytes': '500' } })
     await put(at(1, 2, 3))
     await advance()
     const pipeline = source()

@@ -6,8 +6,8 @@ import { copy, withInvoices } from '../../../handlers/test/transform/transform-r
 const numbers = (records) => sorted(records.map(({ value }) => Number(value)))
 const withSmallTopics = (test, options) =>
   withInvoices(async (rig) => {
-    await rig.sim.createTopic('small', { config: { 'max.message.bytes': '500' } })
-    await rig.sim.createTopic('keyed', { config: { 'cleanup.policy': 'compact' } })
+    await rig.sim.createTopic('small', { configs: { 'max.message.bytes': '500' } })
+    await rig.sim.createTopic('keyed', { configs: { 'cleanup.policy': 'compact' } })
     await test(rig)
   }, options)
 

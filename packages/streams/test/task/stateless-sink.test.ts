@@ -170,7 +170,7 @@ it('reads only committed input, and goes on after an operator has fenced it', ()
 
 it('compresses a dead letter that is too large otherwise', () =>
   withInvoices(async ({ sim, send, consumer, letters }) => {
-    await sim.createTopic('dlq.billing', { config: { 'max.message.bytes': '600' } })
+    await sim.createTopic('dlq.billing', { configs: { 'max.message.bytes': '600' } })
     await send(1)
     const run = consumer().transform(orders, () => Promise.reject(new Error('x'.repeat(900))), {
       retry: { attempts: 1 },

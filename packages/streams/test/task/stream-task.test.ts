@@ -95,7 +95,7 @@ it("fails a record that is too large for the pipeline's changelog topic", () =>
   withPipeline(async ({ sim, put, start }) => {
     await sim.createTopic('store.billing._state', {
       partitions: 1,
-      config: { 'cleanup.policy': 'compact', 'max.message.bytes': '1000' },
+      configs: { 'cleanup.policy': 'compact', 'max.message.bytes': '1000' },
     })
     await put(at({ at: 1, text: LARGE }))
     await expect(start(source().process('p', passOn)).done).rejects.toThrow(

@@ -47,10 +47,6 @@ export interface NewTestTopic {
   readonly replicationFactor?: number | undefined
   /** Topic settings by Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
   readonly configs?: Readonly<Record<string, string>> | undefined
-  /** Another name for `replicationFactor`. */
-  readonly replicas?: number | undefined
-  /** Another name for `configs`. If both set a key, `configs` wins. */
-  readonly config?: Readonly<Record<string, string>> | undefined
 }
 
 /** The time limit of a helper that waits. */
@@ -121,14 +117,10 @@ export class ClusterView {
       partitions: true,
       replicationFactor: true,
       configs: true,
-      replicas: true,
-      config: true,
     })
     const name = topicNameOf(topic)
-    const { partitions = 1, replicationFactor = options.replicas } = options
-    const topics = [
-      { name, partitions, replicationFactor, configs: { ...options.config, ...options.configs } },
-    ]
+    const { partitions = 1, replicationFactor, configs } = options
+    const topics = [{ name, partitions, replicationFactor, configs }]
     const create = async (): Promise<void> => {
       // A request that timed out may still have created the topic, so its retry would fail with "already exists". Ignore that
       // error unless the topic existed beforehand.

@@ -165,7 +165,7 @@ describe('nodes', () => {
 
   it('take over from one that is killed or cut off', async () => {
     await using cluster = await startCluster({ brokers: 3, controllers: 3 })
-    await cluster.createTopic('orders', { replicas: 3 })
+    await cluster.createTopic('orders', { replicationFactor: 3 })
     await using producer = new Producer({ bootstrap: cluster.bootstrap, requestTimeoutMs: 1000 })
     await producer.send('orders', { value: '1' })
     await cluster.kill(1)
@@ -204,7 +204,7 @@ describe('nodes', () => {
     await restarting
     await cluster.restart(101)
     await cluster.restart(1)
-    await cluster.createTopic('t', { replicas: 2 })
+    await cluster.createTopic('t', { replicationFactor: 2 })
   })
 })
 
