@@ -2,7 +2,7 @@
  * Types that let a call have one signature for names and typed topics. When several overloads fail, the compile error begins with
  * "No overload matches this call". With a single signature, it names the misspelled option.
  */
-import type { Topic, TopicRef } from './serde/topic.ts'
+import type { Topic } from './serde/topic.ts'
 
 /** Assignable to every typed topic. */
 type EveryTopic = Topic<never, never, unknown, unknown, never>
@@ -28,12 +28,3 @@ export type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never]
   : unknown extends Probe
     ? Typed
     : Raw
-
-/**
- * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
- * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
- * The distribution over `Use` is what makes the compiler apply the constraint in a mock.
- */
-export type TopicArgument<Use extends string> =
-  | string
-  | (Use extends unknown ? ('mock' extends Use ? string : TopicRef) : never)

@@ -1,4 +1,4 @@
-/** The ways in which programs give or infer the type arguments of calls that take topics. Each has compiled in a release. */
+/** The ways in which programs give or infer the type arguments of calls that take topics. */
 import { int32, json, string, topic } from '@millrace/consumer-client'
 import type { Consumer, Handler, Message, MessageOf, Reader, RunOptions } from '@millrace/consumer-client'
 import type { Topic, TypedPattern } from '@millrace/consumer-client'

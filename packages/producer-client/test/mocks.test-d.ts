@@ -1,4 +1,4 @@
-/** Applications replace a producer with mocks, and describe it with interfaces of their own. Each has compiled in a release. */
+/** Applications replace a producer with mocks, and describe it with interfaces of their own. */
 import type { Producer, ProducerRecord, RecordResult, SendManyResult } from '@millrace/producer-client'
 import type { Topic, Transaction } from '@millrace/producer-client'
 import { expectTypeOf, it, vi } from 'vitest'

@@ -7,7 +7,6 @@ import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-o
 import type { TopicPartition } from '../cluster/topic-partition.ts'
 import { CALL_OPTIONS, type CallOptions, type CallScope } from '../retry/call-scope.ts'
 import { topicNameOf, type TopicRef } from '../serde/topic.ts'
-import type { TopicArgument } from '../signature-types.ts'
 import { createAcls, deleteAcls, describeAcls } from './acl-operations.ts'
 import type { Acl, AclFilter, NewAcl } from './acl.ts'
 import { ADMIN_OPTIONS } from './admin-options.ts'
@@ -98,19 +97,16 @@ export class Admin {
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics<Use extends string = 'call'>(
-    topics: readonly WithTopicRef<NewTopic, 'name', TopicArgument<Use>>[],
+  createTopics(
+    topics: readonly WithTopicRef<NewTopic, 'name'>[],
     options: CreateTopicsOptions = {},
   ): Promise<CreatedTopic[]> {
-    const named = withTopicNames<readonly WithTopicRef<NewTopic, 'name'>[]>(topics, 'name')
+    const named = withTopicNames(topics, 'name')
     return createTopics(this.#cluster, named, options, this.#scope('createTopics', options))
   }
 
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics<Use extends string = 'call'>(
-    names: readonly TopicArgument<Use>[],
-    options: CallOptions = {},
-  ): Promise<void> {
+  deleteTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<void> {
     return deleteTopics(this.#cluster, toTopicNames(names), this.#scope('deleteTopics', options))
   }
 
@@ -120,10 +116,7 @@ export class Admin {
   }
 
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics<Use extends string = 'call'>(
-    names: readonly TopicArgument<Use>[],
-    options: CallOptions = {},
-  ): Promise<TopicDescription[]> {
+  describeTopics(names: readonly TopicRef[], options: CallOptions = {}): Promise<TopicDescription[]> {
     return describeTopics(this.#cluster, toTopicNames(names), this.#scope('describeTopics', options))
   }
 

@@ -57,8 +57,8 @@ export function warnOfUnknownFields<Item extends object>(
 }
 
 /** `Item`, with a topic's name or a typed topic in the field `Field`. */
-export type WithTopicRef<Item, Field extends string = 'topic', Ref = TopicRef> = {
-  readonly [Key in keyof Item]: Key extends Field ? Ref : Item[Key]
+export type WithTopicRef<Item, Field extends string = 'topic'> = {
+  readonly [Key in keyof Item]: Key extends Field ? TopicRef : Item[Key]
 }
 
 type WithNames<Items> = Items extends readonly (infer Item)[]

@@ -1,6 +1,5 @@
-/** Mocks of `Admin` that were written for names compile, although calls can pass typed topics. */
 import { type Admin, type NewTopic, topic } from '@millrace/client'
-import { expectTypeOf, it, vi } from 'vitest'
+import { it } from 'vitest'
 
 declare const admin: Admin
 
@@ -9,28 +8,6 @@ it('an admin fits an interface that takes names', () => {
     createTopics: (topics: NewTopic[]) => Promise<unknown>
     deleteTopics: (names: string[]) => Promise<void>
   }
-})
-
-it('a spy sees names', () => {
-  vi.spyOn(admin, 'deleteTopics').mockImplementation(async (names) => {
-    expectTypeOf(names).toEqualTypeOf<readonly string[]>()
-  })
-})
-
-it('a mock sees names', () => {
-  const created = new Set<string>()
-  const mock: Pick<Admin, 'createTopics' | 'deleteTopics' | 'describeTopics'> = {
-    createTopics: async (topics) => {
-      for (const { name } of topics) created.add(name)
-      return []
-    },
-    deleteTopics: async (_names: string[]) => {},
-    describeTopics: async (names) => {
-      for (const name of names) created.has(name.toUpperCase())
-      return []
-    },
-  }
-  void mock
 })
 
 it('a call can mix names and typed topics', () => {
