@@ -1,6 +1,6 @@
 /** Logs a raw connection in with SCRAM-SHA-256. */
 import { randomUUID } from 'node:crypto'
-import { scram } from '@millrace/base'
+import { scram } from '../../packages/credentials/src/index.ts'
 import type { RawConnection } from './raw-connection.ts'
 
 export async function logIn(connection: RawConnection, name: string, password: string): Promise<void> {

@@ -1,5 +1,5 @@
-// Re-exported because `Env` uses some of its types, and released programs import its other exports from @millrace/base.
-export * from '@millrace/credentials'
+// For packages that use TLS only through `Env`.
+export { TLS_OPTION_NAMES, type TlsOptions, TlsOptionsError } from '@millrace/credentials'
 export * from './any-realm.ts'
 export * from './assert.ts'
 export { backoffMs, type BackoffOptions } from './backoff.ts'

@@ -82,7 +82,7 @@ export {
   withDefaults,
 } from './client-options.ts'
 export type { ClientOptions, ResolvedClientOptions } from './client-options.ts'
-export type { TlsMaterial, TlsOptions } from '@millrace/base'
+export type { TlsMaterial, TlsOptions } from '@millrace/credentials'
 export { partitionName } from './cluster/topic-partition.ts'
 export type { TopicPartition } from './cluster/topic-partition.ts'
 export { BaseCluster, Cluster, needsRefresh } from './cluster/cluster.ts'

@@ -1,5 +1,5 @@
 /** How listeners are secured, and how a node dials others. Plain values, because they are sent to worker threads. */
-import type { TlsSettings } from '@millrace/base'
+import type { TlsSettings } from '@millrace/credentials'
 import type { NodeCredentials, SaslSettings } from './sasl-settings.ts'
 
 /** Each protocol's index is its numeric id in a broker registration. */

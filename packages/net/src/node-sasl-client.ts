@@ -3,8 +3,8 @@
  *
  * Owns: the node's password, and its hashes. Invariant: the password is hashed once for each salt, not for each dial.
  */
-import { type Env, getOrInsert, messageOf, type SaltPassword, type TimerId } from '@millrace/base'
-import { LoginRefusal, saltOnThisThread } from '@millrace/credentials'
+import { type Env, getOrInsert, messageOf, type TimerId } from '@millrace/base'
+import { LoginRefusal, saltOnThisThread, type SaltPassword } from '@millrace/credentials'
 import type { ClientConnection } from './client-connection.ts'
 import { ConnectionError } from './connection-error.ts'
 import type { NodeCredentials } from './sasl-settings.ts'

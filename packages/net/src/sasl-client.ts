@@ -1,6 +1,6 @@
 /** The client side of SASL, on either wire: SaslHandshake, then the mechanism's messages in SaslAuthenticate. */
-import { type Entropy, OPTION_PHRASES, type SaltPassword, type SaslSecret } from '@millrace/base'
-import { LoginRefusal, scram, SCRAM_NONCE_BYTES, scramName } from '@millrace/credentials'
+import { type Entropy, OPTION_PHRASES, type SaslSecret } from '@millrace/base'
+import { LoginRefusal, scram, SCRAM_NONCE_BYTES, scramName, type SaltPassword } from '@millrace/credentials'
 import { ErrorCode, errorInfo, type RequestInputOf, type ResponseOf } from '@millrace/protocol'
 
 /** Ends each field of an OAUTHBEARER message. */

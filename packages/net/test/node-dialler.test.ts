@@ -1,4 +1,5 @@
-import { type Env, saltOnThisThread } from '@millrace/base'
+import type { Env } from '@millrace/base'
+import { saltOnThisThread } from '@millrace/credentials'
 import { advertisedVersions, ErrorCode, type RequestOf } from '@millrace/protocol'
 import { expect, test, vi } from 'vitest'
 import { type Dispatch, type NodeCredentials, nodeDialler, routeDialler, Server } from '../src/index.ts'

@@ -12,6 +12,3 @@ export { StartupError, type StartupErrorCode } from './startup/startup-error.ts'
 export { repairDataDirectory, verifyDataDirectory } from './data-directory/directory-repair.ts'
 export { type QuorumRecovery, recoverQuorum } from './data-directory/quorum-recovery.ts'
 export type { DirectoryRepair, PartitionRepair } from './data-directory/directory-repair.ts'
-// The names that earlier releases exported.
-export { repairDataDirectory as repairDataFolder } from './data-directory/directory-repair.ts'
-export type { DirectoryRepair as FolderRepair } from './data-directory/directory-repair.ts'

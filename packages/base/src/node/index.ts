@@ -1,5 +1,3 @@
-// Re-exported for backward compatibility: released programs import these names from this module.
-export { clientRefusal, ReloadingTls, trialHandshake, withPartialChains } from '@millrace/credentials/node'
 export { retryWhileBusy, retryWhileBusyAsync } from './busy-files.ts'
 export * from './client-env.ts'
 export * from './clock.ts'

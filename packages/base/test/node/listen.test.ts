@@ -113,7 +113,7 @@ describe('elsewhere than on Linux', () => {
   })
 })
 
-it('reports a failed accept to the option `log`, which released programs pass', async () => {
+it('reports a failed accept to its logger', async () => {
   const warn = vi.fn<typeof silentLog.warn>()
   const servers: Server[] = []
   const onListening = (message: unknown): void => void servers.push((message as { server: Server }).server)

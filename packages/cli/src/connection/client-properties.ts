@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs'
 import { readFileSync } from 'node:fs'
-import { withoutMark } from '@millrace/base'
+import { withoutMark } from '@millrace/credentials'
 import { createConfigFiles, ConfigProviders, parsePropertyEntries } from '@millrace/credentials/node'
 import dotProperties from 'dot-properties'
 import { CliError, ExitCode } from '../program/cli-error.ts'

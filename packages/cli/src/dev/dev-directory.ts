@@ -39,7 +39,7 @@ export class DevDirectory implements Disposable {
   /** Locks `path`, or creates a temporary directory if null. @throws CliError DATA_FOLDER_IN_USE, DATA_FOLDER_UNWRITABLE */
   static async claim(path: string | null): Promise<DevDirectory> {
     if (path === null) return new DevDirectory(mkdtempSync(join(tmpdir(), 'millrace-dev-')), true, () => {})
-    const { claimDataDirectory, StartupError } = await import('@millrace/server/data-folder')
+    const { claimDataDirectory, StartupError } = await import('@millrace/server/data-directory')
     try {
       const absolute = resolve(path)
       const lock = claimDataDirectory(absolute)
@@ -76,7 +76,7 @@ export class DevDirectory implements Disposable {
   /** Replaces the former cluster id in each node's data directory. Idempotent. All nodes must be stopped. */
   async applyClusterId({ clusterId, formerClusterId, nodes }: DevState): Promise<void> {
     if (formerClusterId === null) return
-    const { renameCluster } = await import('@millrace/server/data-folder')
+    const { renameCluster } = await import('@millrace/server/data-directory')
     for (const node of nodes) renameCluster(this.dataDirOf(node), formerClusterId, clusterId)
   }
 

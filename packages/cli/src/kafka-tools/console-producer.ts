@@ -1,5 +1,5 @@
 /** `kafka-console-producer`: each line of standard input is `[HEADERS\t][KEY\t]VALUE`. */
-import { withoutUtf8Mark } from '@millrace/base'
+import { withoutUtf8Mark } from '@millrace/credentials'
 import { type ProducerCommandOptions, withProducer } from '../connection/producer-session.ts'
 import { CliError } from '../program/cli-error.ts'
 import { interruptSignal } from '../program/interrupt.ts'

@@ -1,6 +1,7 @@
 /** Kafka's file of reassignments: `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}`. */
 import { readFileSync } from 'node:fs'
-import { decodeText, isObject, nearestName, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
+import { isObject, nearestName } from '@millrace/base'
+import { decodeText, SAVE_AS_UTF8, TextEncodingError } from '@millrace/credentials'
 import type { Reassignment } from '@millrace/operations/reassignment'
 import { CliError } from '../program/cli-error.ts'
 import { compactJson, jsonArrayElements, jsonObjectEntries } from '../records/json-text.ts'

@@ -1,6 +1,7 @@
 /** Parses an input line into a record: a value, a separated key and value, or JSON from `consume --output json`. */
 import { isUtf8 } from 'node:buffer'
-import { looksLikeSeconds, nearestName, notUtf8 } from '@millrace/base'
+import { looksLikeSeconds, nearestName } from '@millrace/base'
+import { notUtf8 } from '@millrace/credentials'
 import { CliError } from '../program/cli-error.ts'
 import { formatBytes } from '../terminal/units.ts'
 import { compactJson, jsonArrayElements, jsonObjectEntries } from './json-text.ts'

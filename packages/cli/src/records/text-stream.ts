@@ -1,6 +1,6 @@
 /** Converts a text stream to UTF-8. The encoding is given by the caller, or detected from the first bytes. */
 import { TextDecoder } from 'node:util'
-import { textEncodingOf } from '@millrace/base'
+import { textEncodingOf } from '@millrace/credentials'
 import { InvalidArgumentError } from 'commander'
 import { CliError } from '../program/cli-error.ts'
 

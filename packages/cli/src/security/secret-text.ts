@@ -1,4 +1,4 @@
-import { decodeText, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
+import { decodeText, SAVE_AS_UTF8, TextEncodingError } from '@millrace/credentials'
 import { usageError } from '../program/cli-error.ts'
 
 /** Decodes a UTF-8 or UTF-16 password or token. @throws CliError that names `source` but never quotes the secret */

@@ -1,5 +1,6 @@
 /** Runs a node's startup validation, without starting anything or touching the data directory. */
-import { formatConfigValue, formatEndpoint, type Lifetime, type NodeTls } from '@millrace/base'
+import { formatConfigValue, formatEndpoint, type NodeTls } from '@millrace/base'
+import type { Lifetime } from '@millrace/credentials'
 import { nodeEnv } from '@millrace/base/node'
 import { trialHandshake } from '@millrace/credentials/node'
 import { expiryWarning } from '../node/certificate-monitor.ts'

@@ -1,6 +1,6 @@
 /** Parses `http.listeners` and `schema.registry.listeners`: the addresses where a node serves HTTP. */
 import { hostname } from 'node:os'
-import type { TlsSettings } from '@millrace/base'
+import type { TlsSettings } from '@millrace/credentials'
 import { StartupError } from '../startup/startup-error.ts'
 import { httpAccess } from './http-access.ts'
 import { HTTPS, isLoopback, isWildcard, parseListener } from './listener.ts'

@@ -1,6 +1,6 @@
 /** Builds one listener's TLS and SASL settings from its config keys, without reading any files. */
 import { resolve } from 'node:path'
-import type { KeyStores, TlsSettings } from '@millrace/base'
+import type { KeyStores, TlsSettings } from '@millrace/credentials'
 import {
   hasSasl,
   hasTls,

@@ -16,8 +16,6 @@ import { type DataDirectoryLock, lockDataDirectory, removeStaleLock } from './da
 import { createDiskFullError, StartupError } from '../startup/startup-error.ts'
 
 export { StartupError }
-// An alias for backward compatibility: earlier releases import this name from `@millrace/server/data-folder`.
-export { claimDataDirectory as claimDataFolder }
 
 const FILE_IN_THE_WAY = 'it, or a part of its path, is a file'
 

@@ -1,6 +1,6 @@
 /** An HTTPS server that reloads its certificate files when they change, as the other listeners do. */
 import type { RequestListener, Server } from 'node:http'
-import type { TlsSettings } from '@millrace/base'
+import type { TlsSettings } from '@millrace/credentials'
 import { requireTlsSupport } from '@millrace/base/node'
 import { clientRefusal, ReloadingTls, withPartialChains } from '@millrace/credentials/node'
 

@@ -1,5 +1,6 @@
 /** How the dashboard and the registry reach this broker as clients, without the node's credentials or certificate. */
-import { type ClientEnv, type Env, formatEndpoint, type TlsSettings } from '@millrace/base'
+import { type ClientEnv, type Env, formatEndpoint } from '@millrace/base'
+import type { TlsSettings } from '@millrace/credentials'
 import type { ListenerConfig } from '@millrace/broker'
 import type { LoginRules } from '@millrace/http/login'
 import type { SaslSettings } from '@millrace/net'

@@ -1,12 +1,6 @@
 /** Logs when a node's certificates are replaced, unusable or expiring. Listeners and dialers reload them silently. */
-import {
-  type Certificates,
-  type Env,
-  type Lifetime,
-  LogLimiter,
-  type NodeTls,
-  type TimerId,
-} from '@millrace/base'
+import { type Env, LogLimiter, type NodeTls, type TimerId } from '@millrace/base'
+import type { Certificates, Lifetime } from '@millrace/credentials'
 
 const CHECK_INTERVAL_MS = 2000
 const HOUR_MS = 3_600_000

@@ -1,5 +1,6 @@
 /** Loads and checks a node's certificates before startup, and derives the node's own principals from them. */
-import { type Certificates, type Net, type NodeTls, type TlsSettings, TlsOptionsError } from '@millrace/base'
+import type { Net, NodeTls } from '@millrace/base'
+import { type Certificates, type TlsSettings, TlsOptionsError } from '@millrace/credentials'
 import type { ListenerConfig } from '@millrace/broker'
 import { type NodeRoute, principalOf } from '@millrace/net'
 import { listenerSecurity } from '../config/listener-security.ts'

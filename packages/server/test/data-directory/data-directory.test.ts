@@ -1,7 +1,6 @@
 import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { claimDataFolder } from '@millrace/server/data-folder'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { claimDataDirectory } from '../../src/data-directory/data-directory.ts'
 import { hasSymlinks } from '../../../../test/rig/machine-features.ts'
@@ -28,10 +27,4 @@ test('a file in the way is said to be one', () => {
 test.runIf(hasSymlinks)('a link that leads nowhere is no folder', () => {
   symlinkSync(join(dir, 'nowhere'), join(dir, 'link'))
   expect(() => claimDataDirectory(join(dir, 'link'))).toThrow(/cannot be used/)
-})
-
-test('released programs can still lock a directory through `@millrace/server/data-folder`', () => {
-  const lock = claimDataFolder(dir)
-  expect(existsSync(join(dir, '.lock'))).toBe(true)
-  lock.release()
 })
