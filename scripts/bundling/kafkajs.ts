@@ -23,11 +23,6 @@ const DEEP_MODULES = {
  */
 const HOOKS = 'node_modules/kafkajs'
 
-/** In 0.3.0, Node took these names of the bundled msgpackr for exports. They are undefined, but an `import` of one still links. */
-const ONCE_IMPORTABLE = `ALWAYS, C1, DECIMAL_FIT, DECIMAL_ROUND, Decoder, Encoder, FLOAT32_OPTIONS, NEVER, Packr,
-  RESERVE_START_SPACE, RESET_BUFFER_MODE, REUSE_BUFFER_MODE, Unpackr, addExtension, clearSource, decode, decodeIter, encode,
-  encodeIter, isNativeAccelerationEnabled, mapsAsObjects, pack, roundFloat32, unpack, unpackMultiple, useRecords`
-
 /** Adds the hook files, and a main file that exports their `Kafka` with the rest of the bundle. */
 function addHookFiles(files: Map<string, string>, version: string): void {
   const sources = join(import.meta.dirname, 'kafkajs-hooks')
@@ -46,9 +41,6 @@ function addHookFiles(files: Map<string, string>, version: string): void {
     "const bundle = require('./bundle.js')",
     `require('./${HOOKS}/index.js')`,
     ...names.map((name) => `exports.${name} = ${valueOf(name)}`),
-    `0 && (${ONCE_IMPORTABLE.split(/,\s+/)
-      .map((name) => `exports.${name} = `)
-      .join('')}0)`,
   ]
   files.set('dist/index.js', `${lines.join('\n')}\n`)
 }

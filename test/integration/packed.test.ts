@@ -301,13 +301,6 @@ describe('@millrace/kafkajs, installed alone as kafkajs', () => {
     writeFileSync(join(folder, file), typeProgram(specifier))
     await compile(folder, file)
   })
-
-  it('still links an import of a name that 0.3.0 exported by accident', async () => {
-    const program =
-      "import { Kafka, Packr, useRecords } from 'kafkajs'; console.log(typeof Kafka, Packr, useRecords)"
-    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: folder })
-    expect(stdout).toBe('function undefined undefined\n')
-  })
 })
 
 describe('each package', () => {
