@@ -15,11 +15,6 @@ export class BrokersDelta {
     return this.#changed.size === 0
   }
 
-  /** The new registration of each changed broker; null if the broker was unregistered. */
-  get changed(): ReadonlyMap<NodeId, BrokerImage | null> {
-    return this.#changed
-  }
-
   replayRegister(record: MetadataRecordOf<'RegisterBrokerRecord'>): void {
     this.#changed.set(record.brokerId, {
       id: record.brokerId,

@@ -38,18 +38,6 @@ export class MetadataDelta {
     this.#remoteStore = base.remoteStore
   }
 
-  get isEmpty(): boolean {
-    const { topics, configs, brokers, security } = this
-    const isStructureEmpty = topics.isEmpty && configs.isEmpty && brokers.isEmpty && security.isEmpty
-    if (this.#remoteStore !== this.base.remoteStore) return false
-    return isStructureEmpty && this.#features.size === 0 && this.#nextProducerId === this.base.nextProducerId
-  }
-
-  /** The new level of each changed feature. Level 0 removes the feature (KIP-584). */
-  get features(): ReadonlyMap<string, number> {
-    return this.#features
-  }
-
   replayAll(records: Iterable<MetadataRecord>): this {
     for (const record of records) this.replay(record)
     return this

@@ -52,6 +52,7 @@ export interface RunningNode extends AsyncDisposable {
   readonly schemaRegistryUrl: string | null
   /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number
+  /** @unpublished */
   readonly quorum: MetadataQuorum
   /**
    * Resolves with an error if the configured voters turn out to belong to another cluster. The caller should then close the node
