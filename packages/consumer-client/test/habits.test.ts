@@ -69,15 +69,6 @@ describe('a call of another library', () => {
   it('a consumer has no commit, so a program that tests for it commits through its reader', () =>
     inSimulation(async ({ consumer }) => expect(consumer().commit).toBeUndefined()))
 
-  it('a program may replace done, and pause the partitions of an iterator', () =>
-    inSimulation(async ({ consumer, warnings }) => {
-      const run = consumer().run('orders', nothing)
-      const caught = (run.done = run.done.catch(nothing))
-      const reader = consumer().read('orders', ALL)
-      reader.pause(new Set([0]).values())
-      expect([run.done === caught, reader.isPaused(0), warnings]).toEqual([true, true, []])
-    }))
-
   it('two consumers of a group with different bound methods warn', () =>
     inSimulation(async ({ consumer, warnings }) => {
       const service = { bill() {}, ship() {} }

@@ -5,10 +5,8 @@ const USAGE = 'pause and resume take a list of partitions, such as [{ topic, par
 
 /** @throws ConfigError unless `refs` is a list */
 export function requirePartitionRefs<Ref>(refs: readonly Ref[], warnings: Warnings): readonly Ref[] {
-  if (typeof refs.map !== 'function') throw new ConfigError(USAGE)
-  // JavaScript callers may pass an iterator, which can be read only once.
-  const list = [...refs]
-  if (list.some((ref) => typeof ref === 'object' && !('partition' in Object(ref))))
+  if (!Array.isArray(refs)) throw new ConfigError(USAGE)
+  if (refs.some((ref) => typeof ref === 'object' && !('partition' in Object(ref))))
     warnings.warn('pause:partition', `${USAGE}, and an item without a partition has no effect`)
-  return list
+  return refs
 }

@@ -87,9 +87,7 @@ export class JsonDecoder {
   }
 
   /** @returns the value, or a `FlaggedJson` that holds it */
-  parse(stored: Buffer | JsonPayload | string | null): unknown {
-    // Released programs and older versions of @millrace/schemas may pass text.
-    if (typeof stored === 'string') return this.#parse(Buffer.from(stored), 0)
+  parse(stored: Buffer | JsonPayload | null): unknown {
     if (stored === null || ArrayBuffer.isView(stored)) return this.#parse(requireBytes(stored), 0)
     return this.#parse(stored.bytes, stored.start)
   }

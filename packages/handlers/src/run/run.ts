@@ -117,9 +117,7 @@ export class Run implements AsyncDisposable {
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
-    let done: Promise<void> = this.#ended.then(() =>
-      this.#failure === null ? undefined : Promise.reject(this.#failure),
-    )
+    const done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
     // An own property, so that `{ ...run }` has it too.
     Object.defineProperty(this, 'done', {
       enumerable: true,
@@ -127,9 +125,6 @@ export class Run implements AsyncDisposable {
       get: () => {
         this.#reminder.cancel()
         return done
-      },
-      set: (replacement: Promise<void>) => {
-        done = replacement
       },
     })
   }
