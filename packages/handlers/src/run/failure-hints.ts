@@ -1,5 +1,5 @@
 /**
- * Names the remedy for a handler that fails because a value has another type than in 0.4.0. The handler's own error, such as
+ * Names the remedy for a handler that fails because a record's value has an unexpected type. The handler's own error, such as
  * "Cannot mix BigInt and other types", doesn't say where the value came from. A hint is only a likely cause.
  */
 import { SerdeError } from '@millrace/client'
@@ -12,16 +12,9 @@ const WRAPPED_START = '{"$millrace.value":'
 const WRAPPED_HINT =
   "The record is a state store's value that is wrapped with its types, such as a Date. Read value['$millrace.value']"
 
-const addedHints = new WeakMap<object, string>()
-
-/** Keeps the hint if a value of an unexpected type can have caused the error. The error itself stays unchanged. */
-export function addTypeHint(error: unknown, hint: string): void {
-  if (isTypeMismatch(error)) addedHints.set(error, hint)
-}
-
 /** @returns a sentence to append to the error's message, or an empty string */
 export function formatFailureHint({ jobs }: AttemptedJobs, error: unknown): string {
-  let hint = addedHints.get(error as object)
+  let hint: string | undefined
   for (const { message } of jobs) hint ??= findRecordHint(message.raw.value, error)
   return hint === undefined ? '' : `. ${hint}`
 }

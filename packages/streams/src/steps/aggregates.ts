@@ -75,7 +75,6 @@ export class Aggregates {
     const next = isLarge && this.#pausedCount === 0 ? this.#addDecoded(context, view, sum, item) : null
     if (next !== null) return next
     const earlier = sum === null ? null : serializeSum(sum)
-    if (earlier !== null) context.onRead(earlier)
     const { initial } = this.#options
     const { warnings } = context.task.cluster
     const isPaused = isLarge && this.#pausedCount > 0

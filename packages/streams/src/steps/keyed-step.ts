@@ -259,7 +259,6 @@ class KeyAttempt implements KeyState {
     const table = this.#tableOf(store)
     const { value, dueMs } = this.#withErrorReporting(() => this.#draft.get(table, this.#requireKey()))
     if (value === null || dueMs <= this.#nowMs) return undefined
-    this.#context.onRead(value)
     return decodeValue(storeSerdeOf(store), value, `value of the store ${store.name}`)
   }
 

@@ -2,8 +2,8 @@
  * JSON that also holds Date, Set, Map, bigint and bytes. Plain data is stored as ordinary JSON. Other values add one property that
  * lists their paths and types, so that other programs can still read a changelog topic.
  *
- * A value with a part of any other type, such as a class with methods, is stored as `JSON.stringify` writes it, which programs
- * written for 0.4.0 rely on. It keeps only the types whose content JSON would lose: Set, Map, bigint and Uint8Array.
+ * A value with a part of any other type, such as a class with methods, is stored as `JSON.stringify` writes it. It keeps only
+ * the types whose content JSON would lose: Set, Map, bigint and Uint8Array.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { isBoxedPrimitive, isDate, isMap, isNativeError, isSet, isUint8Array } from 'node:util/types'
@@ -102,11 +102,6 @@ export function parseStateJson(text: string): unknown {
     parent[name!] = REVIVERS[type](ownField(parent, name!) as never)
   }
   return holder[ROOT]
-}
-
-/** Whether the text has a Date or a Buffer, which `JSON.parse` would give as a string or an object. */
-export function hasDateOrBuffer(text: string): boolean {
-  return text.endsWith(']]]}') && /\["(?:Date|Buffer)",\[/.test(text)
 }
 
 /** Whether `JSON.parse` would give this value back. A property that is undefined counts as absent. */

@@ -76,8 +76,6 @@ export interface StepContext {
   readonly blame: CrashBlame | null
   /** A watermark that all tasks of the stage have committed for a topic that it writes. */
   groupWatermarkOf(topic: string): number
-  /** Notes a stored value that the application's code gets, for error messages. */
-  onRead(stored: string): void
   /** Returns the output, whose records get this event time from now on. */
   outputAt(timeMs: number, watermarkMs: number): Output
   /** Writes bytes that nobody changes any more to an internal topic. */

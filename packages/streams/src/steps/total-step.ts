@@ -29,7 +29,6 @@ export class TotalStep extends Step {
     const { head: entry, tail } = draft.get(table, key)
     const timeMs = entry === null ? record.time : Math.max(record.time, Number.parseFloat(entry))
     const sum = this.#aggregates.add(context, view, tail ?? (entry && sumOf(entry)), record)
-    if (typeof sum === 'string') context.onRead(sum)
     writeSum(view, key, `${timeMs},`, sum, Infinity)
     const total = record.withValue(this.#aggregates.decode(sum), record.ownId, timeMs)
     total.series = this.seriesOf(key)

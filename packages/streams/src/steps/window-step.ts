@@ -234,7 +234,6 @@ class AggregateAttempt implements WindowAttempt {
   }
 
   emit(window: StoredWindow, replaced?: readonly StoredWindow[]): void {
-    if (typeof window.sum === 'string') this.#context.onRead(window.sum)
     const result = resultOf(this.#aggregates, window)
     const replaces = replaced?.map((each) => resultOf(this.#aggregates, each))
     ;(this.results ??= []).push([replaces === undefined ? result : { ...result, replaces }, window])

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { messageOf } from '@millrace/base'
 import type { SchemaWait } from '@millrace/client'
-import { addTypeHint, AttemptOutput, restoreMessage, TIME_HEADER } from '@millrace/handlers'
+import { AttemptOutput, restoreMessage, TIME_HEADER } from '@millrace/handlers'
 import type { AnyMessage, Attempt, Output, OutputRecord, OutputStamper } from '@millrace/handlers'
 import type { TableSlot } from '../core/state-table.ts'
 import type { WriteBuffer } from '../core/write-buffer.ts'
@@ -12,7 +12,7 @@ import { isThenable } from '../steps/maybe-async.ts'
 import type { MaybeAsync } from '../steps/maybe-async.ts'
 import { findRedriveStep, redriveHeaders } from '../steps/redriven-record.ts'
 import type { Stage } from '../steps/stage.ts'
-import { formatStateJson, hasDateOrBuffer } from '../steps/state-json.ts'
+import { formatStateJson } from '../steps/state-json.ts'
 import type { OutgoingPart, StepContext, TaskView } from '../steps/step.ts'
 import { OutputTime } from '../time/stage-output.ts'
 import type { StageOutput } from '../time/stage-output.ts'
@@ -42,8 +42,6 @@ export interface LateReport extends Pick<LateRecord, 'step' | 'reason'> {
 /** The header of a record in the late topic. Its value is JSON with the fields `reason`, `step`, `id` and perhaps `error`. */
 const LATE_HEADER = 'millrace.late'
 const ERROR_LENGTH_MAX = 1000
-const STATE_TYPES_HINT =
-  'State returns a Date or a Buffer as it was stored, and not in its JSON form. For that form, read JSON.parse(JSON.stringify(value))'
 /** The approximate memory of the objects that wrap a record. */
 const RECORD_OVERHEAD_BYTES = 300
 
@@ -64,7 +62,6 @@ export class StepAttempt implements StepContext, OutputStamper {
   late: LateReport[] | null = null
   readonly #due: DueEntry | null
   #time: OutputTime | null = null
-  #hasReadDateOrBuffer = false
 
   constructor(task: AttemptTask, attempt: Attempt, taskWatermarkMs: number, due: DueEntry | null) {
     this.task = task
@@ -100,14 +97,9 @@ export class StepAttempt implements StepContext, OutputStamper {
   /** Ends the output, and rethrows. The task learns of a damaged state file before the failure is blamed on the message. */
   fail(error: unknown): unknown {
     this.task.onError(error)
-    if (this.#hasReadDateOrBuffer) addTypeHint(error, STATE_TYPES_HINT)
     return this.#collector.collect(() => {
       throw error
     })
-  }
-
-  onRead(stored: string): void {
-    this.#hasReadDateOrBuffer ||= hasDateOrBuffer(stored)
   }
 
   outputAt(timeMs: number, watermarkMs: number): Output {

@@ -1,4 +1,4 @@
-/** Programs that keep instances of their own classes in state, as 0.4.0 allowed. */
+/** Programs that keep instances of their own classes in state. */
 import { json, nullable, store } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { at, source, withPipeline } from '../pipeline-rig.ts'
@@ -78,35 +78,3 @@ it('a pipeline sends them through a repartition topic as plain data', () =>
     ])
     expect(warnings).toEqual([expect.stringMatching(/step owner: .* Account, /)])
   }))
-
-const dayOf = (previous) => ({ at: new Date(0), day: previous?.at.slice(0, 10) ?? null })
-const visits = store('visits', json())
-
-it.each([
-  [
-    'transform',
-    (member, options) =>
-      member.transform(events, (_, __, { state }) => state.set(visits, dayOf(state.get(visits))), {
-        stores: [visits],
-        ...options,
-      }),
-  ],
-  [
-    'aggregate',
-    (member, options) =>
-      member.aggregate(events, {
-        window: { sizeMs: 5000 },
-        initial: () => null,
-        add: dayOf,
-        to: results,
-        ...options,
-      }),
-  ],
-])('%s names the remedy if its code expects a stored Date as a string', (_, start) =>
-  withState(async ({ consumer, put }) => {
-    await put(at(5, 7).map((row) => [...row, 1000]))
-    await expect(start(consumer(), { retry: { attempts: 1 } }).done).rejects.toThrow(
-      /slice is not a function\. State returns a Date .*JSON\.stringify/,
-    )
-  }),
-)
