@@ -147,8 +147,6 @@ const helpStyle: HelpConfiguration = {
   // By default commander stops wrapping below 40 columns of description (a 60-column terminal), and words get split.
   minWidthToWrap: 20,
   subcommandTerm: (command) => command.name(),
-  // Scripts look for a flag at the start of its line, so a short flag comes second, except for those that releases print first.
-  optionTerm: ({ flags }) => flags.replace(/^(-[^-hIVy]), (--[\w-]+)/, '$2, $1'),
   styleTitle: (text) => colorize('bold', text),
   styleCommandText: (text) => colorize('cyan', text),
   styleSubcommandText: (text) => colorize('cyan', text),

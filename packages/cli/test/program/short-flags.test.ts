@@ -25,7 +25,7 @@ test('no command has a letter twice, or one that its parent would take', () => {
   }
 })
 
-test("a flag's line in the help begins with the long flag, as in releases without its letter", () => {
+test("a flag's line in the help begins with its letter", () => {
   const create = commands.find((command) => command.name() === 'create' && command.parent?.name() === 'topic')
-  expect(create!.helpInformation()).toMatch(/^ {2}--partitions, -p <count> /m)
+  expect(create!.helpInformation()).toMatch(/^ {2}-p, --partitions <count> /m)
 })

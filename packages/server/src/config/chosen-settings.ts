@@ -93,8 +93,6 @@ async function resolveSetting(
   const rule = keyRule ?? kafkaValueRule(key, value)
   if (rule !== null) return { ...setting, rule }
   const problem = configTable.validateEntry(key, value) ?? findTypingMistake(setting)
-  // Releases without share groups ignore these keys whatever their values, and their config files must keep working.
-  if (problem !== null && key.startsWith('group.share.')) return { ...setting, rule: 'harmless' }
   return problem ?? { ...setting, written, files }
 }
 

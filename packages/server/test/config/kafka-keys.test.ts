@@ -59,9 +59,8 @@ test.for(['*', '/data'])('the cordon %s in a file is ignored with a warning', as
   expect(warnings).toEqual([expect.stringContaining(`cordoned.log.dirs=${value}`)])
 })
 
-test('an invalid value of a share group key is ignored with a warning, as older releases accept it', async () => {
-  const { warnings } = await loadConfig(properties('group.share.max.size=0'))
-  expect(warnings).toEqual([expect.stringContaining('group.share.max.size=0')])
+test('an invalid value of a share group key is rejected', async () => {
+  await expect(loadConfig(properties('group.share.max.size=0'))).rejects.toThrow('group.share.max.size')
 })
 
 /** Each guard, with a value that it refuses, and lines that it accepts. */
