@@ -60,12 +60,6 @@ describe('a call of another library', () => {
     }),
   )
 
-  it('a copy of a run has its done', () =>
-    inSimulation(async ({ consumer }) => {
-      const run = consumer().run('orders', nothing)
-      expect({ ...run }.done).toBe(run.done)
-    }))
-
   it('a consumer has no commit, so a program that tests for it commits through its reader', () =>
     inSimulation(async ({ consumer }) => expect(consumer().commit).toBeUndefined()))
 

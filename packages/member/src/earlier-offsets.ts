@@ -2,7 +2,7 @@
  * Finds out what the group knew before this member started: the topics for which it has offsets, and the summaries that other
  * members have left (`known-topics.ts`). A member with `from: 'latest'` uses them to tell which partitions are newly created.
  *
- * Other clients and earlier releases leave no summaries. If the coordinator assigns the partitions, there is also no group leader
+ * Other clients leave no summaries. If the coordinator assigns the partitions, there is also no group leader
  * to mark the new ones, so the member guesses from the offsets. For that, it fetches them before joining if possible. Later, they
  * would include the first commits of members that started at the same time.
  */

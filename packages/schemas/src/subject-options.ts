@@ -106,6 +106,5 @@ export interface SubjectSchema extends Pick<
   readonly recordName: string | null
   readonly normalize: boolean
   readonly autoRegister: boolean
-  /** Serdes of older releases lack it. */
   readonly allowMisreads?: boolean | undefined
 }

@@ -40,7 +40,7 @@ export default defineCommand<ResourceOptions & ConnectionOptions>({
     for (const acl of ignored) if (acls.includes(acl)) output.info(`note: ${formatIgnoredRange(acl)}`)
     for (const { principal, text } of overlaps)
       if (acls.some((acl) => acl.principal === principal)) output.info(`note: ${text}`)
-    // Point out ACLs that can never match. Other tools and earlier releases store them without a warning.
+    // Point out ACLs that can never match. Other tools store them without a warning.
     for (const problem of acls.map(findStoredMistake))
       if (problem !== null) output.info(`note: ${escapeControls(problem)}`)
   },

@@ -228,7 +228,7 @@ function findSharedByConsumers(rights: Rights, options: AclChangeOptions): Share
   ]
 }
 
-/** With --consumer, the retry topics are included by default. Earlier releases allowed them even for `*` and prefixes of groups. */
+/** With --consumer, the retry topics are included by default. Stored ACLs can allow them even for `*` and prefixes of groups. */
 function expandForDeletion(options: AclChangeOptions): readonly ResourceOperation[] {
   return expandPermissions({ ...options, ...(options.consumer && { retries: options.retries ?? true }) })
     .rights

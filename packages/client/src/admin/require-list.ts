@@ -28,9 +28,9 @@ export function requireList(method: string, list: unknown, example: ExampleItem)
     throw createListError(method, example)
 }
 
-/** Like `requireList`, but leaves the items to the caller, and also accepts a `Set`. */
+/** Like `requireList`, but leaves the items to the caller. */
 export function requireArray(method: string, list: unknown, example: ExampleItem): void {
-  if (typeof list === 'string' || !(Symbol.iterator in Object(list))) throw createListError(method, example)
+  if (!Array.isArray(list)) throw createListError(method, example)
 }
 
 function createListError(method: string, example: ExampleItem): ConfigError {

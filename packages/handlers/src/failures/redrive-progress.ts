@@ -22,10 +22,7 @@ export interface ProgressRecord {
   readonly ranges: readonly OffsetRange[]
   /** The last record that the redrive read or covered. Used to detect that the log was truncated or recreated since. */
   readonly last: { readonly offset: number; readonly timestamp: number }
-  /**
-   * Set if the dead letters in `ranges` were discarded instead of redriven. Earlier releases ignore this field, and treat those
-   * dead letters as redriven.
-   */
+  /** Set if the dead letters in `ranges` were discarded instead of redriven. */
   readonly discarded?: true
 }
 

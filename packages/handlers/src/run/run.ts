@@ -76,12 +76,6 @@ export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
  * ```
  */
 export class Run implements AsyncDisposable {
-  /**
-   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message failed
-   * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
-   * rejection, Node ends the process.
-   */
-  declare readonly done: Promise<void>
   readonly #reminder: StartReminder
   readonly #plan: RunPlan
   readonly #cluster: Cluster
@@ -91,6 +85,7 @@ export class Run implements AsyncDisposable {
   readonly #joined = Promise.withResolvers<void>()
   /** Resolves when the member has left and the connections are closed. Never rejects. */
   readonly #ended: Promise<void>
+  readonly #done: Promise<void>
   #ready: Promise<void> | null = null
   #member: GroupMember | null = null
   #failure: Error | null = null
@@ -117,16 +112,17 @@ export class Run implements AsyncDisposable {
     if (plan.signal?.aborted === true) this.#onAbort()
     else plan.signal?.addEventListener('abort', this.#onAbort, { once: true })
     this.#ended = this.#runUntilClosed()
-    const done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
-    // An own property, so that `{ ...run }` has it too.
-    Object.defineProperty(this, 'done', {
-      enumerable: true,
-      configurable: true,
-      get: () => {
-        this.#reminder.cancel()
-        return done
-      },
-    })
+    this.#done = this.#ended.then(() => (this.#failure === null ? undefined : Promise.reject(this.#failure)))
+  }
+
+  /**
+   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message failed
+   * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
+   * rejection, Node ends the process.
+   */
+  get done(): Promise<void> {
+    this.#reminder.cancel()
+    return this.#done
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
  * Tumbling, hopping and calendar windows. An open window is stored under the key `START:KEY`, and is due at its end. With an
  * allowed lateness, it then moves to `cSTART:KEY`. A window that emits updates keeps the highest time of its records in
- * `tSTART:KEY`. That entry is due with the window, and is then deleted like one, also by earlier releases.
+ * `tSTART:KEY`. That entry is due with the window, and is then deleted like one.
  */
 import { assert } from '@millrace/base'
 import { CLOSED, prefixOfEntry, writeSum } from './windows.ts'

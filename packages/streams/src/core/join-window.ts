@@ -7,7 +7,7 @@
  * out-of-order record whose own window is still open may need it.
  *
  * A left join's entry `.TIME:KEY` holds the range of indexes with unmatched records of that time, and emits them in the order of
- * their arrival. Their own entries would be due in the order of their keys, 10 before 9. Earlier releases just delete it.
+ * their arrival. Their own entries would be due in the order of their keys, 10 before 9.
  */
 import { assert } from '@millrace/base'
 import { prefixOfEntry } from './windows.ts'
@@ -28,7 +28,7 @@ export interface JoinRecord {
 /** Prefixes of a buffered value. `UNMATCHED` marks a left join's record that is emitted with null when its window closes. */
 const UNMATCHED = '?'
 const SETTLED = '='
-/** Replaces a record that was emitted as unmatched. An earlier release would emit it again if it kept its marker. */
+/** Replaces a record that was emitted as unmatched. */
 const EMITTED = '!'
 
 export class JoinWindow {

@@ -22,7 +22,7 @@ const SHOWN_KEY_LENGTH = 100
 
 function formatResetHint(group: string): string {
   if (targetOfScheduleTopic(group) !== null)
-    return `stop the workers, and run millrace group restore ${group} --at TIME. With brokers of 0.5.0, delete the group, and restore all topics ${changelogTopicOf(group, '*')} from one backup. Or run millrace group reset ${group}, which drops the scheduled messages`
+    return `stop the workers, and run millrace group restore ${group} --at TIME. Or run millrace group reset ${group}, which drops the scheduled messages`
   return `millrace group reset ${shellWord(group)} drops the state, which is then computed again from the records that the input still has`
 }
 
