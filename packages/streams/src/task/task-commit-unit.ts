@@ -37,6 +37,7 @@ export interface CommittableTask {
   readonly partition: number
   readonly plan: StatePlan
   readonly stage: Stage
+  readonly packsRecords: boolean
   readonly partitions: readonly TaskPartition[]
   readonly tables: readonly StateTable[]
   readonly statistics: StateStatistics
