@@ -70,12 +70,8 @@ export class TaskGate {
     const { topic, partition } = input.options.feed
     const scope = cluster.scope({ signal, timeoutMs: LOOKUP_TIMEOUT_MS })
     try {
-      const [end] = await listOffsets(
-        cluster,
-        [{ topic, partition, at: 'latest' }],
-        scope,
-        'read_uncommitted',
-      )
+      const query = { topic, partition, at: 'latest' } as const
+      const [end] = await listOffsets(cluster, [query], scope, 'read_uncommitted')
       this.core.onLookup(end!.offset)
     } catch (error) {
       this.core.onLookup(null)
