@@ -34,9 +34,7 @@ async function firstValue(reader, sendNew) {
 
 describe.each([
   ['earliest', 'old'],
-  ['beginning', 'old'],
   ['latest', 'new'],
-  ['end', 'new'],
 ])('%s starts at the %s record', (from, expected) => {
   it.each([
     ['read', (consumer) => consumer.read(orders, { from })],
@@ -89,6 +87,34 @@ describe.each([
     }))
 })
 
+it.each(['beginning', 'end'])('every call rejects %s as a start', (from) =>
+  withOrders(async ({ options, admin, consumer }) => {
+    const reader = consumer.read(orders, { from: 'earliest' })
+    await reader.connect()
+    for (const call of [
+      () => consumer.read(orders, { from }),
+      () => consumer.assign([{ ...FIRST, from }]),
+      () => consumer.subscribe(orders, { from }),
+      ...['run', 'work', 'transform'].map((method) => () => consumer[method](orders, () => {}, { from })),
+      () => reader.seek(0, from),
+      () => new Consumer({ ...options, offsetReset: from }),
+    ])
+      expect(call).toThrow(/must be 'earliest'/)
+    await expect(admin.listOffsets([{ ...FIRST, at: from }])).rejects.toThrow(/must be 'earliest'/)
+    await using feed = new Feed(consumer, orders)
+    const response = await feed.respond(new Request(`http://feed/?offset=${from}`), { filter: () => true })
+    expect(response.status).toBe(400)
+  }),
+)
+
+it.each(['end', 'latest'])('a reader stops at %s', (until) =>
+  withOrders(async ({ consumer }) => {
+    const range = { from: 'earliest', until }
+    for (const reader of [consumer.read(orders, range), consumer.assign([{ ...FIRST, ...range }])])
+      expect(await Array.fromAsync(reader)).toHaveLength(1)
+  }),
+)
+
 it('Admin takes a typed topic for every topic name', () =>
   withOrders(async ({ admin }) => {
     const [trips, fares] = [topic('trips'), topic('fares')]
@@ -122,12 +148,9 @@ it('a dead-letter topic can be a typed topic', () =>
     expect(await consumer.deadLetters({ topic: dead }).count()).toMatchObject({ total: 1 })
   }))
 
-it.each([
-  ['settings', { replicationFactor: 2, configs: { 'retention.ms': '5' } }],
-  ['config', { replicas: 2, config: { 'retention.ms': '5' } }],
-])('the testkit takes %s for a cluster, and %j for a topic', (name, options) =>
+it.each(['settings', 'config'])("the testkit takes %s for a cluster, and Admin's names for a topic", (name) =>
   simulate({ seed: 1, brokers: 3, [name]: { 'log.retention.bytes': 7 } }, async (sim) => {
-    await sim.createTopic(orders, options)
+    await sim.createTopic(orders, { replicationFactor: 2, configs: { 'retention.ms': '5' } })
     await using admin = new Admin({ bootstrap: sim.bootstrap })
     const [{ partitions }] = await admin.describeTopics([orders])
     const names = ['retention.bytes', 'retention.ms']

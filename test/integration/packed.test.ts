@@ -127,7 +127,7 @@ it('a broker of the packages has its shards and its jobs on threads of their own
   try {
     await using consumer = new Consumer({ bootstrap })
     const values: string[] = []
-    for await (const { value } of consumer.read(flights, { from: 'beginning', until: 'end' }))
+    for await (const { value } of consumer.read(flights, { from: 'earliest', until: 'end' }))
       values.push(value!)
     expect(values).toEqual(['BOS'])
   } finally {
@@ -300,13 +300,6 @@ describe('@millrace/kafkajs, installed alone as kafkajs', () => {
   ])("has every name of kafkajs's types, with an equivalent type: %s imports %s", async (file, specifier) => {
     writeFileSync(join(folder, file), typeProgram(specifier))
     await compile(folder, file)
-  })
-
-  it('still links an import of a name that 0.3.0 exported by accident', async () => {
-    const program =
-      "import { Kafka, Packr, useRecords } from 'kafkajs'; console.log(typeof Kafka, Packr, useRecords)"
-    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: folder })
-    expect(stdout).toBe('function undefined undefined\n')
   })
 })
 

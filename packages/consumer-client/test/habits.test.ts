@@ -9,7 +9,7 @@ import { inSimulation, orders } from '../../handlers/test/run/run-rig.ts'
 import { startCluster } from '../../testkit/src/index.ts'
 
 const { api } = recordSpans()
-const ALL = { from: 'beginning', until: 'end' }
+const ALL = { from: 'earliest', until: 'end' }
 const ORDER = { key: 'ada', value: 'tea', headers: { tenant: 'north' }, timestamp: 1000 }
 const nothing = () => undefined
 const only = (pattern) => [expect.stringMatching(pattern)]
@@ -60,23 +60,8 @@ describe('a call of another library', () => {
     }),
   )
 
-  it('a copy of a run has its done', () =>
-    inSimulation(async ({ consumer }) => {
-      const run = consumer().run('orders', nothing)
-      expect({ ...run }.done).toBe(run.done)
-    }))
-
   it('a consumer has no commit, so a program that tests for it commits through its reader', () =>
     inSimulation(async ({ consumer }) => expect(consumer().commit).toBeUndefined()))
-
-  it('a program may replace done, and pause the partitions of an iterator', () =>
-    inSimulation(async ({ consumer, warnings }) => {
-      const run = consumer().run('orders', nothing)
-      const caught = (run.done = run.done.catch(nothing))
-      const reader = consumer().read('orders', ALL)
-      reader.pause(new Set([0]).values())
-      expect([run.done === caught, reader.isPaused(0), warnings]).toEqual([true, true, []])
-    }))
 
   it('two consumers of a group with different bound methods warn', () =>
     inSimulation(async ({ consumer, warnings }) => {

@@ -1,4 +1,4 @@
-/** The ways in which programs give or infer the type arguments of calls that take topics. Each has compiled in a release. */
+/** The ways in which programs give or infer the type arguments of calls that take topics. */
 import { int32, json, string, topic } from '@millrace/consumer-client'
 import type { Consumer, Handler, Message, MessageOf, Reader, RunOptions } from '@millrace/consumer-client'
 import type { Topic, TypedPattern } from '@millrace/consumer-client'
@@ -15,7 +15,7 @@ declare const consumer: Consumer
 declare const producer: Producer
 const orders = topic('orders', { key: int32(), value: json<Order>() })
 const refunds = topic('refunds', { value: string() })
-const START = { from: 'end' } as const
+const START = { from: 'latest' } as const
 
 it('the key and the value can be explicit', () => {
   consumer.run<number, Order>(orders, (message) =>

@@ -28,9 +28,9 @@ export function requireList(method: string, list: unknown, example: ExampleItem)
     throw createListError(method, example)
 }
 
-/** Like `requireList`, but leaves the items to the caller, and also accepts a `Set`. */
+/** Like `requireList`, but leaves the items to the caller. */
 export function requireArray(method: string, list: unknown, example: ExampleItem): void {
-  if (typeof list === 'string' || !(Symbol.iterator in Object(list))) throw createListError(method, example)
+  if (!Array.isArray(list)) throw createListError(method, example)
 }
 
 function createListError(method: string, example: ExampleItem): ConfigError {
@@ -57,8 +57,8 @@ export function warnOfUnknownFields<Item extends object>(
 }
 
 /** `Item`, with a topic's name or a typed topic in the field `Field`. */
-export type WithTopicRef<Item, Field extends string = 'topic', Ref = TopicRef> = {
-  readonly [Key in keyof Item]: Key extends Field ? Ref : Item[Key]
+export type WithTopicRef<Item, Field extends string = 'topic'> = {
+  readonly [Key in keyof Item]: Key extends Field ? TopicRef : Item[Key]
 }
 
 type WithNames<Items> = Items extends readonly (infer Item)[]

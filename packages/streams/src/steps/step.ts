@@ -44,7 +44,7 @@ export interface TaskView extends Pick<Route, 'serdesOf'> {
   readonly isClosed: boolean
   /** Whether the run looks for what crashes the process. The application's code must then run only within its own job. */
   readonly isSearching: boolean
-  /** See `PipelineOptions.packRecords`. */
+  /** Whether several records may share one record of a repartition or changelog topic. */
   readonly packsRecords: boolean
   /** Whether the records of a source partition arrive in the order of their offsets. After a second change of key, they don't. */
   readonly keepsOffsetOrder: boolean
@@ -76,8 +76,6 @@ export interface StepContext {
   readonly blame: CrashBlame | null
   /** A watermark that all tasks of the stage have committed for a topic that it writes. */
   groupWatermarkOf(topic: string): number
-  /** Notes a stored value that the application's code gets, for error messages. */
-  onRead(stored: string): void
   /** Returns the output, whose records get this event time from now on. */
   outputAt(timeMs: number, watermarkMs: number): Output
   /** Writes bytes that nobody changes any more to an internal topic. */

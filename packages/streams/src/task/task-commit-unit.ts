@@ -37,6 +37,7 @@ export interface CommittableTask {
   readonly partition: number
   readonly plan: StatePlan
   readonly stage: Stage
+  readonly packsRecords: boolean
   readonly partitions: readonly TaskPartition[]
   readonly tables: readonly StateTable[]
   readonly statistics: StateStatistics
@@ -217,7 +218,7 @@ export class TaskCommitUnit extends CommitUnit {
   }
 
   #partsOf({ partCounts }: TaskPosition, input: number, offset: number): CommitMetadata['parts'] {
-    const mayHavePacks = this.#layout!.packsRecords && this.#task.stage.inputs[input]!.upstream !== null
+    const mayHavePacks = this.#task.packsRecords && this.#task.stage.inputs[input]!.upstream !== null
     return mayHavePacks || partCounts[input]! > 0 ? [[offset, partCounts[input]!]] : undefined
   }
 

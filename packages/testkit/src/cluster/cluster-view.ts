@@ -47,10 +47,6 @@ export interface NewTestTopic {
   readonly replicationFactor?: number | undefined
   /** Topic settings by Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
   readonly configs?: Readonly<Record<string, string>> | undefined
-  /** Another name for `replicationFactor`. */
-  readonly replicas?: number | undefined
-  /** Another name for `configs`. If both set a key, `configs` wins. */
-  readonly config?: Readonly<Record<string, string>> | undefined
 }
 
 /** The time limit of a helper that waits. */
@@ -121,14 +117,10 @@ export class ClusterView {
       partitions: true,
       replicationFactor: true,
       configs: true,
-      replicas: true,
-      config: true,
     })
     const name = topicNameOf(topic)
-    const { partitions = 1, replicationFactor = options.replicas } = options
-    const topics = [
-      { name, partitions, replicationFactor, configs: { ...options.config, ...options.configs } },
-    ]
+    const { partitions = 1, replicationFactor, configs } = options
+    const topics = [{ name, partitions, replicationFactor, configs }]
     const create = async (): Promise<void> => {
       // A request that timed out may still have created the topic, so its retry would fail with "already exists". Ignore that
       // error unless the topic existed beforehand.
@@ -166,7 +158,7 @@ export class ClusterView {
     if (!topics.includes(topic.name))
       throw new Error(`there is no topic ${topic.name}${formatExistingNames(topics)}`)
     const found: TestRecord<Key, Value>[] = []
-    for await (const message of this.#consumer.read(topic, { from: 'beginning', until: 'end' }))
+    for await (const message of this.#consumer.read(topic, { from: 'earliest', until: 'end' }))
       found.push(toTestRecord(message))
     return found.sort(byPartitionAndOffset)
   }
@@ -187,7 +179,7 @@ export class ClusterView {
     const abort = new AbortController()
     const timer = this.#env.timers.after(timeoutMs, () => abort.abort(timeUp))
     try {
-      const reader = this.#consumer.read(topic, { from: 'beginning', signal: abort.signal })
+      const reader = this.#consumer.read(topic, { from: 'earliest', signal: abort.signal })
       if (count > 0) for await (const message of reader) if (found.push(toTestRecord(message)) >= count) break
       // Read the topic again, because it may have more than `count` records by now, and the test must see them all.
       return await this.records(topic)
