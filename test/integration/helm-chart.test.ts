@@ -439,6 +439,7 @@ it.each<[object, string]>([
   [{ config: { 'logging.level': 'loud' } }, 'one of debug'],
   [{ config: { 'allow.insecure': true } }, 'the chart decides allow.insecure'],
   [{ config: { 'cordoned.log.dirs': '*' } }, 'millrace broker cordon'],
+  [{ config: { 'feature.level.hold': 4 } }, 'millrace feature upgrade'],
   [{ config: { 'ssl.key.password': 'secret' } }, 'Load a Secret with extraEnv'],
   [{ topics: [{ name: 'a', config: { 'retention.mss': 1 } }] }, 'Did you mean retention.ms?'],
   [{ topics: [{ name: 'a', replicationFactor: 4 }] }, 'raise brokers'],

@@ -186,6 +186,8 @@
       config: the chart decides {{ $key }}. Remove it, and use the values controllers, external, tls, auth and insecure.
     {{- else if eq $key "cordoned.log.dirs" }}
       config: {{ $key }} has no effect here. Remove it, and run `millrace broker cordon`.
+    {{- else if and (eq $key "feature.level.hold") (has (toString $value | trim) (list "0" "1" "2" "3" "4")) }}
+      config: {{ $key }} can't be below 5. Run `millrace feature upgrade`, and remove the key or set it to 5.
     {{- else if and (eq $key "default.replication.factor") (gt (int $value) (int $.Values.brokers)) }}
       config: {{ $key }} exceeds the number of brokers. Lower it, or raise brokers.
     {{- end }}

@@ -13,5 +13,5 @@ export {
   listCheckpoints,
   readCheckpoint,
 } from './store/checkpoint.ts'
-export { checkPinLevel, listPins, pinBackup } from './store/pins.ts'
+export { listPins, pinBackup } from './store/pins.ts'
 export { verifyBackup } from './verify/verification.ts'

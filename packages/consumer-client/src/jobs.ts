@@ -123,7 +123,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
    * Lists waiting and active jobs in the order in which they, or their retries, entered the queue. That reads about `limit`
    * records of each partition. Lists delayed jobs by due time, which reads all of them.
    *
-   * Apache Kafka and Millrace 0.5.0 tell only where a partition's first unfinished job is. There, `waiting` lists the jobs from
+   * Apache Kafka tells only where a partition's first unfinished job is. There, `waiting` lists the jobs from
    * that one on, with the state `unknown`.
    *
    * @throws MillraceError `UNSUPPORTED_VERSION` if those brokers may have active jobs to list
@@ -166,7 +166,7 @@ export class Jobs<Key = Buffer | null, Value = Buffer | null> {
 
   /**
    * Stops all workers of the group from taking this topic's jobs and retries, until `resume`. Active jobs finish, and producers
-   * can still add jobs. The pause is stored in the cluster, so it outlasts restarts. Workers of 0.5.0 ignore it.
+   * can still add jobs. The pause is stored in the cluster, so it outlasts restarts.
    */
   pause(options: CallOptions = {}): Promise<void> {
     return this.#call('pause', options, (_, signal) =>

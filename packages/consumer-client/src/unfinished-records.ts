@@ -117,7 +117,7 @@ export function selectRanges(
   if (state === 'active' && isUnknown && partition.active !== 0)
     throw new MillraceError(
       'UNSUPPORTED_VERSION',
-      `the brokers don't tell which jobs of ${partition.topic} are active: that needs Millrace newer than 0.5.0 on all brokers. The list of waiting jobs includes them, with the state 'unknown'`,
+      `the brokers don't tell which jobs of ${partition.topic} are active, as on Apache Kafka. The list of waiting jobs includes them, with the state 'unknown'`,
     )
   const isWanted = (range: UnfinishedRange): boolean => (range.state === 'active') === (state === 'active')
   return { ...partition, ranges: partition.ranges.filter(isWanted) }

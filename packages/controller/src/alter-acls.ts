@@ -1,5 +1,5 @@
 /** CreateAcls and DeleteAcls (KIP-140). Each ACL or filter of a request succeeds or fails on its own. */
-import { type AclImage, checkRecordLevel, featureLevel, formatLevelRequired } from '@millrace/metadata'
+import type { AclImage } from '@millrace/metadata'
 import { type MetadataRecord, NO_AUTHORIZER } from '@millrace/metadata'
 import {
   type AclEntry,
@@ -12,7 +12,6 @@ import {
   CLUSTER_NAME,
   ErrorCode,
   findHostProblem,
-  HOST_RANGES_LEVEL,
   isHostRange,
   matchesAclFilter,
   metadataRecord,
@@ -37,9 +36,8 @@ export function aclIdsNeeded({ creations }: RequestOf<'CreateAcls'>): number {
 }
 
 /**
- * Creating an existing ACL succeeds without storing a duplicate. Errors per ACL: INVALID_REQUEST, UNSUPPORTED_VERSION (an address
- * range, while a node may be too old for it). Request-level errors: SECURITY_DISABLED, UNSUPPORTED_VERSION (a node is too old),
- * POLICY_VIOLATION (the request is too large).
+ * Creating an existing ACL succeeds without storing a duplicate. Errors per ACL: INVALID_REQUEST. Request-level errors:
+ * SECURITY_DISABLED, POLICY_VIOLATION (the request is too large).
  */
 export function handleCreateAcls(
   request: RequestOf<'CreateAcls'>,
@@ -53,7 +51,6 @@ export function handleCreateAcls(
     const acl = { ...fields, patternType }
     const invalid = validateAcl(acl)
     if (invalid !== null) return createRejection(ErrorCode.INVALID_REQUEST, invalid)
-    if (isHostRange(acl.host) && featureLevel(context.image) < HOST_RANGES_LEVEL) return RANGES_UNSUPPORTED
     if (!known.has(aclKey(acl))) {
       known.add(aclKey(acl))
       const id = context.random.aclIds![records.length]!
@@ -95,15 +92,8 @@ const TOO_MANY_MATCHES = createRejection(
   `One request may delete at most ${ACLS_PER_REQUEST_MAX} ACLs. Use narrower filters.`,
 )
 
-const RANGES_UNSUPPORTED = createRejection(
-  ErrorCode.UNSUPPORTED_VERSION,
-  `${formatLevelRequired('Address ranges in ACLs', HOST_RANGES_LEVEL)} Until then, name each address.`,
-)
-
-function checkAclsEnabled({ image, config }: DecisionContext): Rejection | null {
-  if (config.hasAuthorizer !== true) return NO_AUTHORIZER
-  const tooLow = checkRecordLevel(image, 'AccessControlEntryRecord', 'ACLs')
-  return tooLow === null ? null : createRejection(ErrorCode.UNSUPPORTED_VERSION, tooLow)
+function checkAclsEnabled({ config }: DecisionContext): Rejection | null {
+  return config.hasAuthorizer === true ? null : NO_AUTHORIZER
 }
 
 function checkCreationLimits({ creations }: RequestOf<'CreateAcls'>): Rejection | null {

@@ -1,7 +1,6 @@
 /** AlterClientQuotas: sets and removes quotas (KIP-546). Each entity is changed completely or not at all. */
 import {
   sortQuotaEntity,
-  checkRecordLevel,
   type MetadataImage,
   type MetadataRecord,
   QUOTA_NAMES,
@@ -22,14 +21,14 @@ const ROUNDING_MAX = 1e-6
 
 /**
  * Errors per entity: INVALID_REQUEST, also for Kafka's quotas that Millrace does not enforce. Every entity gets
- * UNSUPPORTED_VERSION while the cluster has older nodes, and POLICY_VIOLATION if the request is too large.
+ * POLICY_VIOLATION if the request is too large.
  */
 export function handleAlterClientQuotas(
   { entries, validateOnly }: Request,
   { image }: DecisionContext,
 ): Decision<ResponseInputOf<'AlterClientQuotas'>> {
   const records: MetadataRecord[] = []
-  const requestError = validateRequest(entries, image)
+  const requestError = validateRequest(entries)
   const byEntity = Map.groupBy(entries, ({ entity }) => quotaKey({ entity, key: '' }))
   const results = Array.from(byEntity.values(), ([first, ...repeated]) => {
     const { entity, ops } = first!
@@ -45,9 +44,7 @@ export function handleAlterClientQuotas(
   return { records, response: { entries: results } }
 }
 
-function validateRequest(entries: readonly Entry[], image: MetadataImage): Rejection | null {
-  const tooLow = checkRecordLevel(image, 'ClientQuotaRecord', 'Quotas')
-  if (tooLow !== null) return createRejection(ErrorCode.UNSUPPORTED_VERSION, tooLow)
+function validateRequest(entries: readonly Entry[]): Rejection | null {
   const names = entries.flatMap(({ entity }) => entity.map(({ entityName }) => entityName ?? ''))
   if (names.reduce((sum, name) => sum + name.length, 0) <= TOTAL_NAME_LENGTH_MAX) return null
   return createRejection(

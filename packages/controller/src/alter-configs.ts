@@ -14,7 +14,6 @@ import {
   groupConfigAgeRecords,
   groupConfigTable,
   isSetterEntry,
-  checkGroupVersion,
   validateGroupConfig,
   validateTopicConfig,
   validateTopicName,
@@ -25,7 +24,6 @@ import {
 import { type NodeId } from '@millrace/base'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { ConfigCapacity, groupOwnerRecords, topicValueOwnerRecords } from './config-capacity.ts'
-import { enforceFeatureLevel } from './config-levels.ts'
 import { setterRecords } from './config-setters.ts'
 import { exposesSchemasToDeletion, schemaIdSkipRecord } from './schema-id-skips.ts'
 import { validateTieringConfig } from './tiering-rules.ts'
@@ -58,8 +56,8 @@ interface ConfigTarget {
   currentList(name: string): readonly string[]
   /** Why the resource can't have this configuration; null if it can. */
   invalid(entries: ConfigEntries): string | null
-  /** Applies policy checks after `entries` has passed validation. May remove entries that have no effect. */
-  admit?(entries: Map<string, string>): Rejection | null
+  /** Applies policy checks after `entries` has passed validation. */
+  admit?(entries: ConfigEntries): Rejection | null
   /** What the resource's config history needs to store once `entries` is admitted. `named` has the request's keys. */
   historyRecords?(entries: ConfigEntries, named: Iterable<string>): MetadataRecord[]
 }
@@ -240,7 +238,6 @@ function resolveTopicTarget(
     },
     invalid: validateTopicConfig,
     admit: (changed) =>
-      enforceFeatureLevel(changed, topicConfigTable, image) ??
       checkInternalTopicConfig(topic, entries, changed) ??
       validateTieringConfig(topic, entries, changed, { image, config }) ??
       capacity.reserveForTopic(topic, entries, changed),
@@ -265,14 +262,9 @@ function resolveGroupTarget(
     currentList: (name) => parseList(entries.get(name) ?? null),
     invalid(changed) {
       if (changed.size === 0) return null
-      return (
-        checkGroupVersion(image, 'Configs of groups') ??
-        validateGroupConfig(changed, { keys: config.brokerKeys, sources }, image)
-      )
+      return validateGroupConfig(changed, { keys: config.brokerKeys, sources })
     },
-    admit: (changed) =>
-      enforceFeatureLevel(changed, groupConfigTable, image) ??
-      capacity.reserveForGroup(groupId, entries, changed),
+    admit: (changed) => capacity.reserveForGroup(groupId, entries, changed),
     historyRecords: (changed, named) => [
       ...setterRecords(context, groupId, named, changed),
       ...groupOwnerRecords(context, groupId, changed),
@@ -342,7 +334,6 @@ function resolveBrokerTarget(
       }
       return null
     },
-    admit: (changed) => enforceFeatureLevel(changed, config.brokerKeys, image),
   }
 }
 

@@ -2,14 +2,7 @@
  * AlterUserScramCredentials (KIP-554), and the cluster's first user. As in Kafka, a request may change each user once.
  * The salted password is never stored, because it would be enough to authenticate.
  */
-import {
-  credentialKey,
-  type MetadataImage,
-  checkRecordLevel,
-  canWriteRecord,
-  usersSecret,
-  usersSecretRecord,
-} from '@millrace/metadata'
+import { credentialKey, type MetadataImage, usersSecret, usersSecretRecord } from '@millrace/metadata'
 import {
   ErrorCode,
   metadataRecord,
@@ -42,7 +35,7 @@ export function handleAlterUserScramCredentials(
 ): Decision<ResponseInputOf<'AlterUserScramCredentials'>> {
   const { image } = context
   const all = [...deletions, ...upsertions]
-  const requestError = validateRequest(all.length, image)
+  const requestError = validateRequest(all.length)
   const records: MetadataRecord[] = []
   const results = [...Map.groupBy(all, ({ name }) => name)].map(([user, changes]) => {
     const problem = requestError ?? validateUserChanges(changes, image)
@@ -54,22 +47,20 @@ export function handleAlterUserScramCredentials(
   return { records, response: { results } }
 }
 
-/** The records that store the first user. There are none if the cluster has ever had a user, or can't store one yet. */
+/** The records that store the first user. There are none if the cluster has ever had a user. */
 export function firstUserRecords(
   upsertions: readonly Upsertion[],
   context: Context,
 ): readonly MetadataRecord[] {
   const { image, secrets } = context
-  if (usersSecret(image) !== null || !canWriteRecord(image, 'UserScramCredentialRecord')) return []
+  if (usersSecret(image) !== null) return []
   return [
     ...upsertions.map((upsertion) => toCredentialRecord(upsertion, context)),
     usersSecretRecord(secrets.generateSecret()),
   ]
 }
 
-function validateRequest(changes: number, image: MetadataImage): Rejection | null {
-  const tooLow = checkRecordLevel(image, 'UserScramCredentialRecord', 'Stored users')
-  if (tooLow !== null) return createRejection(ErrorCode.UNSUPPORTED_VERSION, tooLow)
+function validateRequest(changes: number): Rejection | null {
   return changes <= CHANGES_MAX
     ? null
     : createRejection(ErrorCode.POLICY_VIOLATION, `A request may change at most ${CHANGES_MAX} credentials.`)

@@ -88,25 +88,13 @@ function alterPartition(
   return applyIsrChange(located, requested, changes)
 }
 
-interface IsrMember {
-  readonly brokerId: NodeId
-  /** Null if the request's version has no epochs; −1 if the replica has not fetched from the leader. */
-  readonly brokerEpoch: number | null
-}
-
-function proposedIsrMembers({ newIsr, newIsrWithEpochs }: PartitionRequest): readonly IsrMember[] {
-  return newIsrWithEpochs.length > 0
-    ? newIsrWithEpochs
-    : newIsr.map((brokerId) => ({ brokerId, brokerEpoch: null }))
-}
-
 function validateProposedIsr(
   leader: NodeId,
   requested: PartitionRequest,
   { replicas, isr, leaderRecoveryState }: PartitionImage,
   image: MetadataImage,
 ): ErrorCode {
-  const members = proposedIsrMembers(requested)
+  const members = requested.newIsrWithEpochs
   const ids = members.map(({ brokerId }) => brokerId)
   const isWellFormed =
     ids.includes(leader) &&
@@ -120,9 +108,13 @@ function validateProposedIsr(
   return joining.every((member) => canJoinIsr(member, image)) ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA
 }
 
-function canJoinIsr({ brokerId, brokerEpoch }: IsrMember, { brokers }: MetadataImage): boolean {
+/** A member's broker epoch is −1 if it has not fetched from the leader. */
+function canJoinIsr(
+  { brokerId, brokerEpoch }: PartitionRequest['newIsrWithEpochs'][number],
+  { brokers }: MetadataImage,
+): boolean {
   const broker = brokers.get(brokerId)
-  return broker !== undefined && isAvailable(broker) && (brokerEpoch ?? broker.epoch) === broker.epoch
+  return broker !== undefined && isAvailable(broker) && brokerEpoch === broker.epoch
 }
 
 function applyIsrChange(
@@ -131,7 +123,7 @@ function applyIsrChange(
   changes: PartitionChanges,
 ): PartitionResponse {
   const { partitionIndex, leaderRecoveryState } = requested
-  const isr = proposedIsrMembers(requested).map(({ brokerId }) => brokerId)
+  const isr = requested.newIsrWithEpochs.map(({ brokerId }) => brokerId)
   const after = changes.change(located, { isr, leaderRecoveryState, isRecordedAnyway: true })
   // The change completed a reassignment, which may have removed the leader. The broker learns more from the metadata log.
   if (after.leaderEpoch !== requested.leaderEpoch)

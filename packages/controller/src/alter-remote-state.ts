@@ -5,7 +5,7 @@
  * latest head, and the old leader can no longer change it.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
-import { checkRecordLevel, type MetadataImage, topicConfigTable } from '@millrace/metadata'
+import { type MetadataImage, topicConfigTable } from '@millrace/metadata'
 import { ErrorCode, metadataRecord } from '@millrace/protocol'
 import type { MetadataRecord, RemoteHead, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import {
@@ -40,8 +40,6 @@ function buildRemoteStateRecords(
   context: DecisionContext,
 ): MetadataRecord[] | Rejection {
   const { image } = context
-  const tooLow = checkRecordLevel(image, 'RemoteStoreRecord', 'Backups and tiered topics')
-  if (tooLow !== null) return createRejection(ErrorCode.UNSUPPORTED_VERSION, tooLow)
   if (log !== null) return buildRemoteLogRecords(log, image)
   // Commit a no-op record for an empty request, because only a commit proves that this controller is still active.
   if (store === null) return [metadataRecord('NoOpRecord', {})]

@@ -1,6 +1,6 @@
 /**
  * A cordoned broker keeps its replicas, and gets no new ones (KIP-1066). The cordon is a dynamic config of that broker,
- * so it needs no record of its own, and earlier releases ignore it.
+ * so it needs no record of its own.
  */
 import { type ConfigKeys, listKey, type NodeId } from '@millrace/base'
 import { CORDON_KEY, isCordoned, type MetadataImage } from '@millrace/metadata'

@@ -13,7 +13,6 @@ import {
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { ConfigCapacity, topicValueOwnerRecords } from './config-capacity.ts'
-import { enforceFeatureLevel } from './config-levels.ts'
 import { validateTieringConfig } from './tiering-rules.ts'
 import { checkValueLength, checkTotalConfigLength } from './config-limits.ts'
 import {
@@ -148,7 +147,6 @@ function planTopic(
   const invalid = validateTopicConfig(configs)
   if (invalid !== null) return createRejection(ErrorCode.INVALID_CONFIG, invalid)
   return (
-    enforceFeatureLevel(configs, topicConfigTable, context.image) ??
     validateTieringConfig(topic.name, new Map(), configs, context) ??
     checkInternalTopicConfig(topic.name, new Map(), configs) ??
     configCapacity.reserveForTopic(topic.name, new Map(), configs) ??

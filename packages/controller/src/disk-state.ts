@@ -3,12 +3,8 @@
  * the heartbeat itself. If the controller shares the full disk, the write may fail, and that failure must not end the broker's
  * session.
  */
-import { featureLevel } from '@millrace/metadata'
 import { metadataRecord, type RequestOf } from '@millrace/protocol'
 import type { DecidedChanges, DecisionContext } from './decision.ts'
-
-/** The feature level that added `diskFull`. Older nodes would drop the field from their snapshots. */
-const DISK_STATE_LEVEL = 1
 
 export function recordDiskState(
   { brokerId, brokerEpoch, isDiskFull }: RequestOf<'BrokerHeartbeat'>,
@@ -16,7 +12,7 @@ export function recordDiskState(
 ): DecidedChanges {
   const broker = image.brokers.get(brokerId)
   const hasChanged = broker?.epoch === brokerEpoch && broker.isDiskFull !== isDiskFull
-  if (!hasChanged || featureLevel(image) < DISK_STATE_LEVEL) return { records: [] }
+  if (!hasChanged) return { records: [] }
   const change = { brokerId, brokerEpoch, diskFull: isDiskFull ? 1 : -1 }
   return { records: [metadataRecord('BrokerRegistrationChangeRecord', change)] }
 }

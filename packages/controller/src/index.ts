@@ -18,4 +18,4 @@ export { type FeatureLevelUpgrade, raiseFeatureLevel } from './raise-feature-lev
 export { ReturningBrokers } from './returning-brokers.ts'
 export { FaultDetector, type FaultDetectorConfig } from './fault-detector.ts'
 export { changesForDemotedBroker } from './step-down.ts'
-export { storedAclWarnings, unenforcedAclWarnings } from './unenforced-acls.ts'
+export { unenforcedAclWarnings } from './unenforced-acls.ts'

@@ -27,8 +27,6 @@ export interface ElectionRules extends DirectoryRules {
   /** Whether the broker has a session, although it may still be fenced. */
   isAlive(id: NodeId): boolean
   isDemoted(id: NodeId): boolean
-  /** Whether the broker can report its replicas' log states. Brokers on older releases can't. */
-  reportsLogs(id: NodeId): boolean
   /** Whether this replica's flush policy can lose acknowledged records in a power failure. */
   acknowledgesUnflushed(id: NodeId): boolean
 }
@@ -130,7 +128,7 @@ export class LeaderChoice {
 
   /** @param id a replica that is in sync or eligible */
   #hasCommittedRecords(id: NodeId): boolean {
-    if (!this.#canReportLog(id)) return true
+    if (!this.comparesLogs) return true
     if (this.#partition.leader !== NO_NODE)
       return this.#options.election !== 'compare' && this.#members.isr.includes(id)
     const log = this.#reportedLog(id)
@@ -212,10 +210,8 @@ export class LeaderChoice {
     )
     const expectsMore = among.some(isExpected) || (best !== undefined && !live.includes(best))
     if (expectsMore && this.#logs.waitedMs < UNCLEAN_ELECTION_WAIT_MS) return this.#postponedElection
-    const candidates = live.filter((id) => usable.includes(id) || !this.#canReportLog(id))
-    const leader = candidates.every((id) => usable.includes(id))
-      ? mostCompleteReplica(candidates, this.#logs)
-      : candidates[0]
+    const candidates = live.filter((id) => usable.includes(id))
+    const leader = this.comparesLogs ? mostCompleteReplica(candidates, this.#logs) : live[0]
     return leader === undefined ? this.#noLeader : { leader, isr: [leader], isUnclean: true }
   }
 
@@ -226,7 +222,7 @@ export class LeaderChoice {
   }
 
   /**
-   * Ranks replicas by the metadata alone, best first. This decides between equal logs, and if a broker can't report.
+   * Ranks replicas by the metadata alone, best first. This decides between equal logs, and if no logs are compared.
    *
    * 1. formerly eligible replicas, which probably still have most records;
    * 2. ordinary replicas;
@@ -259,16 +255,12 @@ export class LeaderChoice {
     const { refuser, election } = this.#options
     // Skip an in-sync or eligible replica that doesn't report its log. It was already elected and declined to lead,
     // so electing it again would only trigger more reports.
-    if (election === 'reported' && !this.#canReportLog(id) && this.#isrAndElr.includes(id)) return false
+    if (election === 'reported' && !this.comparesLogs && this.#isrAndElr.includes(id)) return false
     return id !== refuser?.id && this.#rules.mayLead(id)
   }
 
-  #canReportLog(id: NodeId): boolean {
-    return this.comparesLogs && this.#rules.reportsLogs(id)
-  }
-
   #isReportPending(id: NodeId): boolean {
-    return this.#canReportLog(id) && this.#reportedLog(id) === undefined
+    return this.comparesLogs && this.#reportedLog(id) === undefined
   }
 
   #reportedLog(id: NodeId): ReplicaLogInfo | undefined {

@@ -10,7 +10,6 @@ import {
   hasDirectory,
   isAvailable,
   type LocatedPartition,
-  LOG_REPORTS_FEATURE,
   type MetadataImage,
   type MetadataRecord,
   type PartitionImage,
@@ -119,8 +118,6 @@ export class PartitionChanges {
       mayLead: (id) => this.#mayLead(id),
       isDemoted: (id) => this.#isDemoted(id),
       isAlive: (id) => sessions?.isAlive(id, image.brokers.get(id)?.epoch ?? -1) ?? true,
-      reportsLogs: (id) =>
-        image.brokers.get(id)?.features.some(({ name }) => name === LOG_REPORTS_FEATURE.name) ?? false,
       acknowledgesUnflushed(brokerId) {
         const broker = image.brokers.get(brokerId)
         return broker !== undefined && mayLoseAckedRecords(image, topic.name, { ...broker, brokerId })

@@ -51,8 +51,7 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
     acknowledgesUnflushed: request.acknowledgesUnflushed,
     replicasMax: request.replicasMax,
   })
-  // If the previous process was unregistered or ran an older release, its flush policy is unknown. Assume that it had
-  // the same policy as the new process.
+  // If the previous process was unregistered, its flush policy is unknown. Assume that it had the new process's policy.
   const acknowledgesUnflushed = request.acknowledgesUnflushed || registered?.acknowledgesUnflushed === true
   const crashed = { brokerId: request.brokerId, epoch: registered?.epoch ?? -1, acknowledgesUnflushed }
   const { records, uncleanElections } = changesForNewProcess(

@@ -24,10 +24,7 @@ export class ReplicaCapacity {
   fullTable: FullTable | undefined
   readonly #image: MetadataImage
   readonly #principal: string | null
-  /**
-   * The highest replica limit that any broker has registered. It is also used for brokers that registered no limit, which happens
-   * if the broker or the controller ran an earlier release at the time.
-   */
+  /** The highest replica limit that any broker has registered. It also applies to stored registrations without a limit. */
   readonly #largestLimit: number
   #usage: Map<NodeId, PrincipalUsage> | null = null
 

@@ -3,15 +3,7 @@
  * leaders download. An existing topic gets its earlier config, or heads that begin with records that it had deleted.
  */
 import { type LeaderEpoch, type Uuid, ZERO_UUID } from '@millrace/base'
-import {
-  BACKUP_PINS_LEVEL,
-  collisionKey,
-  ConfigResourceType,
-  featureLevel,
-  formatLevelRequired,
-  isInternalTopic,
-  validateTopicName,
-} from '@millrace/metadata'
+import { collisionKey, ConfigResourceType, isInternalTopic, validateTopicName } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type MetadataRecord, type RequestOf } from '@millrace/protocol'
 import { partitionChangesForConfig } from './config-consequences.ts'
 import { createRejection, type DecisionContext, isRejection, type Rejection } from './decision.ts'
@@ -27,11 +19,6 @@ export function buildTopicRestoreRecords(
   restore: TopicRestore,
   context: DecisionContext,
 ): MetadataRecord[] | Rejection {
-  if (featureLevel(context.image) < BACKUP_PINS_LEVEL)
-    return createRejection(
-      ErrorCode.UNSUPPORTED_VERSION,
-      formatLevelRequired('Restores of topics', BACKUP_PINS_LEVEL),
-    )
   if (validateTopicName(restore.name) !== null || isInternalTopic(restore.name))
     return createRejection(
       ErrorCode.INVALID_REQUEST,

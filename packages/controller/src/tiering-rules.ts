@@ -2,7 +2,6 @@
 import {
   brokerConfigSources,
   type ConfigEntries,
-  checkRecordLevel,
   resolveTopicConfig,
   SCHEMAS_TOPIC,
   topicConfigTable,
@@ -47,7 +46,6 @@ function findTieringViolation(
   // Check the static config too: when the first topic is created, the remote store may not be in the metadata yet.
   const isAllowed =
     image.remoteStore?.allowsTiering === true || /^true$/i.test(config.staticEntries.get(SYSTEM_KEY) ?? '')
-  if (!isAllowed)
-    return `${TIERING_KEY} needs object storage: set remote.storage.url and ${SYSTEM_KEY}=true on all brokers.`
-  return checkRecordLevel(image, 'RemoteLogRecord', `Topics with ${TIERING_KEY}`)
+  if (isAllowed) return null
+  return `${TIERING_KEY} needs object storage: set remote.storage.url and ${SYSTEM_KEY}=true on all brokers.`
 }

@@ -3,9 +3,8 @@
  * what its author means to close, so it is rejected. An allow ACL leaves things closed, and tools copy such ACLs from Kafka, which
  * stores them too, so it only causes a warning.
  */
-import { featureLevel, type MetadataImage } from '@millrace/metadata'
 import { type AclEntry, aclEntryOf, AclPatternCode, AclResourceCode } from '@millrace/protocol'
-import { findHostProblem, HOST_RANGES_LEVEL, hostBits, isHostRange, WILDCARD } from '@millrace/protocol'
+import { findHostProblem, hostBits, isHostRange, WILDCARD } from '@millrace/protocol'
 
 const LOGGED_ACLS_MAX = 20
 
@@ -32,27 +31,11 @@ export function unenforcedAclWarnings(acls: Iterable<AclEntry>): AclWarning[] {
     const reason = whyUnenforced(acl)
     return reason === null ? [] : [{ ...aclEntryOf(acl), reason }]
   })
-  return warnOf(found, 'these ACLs match no request, so they allow and deny nothing: replace or delete them')
-}
-
-/** What a new active controller tells the operator. After an upgrade, one becomes active before the feature level rises. */
-export function storedAclWarnings(image: MetadataImage): AclWarning[] {
-  const acls = [...image.security.acls.values()]
-  const ranges = featureLevel(image) < HOST_RANGES_LEVEL ? acls.filter(({ host }) => isValidRange(host)) : []
-  return [
-    ...unenforcedAclWarnings(acls),
-    ...warnOf(
-      ranges.map(aclEntryOf),
-      'these ACLs have address ranges, which nodes of 0.5.0 ignore and upgraded nodes enforce: review them with `millrace acl list`',
-    ),
-  ]
+  if (found.length === 0) return []
+  const message = 'these ACLs match no request, so they allow and deny nothing: replace or delete them'
+  return [{ message, fields: { count: found.length, acls: found.slice(0, LOGGED_ACLS_MAX) } }]
 }
 
 function isValidRange(host: string): boolean {
   return isHostRange(host) && hostBits(host) !== null
-}
-
-function warnOf(acls: readonly object[], message: string): AclWarning[] {
-  if (acls.length === 0) return []
-  return [{ message, fields: { count: acls.length, acls: acls.slice(0, LOGGED_ACLS_MAX) } }]
 }

@@ -1,6 +1,6 @@
 /**
  * UpdateFeatures (KIP-584): raises `millrace.version`, overriding any `feature.level.hold`. The level can't be lowered, and
- * Kafka's feature levels are derived from it. As in Kafka 4, one invalid update fails the whole request.
+ * Kafka's feature versions are fixed. As in Kafka 4, one invalid update fails the whole request.
  */
 import {
   FEATURE_LEVEL_MAX,
@@ -8,7 +8,6 @@ import {
   featureLevel,
   KAFKA_FEATURES,
   maxSupportedLevel,
-  versionAtLevel,
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Rejection, createRejection } from './decision.ts'
@@ -56,14 +55,10 @@ function validateUpdate(update: Update, level: number, context: DecisionContext)
   const { feature, maxVersionLevel, upgradeType } = update
   if (!UPGRADE_TYPES.has(upgradeType)) return `There is no upgrade type ${upgradeType}.`
   if (feature === FEATURE_NAME) return validateNewLevel(level, context)
-  const derived = KAFKA_FEATURES.find(({ name }) => name === feature)
-  if (derived === undefined)
+  const version = KAFKA_FEATURES.get(feature)
+  if (version === undefined)
     return `The feature ${feature.slice(0, NAME_LENGTH_MAX)} can't be changed here. Millrace has one level for all its formats: ${FEATURE_NAME}.`
-  if (maxVersionLevel === versionAtLevel(derived, level)) return null
-  const steps = derived.versions.map(
-    ({ version, fromLevel }) => `${version} from ${FEATURE_NAME} ${fromLevel} on`,
-  )
-  return `${feature} can't be set by itself. It is ${steps.toReversed().join(', ')}, and 0 before.`
+  return maxVersionLevel === version ? null : `${feature} can't be changed. It is always ${version}.`
 }
 
 function validateNewLevel(level: number, { image, voterLevels }: DecisionContext): string | null {

@@ -1,9 +1,9 @@
-import { describeAcls, FEATURE_NAME } from '@millrace/metadata'
-import { ErrorCode, metadataRecord, type RequestOf } from '@millrace/protocol'
+import { describeAcls } from '@millrace/metadata'
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { Uuid } from '@millrace/base'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { aclIdsNeeded, handleCreateAcls, handleDeleteAcls } from '../src/alter-acls.ts'
-import { storedAclWarnings } from '../src/unenforced-acls.ts'
+import { unenforcedAclWarnings } from '../src/unenforced-acls.ts'
 import { TestCluster } from './cluster.ts'
 
 type Creation = RequestOf<'CreateAcls'>['creations'][number]
@@ -31,13 +31,11 @@ const EVERY: Filter = {
 let cluster: TestCluster
 let nextId = 0
 
-const setLevel = (featureLevel: number): void =>
-  cluster.apply([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel })])
+const storedWarnings = () => unenforcedAclWarnings(cluster.image.security.acls.values())
 
 beforeEach(() => {
   cluster = new TestCluster(1)
   cluster.config = { ...cluster.config, hasAuthorizer: true }
-  setLevel(2)
 })
 
 function create(changes: Partial<Creation>[]): (number | undefined)[] {
@@ -111,35 +109,21 @@ describe('CreateAcls', () => {
     { resourceName: '*', resourcePatternType: 4 },
   ])('rejects a deny ACL with %o, which would deny nothing, and warns of such an allow ACL', (change) => {
     expect(create([{ ...change, permissionType: 2 }, change, {}])).toEqual([ErrorCode.INVALID_REQUEST, 0, 0])
-    expect(storedAclWarnings(cluster.image)).toMatchObject([{ fields: { count: 1 } }])
+    expect(storedWarnings()).toMatchObject([{ fields: { count: 1 } }])
   })
 
   it.for(['0.0.0.0/32', '::/128'])('rejects the range %s, in which no client is', (host) => {
     expect(create([{ host, permissionType: 2 }])).toEqual([ErrorCode.INVALID_REQUEST])
   })
 
-  it('stores an address range only once every node enforces it', () => {
+  it('stores an address range, and lists it only by its own text', () => {
     const ranges = [{ host: '10.0.0.0/8', permissionType: 2 }, { host: 'fd00::/8' }]
-    setLevel(4)
-    expect(create(ranges)).toEqual([ErrorCode.UNSUPPORTED_VERSION, ErrorCode.UNSUPPORTED_VERSION])
-    setLevel(5)
     expect(create(ranges)).toEqual([0, 0])
-    expect(storedAclWarnings(cluster.image)).toEqual([])
+    expect(storedWarnings()).toEqual([])
     expect([listed({ hostFilter: '10.0.0.0/8' }), listed({ hostFilter: '10.0.0.1' })]).toEqual([
       ['flights'],
       [],
     ])
-  })
-
-  it('warns of the ranges that an earlier release has stored', () => {
-    const acl = { ...READ, id: 'old' as Uuid, patternType: 3, host: '10.0.0.0/8' }
-    cluster.apply([metadataRecord('AccessControlEntryRecord', acl)])
-    expect(storedAclWarnings(cluster.image)).toMatchObject([{ fields: { acls: [{ host: '10.0.0.0/8' }] } }])
-  })
-
-  it('writes nothing that an old node could not read', () => {
-    setLevel(1)
-    expect(create([{}])).toEqual([ErrorCode.UNSUPPORTED_VERSION])
   })
 })
 

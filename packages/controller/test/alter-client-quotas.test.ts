@@ -1,16 +1,10 @@
-import { describeClientQuotas, FEATURE_NAME } from '@millrace/metadata'
-import { ErrorCode, metadataRecord, type RequestOf } from '@millrace/protocol'
+import { describeClientQuotas } from '@millrace/metadata'
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { handleAlterClientQuotas } from '../src/alter-client-quotas.ts'
 import { TestCluster } from './cluster.ts'
 
 type Entry = RequestOf<'AlterClientQuotas'>['entries'][number]
-
-function clusterAt(featureLevel: number): TestCluster {
-  const cluster = new TestCluster(1)
-  cluster.apply([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel })])
-  return cluster
-}
 
 const entry = (entityType: string, entityName: string, key = 'producer_byte_rate', value = 1000): Entry => ({
   entity: [{ entityType, entityName }],
@@ -29,7 +23,7 @@ test.each<[Entry, string]>([
   [entry('user', 'a', 'producer_byte_rate', 1e-9), 'whole number'],
   [entry('user', 'a'.repeat(1025)), '1 to 1024 characters'],
 ])('a quota that would not be enforced is refused, and the others are stored: %#', (refused, text) => {
-  const cluster = clusterAt(2)
+  const cluster = new TestCluster(1)
   const [result] = alter(cluster, [refused, entry('user', 'b')])
   expect(result).toMatchObject({
     errorCode: ErrorCode.INVALID_REQUEST,
@@ -39,21 +33,15 @@ test.each<[Entry, string]>([
 })
 
 test('an entity that is named twice is not changed', () => {
-  const cluster = clusterAt(2)
+  const cluster = new TestCluster(1)
   expect(alter(cluster, [entry('user', 'a'), entry('user', 'a')])).toMatchObject([
     { errorCode: ErrorCode.INVALID_REQUEST },
   ])
   expect(stored(cluster)).toEqual([])
 })
 
-test('nothing is stored while a node could not read it', () => {
-  const cluster = clusterAt(1)
-  expect(alter(cluster, [entry('user', 'a')])).toMatchObject([{ errorCode: ErrorCode.UNSUPPORTED_VERSION }])
-  expect(stored(cluster)).toEqual([])
-})
-
 test('answers name the client id before the user, as Kafka does', () => {
-  const cluster = clusterAt(2)
+  const cluster = new TestCluster(1)
   const [user, client] = [entry('user', 'ann'), entry('client-id', 'shop')]
   const expected = [{ entity: [...client.entity, ...user.entity] }]
   expect(alter(cluster, [{ ...user, entity: [...user.entity, ...client.entity] }])).toMatchObject(expected)

@@ -1,12 +1,11 @@
 import {
   describeCredentials,
-  FEATURE_NAME,
   imageRecords,
   MetadataDelta,
   MetadataImage,
   usersSecret,
 } from '@millrace/metadata'
-import { ErrorCode, metadataRecord, type MetadataRecord } from '@millrace/protocol'
+import { ErrorCode, type MetadataRecord } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import {
   firstUserRecords,
@@ -23,10 +22,7 @@ const secrets = {
 }
 const after = (image: MetadataImage, records: Iterable<MetadataRecord>): MetadataImage =>
   new MetadataDelta(image).replayAll([...records]).apply(image.position)
-const atLevel = (featureLevel: number): MetadataImage =>
-  after(MetadataImage.empty('cluster'), [
-    metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel }),
-  ])
+const EMPTY = MetadataImage.empty('cluster')
 const user = (name: string, more: Partial<Upsertion> = {}): Upsertion => ({
   name,
   mechanism: 1,
@@ -51,7 +47,7 @@ function alter(
 
 describe('AlterUserScramCredentials', () => {
   it('stores keys instead of the salted password, and the answer to Describe has neither', () => {
-    const first = alter(atLevel(2), [user('ann', { mechanism: 2, iterations: 16_384 }), user('bob')])
+    const first = alter(EMPTY, [user('ann', { mechanism: 2, iterations: 16_384 }), user('bob')])
     const { image, records } = alter(first.image, [user('ann')])
     expect(records).toEqual([
       {
@@ -89,13 +85,13 @@ describe('AlterUserScramCredentials', () => {
     [user('ann', { salt: Buffer.alloc(0) }), UNACCEPTABLE_CREDENTIAL],
     [user('ann', { saltedPassword: Buffer.alloc(0) }), UNACCEPTABLE_CREDENTIAL],
   ])('refuses bad credential %#, and stores the others', (bad, errorCode) => {
-    const { image, codes } = alter(atLevel(2), [bad, user('bob')])
+    const { image, codes } = alter(EMPTY, [bad, user('bob')])
     expect(codes).toEqual([errorCode, 0])
     expect(image.security.credentials.size).toBe(1)
   })
 
   it('changes nothing of a user that is named twice, or that is missing', () => {
-    const { image } = alter(atLevel(2), [user('ann')])
+    const { image } = alter(EMPTY, [user('ann')])
     const twice = alter(
       image,
       [user('ann', { mechanism: 2 })],
@@ -103,19 +99,11 @@ describe('AlterUserScramCredentials', () => {
     )
     expect(twice).toMatchObject({ codes: [DUPLICATE_RESOURCE, RESOURCE_NOT_FOUND], records: [] })
   })
-
-  it('writes nothing that an older node could not read', () => {
-    expect(alter(atLevel(1), [user('ann')])).toMatchObject({
-      codes: [ErrorCode.UNSUPPORTED_VERSION],
-      records: [],
-    })
-    expect(firstUserRecords([user('ann')], { image: atLevel(1), secrets })).toEqual([])
-  })
 })
 
 it('the first user is not written again after its deletion, also from a snapshot', () => {
   const first = [user('admin'), user('admin', { mechanism: 2 })]
-  const stored = after(atLevel(2), firstUserRecords(first, { image: atLevel(2), secrets }))
+  const stored = after(EMPTY, firstUserRecords(first, { image: EMPTY, secrets }))
   expect(stored.security.credentials.size).toBe(2)
   const deleted = [1, 2].reduce(
     (image, mechanism) => alter(image, [], [{ name: 'admin', mechanism }]).image,

@@ -37,12 +37,6 @@ test('a leader gets one new leader epoch on request, however often the request a
   expect(cluster.partition()).toMatchObject({ leader: 1, leaderEpoch: 1, isr: [1, 2] })
 })
 
-test('members without epochs, as version 2 names them, are taken at their registered ones', () => {
-  const cluster = new ReplicatedCluster()
-  cluster.alter([1])
-  expect(cluster.alter([], { newIsr: [1, 2].map(node) })).toMatchObject({ isr: [1, 2] })
-})
-
 describe('refuses', () => {
   const refusal = (
     fields: Parameters<ReplicatedCluster['alter']>[1],

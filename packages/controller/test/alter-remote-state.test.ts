@@ -1,6 +1,5 @@
 import {
   ConfigHistoryType,
-  FEATURE_NAME,
   groupConfigAge,
   groupConfigAgeRecords,
   NO_AGE,
@@ -13,7 +12,7 @@ import { expect, test } from 'vitest'
 import { handleIncrementalAlterConfigs } from '../src/alter-configs.ts'
 import { handleAlterRemoteState } from '../src/alter-remote-state.ts'
 import { handleCreateTopics } from '../src/create-topics.ts'
-import { TestCluster, uuid } from './cluster.ts'
+import { uuid, TestCluster } from './cluster.ts'
 
 const TIERED = { 'remote.storage.enable': 'true' }
 const STORE = {
@@ -46,12 +45,6 @@ const entries = (configs) =>
   Object.entries(configs).map(([name, value]) => ({ name, value, configOperation: 0 }))
 const headIn = (cluster) => cluster.partitions('orders')[0].head
 
-function clusterOf(brokers, featureLevel = 3) {
-  const cluster = new TestCluster(brokers)
-  cluster.apply([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel })])
-  return cluster
-}
-
 function create(cluster, configs) {
   const topic = {
     name: 'orders',
@@ -75,7 +68,7 @@ function setHead(cluster, fields, leaderEpoch = 0) {
 }
 
 function withHead() {
-  const cluster = clusterOf(3)
+  const cluster = new TestCluster(3)
   alter(cluster, { store: STORE })
   create(cluster, TIERED)
   setHead(cluster, {})
@@ -117,13 +110,12 @@ test('heads and the store reach a node that gets a snapshot', () => {
   expect([...imageRecords(after)]).toEqual([...imageRecords(cluster.image)])
 })
 
-test('the store needs the feature level, and the next revision', () => {
-  expect(alter(clusterOf(1, 2), { store: STORE }).errorMessage).toContain('need millrace.version 3')
+test('the store needs the next revision', () => {
   expect(alter(withHead(), { store: STORE }).errorCode).toBe(ErrorCode.INVALID_UPDATE_VERSION)
 })
 
 test('tiering needs a bucket, excludes compaction, and ends only on request', () => {
-  expect(create(clusterOf(3), TIERED).errorMessage).toContain('remote.storage.url')
+  expect(create(new TestCluster(3), TIERED).errorMessage).toContain('remote.storage.url')
   const cluster = withHead()
   expect(configure(cluster, { 'cleanup.policy': 'compact' }).errorMessage).toContain('compacted topic')
   const off = { 'remote.storage.enable': 'false' }
@@ -136,7 +128,7 @@ test('a restore keeps ids, heads and configs, and fits the replicas to the broke
   const old = withHead()
   configure(old, { 'leader.replication.throttled.replicas': '0:3' })
   const restored = encodeMetadataRecords(imageRecords(old.image.with({ brokers: new Map() })))
-  const cluster = clusterOf(2)
+  const cluster = new TestCluster(2)
   alter(cluster, { store: STORE, restored })
   const { id, partitions } = cluster.image.topics.byName('orders')
   expect(id).toBe(old.image.topics.byName('orders').id)
@@ -147,7 +139,7 @@ test('a restore keeps ids, heads and configs, and fits the replicas to the broke
     'has topics: orders',
   )
 
-  const used = clusterOf(1)
+  const used = new TestCluster(1)
   used.apply([metadataRecord('ProducerIdsRecord', { brokerId: 1, brokerEpoch: 0, nextProducerId: 1000 })])
   expect(alter(used, { store: STORE, restored }).errorMessage).toContain('a producer has used')
   expect(alter(used, { store: STORE, restored: restored.subarray(0, -1) }).errorMessage).toContain('cut off')
@@ -164,7 +156,7 @@ test("a restore keeps the owners, and restarts the retention of groups' configs"
     entry(TOPIC, 'orders', 'owner', 'User:b'),
   ]
   old.apply([...kept, ...groupConfigAgeRecords(old.image, 'g', { missingMs: 1, isExpired: true })])
-  const cluster = clusterOf(2)
+  const cluster = new TestCluster(2)
   alter(cluster, {
     store: STORE,
     restored: encodeMetadataRecords(imageRecords(old.image.with({ brokers: new Map() }))),

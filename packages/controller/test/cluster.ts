@@ -1,5 +1,5 @@
 /** A cluster's metadata under test: decisions are applied one after another, as the driver does it. */
-import { intKey, NO_TIMESTAMP, type NodeId, type Offset, type Uuid } from '@millrace/base'
+import { intKey, NO_NODE, NO_TIMESTAMP, type NodeId, type Offset, type Uuid } from '@millrace/base'
 import {
   ConfigTable,
   imageRecords,
@@ -9,8 +9,9 @@ import {
   type MetadataRecord,
   topicDefaultKeys,
   type PartitionImage,
+  positionAt,
 } from '@millrace/metadata'
-import { metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { metadataRecord, ReplicaLogState, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { handleBrokerHeartbeat } from '../src/broker-heartbeat.ts'
 import { BrokerSessions } from '../src/broker-sessions.ts'
 import type {
@@ -22,6 +23,8 @@ import type {
 } from '../src/decision.ts'
 import { recordDiskState } from '../src/disk-state.ts'
 import { type BrokerProcess, fenceBroker } from '../src/fence-broker.ts'
+import { changesForLogReports } from '../src/index.ts'
+import type { PartitionLogs } from '../src/log-comparison.ts'
 import { handleBrokerRegistration } from '../src/register-broker.ts'
 
 type RegistrationResponse = ResponseInputOf<'BrokerRegistration'>
@@ -61,6 +64,7 @@ export class TestCluster {
     wrongGuessDelayMs: 250,
     wrongGuessForgottenMs: 600_000,
   })
+  readonly #changedTopics = new Set<Uuid>()
   #nextId = 1
 
   /** Brokers 1 … n, or as given. */
@@ -82,6 +86,7 @@ export class TestCluster {
         placementStart: this.placementStart,
       },
       sessions: this.sessions.viewAt(this.nowMs),
+      logs: { forPartition: ({ partition }) => equalLogs(partition) },
     }
   }
 
@@ -104,7 +109,22 @@ export class TestCluster {
 
   carryOut({ records, uncleanElections = [] }: DecidedChanges): void {
     this.uncleanElections.push(...uncleanElections)
-    if (records.length > 0) this.apply(records)
+    if (records.length === 0) return
+    this.apply(records)
+    this.reportLogs(records)
+  }
+
+  /** The replicas of leaderless partitions report their logs at once. */
+  protected reportLogs(records: readonly MetadataRecord[]): void {
+    for (const record of records)
+      if (record.type === 'PartitionChangeRecord') this.#changedTopics.add(record.topicId)
+    const topics = [...this.#changedTopics].flatMap((id) => this.image.topics.byId(id) ?? [])
+    const leaderless = topics.flatMap((one) =>
+      one.partitions.flatMap((partition, partitionId) =>
+        partition.leader === NO_NODE ? [{ topic: one, partitionId, partition }] : [],
+      ),
+    )
+    if (leaderless.length > 0) this.carryOut(changesForLogReports(this.context(0), leaderless))
   }
 
   /** Decides, applies, answers. */
@@ -173,6 +193,23 @@ export class TestCluster {
 
   replicas(topic: string): readonly (readonly number[])[] {
     return this.partitions(topic).map((partition) => [...partition.replicas])
+  }
+}
+
+/** What the replicas report if all have the same intact log. Only those of a leaderless partition report. */
+export function equalLogs({ replicas, leader, committed }: PartitionImage): PartitionLogs {
+  const log = {
+    state: ReplicaLogState.intact,
+    startOffset: 0,
+    end: positionAt([], 0),
+    epochs: [],
+    owedEndOffset: -1,
+    isFlushed: true,
+  }
+  return {
+    committed,
+    byReplica: new Map(leader === NO_NODE ? replicas.map((id) => [id, log]) : []),
+    waitedMs: Infinity,
   }
 }
 

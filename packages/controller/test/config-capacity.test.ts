@@ -1,5 +1,5 @@
 import { ConfigResourceType } from '@millrace/metadata'
-import { ErrorCode, metadataRecord } from '@millrace/protocol'
+import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { handleIncrementalAlterConfigs } from '../src/alter-configs.ts'
 import { handleCreateTopics } from '../src/create-topics.ts'
@@ -32,9 +32,8 @@ function set(
 
 const numbered = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at}`)
 
-test('whoever fills the group configs leaves a reserve to others, also at the level of 0.5.0 and after a snapshot', () => {
+test('whoever fills the group configs leaves a reserve to others, also after a snapshot', () => {
   const cluster = new TestCluster(1)
-  cluster.apply([metadataRecord('FeatureLevelRecord', { name: 'millrace.version', featureLevel: 4 })])
   const configure = (user: string, groups: string[], value: string | null = 'earliest') =>
     set(cluster, user, GROUP, groups, RESET, value)
   for (const prefix of numbered('a', 10))

@@ -1,12 +1,9 @@
-import { FEATURE_NAME } from '@millrace/metadata'
-import { metadataRecord } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { handleCreateTopics } from '../src/create-topics.ts'
 import { createTopics, TestCluster, topic } from './cluster.ts'
 
 function clusterWithFull(...full: number[]): TestCluster {
   const cluster = new TestCluster(3)
-  cluster.apply([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: 1 })])
   for (const id of full) cluster.heartbeat(id, { isDiskFull: true })
   return cluster
 }
@@ -36,10 +33,9 @@ test('partitions get leaders although all brokers are full', () => {
   expect(new Set(leaders)).toEqual(new Set([1, 2, 3]))
 })
 
-test('a full disk is written down once, and not while a node of the cluster is too old for that', () => {
-  for (const cluster of [clusterWithFull(2), new TestCluster(3)]) {
-    const { image } = cluster
-    cluster.heartbeat(2, { isDiskFull: true })
-    expect(cluster.image).toBe(image)
-  }
+test('a full disk is written down once', () => {
+  const cluster = clusterWithFull(2)
+  const { image } = cluster
+  cluster.heartbeat(2, { isDiskFull: true })
+  expect(cluster.image).toBe(image)
 })

@@ -81,7 +81,7 @@ test('an unclean election is made where nobody leads, and told', () => {
   expect(elect(cluster, UNCLEAN)).toEqual([[0, ErrorCode.NONE]])
   const { leaderEpoch } = cluster.partition()
   expect(cluster.partition()).toMatchObject({ leader: 3, isr: [3], leaderRecoveryState: 1 })
-  expect(cluster.uncleanElections).toEqual([{ topic: 't', partition: 0, leader: 3, leaderEpoch }])
+  expect(cluster.uncleanElections).toMatchObject([{ topic: 't', partition: 0, leader: 3, leaderEpoch }])
 })
 
 test('an unclean election in _schemas makes the registry skip ids', () => {

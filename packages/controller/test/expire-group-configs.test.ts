@@ -20,7 +20,6 @@ const resourceType = ConfigResourceType.GROUP
 function clusterWith(config: typeof RESET, groups = ['g']): TestCluster {
   const cluster = new TestCluster(1)
   cluster.apply([
-    metadataRecord('FeatureLevelRecord', { name: 'millrace.version', featureLevel: 5 }),
     ...groups.map((resourceName) =>
       metadataRecord('ConfigRecord', { resourceType, resourceName, ...config }),
     ),

@@ -1,4 +1,4 @@
-import { LOG_REPORTS_FEATURE, positionAt } from '@millrace/metadata'
+import { positionAt } from '@millrace/metadata'
 import { metadataRecord, ReplicaLogState } from '@millrace/protocol'
 import { expect, test } from 'vitest'
 import { changesForLogReports, handleElectLeaders, ReportedLogs } from '../src/index.ts'
@@ -21,8 +21,11 @@ class StoppedCluster extends ReplicatedCluster {
     return { ...super.context(topicIds), logs: this.logs?.viewAt(this.nowMs) }
   }
 
+  /** Here the tests send the reports. */
+  protected override reportLogs(): void {}
+
   start(...ids: number[]): this {
-    for (const id of ids) this.restart(id, { features: [LOG_REPORTS_FEATURE] })
+    for (const id of ids) this.restart(id)
     return this
   }
 
@@ -146,15 +149,7 @@ test('a report does not outlive its process', () => {
   expect(cluster.start(1).report(2, 3)).toBe(-1)
 })
 
-test('a broker of an earlier release leads without a report, and reports do not repeat an offer that it declined', () => {
-  const cluster = new StoppedCluster().start(2)
-  cluster.restart(1)
-  expect(cluster.partition().leader).toBe(1)
-  cluster.alter([], { leadershipRefusal: 1 })
-  expect(cluster.report(2, 10)).toBe(-1)
-})
-
-test('an election by a controller of an earlier release voids the committed position', () => {
+test('a stored election without a committed position voids the committed position', () => {
   const cluster = new StoppedCluster()
   expect(cluster.partition().committed).toEqual({ epoch: 0, endOffset: 10 })
   const topicId = cluster.image.topics.byName('t')!.id

@@ -7,7 +7,7 @@ import {
   type PartitionRules,
   type DesiredPartitionState,
 } from '../src/partition-change.ts'
-import { node, uuid } from './cluster.ts'
+import { node, uuid, equalLogs } from './cluster.ts'
 
 const ids = (...numbers: number[]): NodeId[] => numbers.map(node)
 
@@ -44,11 +44,10 @@ function change(
     mayLead: (id) => live.includes(id),
     isAlive: (id) => live.includes(id),
     isDemoted: () => false,
-    reportsLogs: () => false,
     acknowledgesUnflushed: () => false,
     mayStayLeader: (id) => live.includes(id),
   }
-  return changePartition(located, wanted, rules)
+  return changePartition(located, wanted, rules, equalLogs(located.partition))
 }
 
 test('what is so already makes no record, unless it is wanted anyway', () => {

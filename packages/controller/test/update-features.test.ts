@@ -57,8 +57,8 @@ test.for<[Update[], string]>([
   [[[FEATURE_NAME, 0, 3]], "can't fall from 1 to 0"],
   [[[FEATURE_NAME, FEATURE_LEVEL_MAX + 1]], `only up to ${FEATURE_LEVEL_MAX}`],
   [[[FEATURE_NAME, 2, 0]], 'no upgrade type 0'],
-  [[['transaction.version', 2]], "can't be set by itself"],
-  [[['group.version', 1]], 'It is 1 from millrace.version 3 on'],
+  [[['transaction.version', 1]], "can't be changed"],
+  [[['group.version', 0]], 'It is always 1'],
   [
     [
       [FEATURE_NAME, 2],
@@ -80,7 +80,7 @@ test.for<[Update[], string]>([
   expect(featureLevel(cluster.image)).toBe(1)
 })
 
-test('transaction.version may be named with the level that it follows from', () => {
+test('transaction.version may be named with the version that it has', () => {
   const cluster = heldCluster()
   expect(
     update(cluster, [

@@ -40,9 +40,7 @@ export interface GroupCoordinatorOptions {
 function defaultCluster({ share }: GroupCoordinatorConfig): GroupCluster {
   let stateEpoch = 0
   return {
-    consumerGroupsRefusal: () => null,
     groupConfig: () => ({}),
-    shareGroupsRefusal: () => null,
     shareSettings: () => ({ ...share.defaults, offsetReset: { kind: 'latest' } }),
     newStateEpoch: () => ++stateEpoch,
   }

@@ -72,8 +72,6 @@ export interface TopicAccess {
 
 /** The cluster metadata that concerns groups. It is queried at every heartbeat. */
 export interface GroupCluster {
-  /** Returns an error if the cluster's feature level is too low for consumer-protocol groups, otherwise null. */
-  consumerGroupsRefusal(): { readonly errorCode: ErrorCode; readonly errorMessage: string } | null
   /** The group's own overrides of the broker's defaults. */
   groupConfig(groupId: string): {
     readonly sessionTimeoutMs?: number
@@ -82,8 +80,6 @@ export interface GroupCluster {
   }
   /** The group's offsets in restored topics, until the restore has had them stored. Default: none. */
   restoredOffsets?(groupId: string, type?: 'share'): readonly RestoredTopicOffsets[]
-  /** As `consumerGroupsRefusal`, for share groups. */
-  shareGroupsRefusal(): ReturnType<GroupCluster['consumerGroupsRefusal']>
   /** The share group's own configs, or else the broker's defaults. */
   shareSettings(groupId: string): {
     readonly sessionTimeoutMs: number

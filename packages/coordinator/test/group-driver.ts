@@ -170,9 +170,7 @@ export class GroupDriver {
 
   #newCore(carried?: CarriedGroups): GroupCoordinator {
     const cluster = {
-      consumerGroupsRefusal: () => null,
       groupConfig: () => ({}),
-      shareGroupsRefusal: () => null,
       shareSettings: () => ({ ...this.config.share.defaults, offsetReset: { kind: this.offsetReset } }),
       newStateEpoch: () => ++this.#stateEpoch,
       restoredOffsets: (_groupId: string, type?: 'share') =>

@@ -1,5 +1,5 @@
 import { booleanKey, configArea, type ConfigOf, INT_MAX, intKey, longKey } from '@millrace/base'
-import { NO_HOLD } from '@millrace/metadata'
+import { FEATURE_LEVEL_MIN, NO_HOLD } from '@millrace/metadata'
 
 const DAY_MS = 86_400_000
 
@@ -44,7 +44,7 @@ export const quorumArea = configArea(
       default: NO_HOLD,
       min: NO_HOLD,
       max: 32_767,
-      text: "The cluster's feature level does not rise above this level by itself, so that you can roll back to an older version. One broker or voter with the key is enough. `millrace feature upgrade` raises the level anyway. With -1, the level rises when the last node is upgraded. (ours)",
+      text: `The cluster's feature level does not rise above this level by itself, so that you can roll back to an older version. It can't be below ${FEATURE_LEVEL_MIN}. One broker or voter with the key is enough. \`millrace feature upgrade\` raises the level anyway. With -1, the level rises when the last node is upgraded. (ours)`,
     }),
     'metadata.log.max.record.bytes.between.snapshots': longKey({
       default: 20_971_520,

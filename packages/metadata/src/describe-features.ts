@@ -2,7 +2,7 @@
 import type { ResponseInputOf } from '@millrace/protocol'
 import { FEATURE_LEVEL_MAX, FEATURE_NAME, featureLevel } from './feature-level.ts'
 import type { MetadataImage } from './image/metadata-image.ts'
-import { KAFKA_FEATURES, versionAtLevel } from './kafka-features.ts'
+import { KAFKA_FEATURES } from './kafka-features.ts'
 
 type Features = Pick<
   ResponseInputOf<'ApiVersions'>,
@@ -12,11 +12,7 @@ type Features = Pick<
 export function describeFeatures(image: MetadataImage): Features {
   const levels = [
     { name: FEATURE_NAME, max: FEATURE_LEVEL_MAX, level: featureLevel(image) },
-    ...KAFKA_FEATURES.map((feature) => ({
-      name: feature.name,
-      max: versionAtLevel(feature, FEATURE_LEVEL_MAX),
-      level: versionAtLevel(feature, featureLevel(image)),
-    })),
+    ...Array.from(KAFKA_FEATURES, ([name, version]) => ({ name, max: version, level: version })),
   ]
   return {
     // Java clients before 3.9 throw if `minVersion` is 0.

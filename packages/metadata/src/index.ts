@@ -83,29 +83,18 @@ export {
   TRANSACTIONS_TOPIC,
 } from './topic-name.ts'
 export {
-  BACKUP_PINS_LEVEL,
   FEATURE_LEVEL_MAX,
+  FEATURE_LEVEL_MIN,
   FEATURE_NAME,
   featureLevel,
   autoUpgradeLimit,
-  checkRecordLevel,
-  canWriteRecord,
-  formatLevelRequired,
   NO_HOLD,
   maxSupportedLevel,
   registeredFeatures,
   formatNodeTooOld,
   checkLevelSupported,
 } from './feature-level.ts'
-export {
-  checkGroupVersion,
-  checkShareVersion,
-  DEAD_LETTERS_LEVEL,
-  supportsTransactions,
-  KAFKA_FEATURES,
-  TRANSACTIONS_LEVEL,
-  versionAtLevel,
-} from './kafka-features.ts'
+export { KAFKA_FEATURES } from './kafka-features.ts'
 export { comparePositions, LOG_REPORTS_FEATURE, positionAt } from './log-reports.ts'
 export { countLaggingReplicas } from './lagging-replicas.ts'
 export { describeFeatures } from './describe-features.ts'
@@ -116,7 +105,6 @@ export { usersSecret, usersSecretRecord } from './image/users-secret.ts'
 export { describeCredentials } from './describe-credentials.ts'
 export { RESTORE_EPOCHS_SKIPPED, validateRestore, targetReplicationFactor } from './restore-rules.ts'
 export {
-  GROUP_CONFIG_EXPIRY_LEVEL,
   groupConfigAge,
   type GroupConfigAge,
   groupConfigAgeRecords,

@@ -3,7 +3,7 @@ import { type LeaderEpoch, NO_LEADER_EPOCH, type Offset } from '@millrace/base'
 import type { LogPosition } from '@millrace/protocol'
 import type { BrokerFeature } from './image/brokers-image.ts'
 
-/** A broker registers this feature if it reports its log positions. Elections don't wait for brokers without it. */
+/** Every broker registers this feature, because a controller of 0.6.0 compares only the logs of brokers that have it. */
 export const LOG_REPORTS_FEATURE: BrokerFeature = {
   name: 'millrace.log.reports',
   minSupportedVersion: 0,

@@ -27,7 +27,7 @@ const RESPONSE_BYTES_MAX = 256 * 1024 * 1024
 const POOLED_BYTES_MAX = 16 * 1024 * 1024
 /**
  * Version 5 only adds the check of the broker's identity (KIP-1242), which we don't ask for: our clients go on with a replaced
- * cluster. And on the native wire, releases up to 0.5.0 close the connection at a version that they lack.
+ * cluster.
  */
 const API_VERSIONS_VERSION = 4
 

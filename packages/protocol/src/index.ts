@@ -73,7 +73,6 @@ export {
   coversHost,
   findHostProblem,
   findRangeSupportProblem,
-  HOST_RANGES_LEVEL,
   hostBits,
   isHostRange,
 } from './acl/host-range.ts'

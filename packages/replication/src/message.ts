@@ -29,10 +29,7 @@ export interface FollowerFetch {
    * policies, it has written them but may not have flushed them.
    */
   readonly fetchOffset: Offset
-  /**
-   * The follower's log end, if it has unflushed records. The response continues from here. An older leader ignores this field,
-   * which is safe: it resends those records, and still counts only `fetchOffset` as acknowledged.
-   */
+  /** The follower's log end, if it has unflushed records. The response continues from here. */
   readonly writtenEndOffset?: Offset | undefined
   /** Epoch of the follower's last record; −1 if there is none. */
   readonly lastFetchedEpoch: LeaderEpoch
@@ -83,8 +80,6 @@ export type FetchResult =
       readonly logStartOffset: Offset
       /** Every tombstone that compaction has removed from the leader's log was below this offset. Default 0. */
       readonly droppedTombstonesEnd?: Offset
-      /** The leader understands `writtenEndOffset` and `FlushReport`. Leaders of earlier releases don't. */
-      readonly takesFlushReports?: boolean
       /** Whether the partition is tiered, according to the leader. The follower's own metadata may be stale. */
       readonly isTiered?: boolean
       /** The follower's log ends at the leader's log start, and its last record matches the leader's last deleted one. */

@@ -4,7 +4,6 @@
  * - `STORE/topics/TOPIC ID/PARTITION/NUMBER-RANDOM.{data,page,manifest}`: NUMBER is the number that the partition's head (the
  *   pointer to its remote log) will have after the upload.
  * - `STORE/backups/NUMBER-BEGUN-WRITTEN-RANDOM.{backup,partial,heads}`: a checkpoint. BEGUN and WRITTEN are wall times.
- *   Releases before feature level 4 ignore `.partial`, so they can't mistake a partial backup for a complete one.
  */
 import type { Entropy, Uuid } from '@millrace/base'
 import type { RemoteStore } from '@millrace/protocol'

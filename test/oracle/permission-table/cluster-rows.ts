@@ -104,7 +104,7 @@ const security: Row[] = [
 ]
 
 const nodes: Row[] = [
-  row('Vote', 0, { ...FOREIGN, topics: [] }),
+  row('Vote', 2, { ...FOREIGN, topics: [] }),
   row('BeginQuorumEpoch', 0, { ...FOREIGN, topics: [] }),
   row('EndQuorumEpoch', 0, { ...FOREIGN, topics: [] }),
   row('FetchSnapshot', 0, { ...FOREIGN, topics: [] }),
@@ -114,7 +114,7 @@ const nodes: Row[] = [
     listeners,
     kRaftVersionFeature: { minSupportedVersion: 0, maxSupportedVersion: 1 },
   }),
-  row('BrokerRegistration', 3, {
+  row('BrokerRegistration', 4, {
     ...FOREIGN,
     brokerId: 99,
     incarnationId: SOME_ID,
@@ -122,7 +122,7 @@ const nodes: Row[] = [
     features: [],
     rack: null,
   }),
-  row('BrokerHeartbeat', 0, {
+  row('BrokerHeartbeat', 1, {
     brokerId: 99,
     currentMetadataOffset: 0,
     wantFence: false,

@@ -216,7 +216,7 @@ export const clusterMutants: readonly Mutant[] = [
         find: 'const ACTIVE_MIN_MS = 250',
         replace: 'const ACTIVE_MIN_MS = 0',
       },
-      // Followers of earlier releases don't send this flag.
+      // The follower's flag would hide the bug.
       {
         file: 'packages/partition/src/replica/fetcher/leader-link.ts',
         find: 'this.#options.reachesController?.()',
@@ -286,19 +286,6 @@ export const clusterMutants: readonly Mutant[] = [
         file: 'packages/broker/src/coordinator/shard-coordinators.ts',
         find: 'cluster.mayHaveNewLeader.bind(cluster)',
         replace: '() => false',
-      },
-    ],
-  },
-  {
-    id: 'hold-not-reported',
-    trap: 0,
-    foundBy: 'scenario level-held-by-controller',
-    title: "Only the active controller's own key holds the feature level",
-    edits: [
-      {
-        file: 'packages/server/src/controller/feature-level-updater.ts',
-        find: 'held: heldFeatureLevel',
-        replace: 'held: NO_HOLD',
       },
     ],
   },

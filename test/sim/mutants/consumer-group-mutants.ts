@@ -178,19 +178,6 @@ export const consumerGroupMutants: readonly Mutant[] = [
     ],
   },
   {
-    id: 'new-cluster-ends-members',
-    trap: 0,
-    foundBy: 'scenario consumer-group-new-cluster',
-    title: 'A member gets a fatal error because a new cluster has yet to raise its feature level',
-    edits: [
-      {
-        file: 'packages/broker/src/coordinator/group-kind.ts',
-        find: 'featureLevel(image) === 0',
-        replace: 'false',
-      },
-    ],
-  },
-  {
     id: 'release-reported-early',
     trap: 53,
     foundBy: 'scenario consumer-group-changes-protocol',

@@ -109,7 +109,7 @@ export const schemaMutants: readonly Mutant[] = [
     title: 'a fenced leader takes recent fetches as proof that it still leads',
     edits: [
       { file: FETCH, find: 'this.#wantsEndOffset && partition.topic === SCHEMAS_TOPIC', replace: 'false' },
-      // Followers of earlier releases don't send this flag.
+      // The follower's flag would hide the bug.
       {
         file: 'packages/partition/src/replica/fetcher/leader-link.ts',
         find: 'this.#options.reachesController?.()',

@@ -101,9 +101,8 @@ export const securityMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/controller/src/alter-credentials.ts',
-        find: "if (usersSecret(image) !== null || !canWriteRecord(image, 'UserScramCredentialRecord')) return []",
-        replace:
-          "if (image.security.credentials.has(credentialKey(upsertions[0])) || !canWriteRecord(image, 'UserScramCredentialRecord')) return []",
+        find: 'if (usersSecret(image) !== null) return []',
+        replace: 'if (image.security.credentials.has(credentialKey(upsertions[0]))) return []',
       },
       {
         file: CONTROLLER_ROLE,

@@ -3,7 +3,7 @@
  * process the remaining records. Then they leave, and the committed offsets must match what was acknowledged.
  */
 import { partitionName, type TopicPartition } from '@millrace/client'
-import { featureLevel, type MetadataImage } from '@millrace/metadata'
+import type { MetadataImage } from '@millrace/metadata'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { GroupWatch } from '../groups/group-watch.ts'
 import { type GroupHistory, GROUPS_TOPIC } from '../workload/group-history.ts'
@@ -133,11 +133,8 @@ function waitFor(
 }
 
 /** Groups work if the offsets topic accepts writes. If it does not exist yet, its first use creates it. */
-function areGroupsServed({ cluster, watch }: GroupParts): boolean {
+function areGroupsServed({ cluster }: GroupParts): boolean {
   const image = cluster.active?.quorum?.image
-  // If a founding controller is lost before it has told its level, the consumer protocol waits for an operator.
-  const lacksController = cluster.controllers.some(({ isUp }) => !isUp)
-  if (watch !== null && image !== undefined && featureLevel(image) === 0 && lacksController) return false
   const partitions = image?.topics.byName(GROUPS_TOPIC)?.partitions
   if (image === undefined || partitions === undefined) return true
   const minimum = minInsyncReplicas(image, GROUPS_TOPIC)

@@ -1,6 +1,5 @@
 /** Traps of groups that use the consumer protocol (KIP-848). The invariants of `groups/` judge each scenario, too. */
 import { assert, type Env } from '@millrace/base'
-import { FEATURE_LEVEL_MAX, FEATURE_NAME } from '@millrace/metadata'
 import { Producer } from '@millrace/producer-client'
 import { ErrorCode, NATIVE_CLIENT_NAME } from '@millrace/protocol'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -282,24 +281,6 @@ const cutOff = watched(
   },
 )
 
-const early: ScriptedScenario = {
-  ...watched(
-    'new-cluster',
-    'members that join a cluster at its first feature level wait until the level rises',
-    (cluster, watch) => {
-      const members = startBusyMembers(cluster, watch, { ...ROLLING, mix: 'consumer' })
-      cluster.world.runFor(SESSION_MS)
-      assert(watch.counts.assignments === 0, 'a member has joined at level 0')
-      const featureUpdates = [{ feature: FEATURE_NAME, maxVersionLevel: FEATURE_LEVEL_MAX, upgradeType: 1 }]
-      new RawClient(cluster, 'operator').perform((client) =>
-        client.cluster.requestAny('UpdateFeatures', { featureUpdates }),
-      )
-      awaitShares(cluster, watch, members)
-    },
-  ),
-  shape: { controllers: 1, protocols: ROLLING, ownSettings: new Map([[101, { 'feature.level.hold': 0 }]]) },
-}
-
 export const consumerGroupScenarios: readonly ScriptedScenario[] = [
   handover,
   lostAnswer,
@@ -313,5 +294,4 @@ export const consumerGroupScenarios: readonly ScriptedScenario[] = [
   droppedTopic,
   rolling,
   cutOff,
-  early,
 ]

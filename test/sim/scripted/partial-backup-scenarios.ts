@@ -85,7 +85,7 @@ const deadBroker: ScriptedScenario = {
     client.produce('near', ['second'])
     world.runFor(5 * INTERVAL_MS)
     assert(store().checkpointNumber >= checkpointNumber + 4, 'each backup waits for the partition again')
-    assert(store().problem?.includes('far-0') === true, 'clients of earlier releases see no problem')
+    assert(store().problem?.includes('far-0') === true, 'the status has no problem')
     const partial = backUp(rig)
     requireStale(partial, 'far: it has no leader')
     const { atMs } = partial.stale[0]!

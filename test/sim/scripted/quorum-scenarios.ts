@@ -1,10 +1,8 @@
 /** Quorum traps that random faults rarely hit, or that no single-step invariant shows (`docs/internals/traps.md`). */
 import { assert, nodeId } from '@millrace/base'
-import { featureLevel } from '@millrace/metadata'
 import { checkImages } from '../run/end-checks.ts'
-import { RawClient } from './raw-client.ts'
 import { ScriptedClient } from './scripted-client.ts'
-import { cutOff, reconnect, requireActive, restart, type ScriptedScenario } from './scripted-cluster.ts'
+import { cutOff, reconnect, requireActive, type ScriptedScenario } from './scripted-cluster.ts'
 
 const MINUTE_MS = 60_000
 const ROUNDS = 8
@@ -175,39 +173,6 @@ const wallClock: ScriptedScenario = {
   },
 }
 
-const heldLevel = (role: string, id: number): ScriptedScenario => ({
-  id: `level-held-by-${role}`,
-  title: `one ${role} holds the feature level under any active controller, even while it is down, until an upgrade`,
-  shape: { brokers: 2, ownSettings: new Map([[id, { 'feature.level.hold': 0 }]]) },
-  // A new cluster's level rises as soon as all voters have fetched. So one of them waits until the node has joined.
-  duringStart(cluster) {
-    const { world, controllers } = cluster
-    const isLeader = (node: (typeof controllers)[number]): boolean => node.quorum?.leader.id === node.id
-    world.runUntil(() => controllers.some(isLeader), MINUTE_MS, 'the first election')
-    const late = controllers.find((node) => !isLeader(node) && node.id !== id)!
-    late.kill()
-    world.runUntil(() => cluster.node(id).running !== null, MINUTE_MS, 'the start')
-    late.start()
-  },
-  script(cluster) {
-    const { world, checks } = cluster
-    const level = (): number => featureLevel(requireActive(cluster, MINUTE_MS).quorum!.image)
-    assert(level() === 0, `node ${id} has joined the new cluster too late to hold its level`)
-    for (let round = 0; round < 3; round += 1) restart(cluster, requireActive(cluster, MINUTE_MS))
-    cluster.node(id).kill()
-    const leader = requireActive(cluster, MINUTE_MS)
-    leader.kill()
-    leader.start()
-    world.runFor(10_000)
-    if (level() !== 0) checks.violate('level-held', `the level is ${level()}, although node ${id} holds 0`)
-    cluster.node(id).start()
-    world.runFor(10_000)
-    const upgrades = [{ name: 'millrace.version', level: 2 }]
-    new RawClient(cluster, 'operator').perform(({ admin }) => admin.upgradeFeatures(upgrades))
-    assert(level() === 2, 'the upgrade had no effect')
-  },
-})
-
 const lateImage: ScriptedScenario = {
   id: 'image-catches-up',
   title: 'a controller that has just missed a new topic has it when the images are compared',
@@ -233,7 +198,5 @@ export const quorumScenarios: readonly ScriptedScenario[] = [
   quorumOfOne,
   deadLeaderOfObserver,
   wallClock,
-  heldLevel('controller', 103),
-  heldLevel('broker', 2),
   lateImage,
 ]

@@ -331,7 +331,4 @@ export const rackScenarios: readonly ScriptedScenario[] = [
   scenario('rack-turned-off', 'a follower with the leader selector is not named', leaderOnly, {
     ownSettings: new Map([[2, LEADER_SELECTOR]]),
   }),
-  scenario('rack-old-level', 'below feature level 3, only leaders serve', leaderOnly, {
-    ownSettings: new Map([[101, { 'feature.level.hold': 2 }]]),
-  }),
 ]

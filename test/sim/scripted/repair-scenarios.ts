@@ -1,8 +1,5 @@
 /** Repairs that meet other programs, deleted records and failing disks. */
-import { assert, type NodeId, offset as offsetOf } from '@millrace/base'
-import { ConnectionError, type DialNode, nodeDialler } from '../../../packages/net/src/index.ts'
-import { ReplicaReader } from '../../../packages/broker/src/shard/replica-reader.ts'
-import type { ShardContext } from '../../../packages/broker/src/context/shard-context.ts'
+import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import {
@@ -14,7 +11,7 @@ import {
   settledTopic,
   TOMBSTONES_GONE_MS,
 } from '../corruption/corrupted-topic.ts'
-import { CHANGE_MS, leaderOf } from './replicated-topic.ts'
+import { leaderOf } from './replicated-topic.ts'
 import { attempt } from './scripted-client.ts'
 import { requireServing, restart, type ScriptedScenario } from './scripted-cluster.ts'
 
@@ -214,48 +211,6 @@ const readOnly: ScriptedScenario = {
   },
 }
 
-/** A broker of an earlier release closes the connection on ReadReplica. */
-function withoutReadReplica(dial: DialNode): DialNode {
-  return async (endpoint, options) => {
-    const connection = await dial(endpoint, options)
-    const request = connection.request.bind(connection)
-    connection.request = (api, ...rest) =>
-      api === 'ReadReplica' ? Promise.reject(new ConnectionError('eof', endpoint)) : request(api, ...rest)
-    return connection
-  }
-}
-
-const fromEarlierRelease: ScriptedScenario = {
-  id: 'repair-from-earlier-release',
-  title: 'leaders and followers without ReadReplica give their batches to a repair',
-  shape: THREE,
-  script(cluster) {
-    settledTopic(cluster)
-    const { image } = cluster.active!.quorum!
-    const range = { partition: 0, offset: offsetOf(7), endOffset: offsetOf(8) }
-    const request = { topic: 'data', topicId: image.topics.byName('data')!.id, ...range }
-    const machine = cluster.world.addNode('reader')
-    machine.start(() => {})
-    cluster.world.perform(
-      machine,
-      async (env) => {
-        const dialNode = withoutReadReplica(nodeDialler(env))
-        const reader = new ReplicaReader({
-          config: { nodeId: 4 },
-          dialNode,
-          cluster: { image },
-        } as ShardContext)
-        for (const { id } of cluster.brokers) {
-          const { records, logEndOffset } = await reader.read(id as NodeId, request, false)
-          assert(records.includes('key-7=') && logEndOffset === 20, `broker ${id} has not sent the batch`)
-        }
-        reader.close()
-      },
-      CHANGE_MS,
-    )
-  },
-}
-
 export const repairScenarios: readonly ScriptedScenario[] = [
   olderSegment('shorter', 'stopped'),
   olderSegment('shorter', 'running'),
@@ -267,7 +222,6 @@ export const repairScenarios: readonly ScriptedScenario[] = [
   deletedForCompaction,
   paddedSegment,
   readOnly,
-  fromEarlierRelease,
   failingDisk('ENOSPC', /\/repair\./),
   failingDisk('EIO', /\/data-0\/0+\.log$/),
 ]

@@ -36,8 +36,6 @@ export interface ScriptedScenario {
   /** The guarantee. */
   readonly title: string
   readonly shape: Partial<ClusterShape>
-  /** Runs while the nodes start for the first time. */
-  duringStart?(this: void, cluster: SimCluster): void
   /** @param cluster a cluster that has a leader, with all nodes serving. @throws Violation, Error */
   script(cluster: SimCluster): void
 }
@@ -53,11 +51,7 @@ export async function runScripted(scenario: ScriptedScenario, seed = SEED): Prom
   }
 }
 
-async function run(
-  { shape, script, duringStart }: ScriptedScenario,
-  seed: number,
-  stackTraces: boolean,
-): Promise<void> {
+async function run({ shape, script }: ScriptedScenario, seed: number, stackTraces: boolean): Promise<void> {
   const whole = { ...CALM, ...drawShards(seed), ...shape }
   const plans = await loadPlans(whole)
   const { latencyMs, jitterMs, syncMs, syncStallMs, shortOneIn } = whole
@@ -66,7 +60,6 @@ async function run(
   await simulate({ seed, network, disk, stackTraces }, (world) => {
     const cluster = new SimCluster(world, plans)
     cluster.start()
-    duringStart?.(cluster)
     world.runUntil(() => cluster.nodes.every(({ running }) => running !== null), START_MS, 'the start')
     world.runFor(1000)
     script(cluster)

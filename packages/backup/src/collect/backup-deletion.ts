@@ -154,9 +154,6 @@ export class BackupDeletion {
     })
     const atMs = env.clock.wallMs()
     const number = image.remoteStore!.checkpointNumber + 1
-    // A controller of 0.5.0 drops the field.
-    if (cluster.image.remoteStore!.deletionNumber < number)
-      throw new BackupError("The controller's release can't delete backups. Upgrade every node.", true)
     const cutId = randomUuid(env.entropy)
     return {
       name: checkpointName({ storeId, number, atMs, writtenAtMs: atMs, cutId, isBackup: false }),

@@ -29,7 +29,7 @@ export async function findReaders(
   for (const [storeId, names] of checkpoints) {
     if (swept.includes(storeId) || names.length === 0) continue
     const hasPin = pins.some(({ ownerId, reason }) => ownerId === storeId && reason !== 'user')
-    // A cluster that was restored before feature level 4 has no pin.
+    // A restored cluster's stored checkpoints may name ancestors without having a pin.
     const { remoteStore, retention } = await roots.checkpoint(names.at(-1)!)
     // That cluster chooses its base by its own clock, which may be ahead.
     const itsNowMs = Math.max(nowMs, names.at(-1)!.writtenAtMs)

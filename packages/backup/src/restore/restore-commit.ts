@@ -45,8 +45,7 @@ export async function commitRestore(
     await state.changeStore(
       (present) => {
         if (present!.storeId === storeId) return null
-        // A controller of an older release drops `pendingStoreIds`.
-        const newest = present!.pendingStoreIds.at(-1) ?? storeId
+        const newest = present!.pendingStoreIds.at(-1)
         requireNoOtherRestore(present!.storeId !== oldStoreId || newest !== storeId)
         return restoredStore({ ...present!, ...lineage, storeId }, context.env.clock.wallMs())
       },

@@ -16,7 +16,6 @@ import { restoreCluster } from '../restore/restore-cluster.ts'
 import type { BackupDependencies } from '../store/backup-dependencies.ts'
 import { requireClusterBackups } from '../store/bucket-checks.ts'
 import { backupStatus, type Checkpoint } from '../store/checkpoint.ts'
-import { checkPinLevel } from '../store/pins.ts'
 import { retentionPolicy } from '../store/retention-policy.ts'
 import { BackupRound } from '../take/backup-round.ts'
 import { SeenObjects } from '../take/seen-objects.ts'
@@ -145,8 +144,7 @@ export class BackupHandler {
   async #restore(request: Request): Promise<Response> {
     if (this.#dependencies.context.cluster.image.remoteStore === null) await this.#maintenance.configure()
     const { backup, retentions, expired, warnings = [] } = await restoreCluster(this.#dependencies, request)
-    const sourceIgnoresPins = checkPinLevel(backup.image.features) !== null
-    return { ...this.#statusWithContents(backup, retentions, expired), sourceIgnoresPins, warnings }
+    return { ...this.#statusWithContents(backup, retentions, expired), warnings }
   }
 
   async #delete({ backupId, validateOnly }: Request): Promise<Response> {

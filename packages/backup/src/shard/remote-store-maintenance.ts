@@ -5,7 +5,7 @@
  * Two concurrent instances are safe, because every change is conditional on the store's revision.
  */
 import { backoffMs, ObjectStoreError, randomUuid } from '@millrace/base'
-import { isAvailable, checkRecordLevel } from '@millrace/metadata'
+import { isAvailable } from '@millrace/metadata'
 import { pause } from '@millrace/partition'
 import type { RemoteStore } from '@millrace/protocol'
 import { newestBackupKey, parseCheckpointKey } from '@millrace/tiering'
@@ -123,8 +123,6 @@ export class RemoteStoreMaintenance {
 
   async #maybeBackUp(): Promise<void> {
     const { cluster, env, config } = this.#dependencies.context
-    const featureLevelError = checkRecordLevel(cluster.image, 'RemoteStoreRecord', 'Backups')
-    if (featureLevelError !== null) throw new BackupError(featureLevelError)
     await this.configure()
     await this.#dependencies.state.changeStore(
       (present) =>

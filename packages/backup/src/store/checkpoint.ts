@@ -5,7 +5,7 @@
  * Invariant: no head is older than the same partition's head in a checkpoint with a lower number.
  */
 import { type ObjectStore, ObjectStoreError, plural } from '@millrace/base'
-import { imageRecords, checkRecordLevel, MetadataDelta, MetadataImage } from '@millrace/metadata'
+import { imageRecords, MetadataDelta, MetadataImage } from '@millrace/metadata'
 import {
   decodeMetadataRecords,
   encodeMetadataRecords,
@@ -27,7 +27,7 @@ export interface Checkpoint {
   readonly image: MetadataImage
   /** The topics that had a directory in the store, and were deleted before this checkpoint. */
   readonly goneTopics: readonly string[]
-  /** The cluster's policy at that time. Releases before feature level 4 stored none. */
+  /** The cluster's policy at that time. Old checkpoints have none. */
   readonly retention?: RetentionPolicy
   /** The partitions that could not be brought up to date. Present exactly if `name.isPartial`. */
   readonly stale?: readonly StalePartition[]
@@ -110,8 +110,7 @@ export function backupStatus(image: MetadataImage, nowWallMs: number): BackupSta
     backupId: newest?.id ?? null,
     backupAtMs: newest?.atMs ?? -1,
     ageMs: ageOf(newest?.atMs ?? sinceMs),
-    // If the feature level is too low, the metadata has no remote store record to report the problem in.
-    problem: remoteStore?.problem ?? checkRecordLevel(image, 'RemoteStoreRecord', 'Backups'),
+    problem: remoteStore?.problem ?? null,
     partial: partialName && {
       backupId: partialName.id,
       backupAtMs: partialName.atMs,

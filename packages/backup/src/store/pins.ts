@@ -5,7 +5,6 @@
  * All functions throw `ObjectStoreError`.
  */
 import { type Entropy, type ObjectStore, randomUuid, type Uuid } from '@millrace/base'
-import { BACKUP_PINS_LEVEL, featureLevel, formatLevelRequired, type MetadataImage } from '@millrace/metadata'
 import { decodeEnvelope, encodeEnvelope, isLostObjectError } from '@millrace/tiering'
 import type { Pin, PinReason } from '../core/roots.ts'
 import { type Checkpoint, decodeImage, encodeImage, listAllKeys } from './checkpoint.ts'
@@ -34,13 +33,6 @@ export async function pinBackup(
     throw error
   }
   return parsePinKey(key)!
-}
-
-/** Returns an error message if a cluster with these feature levels may have brokers that ignore pins, or else null. */
-export function checkPinLevel(features: MetadataImage['features']): string | null {
-  return featureLevel({ features }) < BACKUP_PINS_LEVEL
-    ? formatLevelRequired('Pins', BACKUP_PINS_LEVEL)
-    : null
 }
 
 export async function listStoreIds(store: ObjectStore): Promise<Uuid[]> {

@@ -10,7 +10,7 @@
  * If a partition keeps failing in step 1 or 2, the backup is partial (`stale-partitions.ts`).
  */
 import { randomUuid, type Uuid } from '@millrace/base'
-import { BACKUP_PINS_LEVEL, featureLevel, type MetadataImage } from '@millrace/metadata'
+import type { MetadataImage } from '@millrace/metadata'
 import type { RemoteStore, StalePartition } from '@millrace/protocol'
 import { checkpointName, newestBackupKey, topicsPrefix } from '@millrace/tiering'
 import { BackupError, PROBLEM_LENGTH_MAX } from '../core/backup-error.ts'
@@ -143,7 +143,7 @@ export class BackupRound {
       (previous ??= readBackupIfIntact(store, newestBackupKey(remoteStore)))
     const known = isScheduled && remoteStore.partial !== null ? ((await readPrevious())?.stale ?? []) : []
     // A checkpoint tells every broker that this is the cluster's bucket. So the first one in a new bucket must be complete.
-    const mayBePartial = featureLevel(before) >= BACKUP_PINS_LEVEL && found !== 'none'
+    const mayBePartial = found !== 'none'
     const stale = new StalePartitions(attempts, mayBePartial, known)
     const cut = new BackupCut(this.#dependencies, this.#options, this.#cutId, stale)
     const uploaded = await cut.run()
@@ -170,7 +170,6 @@ function withCheckpoint(store: RemoteStore, { name, stale = [] }: Checkpoint): R
   const listed = stale
     .slice(0, STALE_IN_STATUS_MAX)
     .map((one) => ({ ...one, reason: one.reason.slice(0, PROBLEM_LENGTH_MAX) }))
-  // Clients of earlier releases know only `problem`.
   const problem = describePartialBackup(id, stale).slice(0, PROBLEM_LENGTH_MAX)
   return { ...store, partial: { key, staleCount: stale.length, stale: listed }, problem }
 }

@@ -62,7 +62,6 @@ export class ShardCuts {
   }
 
   handle({ cutId, step, isFull, listsUnmarked, omitted, lost }: Request): Response | Promise<Response> {
-    // A requester of 0.5.0 or earlier sends no `prepare`.
     if (step === CutStep.prepare || step === CutStep.hold) this.#createOrRenewCut(cutId, step)
     if (step === CutStep.prepare) return {}
     if (step === CutStep.hold)

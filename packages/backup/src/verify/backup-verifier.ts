@@ -6,7 +6,6 @@
  * it. So `verifiedKey` never names an expired backup, and a deleted object is not taken for a lost one.
  */
 import { backoffMs, ObjectStoreError, type Offset } from '@millrace/base'
-import { BACKUP_PINS_LEVEL, featureLevel } from '@millrace/metadata'
 import type { RemoteStore, Verification } from '@millrace/protocol'
 import { newestBackupKey, pause, RateLimiter } from '@millrace/tiering'
 import { BackupError, PROBLEM_LENGTH_MAX } from '../core/backup-error.ts'
@@ -92,10 +91,9 @@ export class BackupVerifier {
 
   /** Turns verification on or off, or begins a pass. @returns null if nothing changes */
   #withNextPass(store: RemoteStore): RemoteStore | null {
-    const { config, cluster, env } = this.#dependencies.context
+    const { config, env } = this.#dependencies.context
     const { isEnabled } = config.remote.verification
-    // Earlier brokers don't keep the verified backup, and earlier controllers drop the progress.
-    if (!isEnabled || store.backedUpSinceMs < 0 || featureLevel(cluster.image) < BACKUP_PINS_LEVEL) {
+    if (!isEnabled || store.backedUpSinceMs < 0) {
       // Without verification, the last verified backup would be kept for ever.
       const verifiedKey = isEnabled ? store.verifiedKey : ''
       const isDone = store.verification === null && store.verifiedKey === verifiedKey

@@ -2,7 +2,6 @@ import { ObjectStoreError } from '@millrace/base'
 import { describe, expect, test } from 'vitest'
 import { backupExpiries } from '../../src/collect/backup-expiry.ts'
 import { Deletions } from '../../src/collect/sweep-deletions.ts'
-import { checkPinLevel } from '../../src/store/pins.ts'
 import { flip, idOf } from '../rig.ts'
 import { Cluster, DAY, HOUR, MINUTE, newCluster, NO_TIERS } from '../sweep-rig.ts'
 
@@ -344,11 +343,6 @@ describe('faults', () => {
 })
 
 describe('pins', () => {
-  test('need feature level 4', () => {
-    expect(checkPinLevel(new Map([['millrace.version', 3]]))).toContain('Pins need millrace.version 4')
-    expect(checkPinLevel(new Map([['millrace.version', 4]]))).toBeNull()
-  })
-
   test("a user's pin keeps its backup until it is deleted", async () => {
     const { bucket, store, cluster } = newCluster()
     const pin = await cluster.pin(await cluster.step(), 'user')

@@ -17,7 +17,7 @@ const keyOf = (number, isPartial = false) =>
 
 function statusOf(fields, size = 1) {
   const remoteStore = storeOf({ backedUpSinceMs: 500, ...fields })
-  return backupStatus({ remoteStore, topics: { size }, features: new Map([['millrace.version', 4]]) }, 10_000)
+  return backupStatus({ remoteStore, topics: { size } }, 10_000)
 }
 
 test('the age counts from the newest complete backup, whatever partial one follows', () => {
@@ -43,7 +43,7 @@ test('the age counts from the newest complete backup, whatever partial one follo
   })
   expect(statusOf({})).toMatchObject({ backupId: null, backupAtMs: -1, ageMs: 9500, problem: null })
   expect([statusOf({}, 0), statusOf({ backupKey: keyOf(11) })].map(({ ageMs }) => ageMs)).toEqual([0, 0])
-  expect(backupStatus(MetadataImage.empty(''), 0).problem).toContain('feature')
+  expect(backupStatus(MetadataImage.empty(''), 0).problem).toBeNull()
 })
 
 test('verification shows its age, and its losses among the problems', () => {

@@ -10,14 +10,12 @@ import type { MetadataImage } from '@millrace/metadata'
 import type { ResponseInputOf } from '@millrace/protocol'
 import { ClockCheckpoint, type LogDirectory } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
-import type { QuorumView } from '../quorum-view.ts'
 import { type ClusterTime, TimeEstimate } from './time-estimate.ts'
 
 interface ClockMonitorOptions {
   readonly env: Pick<Env, 'clock' | 'disk' | 'log'>
   readonly config: Pick<BrokerConfig, 'nodeId' | 'clock'>
   readonly directory: Pick<LogDirectory, 'path' | 'onLogFailed'>
-  readonly quorum: Pick<QuorumView, 'leader'>
 }
 
 const SAVE_INTERVAL_MS = 300_000
@@ -42,13 +40,8 @@ export class ClockMonitor {
   #estimate: TimeEstimate | null = null
   #time: ClusterTime
   #peerOffsetsMs: ReadonlyMap<NodeId, number> = new Map()
-  /**
-   * The active controller's clock, taken from the timestamp of its last metadata record. This is a fallback for controllers on
-   * older releases, whose heartbeat responses contain no clock readings.
-   */
-  #controllerOffsetMs: number | null = null
-  #recordTimeMs = -1
-  #hasOtherBrokers = false
+  /** Null before the first metadata image. */
+  #hasOtherBrokers: boolean | null = null
   #state: keyof typeof STATE_LOG_MESSAGES = 'steady'
   #savedAtMs = -Infinity
 
@@ -78,34 +71,26 @@ export class ClockMonitor {
     return new Map(offsets.map(([id, offsetMs]) => [id, Math.round(offsetMs - earliestOffsetMs)]))
   }
 
-  /**
-   * Call this only once the image includes this broker's registration. The image's timestamp is then recent enough to serve as a
-   * reading of the controller's clock.
-   */
-  onImage({ position, brokers }: Pick<MetadataImage, 'position' | 'brokers'>): void {
+  /** Call this only once the image includes this broker's registration. */
+  onImage({ brokers }: Pick<MetadataImage, 'brokers'>): void {
     this.#hasOtherBrokers = brokers.size > 1
-    if (position.timestampMs === this.#recordTimeMs) return
-    this.#recordTimeMs = position.timestampMs
-    this.#controllerOffsetMs = position.timestampMs - this.#options.env.clock.monoMs()
   }
 
   onHeartbeat(sentAtMs: number, { clocks = [] }: ResponseInputOf<'BrokerHeartbeat'>): void {
-    const { env, config, quorum } = this.#options
+    const { env, config } = this.#options
     const monoMs = env.clock.monoMs()
     const ownOffsetMs = env.clock.wallMs() - monoMs
     const others = clocks.filter(({ nodeId }) => nodeId !== config.nodeId)
     const peers = new Map(
       others.flatMap(({ nodeId, wallMs }) => (wallMs < 0 ? [] : [[nodeId, wallMs - monoMs]])),
     )
-    if (clocks.length === 0 && this.#controllerOffsetMs !== null && quorum.leader.id !== config.nodeId)
-      peers.set(quorum.leader.id, this.#controllerOffsetMs)
     // Wait for the first metadata image, which tells whether this is a single-node cluster.
-    if (peers.size === 0 && this.#controllerOffsetMs === null) return
+    if (peers.size === 0 && this.#hasOtherBrokers === null) return
     this.#peerOffsetsMs = peers
     const estimate = (this.#estimate ??= this.#restoreEstimate(
       monoMs,
       ownOffsetMs,
-      others.length > 0 || this.#hasOtherBrokers,
+      others.length > 0 || this.#hasOtherBrokers === true,
     ))
     const peerOffsetsMs = [...peers.values()]
     estimate.handleSamples({

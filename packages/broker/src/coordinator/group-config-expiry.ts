@@ -7,8 +7,6 @@
  */
 import type { Env } from '@millrace/base'
 import {
-  featureLevel,
-  GROUP_CONFIG_EXPIRY_LEVEL,
   groupConfigAge,
   type GroupConfigAge,
   groupConfigStepMs,
@@ -97,9 +95,9 @@ export class GroupConfigExpiry {
   }
 
   async #check(): Promise<void> {
-    const { env, image, retentionMs, send } = this.#options
+    const { env, retentionMs, send } = this.#options
     this.#nextCheck = null
-    const missing = featureLevel(image()) < GROUP_CONFIG_EXPIRY_LEVEL ? [] : this.#findMissingGroups()
+    const missing = this.#findMissingGroups()
     const used = [...this.#used]
     try {
       while (used.length + missing.length > 0) {

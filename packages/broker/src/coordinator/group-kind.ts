@@ -12,21 +12,12 @@ import type {
   ShardBudget,
   TransactionMarker,
 } from '@millrace/coordinator'
-import {
-  checkGroupVersion,
-  checkShareVersion,
-  featureLevel,
-  groupOverrides,
-  GROUPS_TOPIC,
-  type MetadataImage,
-  shareGroupSettings,
-} from '@millrace/metadata'
+import { groupOverrides, GROUPS_TOPIC, shareGroupSettings } from '@millrace/metadata'
 import type { Permissions, Requester } from '@millrace/net'
 import {
   type CoordinatorRecord,
   decodeCoordinatorRecord,
   encodeCoordinatorRecord,
-  ErrorCode,
   topicAction,
 } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
@@ -73,26 +64,8 @@ interface GroupDependencies extends EndOffsetDependencies {
   readonly budget: ShardBudget
 }
 
-/**
- * Rejects a type of group while the feature level is too low. At level 0 the error is retriable, not the fatal
- * UNSUPPORTED_VERSION, because a new cluster stays at level 0 until all controllers have reported their levels.
- * @param errorMessage the result of the feature's check
- */
-function featureRejection(
-  image: MetadataImage,
-  errorMessage: string | null,
-): ReturnType<GroupCluster['consumerGroupsRefusal']> {
-  if (errorMessage === null) return null
-  const errorCode =
-    featureLevel(image) === 0 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.UNSUPPORTED_VERSION
-  return { errorCode, errorMessage }
-}
-
 function createGroupCluster({ coordinator }: ShardConfig['groups'], { image, entropy }: GroupDependencies) {
   return {
-    consumerGroupsRefusal: () =>
-      featureRejection(image(), checkGroupVersion(image(), 'Groups with group.protocol=consumer')),
-    shareGroupsRefusal: () => featureRejection(image(), checkShareVersion(image(), 'Share groups')),
     groupConfig: (groupId) => groupOverrides(image(), groupId),
     shareSettings: (groupId) => shareGroupSettings(image(), groupId, coordinator.share.defaults),
     newStateEpoch: () => Buffer.from(entropy.bytes(STATE_EPOCH_BYTES)).readUIntBE(0, STATE_EPOCH_BYTES),

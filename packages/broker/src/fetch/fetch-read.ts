@@ -49,7 +49,7 @@ interface FetchReadOptions {
 const NONE_ABORTED: readonly AbortedTransaction[] = []
 const NOT_READ = partitionError(-1, ErrorCode.UNKNOWN_SERVER_ERROR)
 /** The replica id of tools such as `kafka-replica-verification`. They read this replica even if it is not the leader. */
-export const DEBUGGING_CONSUMER = -2
+const DEBUGGING_CONSUMER = -2
 /** Before this version, Kafka's followers serve no consumers (KIP-392). */
 const FOLLOWER_FETCH_MIN_VERSION = 11
 /**

@@ -8,7 +8,7 @@
  */
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId } from '@millrace/base'
-import { featureLevel, SCHEMAS_TOPIC } from '@millrace/metadata'
+import { SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { Requester } from '@millrace/net'
 import type { Partition } from '@millrace/partition'
 import { clientWorkarounds } from '../client-workarounds.ts'
@@ -22,7 +22,6 @@ export interface ReplicaSelectorDependencies {
   readonly config: { readonly redirectsOldClients: boolean }
 }
 
-const FOLLOWER_READS_LEVEL = 3
 /** The fraction of responses that return NOT_LEADER_OR_FOLLOWER instead of a redirect: see `refreshStaleLeader`. */
 const FORCED_REFRESH_RATIO = 1 / 3
 
@@ -45,7 +44,7 @@ export class ReplicaSelector {
     requester: Requester,
     dependencies: ReplicaSelectorDependencies,
   ): ReplicaSelector | null {
-    if (rack === '' || featureLevel(dependencies.cluster.image) < FOLLOWER_READS_LEVEL) return null
+    if (rack === '') return null
     return new ReplicaSelector(rack, requester, dependencies)
   }
 

@@ -2,11 +2,9 @@
  * FindCoordinator v0–6: the broker that leads the key's partition of `__consumer_offsets` (groups) or of
  * `__transaction_state` (transactional ids). The first request for each kind creates its topic.
  *
- * COORDINATOR_NOT_AVAILABLE while the partition has no leader, and for transactions while a node of the cluster is too old
- * for them. Clients retry.
+ * COORDINATOR_NOT_AVAILABLE while the partition has no leader. Clients retry.
  */
 import { NO_NODE } from '@millrace/base'
-import { supportsTransactions, formatLevelRequired, TRANSACTIONS_LEVEL } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode, createErrorResponse } from '@millrace/protocol'
 import type { Handler } from '@millrace/protocol'
@@ -21,10 +19,6 @@ const TRANSACTION_KEY_TYPE = 1
 const INVALID_KEY_TYPE_ERROR = {
   errorCode: ErrorCode.INVALID_REQUEST,
   errorMessage: 'only groups (key type 0) and transactional ids (key type 1) have coordinators',
-}
-const NODES_TOO_OLD_ERROR = {
-  errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  errorMessage: formatLevelRequired('transactions', TRANSACTIONS_LEVEL),
 }
 
 export interface FindCoordinatorDependencies {
@@ -53,8 +47,6 @@ export function findCoordinatorHandler({
     const { key, keyType, coordinatorKeys } = request
     if (keyType !== GROUP_KEY_TYPE && keyType !== TRANSACTION_KEY_TYPE)
       return createErrorResponse('FindCoordinator', request, INVALID_KEY_TYPE_ERROR)
-    if (keyType === TRANSACTION_KEY_TYPE && !supportsTransactions(cluster.image))
-      return createErrorResponse('FindCoordinator', request, NODES_TOO_OLD_ERROR)
     const topic = keyType === GROUP_KEY_TYPE ? groupsTopic : transactionsTopic
     if (!topic.exists) await topic.create(requester)
     return {

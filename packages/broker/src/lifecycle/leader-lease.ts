@@ -35,14 +35,11 @@ export class LeaderLease {
     this.#onExtended = onExtended
   }
 
-  /**
-   * Call when the controller has accepted a heartbeat. A controller of an older release omits `decidedOffset` and
-   * `sessionTimeoutMs` from the response.
-   */
+  /** Call when the controller has accepted a heartbeat. */
   onHeartbeat(sentAtMs: number, nowMs: number, response: ResponseInputOf<'BrokerHeartbeat'>): void {
-    const { decidedOffset = NO_OFFSET, sessionTimeoutMs: controllersMs = -1 } = response
     const { sessionTimeoutMs: ownMs, heartbeatIntervalMs } = this.#config
-    const sessionTimeoutMs = controllersMs < 0 ? ownMs : Math.min(ownMs, controllersMs)
+    const { decidedOffset = NO_OFFSET, sessionTimeoutMs: controllersMs = ownMs } = response
+    const sessionTimeoutMs = Math.min(ownMs, controllersMs)
     // After a process pause, take no lease until the next regular heartbeat. A co-located controller was paused too, and may
     // respond before it learns that it has been replaced.
     if (nowMs - (this.#lastSentAtMs ?? nowMs) > sessionTimeoutMs)

@@ -45,10 +45,7 @@ export class SchemasTopic {
     return { topicId: topic.id, leader: partition.leader, leaderEpoch: partition.leaderEpoch }
   }
 
-  /**
-   * Recognizes Millrace's topic by its `segment.bytes`, which other registries don't set. A dedicated marker config is not used,
-   * because older releases would not know it.
-   */
+  /** Recognizes Millrace's topic by its `segment.bytes`, which other registries don't set. */
   wasCreatedByMillrace(): boolean {
     return (
       this.#options.image().configs.forTopic(SCHEMAS_TOPIC).get('segment.bytes') === String(SEGMENT_BYTES)

@@ -132,8 +132,7 @@ export class ShardStorage {
         replicas,
         repair: {
           counts: this.repairCounts,
-          readReplica: (broker, request, isCompacted) =>
-            this.#replicaReader.read(broker, request, isCompacted),
+          readReplica: (broker, request) => this.#replicaReader.read(broker, request),
           reopen: (partition, options) => this.host.reopen(partition, options),
         },
         remote: this.bucket.dependencies,

@@ -4,7 +4,7 @@
  *
  * Must not know: group membership, which is not checked. The coordinator keeps it.
  */
-import { checkShareVersion, type MetadataImage, shareGroupSettings } from '@millrace/metadata'
+import { type MetadataImage, shareGroupSettings } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode, type HandlersOf, ShareAcquireMode, ShareSessionEpoch } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -180,9 +180,6 @@ export class ShardShareGroups {
   }
 
   #checkRequest({ groupId, memberId }: SessionRequest): ShareError | null {
-    const { image } = this.#context.cluster
-    const errorMessage = checkShareVersion(image, 'Share groups')
-    if (errorMessage !== null) return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
     if (groupId === null || groupId === '') return invalidRequest('the group id is missing')
     if (memberId === null || memberId === '' || memberId.length > MEMBER_ID_LENGTH_MAX)
       return invalidRequest(`the member id must have 1 to ${MEMBER_ID_LENGTH_MAX} characters`)

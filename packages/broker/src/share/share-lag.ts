@@ -170,8 +170,7 @@ function addLag(described: Described, report: LeaderReport | undefined): Describ
 }
 
 function inFlightOf(report: LeaderReport): Partial<Described> {
-  const { inFlightEndOffset = NO_OFFSET, availableCount = 0, ranges = [], acquiredCount = 0 } = report
-  if (inFlightEndOffset >= 0) return { inFlightEndOffset, availableCount, ranges }
-  // Without locks, the coordinator's description is whole. A leader of version 0.5.0 does not tell which records it has locked.
-  return acquiredCount === 0 ? {} : UNKNOWN_IN_FLIGHT
+  const { inFlightEndOffset = NO_OFFSET, availableCount = 0, ranges = [] } = report
+  // Without locks, the coordinator's description is whole.
+  return inFlightEndOffset < 0 ? {} : { inFlightEndOffset, availableCount, ranges }
 }

@@ -130,7 +130,7 @@ export class HealthMonitor {
     return fields
   }
 
-  /** Applies the demotions in a heartbeat response. An older controller sends none, which clears all demotions. */
+  /** Applies the demotions in a heartbeat response. */
   onResponse(response: ResponseInputOf<'BrokerHeartbeat'>): void {
     const { demotedBrokers = [], wantsFlushProbe = false, decidedOffset = NO_OFFSET } = response
     const { env, flushes } = this.#options

@@ -21,10 +21,9 @@ function broker(skewMs = 0, disk = new SimDisk({ rng: seededRng(1) })) {
     env: { clock: machine, disk, log },
     config: { nodeId: 1, clock: CONFIG },
     directory: { path: '/data' },
-    quorum: { leader: { id: 101 } },
   }
   const monitor = new ClockMonitor(options as never, () => {})
-  monitor.onImage({ position: { timestampMs: trueMs() }, brokers: new Map() } as never)
+  monitor.onImage({ brokers: new Map() } as never)
   const clock = createClusterClock(machine, CONFIG, () => monitor.time)
   /** The time for deleting, and the time for timestamps. */
   const times = () => [expiryMs(clock) - trueMs(), clock.wallMs() - trueMs()]
@@ -67,12 +66,6 @@ describe.each([YEAR, -YEAR])('a clock that is off by %d ms', (wrong) => {
     const { hear } = broker(wrong)
     hear([])
     expect(hear([0])).toEqual(doubt)
-  })
-
-  test('is compared with the metadata of a controller that lists no clocks', () => {
-    const { monitor, times } = broker(wrong)
-    monitor.onHeartbeat(0, {})
-    expect(times()).toEqual(doubt)
   })
 
   test('does not win with a second node on its machine, while a new controller knows no others', () => {

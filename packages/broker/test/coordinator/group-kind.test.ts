@@ -1,7 +1,6 @@
 /** What the broker tells a coordinator about the members of the consumer protocol, on their own shard and on another. */
 import { randomUuid, type Uuid } from '@millrace/base'
 import { nodeEntropy } from '@millrace/base/node'
-import { FEATURE_NAME } from '@millrace/metadata'
 import { ANONYMOUS, permissionArea } from '@millrace/net'
 import { AclOperationCode, AclResourceCode, metadataRecord } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
@@ -17,7 +16,6 @@ async function open(): Promise<TwoShards> {
   const permissions = { ...permissionArea.defaults, hasAuthorizer: true, allowsEveryoneWithoutAcl: true }
   const two = await TwoShards.open('os', { permissions })
   const { metadata } = two.broker
-  metadata.commit([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: 3 })])
   metadata.createTopic('__consumer_offsets', 2)
   metadata.createTopic('taboo')
   return two

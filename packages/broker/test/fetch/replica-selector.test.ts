@@ -17,7 +17,6 @@ function rig({ rack = 'east', clientSoftwareName = 'librdkafka', redirectsOldCli
   const cluster = new ClusterView(config)
   cluster.takesReaders = () => true
   cluster.image = {
-    features: new Map([['millrace.version', 3]]),
     brokers: new Map([2, 3].map((id) => [id, { rack: 'east' }])),
     topics: { byId: () => ({ partitions: [{ leader: 2, leaderEpoch: EPOCH }] }) },
   } as never

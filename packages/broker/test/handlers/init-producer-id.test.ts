@@ -21,13 +21,9 @@ it('tries again later while there are no ids', async () => {
   expect(await handle(REQUEST, context)).toEqual({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS })
 })
 
-it('transactional ids have to wait while a node is too old for them; an empty one is refused', () => {
+it('an empty transactional id is rejected', () => {
   const take = () => Promise.reject(new Error('not asked'))
-  const cluster = { image: { features: new Map([['millrace.version', 1]]) } }
-  const handle = initProducerIdHandler({ producerIds: { take }, cluster })
-  expect(handle({ ...REQUEST, transactionalId: 'copier' }, context)).toEqual({
-    errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  })
+  const handle = initProducerIdHandler({ producerIds: { take } })
   expect(handle({ ...REQUEST, transactionalId: '' }, context)).toEqual({
     errorCode: ErrorCode.INVALID_REQUEST,
   })

@@ -340,20 +340,6 @@ describe('FindCoordinator', () => {
     })
   })
 
-  it('has none for transactions while a node is too old for them, and names the remedy', async () => {
-    await using fixture = await ShardFixture.open()
-    const none = { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, nodeId: -1, host: '', port: -1 }
-    expect(await fixture.send('FindCoordinator', { key: 'x', keyType: 1 }, { version: 2 })).toMatchObject({
-      ...none,
-      errorMessage:
-        'transactions need millrace.version 2. Upgrade every node of the cluster, then run `millrace feature upgrade`.',
-    })
-    const keys = { keyType: 1, coordinatorKeys: ['a'] }
-    const { coordinators } = await fixture.send('FindCoordinator', keys, { version: 4 })
-    expect(coordinators).toMatchObject([{ key: 'a', ...none }])
-    expect(fixture.broker.metadata.image.topics.byName('__transaction_state')).toBeUndefined()
-  })
-
   it('refuses other key types for good', async () => {
     await using fixture = await ShardFixture.open()
     const { coordinators } = await fixture.send('FindCoordinator', { keyType: 2, coordinatorKeys: ['a'] })
@@ -398,17 +384,5 @@ describe('ApiVersions', () => {
     await using fixture = await ShardFixture.open()
     const { apiKeys } = await fixture.send('ApiVersions', {}, { version: 3 })
     expect(apiKeys.find(({ apiKey }) => apiKey === 0)).toMatchObject({ minVersion: 0 })
-  })
-
-  it('does not offer the newer transaction protocol while a node is too old for transactions', async () => {
-    await using fixture = await ShardFixture.open()
-    const { supportedFeatures, finalizedFeatures } = await fixture.send('ApiVersions', {}, { version: 3 })
-    expect(supportedFeatures.map(({ name }) => name)).toEqual([
-      'millrace.version',
-      'transaction.version',
-      'group.version',
-      'share.version',
-    ])
-    expect(finalizedFeatures).toEqual([])
   })
 })

@@ -37,6 +37,5 @@ test("a lease is no longer than the controller's session", () => {
   const { lease, ends } = leaseAt(5)
   lease.onHeartbeat(0, 1, { decidedOffset: offset(5), sessionTimeoutMs: 1000 })
   lease.onHeartbeat(400, 401, { decidedOffset: offset(5), sessionTimeoutMs: 9000 })
-  lease.onHeartbeat(800, 801, { decidedOffset: offset(5), sessionTimeoutMs: -1 })
-  expect(ends).toEqual([1000, 2400, 2800])
+  expect(ends).toEqual([1000, 2400])
 })

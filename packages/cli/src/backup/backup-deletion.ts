@@ -34,7 +34,6 @@ type Plan = NonNullable<BackupResponse['deletionPlan']> & {
 
 /** A broker reads the manifests of every backup. After this long, another broker is asked. */
 const REQUEST_MS = 3_600_000
-const DESCRIBE_MS = 30_000
 
 export async function deleteBackups(cluster: Cluster, admin: Admin, options: DeletionOptions): Promise<void> {
   const { upToId, isDryRun, isConfirmed, output, signal } = options
@@ -74,16 +73,6 @@ function request(
     await cluster.refresh()
     const { brokers } = cluster.metadata
     if (brokers.length === 0) throw new ConnectionError('the cluster lists no broker')
-    const describe = { action: BackupAction.describe }
-    for (const broker of brokers) {
-      const response = await sendBackupRequest(cluster, broker, describe, { timeoutMs: DESCRIBE_MS, signal })
-      if (!response.knowsDeletion)
-        throw new CliError(
-          'UNSUPPORTED_VERSION',
-          "a broker's release can't delete backups",
-          'Upgrade every node.',
-        )
-    }
     const fields = { action: BackupAction.delete, backupId, validateOnly }
     return sendBackupRequest(cluster, brokers[attempts++ % brokers.length]!, fields, {
       timeoutMs: REQUEST_MS,

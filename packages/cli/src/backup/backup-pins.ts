@@ -1,7 +1,6 @@
 /** Adds and removes pins for `backup pin` and `backup unpin`. All functions throw `CliError` or `ObjectStoreError`. */
 import { randomBytes } from 'node:crypto'
 import {
-  checkPinLevel,
   findDependentCheckpoints,
   listBackups,
   listCheckpoints,
@@ -12,8 +11,6 @@ import {
 import { plural } from '@millrace/base'
 import { formatAge } from '@millrace/operations/phrases'
 import type { CheckpointName } from '@millrace/tiering'
-import { withAdmin } from '../connection/client-session.ts'
-import type { ConnectionOptions } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
 import type { Output } from '../terminal/output.ts'
@@ -34,25 +31,9 @@ interface ReleaseOptions {
 const KEYS_PER_DELETE_MAX = 1000
 
 /** @returns false if a user has pinned the backup before */
-export async function addUserPin(
-  bucket: OpenBucket,
-  backupId: string,
-  options: ConnectionOptions,
-  output: Output,
-): Promise<boolean> {
-  const { store, cluster } = bucket
+export async function addUserPin(bucket: OpenBucket, backupId: string): Promise<boolean> {
+  const { store } = bucket
   const name = await findBackup(bucket, backupId)
-  if (name.storeId === cluster?.storeId) {
-    const features = await withAdmin(options, (admin) => admin.describeFeatures())
-    const problem = checkPinLevel(new Map(features.map((feature) => [feature.name, feature.level])))
-    if (problem !== null) throw new CliError('UNSUPPORTED_VERSION', problem)
-  } else {
-    const newest = (await listCheckpoints(store, name.storeId)).at(-1) ?? name
-    if (checkPinLevel((await readCheckpoint(store, newest)).image.features) !== null)
-      output.warn(
-        `the cluster ${name.storeId} was last at a feature level without pins. If it still runs, it ignores the pin until it is upgraded`,
-      )
-  }
   const pins = await listPins(store, [name.storeId])
   if (pins.some((pin) => pin.backupId === backupId && pin.reason === 'user')) return false
   const pin = { ownerId: name.storeId, reason: 'user', atMs: Date.now() } as const

@@ -29,11 +29,11 @@ export async function runGroupRestore(run: Run): Promise<void> {
   await withCluster(options, async (cluster, admin) => {
     await describeBackups(cluster, signal)
     const choice = { backupId: options.backup ?? null, atMs: options.at ?? -1 }
-    const send = async (fields: { step: number; backupId: string | null }) =>
-      requireGroup(await sendRestore(cluster, run, { ...asked, ...fields }))
+    const send = (fields: { step: number; backupId: string | null }) =>
+      sendRestore(cluster, run, { ...asked, ...fields })
     const report = await send({ ...choice, step: RestoreTopicStep.plan })
     const { backupId, backupAtMs } = report
-    const plan = await planApplicationRestore(admin, group, report.group)
+    const plan = await planApplicationRestore(admin, group, report.group!)
     if (output.format === 'text') await output.write(`${formatPlan(plan, report)}\n`)
     requireInputs(run, plan, backupId)
     const { topics, deletedTopics } = plan
@@ -74,17 +74,6 @@ async function execute(
     if (!(error instanceof CliError)) throw error
     throw new CliError(error.code, `the restore is not finished: ${error.message}`, hint)
   }
-}
-
-/** A broker of an earlier release ignores the request's group. */
-function requireGroup(report: RestoreReport): RestoreReport & { group: NonNullable<RestoreReport['group']> } {
-  const { group } = report
-  if (group !== null) return { ...report, group }
-  throw new CliError(
-    'UNSUPPORTED_VERSION',
-    "this broker's release can't restore a group",
-    'Upgrade every node.',
-  )
 }
 
 function requireInputs({ options, output }: Run, plan: RestorePlan, backupId: string): void {

@@ -33,12 +33,6 @@ export async function restoreFromOwnBucket(
     })
   let plan = await requestPlan(options.backup ?? null)
   if (plan.candidates.length > 0) plan = await requestPlan(await askForBackup(plan.candidates, invocation))
-  if (plan.backupAtMs > (options.at ?? Infinity))
-    throw new CliError(
-      'UNSUPPORTED_VERSION',
-      'this broker is of an older release, which ignores --at',
-      'Name a backup from `millrace backup list` with --backup.',
-    )
   if (isDryRun) return { plan, restored: plan }
   if (options.takeOver === true) {
     if (options.retention === undefined) requireNoExpiredRecords(formatExpiryWarning(plan))

@@ -83,7 +83,7 @@ export default defineCommand<Options>({
   },
 })
 
-/** Writing to a scheduler's topic also needs Write on its target, except on Apache Kafka and on brokers of 0.5.0. */
+/** Writing to a scheduler's topic also needs Write on its target, except on Apache Kafka. */
 async function findTargetWrites(
   admin: Admin,
   rights: readonly ResourceOperation[],
@@ -96,8 +96,7 @@ async function findTargetWrites(
   for (const name of names) names.add(targetOfSchedulerTopic(name) ?? name)
   if (names.size === known) return []
   const features = await admin.describeFeatures()
-  if (!features.some(({ name, supportedLevelMax }) => name === 'millrace.version' && supportedLevelMax >= 5))
-    return []
+  if (!features.some(({ name }) => name === 'millrace.version')) return []
   return [...names].slice(known).map((resourceName) => ({ ...writes[0]!, resourceName }))
 }
 

@@ -70,8 +70,7 @@ export default defineCommand<Options>({
         ...leftoverAclWarnings(change),
         ...(await deadLetterWarnings(admin, cluster, change)),
         ...(escalation?.remedies ?? []).map(
-          (remedy) =>
-            `${escalation!.text}. Apache Kafka and brokers of 0.5.0 would allow that, so run: ${remedy}`,
+          (remedy) => `${escalation!.text}. Apache Kafka would allow that, so run: ${remedy}`,
         ),
         ...findNewOverlaps(change).map(({ text }) => `without these ACLs, ${text}`),
         ...(await openAccessWarnings(admin, opening)),

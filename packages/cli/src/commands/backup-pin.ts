@@ -18,7 +18,7 @@ export default defineCommand<BucketOptions>({
   async run({ args: [backupId], options, output }) {
     const { withBucket } = await import('../backup/bucket-session.ts')
     const { addUserPin } = await import('../backup/backup-pins.ts')
-    const isNew = await withBucket(options, (bucket) => addUserPin(bucket, backupId!, options, output))
+    const isNew = await withBucket(options, (bucket) => addUserPin(bucket, backupId!))
     output.printResult({ backupId, isNew }, () => `backup ${backupId} is ${isNew ? '' : 'already '}pinned`)
   },
 })

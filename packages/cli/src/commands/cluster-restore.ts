@@ -5,9 +5,6 @@ import { defineCommand, type Invocation } from '../program/command.ts'
 
 const RESTORE_CONTINUES_HINT =
   'The restore continues in the cluster. `millrace backup status` shows the partitions that have trouble.'
-const IGNORED_PIN_WARNING =
-  'the old cluster made this backup at a feature level that ignores pins. If it runs, it can delete records that this cluster ' +
-  'needs. Keep it stopped, or copy the backup with --from instead.'
 
 export default defineCommand<RestoreOptions>({
   examples: [
@@ -63,8 +60,6 @@ async function printSummary(
   output.printResult({ backupId, backupAtMs, dryRun, topics, users, acls, stale }, () =>
     formatRestoreSummary(restored, { isDryRun: dryRun, isRetentionOff: options.retention === 'off' }),
   )
-  if (restored.sourceIgnoresPins && options.from === undefined && options.takeOver !== true)
-    output.warn(IGNORED_PIN_WARNING)
   for (const warning of restored.warnings) output.warn(warning)
   const expiry = options.retention === undefined ? formatExpiryWarning(plan) : null
   if (expiry === null) return

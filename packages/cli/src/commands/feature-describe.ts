@@ -12,7 +12,7 @@ export default defineCommand<ConnectionOptions>({
     const features = await withAdmin(options, (admin) => admin.describeFeatures())
     output.printResult(features, () =>
       features.length === 0
-        ? 'the broker is older than feature levels: the cluster is at level 0'
+        ? 'the broker reports no feature levels'
         : formatTable(
             [
               { title: 'FEATURE' },

@@ -11,7 +11,7 @@ export default defineCommand<Options>({
   examples: [
     'millrace feature upgrade --dry-run',
     'millrace feature upgrade',
-    'millrace feature upgrade --level 2',
+    'millrace feature upgrade --level 5',
   ],
 
   configure(command) {
@@ -39,7 +39,7 @@ export default defineCommand<Options>({
         throw new CliError(
           'UNSUPPORTED_VERSION',
           `the broker does not know ${name}`,
-          'Upgrade every node first. For Apache Kafka, use `kafka-features`.',
+          'For Apache Kafka, use `kafka-features`.',
         )
       }
       const wanted = options.level ?? feature.supportedLevelMax

@@ -32,8 +32,6 @@ export default defineCommand<Options>({
       const description = await admin.describeQuorum()
       const found = findRemovableVoter(description, Number(text), options.directoryId)
       await admin.removeVoter(found)
-      // Compute the remaining voters locally instead of asking the quorum again. A controller on an older release rejoins the
-      // quorum at once, so a new response could list the removed voter.
       return { voter: found, voters: voterIds(description).filter((id) => id !== found.id) }
     })
     if ((voter.lastFetchAgeMs ?? Infinity) < RECENT_FETCH_MS) output.info(formatRejoinWarning(voter.id))

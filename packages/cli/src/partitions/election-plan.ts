@@ -39,7 +39,7 @@ const COLUMNS = [
 
 /**
  * Plans an election for each leaderless partition among `partitions` (null: all). Returns null if the cluster does not support
- * dry runs, like Kafka and earlier releases.
+ * dry runs, like Kafka.
  */
 export async function planElections(
   cluster: Cluster,
@@ -62,9 +62,6 @@ export async function planElections(
   const plans = results.flatMap(({ topic, partitionResult }) =>
     partitionResult.map((one) => toElectionPlan(topic, one)),
   )
-  // A broker on an earlier release drops the election plans when it forwards the controller's response. Treat that like a cluster
-  // that does not support dry runs.
-  if (!plans.every((plan) => plan !== null)) return null
   return plans.filter((plan) => partitions === null || names.has(partitionName(plan)))
 }
 
@@ -85,8 +82,8 @@ export function formatElectionPlans(plans: readonly ElectionPlan[] | null): stri
   ].join('\n')
 }
 
-function toElectionPlan(topic: string, { partitionId, plan }: PartitionElectionResult): ElectionPlan | null {
-  if (plan === null) return null
+function toElectionPlan(topic: string, result: PartitionElectionResult): ElectionPlan {
+  const plan = result.plan!
   const replicas = plan.replicas.map(({ id, log }) => {
     const readable = log?.state === ReplicaLogState.offline ? null : log
     return {
@@ -99,7 +96,7 @@ function toElectionPlan(topic: string, { partitionId, plan }: PartitionElectionR
   })
   return {
     topic,
-    partition: partitionId,
+    partition: result.partitionId,
     leader: plan.leader,
     committedEndOffset: plan.committed?.endOffset ?? null,
     lostOffsets: plan.lostOffsets < 0 ? null : plan.lostOffsets,

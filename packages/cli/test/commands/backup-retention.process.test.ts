@@ -120,14 +120,13 @@ test('a short delay erases records soon, but not those of a pinned backup or of 
   await expect.poll(() => holds('secret')).toBe(false)
 })
 
-test('a pin is rejected while a broker might ignore it', async () => {
-  const { settings } = newBucket({ 'feature.level.hold': 3 })
+test('a pin needs an existing backup', async () => {
+  const { settings } = newBucket()
   await using server = await startEmbeddedServer({ settings })
   const { backUp, write } = commandsOf(server)
   await write('orders', 'one')
   const pin = (id: string) => callCli(['backup', 'pin', '--bootstrap', server.bootstrap, '--', id])
   const id = await backUp()
-  expect(await pin(id)).toMatchObject({ code: 1, stderr: expect.stringContaining('feature upgrade') })
   expect(await pin(`${id}0`)).toMatchObject({ code: 1, stderr: expect.stringContaining('has no backup') })
 })
 

@@ -237,17 +237,6 @@ test('without a bucket, each command names the setting', async () => {
     })
 })
 
-test('a feature level that is too low for backups is a problem', async () => {
-  await using server = await startEmbeddedServer({
-    settings: { ...newBucket().settings, 'feature.level.hold': 2 },
-  })
-  expect(await cliOf(server)('backup status')).toMatchObject({
-    code: 1,
-    stdout: expect.stringContaining('not begun'),
-    stderr: expect.stringContaining('millrace feature upgrade'),
-  })
-})
-
 test('a restore does not wait for a topic that the restored ACLs hide from its user', async () => {
   const settings = {
     ...newBucket().settings,

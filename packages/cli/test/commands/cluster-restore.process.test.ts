@@ -239,22 +239,6 @@ test.for([
   })
 })
 
-test('a restore warns if its source ignores pins, unless it copies the backup or takes it over', async () => {
-  const { bucket, backupId } = await startProduction({ 'feature.level.hold': 3 })
-  const { cli } = await startOn(bucket)
-  const warning = /^warning: .*ignores pins.*--from/
-  expect((await cli('cluster restore --dry-run')).stderr).toMatch(warning)
-  expect((await cli('cluster restore --dry-run --take-over --force')).stderr).toBe('')
-  const elsewhere = await startOn(newBucket())
-  expect((await elsewhere.cli(`cluster restore --from ${bucket.url}`)).stderr).not.toContain('ignores pins')
-  expect(await cli(`cluster restore --backup=${backupId}`)).toMatchObject({
-    code: 0,
-    stderr: expect.stringMatching(warning),
-  })
-  const current = await startProduction()
-  expect((await (await startOn(current.bucket)).cli('cluster restore --dry-run')).stderr).toBe('')
-})
-
 test('a restore names the groups whose next records the backup lacks', async () => {
   const { bucket, server, backUp } = await startProduction()
   {

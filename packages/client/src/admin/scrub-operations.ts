@@ -68,7 +68,7 @@ export interface NodeScrub {
 /** The result of `startScrub` and `describeScrub`. Nodes are sorted by id. */
 export interface ScrubDescription {
   readonly nodes: readonly NodeScrub[]
-  /** Nodes that are down, or run a release without a scrubber. */
+  /** Nodes that are down. */
   readonly unreachable: readonly { readonly nodeId: NodeId; readonly reason: string }[]
   /** Brokers that had to step down as leaders, such as for a hung disk. They may also be unreachable. */
   readonly demoted: readonly { readonly nodeId: NodeId; readonly reason: string }[]

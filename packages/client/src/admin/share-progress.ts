@@ -17,7 +17,7 @@ export interface ShareProgressQuery {
   readonly rangesFrom: number
 }
 
-/** A share group's progress in a partition. Apache Kafka reports neither `acquiredCount` nor `inFlight`, and Millrace 0.5.0 only the former. */
+/** A share group's progress in a partition. Apache Kafka reports neither `acquiredCount` nor `inFlight`. */
 export interface ShareProgress {
   readonly partition: number
   /** All earlier records are finished. It is −1 until the group has started in the partition. */

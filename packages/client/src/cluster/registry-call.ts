@@ -33,7 +33,7 @@ export async function callRegistry(
   } catch (error) {
     if (!isUnsupportedVersion(error)) throw error
     throw new ConfigError(
-      'this broker has no schema registry, because it is not Millrace or an older release: give the URL of a registry',
+      'this broker has no schema registry, because it is not Millrace: give the URL of a registry',
     )
   }
 }

@@ -98,7 +98,6 @@ it('creates an ACL for a subject that a mapping rule has put in lower case', asy
 
 it.each([
   [{ 'millrace.version': 5 }, true],
-  [{ 'millrace.version': 4, 'metadata.version': 32 }, false],
   [{ 'metadata.version': 32 }, true],
   [{ 'metadata.version': 31 }, false],
   [{}, false],

@@ -46,7 +46,6 @@ interface HeartbeatContext extends GroupContext {
 export function handleConsumerGroupHeartbeat(heartbeat: HeartbeatContext): void {
   const { live, turn, requestId, version, request } = heartbeat
   const rejection =
-    live.cluster.consumerGroupsRefusal() ??
     validateRequest(request, version, live.config) ??
     (request.memberEpoch === JOIN_EPOCH ? handleJoin : handleExistingMember)(heartbeat)
   if (rejection !== null) turn.respond(requestId, errorResponse(rejection))

@@ -26,9 +26,8 @@ const MEMBER_ID_CHARS_MAX = 36
 const RACK_ID_CHARS_MAX = 10_000
 
 export function handleShareGroupHeartbeat(heartbeat: HeartbeatContext): void {
-  const { live, turn, requestId, request } = heartbeat
+  const { turn, requestId, request } = heartbeat
   const rejection =
-    live.cluster.shareGroupsRefusal() ??
     validateRequest(request) ??
     (request.memberEpoch === JOIN_EPOCH ? handleJoin : handleExistingMember)(heartbeat)
   if (rejection !== null) turn.respond(requestId, rejection)

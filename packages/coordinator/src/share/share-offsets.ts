@@ -165,7 +165,7 @@ export function handleDeleteShareGroupOffsets(
 }
 
 function checkEmptyShareGroup(live: LiveGroups, groupId: string): Rejection | null {
-  const rejection = live.cluster.shareGroupsRefusal() ?? checkGroupId(groupId)
+  const rejection = checkGroupId(groupId)
   if (rejection !== null) return rejection
   if (live.hasOtherTypeThanShare(groupId)) return notShareGroup(live, groupId)
   return live.shareGroups.has(groupId) ? NON_EMPTY : null

@@ -330,13 +330,13 @@ export class ClusterReader {
         throw new BrokerError(response.errorCode, 'describe backups', response.errorMessage)
       return response.bucket === null ? null : { ...response, url: response.bucket.url, seenAt: Date.now() }
     } catch (error) {
-      // Kafka's brokers and older releases don't know the request.
+      // Kafka's brokers don't know the request.
       if (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION') return null
       throw error
     }
   }
 
-  /** Fetches the nodes' health reports, which Apache Kafka and older Millrace releases don't provide. */
+  /** Fetches the nodes' health reports, which Apache Kafka doesn't provide. */
   async fetchHealth(signal: AbortSignal): Promise<ScrubDescription | null> {
     await this.#permissions.refresh()
     if (!this.#permissions.isAllowedOnCluster('Describe')) return null

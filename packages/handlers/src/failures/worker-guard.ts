@@ -2,7 +2,7 @@
  * Rejects a redrive of a broker's dead letters to the retry topic of a share group whose members are other people's clients. Only
  * `consumer.work` reads that topic, so the dead letters would count as redriven without being handled.
  */
-import { jobRetryTopic, OPTION_PHRASES, retryGroup, WORKER_ID_PREFIX } from '@millrace/base'
+import { jobRetryTopic, OPTION_PHRASES, WORKER_ID_PREFIX } from '@millrace/base'
 import { BrokerError, isRetriable, MillraceError } from '@millrace/client'
 import type { Admin, GroupDescription } from '@millrace/client'
 import { withAdmin } from './broker-dead-letters.ts'
@@ -36,15 +36,12 @@ export class WorkerGuard {
     throw new MillraceError('GROUP_HAS_NO_WORKER', text, false)
   }
 
-  /** Workers of version 0.5.0 have other ids. They and stopped workers show only by what they have created for retries. */
+  /** A stopped worker shows only by the topic that it has created for retries. */
   async #hasWorker(admin: Admin, source: string): Promise<boolean> {
     const call = this.#call
     const members = await this.#findMembers(admin, call.group)
-    if (members.some(({ memberId }) => memberId.startsWith(WORKER_ID_PREFIX))) return true
-    if ((await this.#findMembers(admin, retryGroup(call.group))).length > 0) return true
+    if (members.length > 0) return members.some(({ memberId }) => memberId.startsWith(WORKER_ID_PREFIX))
     const jobs = jobRetryTopic(call.group, source)
-    if (members.length > 0)
-      return members.some(({ partitions }) => partitions.some(({ topic }) => topic === jobs))
     return (await admin.listTopics({ signal: call.signal })).some(({ name }) => name === jobs)
   }
 

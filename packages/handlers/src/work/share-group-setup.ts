@@ -44,7 +44,7 @@ const CONFIG_TIMEOUT_MS = 3000
 export async function requireShareGroups(setup: ShareGroupSetup): Promise<boolean> {
   const { cluster, group, signal } = setup
   try {
-    const isNew = await cluster.retrying(
+    return await cluster.retrying(
       `look for share group ${group}`,
       cluster.scope({ signal }),
       async (each) => {
@@ -62,28 +62,12 @@ export async function requireShareGroups(setup: ShareGroupSetup): Promise<boolea
         return errorCode === ErrorCode.GROUP_ID_NOT_FOUND
       },
     )
-    await requireFeatureLevel(setup)
-    return isNew
   } catch (error) {
     if (!(error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION')) throw error
     const text =
-      'work needs share groups, which this cluster lacks. On Millrace, upgrade the brokers and run `millrace feature upgrade`. Apache Kafka needs version 4.2, and `kafka-features upgrade --feature share.version=1`. Or use run, which works on every broker'
+      'work needs share groups, which this cluster lacks. Apache Kafka needs version 4.2, and `kafka-features upgrade --feature share.version=1`. Or use run, which works on every broker'
     throw new MillraceError('UNSUPPORTED_VERSION', text, false, error)
   }
-}
-
-/** Unlike Kafka, Millrace describes share groups at every feature level. A new cluster is at level 0 for a while. */
-async function requireFeatureLevel({ admin, group, signal }: ShareGroupSetup): Promise<void> {
-  const features = await admin.describeFeatures({ signal })
-  const levelOf = (name: string): number | undefined => features.find((each) => each.name === name)?.level
-  const level = levelOf('millrace.version')
-  if (level === 0) {
-    const text =
-      'the cluster is at feature level 0. A new cluster leaves it once all controllers are running. Otherwise upgrade every node, and run `millrace feature upgrade`'
-    throw new MillraceError('COORDINATOR_NOT_AVAILABLE', text, true)
-  }
-  if (level !== undefined && levelOf('share.version') === 0)
-    throw new BrokerError(ErrorCode.UNSUPPORTED_VERSION, `join share group ${group}`)
 }
 
 /**

@@ -7,34 +7,6 @@ import { inSimulation, orders } from '../run/run-rig.ts'
 
 const CONFIGS = { 'share.auto.offset.reset': 'earliest', 'share.isolation.level': 'read_committed' }
 
-it('without share groups, work fails at once with the remedy, and creates no topic', () =>
-  inSimulation(
-    async ({ consumer, admin }) => {
-      const startedMs = Date.now()
-      await expect(consumer().work(orders, () => undefined).ready).rejects.toMatchObject({
-        code: 'UNSUPPORTED_VERSION',
-        message: expect.stringContaining('millrace feature upgrade'),
-      })
-      expect(Date.now() - startedMs).toBeLessThan(2000)
-      expect((await admin.listTopics()).map(({ name }) => name)).not.toContain('dlq.billing')
-    },
-    { config: { 'feature.level.hold': 3 } },
-  ))
-
-it('work waits and warns at feature level 0, at which a new cluster starts', () =>
-  inSimulation(
-    async ({ sim, consumer, admin, warnings }) => {
-      const run = consumer().work(orders, () => undefined)
-      await Promise.race([run.ready, sim.sleep(5000)])
-      expect(warnings).toEqual([expect.stringContaining('feature level 0')])
-      const [{ name, supportedLevelMax }] = await admin.describeFeatures()
-      await admin.upgradeFeatures([{ name, level: supportedLevelMax }])
-      await run.ready
-      expect((await admin.describeGroups(['billing']))[0].members).toHaveLength(1)
-    },
-    { config: { 'feature.level.hold': 0 } },
-  ))
-
 it("work keeps a group's own configs, and warns if they differ from its options", () =>
   inSimulation(async ({ consumer, admin, warnings }) => {
     const group = { type: 'group', name: 'billing' }

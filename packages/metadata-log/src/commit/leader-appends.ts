@@ -9,7 +9,6 @@
 import { assert, type Clock, DiskError, type Offset, timestampMs } from '@millrace/base'
 import {
   type ImagePosition,
-  canWriteRecord,
   MetadataDelta,
   type MetadataImage,
   type MetadataRecord,
@@ -69,13 +68,11 @@ export class LeaderAppends {
 
   /**
    * Queues an append, and applies it to `latestImage` at once. Call `writeQueued` afterwards.
-   * @throws AssertionError when the records contradict the image, or its feature level does not allow them
+   * @throws AssertionError when the records contradict the image
    */
   add(records: readonly MetadataRecord[], committed: PromiseWithResolvers<Offset>): void {
     assert(records.length > 0, 'an append needs a record')
     const { latestImage } = this
-    const unsupported = records.find(({ type }) => !canWriteRecord(latestImage, type))
-    assert(unsupported === undefined, `not every node can read a ${unsupported?.type} yet`)
     const delta = new MetadataDelta(latestImage).replayAll(records)
     const position = {
       lastOffset: (latestImage.position.lastOffset + records.length) as Offset,

@@ -15,7 +15,6 @@ export interface GroupConfigAge {
   readonly isExpired: boolean
 }
 
-export const GROUP_CONFIG_EXPIRY_LEVEL = 5
 export const NO_AGE: GroupConfigAge = { missingMs: 0, isExpired: false }
 
 const STEPS_PER_RETENTION = 30

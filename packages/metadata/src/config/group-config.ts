@@ -6,7 +6,6 @@ import { formatConfigValue, intKey } from '@millrace/base'
 import { DEAD_LETTER_TOPIC_KEY } from '@millrace/protocol'
 import { type ConfigEntries, ConfigResourceType } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
-import { checkShareVersion } from '../kafka-features.ts'
 import { ConfigTable } from './config-table.ts'
 import { deadLetterGroupKeys } from './dead-letter-config.ts'
 import {
@@ -81,16 +80,9 @@ export function effectiveGroupConfig(name: string, own: ConfigEntries, node: Nod
 }
 
 /** @returns why a group can't have this configuration; null if it can */
-export function validateGroupConfig(
-  own: ConfigEntries,
-  node: NodeConfig,
-  image: Pick<MetadataImage, 'features'>,
-): string | null {
+export function validateGroupConfig(own: ConfigEntries, node: NodeConfig): string | null {
   for (const [name, text] of own) {
-    const problem =
-      (name.startsWith('share.') ? checkShareVersion(image, 'Configs of share groups') : null) ??
-      groupConfigTable.validateEntry(name, text) ??
-      checkValue(name, text, node)
+    const problem = groupConfigTable.validateEntry(name, text) ?? checkValue(name, text, node)
     if (problem !== null) return problem
   }
   return checkHeartbeatInterval('consumer', own, node) ?? checkHeartbeatInterval('share', own, node)

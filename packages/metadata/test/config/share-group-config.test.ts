@@ -1,7 +1,7 @@
 import { intKey } from '@millrace/base'
 import { expect, test } from 'vitest'
 import { parseOffsetReset } from '../../src/config/share-group-config.ts'
-import { ConfigTable, FEATURE_NAME, shareGroupSettings, validateGroupConfig } from '../../src/index.ts'
+import { ConfigTable, shareGroupSettings, validateGroupConfig } from '../../src/index.ts'
 
 const DEFAULTS = {
   sessionTimeoutMs: 45_000,
@@ -14,14 +14,13 @@ const DEFAULTS = {
 const settingsOf = (own: Record<string, string>) =>
   shareGroupSettings({ configs: { forResource: () => new Map(Object.entries(own)) } }, 'g', DEFAULTS)
 
-function validate(own: Record<string, string>, level = 4): string | null {
+function validate(own: Record<string, string>): string | null {
   const keys = new ConfigTable({
     'group.share.min.delivery.count.limit': intKey({ default: 2, text: '' }),
     'group.share.max.delivery.count.limit': intKey({ default: 10, text: '' }),
   })
   const sources = { broker: new Map(), allBrokers: new Map(), static: new Map() }
-  const features = new Map([[FEATURE_NAME, level]])
-  return validateGroupConfig(new Map(Object.entries(own)), { keys, sources }, { features })
+  return validateGroupConfig(new Map(Object.entries(own)), { keys, sources })
 }
 
 test("a share group has the broker's defaults until it sets its own values", () => {
@@ -64,9 +63,8 @@ test.for([
   expect(parseOffsetReset(`by_duration:${text}`)?.durationMs).toBe(durationMs)
 })
 
-test('a rejected config names its bound, its valid values, or the feature level', () => {
+test('a rejected config names its bound or its valid values', () => {
   expect(validate({ 'share.delivery.count.limit': '10', 'share.auto.offset.reset': 'earliest' })).toBeNull()
   expect(validate({ 'share.delivery.count.limit': '11' })).toContain('group.share.max.delivery.count.limit')
   expect(validate({ 'share.auto.offset.reset': 'none' })).toContain('must be earliest, latest, or')
-  expect(validate({ 'share.isolation.level': 'read_committed' }, 3)).toContain('need millrace.version 4')
 })

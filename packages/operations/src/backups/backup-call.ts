@@ -52,7 +52,7 @@ async function checkResponse(
     if (!(error instanceof MillraceError) || error.code !== 'UNSUPPORTED_VERSION') throw error
     throw new OperationError(
       error.code,
-      'this broker has no backups, because it is not Millrace or an older release',
+      'this broker has no backups, because it is not Millrace',
       'Upgrade every node of a Millrace cluster, then run `millrace feature upgrade`. Apache Kafka has no such feature.',
     )
   })

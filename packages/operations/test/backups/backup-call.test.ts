@@ -9,7 +9,7 @@ test('a broker that does not know the request is named as the cause', async () =
   const cluster = new Cluster({ bootstrap: fake.bootstrap, env: fake.env, allowAutoTopicCreation: false })
   await expect(fake.until(describeBackups(cluster))).rejects.toMatchObject({
     code: 'UNSUPPORTED_VERSION',
-    message: expect.stringContaining('not Millrace or an older release'),
+    message: expect.stringContaining('not Millrace'),
   })
   cluster.close()
 })

@@ -38,11 +38,7 @@ export interface ReopenOptions {
 export interface RepairServices {
   readonly counts: RepairCounts
   /** Rejects if the broker gives no usable response. */
-  readReplica(
-    broker: NodeId,
-    request: RequestOf<'ReadReplica'>,
-    isCompacted: boolean,
-  ): Promise<ReplicaBatches>
+  readReplica(broker: NodeId, request: RequestOf<'ReadReplica'>): Promise<ReplicaBatches>
   /** Closes the partition at once, and replaces it with one that has recovered the log again. */
   reopen(partition: RepairedPartition, options: ReopenOptions): void
 }

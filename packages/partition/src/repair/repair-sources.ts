@@ -70,14 +70,10 @@ export class RepairSources {
 
   async #readPeer(id: NodeId, offset: Offset, end: Offset): Promise<ReplicaBatches | null> {
     if (this.#failures.has(id)) return null
-    const { topic, topicId, index: partition, log } = this.#partition
+    const { topic, topicId, index: partition } = this.#partition
     const endOffset = Math.min(end, Number.MAX_SAFE_INTEGER) as Offset
     try {
-      return await this.#dependencies.readReplica(
-        id,
-        { topic, topicId, partition, offset, endOffset },
-        log.compaction.isCompacted,
-      )
+      return await this.#dependencies.readReplica(id, { topic, topicId, partition, offset, endOffset })
     } catch (error) {
       // The repair goes on with the other sources, and logs this reason if it has to wait.
       this.#failures.set(id, messageOf(error))

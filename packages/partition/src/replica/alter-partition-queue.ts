@@ -44,8 +44,7 @@ const DECLINE_CODES = {
   damaged: 1,
   incomplete: 2,
   'epoch-of-another-process': 3,
-  // This reason shares code 3 with the previous one, and the request's `isBehind` flag tells them apart. An older controller
-  // ignores that flag, and may elect this replica again.
+  // This reason shares code 3 with the previous one, and the request's `isBehind` flag tells them apart.
   behind: 3,
   'log-failed': 4,
   'disk-full': 5,
@@ -72,7 +71,7 @@ export class AlterPartitionQueue implements PartitionProposals {
     this.#enqueue(replica, requestId, {
       partitionIndex: replica.index,
       leaderEpoch,
-      newIsr: newIsr.map(({ id }) => id),
+      newIsr: [],
       newIsrWithEpochs,
       leaderRecoveryState,
       partitionEpoch,
@@ -89,7 +88,7 @@ export class AlterPartitionQueue implements PartitionProposals {
     })
   }
 
-  /** Asks for a new leader epoch with the same leader. An older controller rejects the request, and changes nothing. */
+  /** Asks for a new leader epoch with the same leader. */
   bumpLeaderEpoch(replica: ProposingReplica, leaderEpoch: LeaderEpoch): void {
     this.#endEpoch(replica, leaderEpoch, { bumpsLeaderEpoch: true })
   }

@@ -109,7 +109,7 @@ describe('proposals of leaders', () => {
     expect(topics[0]!.partitions[0]).toEqual({
       partitionIndex: 0,
       leaderEpoch: 3,
-      newIsr: [1, 2],
+      newIsr: [],
       newIsrWithEpochs: [
         { brokerId: 1, brokerEpoch: 11 },
         { brokerId: 2, brokerEpoch: 12 },

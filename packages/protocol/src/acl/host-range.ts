@@ -13,8 +13,6 @@ const IPV4_RANGE = /^(\d{1,3}(?:\.\d{1,3}){3})\/(\d{1,2})$/
 const IPV6_RANGE = /^([^/]*:[^/]*)\/\+?(\d+)$/
 /** The bits before the IPv4 address in `::ffff:10.0.0.1`. */
 const MAPPED_PREFIX_BITS = 96
-/** From this level of `millrace.version` on, every node enforces address ranges. */
-export const HOST_RANGES_LEVEL = 5
 /** Kafka's `metadata.version` 4.4-IV1. */
 const KAFKA_LEVEL = 32
 
@@ -57,15 +55,13 @@ export function findHostProblem(host: string): string | null {
   return `write a range of IPv4 addresses as ${canonicalHost(host.split('/')[0]!)}/${bits.length - 1}`
 }
 
-/** Older brokers store a range without an error, and ignore it. @returns the remedy; null if a cluster with these features enforces ranges */
+/** Older Kafka brokers store a range without an error, and ignore it. @returns the remedy; null if a cluster with these features enforces ranges */
 export function findRangeSupportProblem(
   features: readonly { readonly name: string; readonly level: number | null }[],
 ): string | null {
   const levels = new Map(features.map(({ name, level }) => [name, level ?? 0]))
-  const own = levels.get('millrace.version')
-  if (own === undefined ? (levels.get('metadata.version') ?? 0) >= KAFKA_LEVEL : own >= HOST_RANGES_LEVEL)
-    return null
-  return `this cluster would not enforce an address range in an ACL. That needs millrace.version ${HOST_RANGES_LEVEL}, or Kafka's metadata.version 4.4-IV1: upgrade every node and then the feature level, or name each address`
+  if (levels.has('millrace.version') || (levels.get('metadata.version') ?? 0) >= KAFKA_LEVEL) return null
+  return "this cluster would not enforce an address range in an ACL. That needs Kafka's metadata.version 4.4-IV1: upgrade the cluster, or name each address"
 }
 
 function addressBits(text: string): string | null {

@@ -11,7 +11,7 @@ export const alterPartition = defineApi({
   servedBy: { controller: 'active-controller' },
   versions: '2-3',
   flexible: '0+',
-  served: '2-3',
+  served: '3',
   isFrequent: true,
   // A higher entry limit: a request may name every partition of a large broker, and each entry is cheap.
   entries: { max: 150_000 },

@@ -106,7 +106,7 @@ export const backup = defineApi({
     acls: int32({ default: 0 }),
     /**
      * The values of `remote.backup.retention.*` and `remote.storage.delete.delay.ms` in force, and the backup that is kept as
-     * the last verified one. Null from an older broker.
+     * the last verified one.
      */
     retention: struct(
       { hourly: int32(), daily: int32(), weekly: int32(), deleteDelayMs: int64(), verifiedKey: string() },
@@ -145,7 +145,7 @@ export const backup = defineApi({
     ),
     /** The lasting failures of background tasks, such as `cleanup`, and of each broker's requests to the bucket. */
     taskProblems: array(struct({ task: string(), message: string() }), { tag: 5, default: [] }),
-    /** With `restore`: the backup's cluster was at a feature level whose brokers ignore pins. */
+    /** Unused. It keeps its place, because the native wire identifies fields by their positions. */
     sourceIgnoresPins: bool({ tag: 24, default: false }),
     /**
      * With `restore`: the protections that the cluster lacks, because the bucket has rejected their writes, and the groups
@@ -180,7 +180,7 @@ export const backup = defineApi({
       { backupIds: array(string()), objects: int64() },
       { tag: 27, nullable: '0+', default: null },
     ),
-    /** False up to 0.5.0. Such a broker would record a backup whose objects a `delete` on another broker has removed. */
+    /** Always true in a response to `describe`. The command line of 0.6.0 deletes no backup without it. */
     knowsDeletion: bool({ tag: 28, default: false }),
   },
   resources: ({ action }) => clusterActions(action === BackupAction.describe ? 'Describe' : 'Alter'),

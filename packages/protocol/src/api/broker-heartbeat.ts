@@ -12,7 +12,7 @@ export const brokerHeartbeat = defineApi({
   servedBy: { controller: 'active-controller' },
   versions: '0-1',
   flexible: '0+',
-  served: '0-1',
+  served: '1',
   isFrequent: true,
   request: {
     brokerId: nodeId(),

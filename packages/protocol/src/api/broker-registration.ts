@@ -11,7 +11,7 @@ export const brokerRegistration = defineApi({
   servedBy: { controller: 'active-controller' },
   versions: '0-4',
   flexible: '0+',
-  served: '0-4',
+  served: '4',
   request: {
     brokerId: nodeId(),
     clusterId: string(),

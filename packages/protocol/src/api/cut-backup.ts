@@ -36,10 +36,7 @@ export const CutStep = {
   cancel: 6,
   /** Asks the leaders to upload the partitions in `lost` again. */
   repair: 7,
-  /**
-   * The first step. From now on, DeleteRecords waits for the backup. Releases up to 0.5.0 take it for a step that cuts no
-   * partition, and send `cancel` in its place.
-   */
+  /** The first step. From now on, DeleteRecords waits for the backup. */
   prepare: 8,
 } as const
 
@@ -99,7 +96,6 @@ export const cutBackup = defineApi({
         /** Begins with the partition's name. */
         message: string(),
         patienceMs: int32(),
-        /** Null from releases before feature level 4. */
         partition: struct(partitionFields, { tag: 0, nullable: '0+', default: null }),
         /** Whether the cause is an open transaction that may still end by itself. */
         isTransaction: bool({ tag: 1, default: false }),

@@ -1,6 +1,6 @@
 /**
- * ExpireGroupConfigs: a group coordinator reports which of the groups with a config are missing, and which are in use again. It is
- * sent from feature level 5 on. Kafka has no such API.
+ * ExpireGroupConfigs: a group coordinator reports which of the groups with a config are missing, and which are in use again.
+ * Kafka has no such API.
  */
 import { defineApi } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, string, struct } from '../schema/field.ts'

@@ -218,7 +218,7 @@ export const fetch = defineApi({
               default: 0 as Offset,
               ignorable: true,
             }),
-            /** Tells a follower that the leader supports `writtenEndOffset` and `flushReports`. Not part of Kafka's schema. */
+            /** Always true with records. Without it, a follower of 0.6.0 doesn't fetch during a flush. Not part of Kafka's schema. */
             takesFlushReports: bool({ versions: '17+', tag: 10_003, default: false, ignorable: true }),
             /** For followers: records below `logStartOffset` may be in tiered storage. Not part of Kafka's schema. */
             isTiered: bool({ versions: '17+', tag: 10_004, default: false, ignorable: true }),

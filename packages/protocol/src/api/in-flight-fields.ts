@@ -1,6 +1,6 @@
 /**
  * The tagged fields with which DescribeShareGroupOffsets and DescribeSharePartitions describe in-flight records. They are not part
- * of Kafka's schema, so Apache Kafka and Millrace 0.5.0 ignore the question and leave the defaults.
+ * of Kafka's schema, so Apache Kafka ignores the question and leaves the defaults.
  */
 import { NO_OFFSET } from '@millrace/base'
 import { array, bool, int32, int64, offset, struct } from '../schema/field.ts'

@@ -4,7 +4,7 @@ import { array, int16, int64, int8, offset, struct } from '../schema/field.ts'
 
 /**
  * Kafka's codes. Locks are not stored, so an acquired record is stored as available, with its earlier delivery count. An archiving
- * record waits for its dead letter (KIP-1191), which needs feature level 5. Kafka has one code for that. Here `ARCHIVING` means that a
+ * record waits for its dead letter (KIP-1191). Kafka has one code for that. Here `ARCHIVING` means that a
  * member has rejected the record, so that the cause survives a leader change.
  */
 export const DeliveryState = {

@@ -22,7 +22,7 @@ export const vote = defineApi({
   servedBy: { controller: 'quorum' },
   versions: '0-2',
   flexible: '0+',
-  served: '0-2',
+  served: '2',
   request: {
     clusterId: string({ nullable: '0+', default: null }),
     /** The intended receiver; −1 if the sender does not know its id. */

@@ -1,7 +1,7 @@
 import { defineRecord } from '../schema/define-record.ts'
 import { string } from '../schema/field.ts'
 
-/** The principal that a group's memory is charged to. Kafka and releases before 0.6.0 skip this type. */
+/** The principal that a group's memory is charged to. Kafka skips this type. */
 export const groupOwner = defineRecord({
   key: 1100,
   name: 'GroupOwner',

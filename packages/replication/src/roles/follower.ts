@@ -39,7 +39,7 @@ export class Follower {
   #isFetchUnconfirmed = false
   /** The latest fetch, pending or not. Its `fetchOffset` is the last acknowledged offset. Null after a truncation. */
   #lastFetch: FollowerFetch | null = null
-  /** Whether the last response confirmed that this log matches the leader's, and that the leader supports flush reports. */
+  /** Whether the last response confirmed that this log matches the leader's. */
   #canReportFlushes = false
   readonly #unflushed = new UnflushedResponses()
   #fetchedAtMs = 0
@@ -164,7 +164,7 @@ export class Follower {
   onFetchResponse(fetchId: number, response: FetchResult | null, isLogCommitted = false): void {
     if (fetchId !== this.#fetchId) return
     this.#fetchId = null
-    this.#canReportFlushes = response?.kind === 'records' && response.takesFlushReports === true
+    this.#canReportFlushes = response?.kind === 'records'
     switch (response?.kind) {
       case undefined:
         this.#isBackingOff = true

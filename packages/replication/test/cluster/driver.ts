@@ -65,8 +65,6 @@ export class Driver {
   #reopensAfterTruncation = false
   /** What a follower fetches can't be written, until it has begun anew. */
   isFull = false
-  /** As leader it acts like a release that knows neither `writtenEndOffset` nor flush reports. */
-  isOldRelease = false
   readonly #queue: ReplicationEvent[] = []
   #isStepping = false
   /** It leaves when everything else is done, unless it was cancelled. */
@@ -148,11 +146,11 @@ export class Driver {
   }
 
   onFetch(fetch: FollowerFetch): void {
-    this.step({ kind: 'fetch', fetch: this.isOldRelease ? { ...fetch, writtenEndOffset: NO_OFFSET } : fetch })
+    this.step({ kind: 'fetch', fetch })
   }
 
   onFlushReport(report: FlushReport): void {
-    if (!this.isOldRelease) this.step({ kind: 'flush-report', report })
+    this.step({ kind: 'flush-report', report })
   }
 
   damage(at: number): void {
@@ -353,8 +351,7 @@ export class Driver {
       data.push(disk.at(at)!)
     }
     const records = data.length === 0 ? null : fetched(baseOffset, data)
-    const newer = this.isOldRelease ? {} : { takesFlushReports: true, hasComparedDeleted }
-    return { kind: 'records', records, highWatermark, logStartOffset, ...newer }
+    return { kind: 'records', records, highWatermark, logStartOffset, hasComparedDeleted }
   }
 
   #alterPartition(effect: ReplicationEffect & { readonly kind: 'alter-partition' }): void {

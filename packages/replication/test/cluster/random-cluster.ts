@@ -36,8 +36,6 @@ export class RandomCluster implements World {
   readonly #metadataLagMs: number
   readonly #diskMs: number
   readonly #hasDamage: boolean
-  /** Brokers switch between this release and an old one, even within a leader epoch. */
-  readonly #isUpdating: boolean
   readonly #checkpointMs: number
   readonly #batchRecordsMax: number
   /** How far each broker has read the metadata log. */
@@ -83,7 +81,6 @@ export class RandomCluster implements World {
       onChange: () => this.#onMetadataChange(),
     })
     for (const id of ids) this.#drivers.set(id, new Driver(id, this))
-    this.#isUpdating = swarm.below(4) === 0
     this.checker = new Checker(this.controller, this.#drivers, isCommit, this.#tainted)
   }
 
@@ -93,7 +90,6 @@ export class RandomCluster implements World {
       this.#every(40, () => this.#tick(driver))
       this.#every(25, () => driver.step({ kind: 'tell-high-watermark' }))
       this.#every(this.#checkpointMs, () => driver.checkpoint())
-      if (this.#isUpdating) this.#every(300, () => (driver.isOldRelease = this.#plan.below(2) === 0))
     }
     this.#every(12, () => this.#produce())
     this.#every(90, () => this.#read())

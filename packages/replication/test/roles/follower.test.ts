@@ -68,14 +68,6 @@ describe('a fetch', () => {
     })
   })
 
-  it('from a leader without flush reports waits until what came before is on disk, and so acknowledges it', () => {
-    const single = follower()
-    answer(single, records(0, 4))
-    expect(single.effects.map(({ kind }) => kind)).toEqual(['append-fetched', 'flush'])
-    single.flushed()
-    expect(single.the('fetch').fetch.fetchOffset).toBe(4)
-  })
-
   it('under os acknowledges what is written', () => {
     const single = follower(log(0, []), {}, { flushPolicy: 'os' })
     answer(single, records(0, 4))
@@ -118,9 +110,10 @@ describe('the high watermark', () => {
     const single = follower()
     answer(single, records(0, 4, 9, 3))
     expect(single.replica.highWatermark).toBe(0)
+    const { fetchId } = single.the('fetch').fetch
     single.flushed()
     expect(single.replica.highWatermark).toBe(3)
-    answer(single, nothingNew(4))
+    single.step({ kind: 'fetch-answer', fetchId, answer: nothingNew(4) })
     expect(single.replica.highWatermark).toBe(4)
   })
 
@@ -371,8 +364,9 @@ describe('damage', () => {
     const single = follower(log(9, [[1, 0]], { damagedFrom: toOffset(4) }))
     cut(single, 4)
     answer(single, records(4, 6, 1, 4))
+    const { fetchId } = single.the('fetch').fetch
     single.flushed()
-    answer(single, records(6, 7, 9, 6))
+    single.step({ kind: 'fetch-answer', fetchId, answer: records(6, 7, 9, 6) })
     expect(single.replica.owedEndOffset).toBe(9)
     single.flushed()
     expect(single.replica.owedEndOffset).toBeNull()
@@ -395,7 +389,9 @@ describe('damage', () => {
 it("a tiered follower makes its leader repeat an answer that may be lost, because it may have had the leader's start", () => {
   const single = follower()
   answer(single, { ...records(0, 5, 9, 5), isTiered: true })
+  const { fetchId } = single.the('fetch').fetch
   single.step({ kind: 'flushed', generation: single.replica.generation, endOffset: toOffset(5) })
+  single.step({ kind: 'fetch-answer', fetchId, answer: { ...nothingNew(5, 5), isTiered: true } })
   expect(single.the('fetch').fetch.highWatermark).toBe(5)
   answer(single, null)
   single.step({ kind: 'tick' })

@@ -30,7 +30,6 @@ export class Following extends SingleReplica {
       records: { data: null, sizeBytes, baseOffset, endOffset: toOffset(end), epochs },
       highWatermark: toOffset(highWatermark),
       logStartOffset: toOffset(logStartOffset),
-      takesFlushReports: true,
     })
   }
 

@@ -3,6 +3,7 @@ import { type ConfigOf, type NodeId, nodeId } from '@millrace/base'
 import type { BrokerConfig, ListenerConfig } from '@millrace/broker'
 import { isProviderKey } from '@millrace/credentials/node'
 import { controllerArea, type ControllerConfig, type FaultDetectorConfig } from '@millrace/controller'
+import { FEATURE_LEVEL_MIN, NO_HOLD } from '@millrace/metadata'
 import { quorumArea, type QuorumConfig } from '@millrace/metadata-log'
 import {
   type NodeSecurity,
@@ -58,6 +59,7 @@ export function nodeConfig(loaded: LoadedConfig, shardHeapBytes?: number): NodeC
   const roles = nodeRoles(loaded)
   const listeners = nodeListeners(loaded, roles)
   if (roles.isBroker) validateSessionTimeout(loaded)
+  validateFeatureLevelHold(loaded)
   validateBucketConfig(loaded, roles.isBroker)
   const security = nodeSecurity(loaded, roles, listeners)
   const id = nodeId(values['node.id'])
@@ -119,5 +121,14 @@ function validateSessionTimeout({ values, origins }: LoadedConfig): void {
   const origin = origins.get(session) ?? origins.get(interval) ?? 'default'
   throw invalidConfigError([
     `${origin}: ${session} (${values[session]}) must be at least twice ${interval} (${values[interval]})`,
+  ])
+}
+
+/** The message names `feature upgrade` last, because that command can fail while this node is down. */
+function validateFeatureLevelHold({ values, origins }: LoadedConfig): void {
+  const key = 'feature.level.hold'
+  if (values[key] === NO_HOLD || values[key] >= FEATURE_LEVEL_MIN) return
+  throw invalidConfigError([
+    `${origins.get(key)}: ${key} (${values[key]}) is below ${FEATURE_LEVEL_MIN}, the lowest feature level of this release. Remove the key or set it to ${FEATURE_LEVEL_MIN}, start the node, and run \`millrace feature upgrade\``,
   ])
 }

@@ -13,7 +13,6 @@ import { DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } f
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
 import {
   aclIdsNeeded,
-  storedAclWarnings,
   unenforcedAclWarnings,
   type BrokerProcess,
   changesForLogReports,
@@ -195,7 +194,8 @@ export class ActiveController implements ControllerChannel {
     if (leader.epoch === this.#activeEpoch) return
     this.#activeEpoch = leader.epoch
     env.log.info({ epoch: leader.epoch }, 'this node is the active controller')
-    for (const { fields, message } of storedAclWarnings(quorum.latestImage)) env.log.warn(fields, message)
+    for (const { fields, message } of unenforcedAclWarnings(quorum.latestImage.security.acls.values()))
+      env.log.warn(fields, message)
     this.#writeBootstrapRecords()
     this.#sessionMonitor.start()
     this.#demoter.reset()
@@ -227,14 +227,14 @@ export class ActiveController implements ControllerChannel {
     this.#propagation.releaseAll()
   }
 
-  /** Starts a new metadata log with the feature levels, so that a reader can tell whether it supports the rest. */
   #writeBootstrapRecords(): void {
     const { quorum, env, decisions } = this.#options
-    if (quorum.latestImage.features.size > 0) return
-    quorum.append(bootstrapRecords(decisions)).catch((error: unknown) => {
-      // No retry is needed: the next active controller finds the log empty and writes the first records.
+    const records = bootstrapRecords(quorum.latestImage, decisions)
+    if (records.length === 0) return
+    quorum.append(records).catch((error: unknown) => {
+      // No retry is needed: the next active controller finds these records missing, and writes them.
       if (!isExpectedError(error)) throw error
-      env.log.warn({ reason: error.message }, 'the first records of the metadata log were not committed')
+      env.log.warn({ reason: error.message }, 'the feature level was not committed')
     })
   }
 

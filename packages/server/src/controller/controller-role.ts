@@ -8,10 +8,7 @@ import {
   describeCredentials,
   describeFeatures,
   FEATURE_LEVEL_MAX,
-  FEATURE_NAME,
   featureLevel,
-  checkRecordLevel,
-  NO_HOLD,
   usersSecret,
 } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
@@ -165,14 +162,6 @@ export class ControllerRole {
       }),
     )
     if (!config.firstUser || usersSecret(quorum.image) !== null) return
-    const { heldFeatureLevel } = config.quorum
-    const features = new Map([[FEATURE_NAME, Math.max(heldFeatureLevel, featureLevel(quorum.image))]])
-    const featureLevelError = checkRecordLevel({ features }, 'UserScramCredentialRecord', 'Stored users')
-    if (heldFeatureLevel !== NO_HOLD && featureLevelError !== null)
-      env.log.warn(
-        { heldFeatureLevel },
-        `feature.level.hold keeps the first user from being stored. ${featureLevelError}`,
-      )
     const write = createInitialUserWriter(config.firstUser, env, quorum)
     const writeSoon = (): void => {
       if (quorum.isActive && usersSecret(quorum.image) === null) env.timers.endOfTurn(() => void write())

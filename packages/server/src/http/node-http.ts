@@ -114,10 +114,7 @@ async function metricsResponse({ metrics }: NodeState): Promise<HttpTextResponse
   return { status: 200, body: await metrics.scrape(), type: PROMETHEUS_CONTENT_TYPE }
 }
 
-/**
- * Handles `/readyz`. `in-sync` is a query parameter because older releases ignore an unknown parameter, but would return 404 for
- * an unknown path. So the same probe works throughout an upgrade.
- */
+/** Handles `/readyz`, with its query parameters. */
 function readinessResponse({ node, isStopping }: NodeState, url: string): HttpTextResponse {
   if (isStopping || node === null) return { status: 503, body: isStopping ? 'stopping' : 'starting' }
   const query = new URLSearchParams(url.split('?')[1])

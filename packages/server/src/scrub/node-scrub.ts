@@ -126,7 +126,7 @@ export class NodeScrub {
         { timeoutMs: FORWARD_TIMEOUT_MS },
       )
     } catch (error) {
-      // The controller is down, or runs a release without this API.
+      // The controller is down.
       return { errorCode, errorMessage: messageOf(error) }
     } finally {
       connection?.close()

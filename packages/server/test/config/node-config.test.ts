@@ -90,6 +90,19 @@ describe('roles', () => {
   })
 })
 
+test('a hold below the lowest feature level is rejected with the remedy', async () => {
+  for (const node of [broker, controller]) {
+    for (const level of [0, 4])
+      await expect(config({ ...node, 'feature.level.hold': level })).rejects.toMatchObject({
+        code: 'CONFIG_INVALID',
+        message: expect.stringMatching(
+          /^--set: feature\.level\.hold.*Remove the key.*millrace feature upgrade/,
+        ),
+      })
+    for (const level of [-1, 5, 6]) await config({ ...node, 'feature.level.hold': level })
+  }
+})
+
 test('a broker must have time for two heartbeats in a session', async () => {
   const short = { 'broker.session.timeout.ms': 300 }
   await expect(config({ ...broker, ...short })).rejects.toMatchObject({

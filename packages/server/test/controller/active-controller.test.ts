@@ -7,10 +7,18 @@ import {
   seededRng,
   type Uuid,
 } from '@millrace/base'
-import type { ControllerConfig } from '@millrace/controller'
-import { ConfigTable, FEATURE_NAME, topicDefaultKeys } from '@millrace/metadata'
+import { type ControllerConfig, UNCLEAN_ELECTION_WAIT_MS } from '@millrace/controller'
+import {
+  ConfigTable,
+  FEATURE_NAME,
+  featureLevel,
+  NO_HOLD,
+  positionAt,
+  registeredFeatures,
+  topicDefaultKeys,
+} from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
-import { ErrorCode, metadataRecord, type RequestOf } from '@millrace/protocol'
+import { ErrorCode, metadataRecord, ReplicaLogState, type RequestOf } from '@millrace/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { LoopbackNet } from '../../../net/test/virtual/loopback-net.ts'
 import { VirtualWorld } from '../../../net/test/virtual/world.ts'
@@ -90,7 +98,7 @@ function registration(id: number, incarnation = `incarnation-${id}`): RequestOf<
     clusterId: 'cluster',
     incarnationId: Buffer.from(incarnation.padEnd(16).slice(0, 16)).toString('base64url') as Uuid,
     listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: portOf(id), securityProtocol: 0 }],
-    features: [],
+    features: registeredFeatures(NO_HOLD),
     rack: null,
     isMigratingZkBroker: false,
     logDirs: [],
@@ -170,6 +178,22 @@ describe('a controller that is not active', () => {
     quorum.depose()
     quorum.elect()
     expect(quorum.appended.length).toBe(1)
+  })
+
+  test('raises a lower stored level to 5 at once, whatever stopped brokers have registered', async () => {
+    quorum.elect()
+    await quorum.append([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: 4 })])
+    const old = [{ name: FEATURE_NAME, minSupportedVersion: 0, maxSupportedVersion: 4 }]
+    const register = (id: number, features: typeof old, incarnation?: string) =>
+      controller.request('BrokerRegistration', { ...registration(id, incarnation), features }, context)
+    await register(1, old)
+    await register(2, registeredFeatures(4))
+    expect(quorum.image.brokers.size).toBe(2)
+    quorum.depose()
+    quorum.elect()
+    expect(featureLevel(quorum.image)).toBe(5)
+    expect(await register(1, old, 'again')).toEqual({ errorCode: ErrorCode.UNSUPPORTED_VERSION })
+    expect(await register(2, registeredFeatures(4), 'again')).toEqual({ brokerEpoch: expect.any(Number) })
   })
 })
 
@@ -611,6 +635,23 @@ describe('leaders', () => {
     await createReplicated()
     await alter(1, 1)
     await controller.request('BrokerHeartbeat', { ...heartbeat(1), wantFence: true }, context)
+    const log = {
+      state: ReplicaLogState.intact,
+      startOffset: 0,
+      end: positionAt([], 0),
+      epochs: [],
+      owedEndOffset: -1,
+      isFlushed: true,
+    }
+    const { id: topicId } = quorum.image.topics.byName('t')!
+    const report = { topicId, partitionIndex: 0, leaderEpoch: partition().leaderEpoch, committed: null, log }
+    const { brokerId, brokerEpoch } = heartbeat(2)
+    await controller.request(
+      'AlterPartition',
+      { brokerId, brokerEpoch, topics: [], replicaLogs: [report] },
+      context,
+    )
+    await beatFor(UNCLEAN_ELECTION_WAIT_MS, 2)
     const topicPartitions = [{ topic: 't', partitions: [0] }]
     const request = { electionType: 1, topicPartitions, timeoutMs: 0 }
     expect(controller.uncleanElections).toBe(0)
@@ -619,7 +660,7 @@ describe('leaders', () => {
     expect(controller.uncleanElections).toBe(1)
     const errors = world.lines.filter(({ level }) => level === 'error')
     expect(errors.map(({ fields }) => fields)).toEqual([
-      { topic: 't', partition: 0, leader: 2, leaderEpoch: 2 },
+      { topic: 't', partition: 0, leader: 2, leaderEpoch: 2, logEndOffset: 0, lostOffsets: 0 },
     ])
   })
 })
@@ -651,7 +692,6 @@ describe('a change of ACLs', () => {
   beforeEach(async () => {
     quorum.elect()
     await join(1, CONTROLLER)
-    await quorum.append([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: 2 })])
     quorum.applies = false
   })
 

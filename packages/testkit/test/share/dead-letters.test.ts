@@ -64,15 +64,6 @@ describe('a dead letter', () => {
       expect(await rig.progress()).toEqual({ offset: 1, lag: 0, discarded: 1 })
       expect(rig.warnings).toContainEqual(containing('millrace dead-letters enable'))
     }))
-
-  it('needs feature level 5', () =>
-    withRig({ config: { 'feature.level.hold': 4 } }, async (rig) => {
-      await expect(rig.configure({ [TOPIC_KEY]: 'dlq.g' })).rejects.toThrow('millrace.version 5')
-      await expect(rig.admin.createTopics([{ name: 'dlq.g', configs: ENABLED }])).rejects.toThrow(
-        'millrace.version 5',
-      )
-      await rig.configure({ [TOPIC_KEY]: '', [COPY_KEY]: 'false' })
-    }))
 })
 
 describe('with a broken dead-letter topic', () => {

@@ -4,10 +4,7 @@
  */
 import { type Offset, type Uuid, ZERO_UUID } from '@millrace/base'
 import {
-  BACKUP_PINS_LEVEL,
   brokerConfigSources,
-  featureLevel,
-  formatLevelRequired,
   isInternalTopic,
   type MetadataImage,
   resolveTopicConfig,
@@ -156,8 +153,6 @@ export function validateRequest(
   }
   if (![null, 'keep', 'revert'].includes(newerWrites))
     fail(`Newer writes can be kept or reverted, but not '${newerWrites}'.`)
-  if (featureLevel(image) < BACKUP_PINS_LEVEL)
-    fail(formatLevelRequired('Restores of topics', BACKUP_PINS_LEVEL))
   if (image.remoteStore === null) fail('The cluster has no backups yet. See `millrace backup status`.')
 }
 

@@ -196,14 +196,13 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       )
       return null
     }
-    const { takesFlushReports, hasComparedDeleted, isTiered } = response
+    const { hasComparedDeleted, isTiered } = response
     return {
       kind: 'records',
       records,
       highWatermark,
       logStartOffset,
       droppedTombstonesEnd,
-      takesFlushReports,
       hasComparedDeleted,
       isTiered,
     }

@@ -27,9 +27,9 @@ describe('a flush report', () => {
       topics: [],
       flushReports: [{ topicId: TOPIC_ID, partition: 0, leaderEpoch: 3, fetchId, fetchOffset: 15 }],
     })
-    leader.asked[0]!.answer({ fetchId, takesFlushReports: true })
+    leader.asked[0]!.answer({ fetchId })
     await rig.world.settle()
-    expect(follower.answers).toMatchObject([[fetchId, { takesFlushReports: true }]])
+    expect(follower.answers).toMatchObject([[fetchId, { kind: 'records' }]])
   })
 
   it('becomes part of its fetch if that has not left yet', async () => {

@@ -211,7 +211,6 @@ describe('answers to followers', () => {
         highWatermark: 10,
         logStartOffset: 4,
         droppedTombstonesEnd: 0,
-        takesFlushReports: false,
         hasComparedDeleted: false,
         isTiered: false,
       },

@@ -263,7 +263,7 @@ export const backupMetrics = {
   ),
   failed: gauge(
     'millrace_backup_failed',
-    "1 if the cluster's last backup failed or is partial, or if its feature level is too low for backups. Otherwise 0.",
+    "1 if the cluster's last backup failed or is partial. Otherwise 0.",
   ),
   stalePartitions: gauge(
     'millrace_backup_stale_partitions',

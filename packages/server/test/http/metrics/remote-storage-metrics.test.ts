@@ -91,8 +91,3 @@ test('records that are only in the bucket count as lag, and a cluster without ba
   expect(await sample(ofOrders(remoteMetrics.bytes))).toBeGreaterThan(5000)
   for (const { name } of Object.values(backupMetrics)) expect(await sample(name)).toBeUndefined()
 })
-
-test('backups count as failed while the feature level is too low for them', async () => {
-  const { sample } = await start({ 'feature.level.hold': 2 })
-  expect(await sample(backupMetrics.failed.name)).toBe(1)
-})
