@@ -7,7 +7,7 @@
  * every package once, and a ratio is the median of the rounds' ratios. Exits with 1 if an import costs clearly more than the
  * baseline's. The first run packs the baseline in .cache, which takes minutes.
  *
- *   node --conditions=source test/bench/client-size.ts [--rounds 21] [--baseline 3463568b]
+ *   node --conditions=source test/bench/client-size.ts [--rounds 21] [--baseline COMMIT]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { cloneOf } from '../rig/installed-main.ts'
 import { pack, run } from '../rig/installed-packages.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import {
   bundleProgram,
   installProducers,
@@ -32,7 +33,10 @@ await producer.disconnect()`
 const CPU = 'CPU ms'
 
 const { values: flags } = scriptArguments(import.meta.filename, {
-  options: { rounds: { type: 'string', default: '21' }, baseline: { type: 'string', default: '3463568b' } },
+  options: {
+    rounds: { type: 'string', default: '21' },
+    baseline: { type: 'string', default: LAST_RELEASE.commit },
+  },
 })
 
 async function importCpuMs(folder: string, name: string): Promise<number> {

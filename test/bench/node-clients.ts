@@ -64,9 +64,7 @@ function nodeClient(client: string, commit?: string): Contender {
 
 function contenders(): Contender[] {
   const ofNode = Object.keys(CLIENTS).flatMap((client) =>
-    // Release 0.1.0 has no groups.
-    flags.baseline !== undefined &&
-    (flags.baseline.startsWith('89368c1') ? /millrace (?!group)/ : /millrace /).test(client)
+    flags.baseline !== undefined && client.includes('millrace ')
       ? [nodeClient(client), nodeClient(client, flags.baseline)]
       : [nodeClient(client)],
   )

@@ -4,9 +4,10 @@
  * faster than the registry. The first run installs the add-on and the commit into .cache.
  *
  *   node --conditions=source test/bench/schemas.ts [--rounds 5] [--records 300000] [--versions 10000,100000] [--only decoding|serdes|loading]
- *     [--commit 3463568b] [--serdes REGEX]
+ *     [--commit COMMIT] [--serdes REGEX]
  */
 import { availableParallelism } from 'node:os'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
 import { requireLinux } from '../rig/system.ts'
 import { measureDecoding } from './schemas/decoding.ts'
@@ -19,7 +20,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
     records: { type: 'string', default: '300000' },
     versions: { type: 'string', default: '10000,100000' },
     only: { type: 'string' },
-    commit: { type: 'string', default: '3463568b' },
+    commit: { type: 'string', default: LAST_RELEASE.commit },
     serdes: { type: 'string', default: '.' },
   },
 })

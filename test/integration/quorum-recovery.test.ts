@@ -4,13 +4,11 @@ import { join } from 'node:path'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
-import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
 import { PATIENT } from '../rig/patient-settings.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
 const PATIENCE = { timeout: WAIT_MS, interval: 100 }
-const released = installedMain('729e1df')
 const settings = { ...PATIENT, 'http.listeners': '' }
 
 async function write({ bootstrap }: Cluster, value: string) {
@@ -103,29 +101,6 @@ it('the last of three controllers and the last replica are enough', async () => 
   await expectWhole(cluster)
   await using admin = cluster.admin()
   await expect.poll(async () => (await admin.describeQuorum()).voters, PATIENCE).toHaveLength(3)
-})
-
-it('a cluster that a release founded is protected once its nodes are updated', async () => {
-  await using cluster = await Cluster.start({
-    main: released,
-    controllers: 1,
-    brokers: 2,
-    settings,
-  })
-  const controller = cluster.node(101)
-  await fill(cluster)
-  for (const node of cluster.nodes) {
-    await node.kill()
-    node.main = installedMain()
-  }
-  controller.wipe()
-  for (const node of cluster.nodes) await node.spawn()
-  await expect.poll(() => controller.alive, PATIENCE).toBe(false)
-  for (const broker of cluster.brokers) await broker.kill()
-  controller.wipe()
-  expect(await recover(controller, cluster.brokers, '--execute')).toContain('Start node 101')
-  await cluster.startAll()
-  await expectWhole(cluster)
 })
 
 it('an emptied controller that lists only itself is stopped by the leader of the others', async () => {

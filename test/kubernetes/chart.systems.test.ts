@@ -3,12 +3,11 @@
  * must hold after each. Choose steps with `-t`; MILLRACE_IMAGE names an image to use instead of building one.
  */
 import { describe, it } from 'vitest'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { IN_ORDER, useCluster } from './cluster-suite.ts'
 import { recoverOnlyController } from './lost-controller.ts'
 
-const RELEASED = '7b65888'
-
-const { installed, currentImage } = useCluster(RELEASED)
+const { installed, currentImage } = useCluster()
 
 // Both releases mostly wait for pods, so they run side by side.
 describe.concurrent('a release of this checkout', () => {
@@ -30,7 +29,7 @@ describe.concurrent('a release of this checkout', () => {
   it('applies a new admin-password, and refuses a new node-password', IN_ORDER, () => run('new passwords'))
 })
 
-describe.concurrent(`a release of ${RELEASED}`, () => {
+describe.concurrent(`a release of ${LAST_RELEASE.version}`, () => {
   const run = installed('released', 'released image')
   it('keeps two replicas in sync in an update and its rollback', IN_ORDER, async () => {
     await run('update')

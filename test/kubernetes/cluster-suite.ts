@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
 import { forkInKubernetes, type Kubernetes, openKubernetes } from '../rig/kubernetes.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import type { StepAnswer } from './step-runner.ts'
 import type { StepName } from './steps.ts'
 
@@ -18,11 +19,10 @@ interface ClusterSuite {
   readonly currentImage: () => string
 }
 
-/** @param released the commit of an earlier release */
-export function useCluster(released: string): ClusterSuite {
+export function useCluster(): ClusterSuite {
   let cluster: Kubernetes | string = 'the cluster did not start'
   beforeAll(async () => {
-    cluster = await openKubernetes(released)
+    cluster = await openKubernetes(LAST_RELEASE.commit)
     if (typeof cluster === 'string') console.warn(`NOT TESTED: the chart on Kubernetes: ${cluster}`)
   })
   afterAll(async () => {
@@ -41,7 +41,7 @@ export function useCluster(released: string): ClusterSuite {
           name,
           from === undefined ? current : earlier,
           current,
-          ...(from === 'released chart' ? [released] : []),
+          ...(from === 'released chart' ? [LAST_RELEASE.commit] : []),
         ]
       }),
   }

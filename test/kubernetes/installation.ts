@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { randomUUID, X509Certificate } from 'node:crypto'
 import { Admin, type PartitionDescription } from '@millrace/client'
 import type { Authority } from '../rig/certificates.ts'
-import { type ChartRelease, imageValue, type Pod } from '../rig/chart-release.ts'
+import { CHART, type ChartRelease, imageValue, type Pod } from '../rig/chart-release.ts'
 import { eventually } from '../rig/eventually.ts'
 import { BULK, Bulk } from './bulk.ts'
 import { type IsrChange, isrChanges } from './isr-changes.ts'
@@ -67,8 +67,9 @@ export class Installation {
       jobs: { image: this.images.current },
       // The current image must be safe by its probe and its preStop hook alone. The chart's pause would hide their faults.
       ...(this.images.first === this.images.current && { minReadySeconds: 0 }),
-      // The released image does not know the key.
-      schemaRegistry: { enabled: this.images.first === this.images.current },
+      // With a short grace period, only the chart's hook protects a rollout.
+      ...(this.release.chart !== CHART && { terminationGracePeriodSeconds: 120 }),
+      schemaRegistry: { enabled: true },
       tls: { existingSecret: 'tls' },
       auth: { existingSecret: 'auth' },
       topics: [ORDERS, BULK],

@@ -2,19 +2,18 @@
 import { OLDEST } from './oldest-version.ts'
 import { describe, expect, it } from 'vitest'
 import { inKubernetes } from '../rig/kubernetes.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { IN_ORDER, useCluster } from './cluster-suite.ts'
 import { syncLikeArgo } from './gitops.ts'
 
-const RELEASED = '3845457'
-
-const { installed, currentImage } = useCluster(RELEASED)
+const { installed, currentImage } = useCluster()
 
 it(`runs Kubernetes ${OLDEST}`, async () => {
   expect(await inKubernetes(['kubectl', 'get', 'nodes'])).toContain(OLDEST)
 })
 
 // The releases mostly wait for pods, so they run side by side.
-describe.concurrent(`a release of the chart of ${RELEASED}`, () => {
+describe.concurrent(`a release of the chart of ${LAST_RELEASE.version}`, () => {
   const run = installed('upgraded', 'released chart')
   it('is not upgraded while a pod is down', IN_ORDER, () => run('refused upgrade'))
   it('is upgraded with a pause between pods, and rotates its CA', IN_ORDER, async () => {

@@ -17,13 +17,16 @@ export const ROLLOUT_STEPS = {
 
 const PAUSE_SECONDS = 25
 
-/** The released chart's pods stop after two minutes whatever happens, so only the hook can protect them. */
+/** These pods stop after two minutes whatever happens, so only the hook can protect them. */
 function upgradeWithPodDown(on: Installation): Promise<string[]> {
   const { release } = on
   return on.change({ replaces: [0] }, async () => {
     const bringBack = await release.strand(0)
     release.chart = CHART
-    await assert.rejects(release.upgrade({}), /pre-upgrade hooks failed/)
+    await assert.rejects(
+      release.upgrade({ terminationGracePeriodSeconds: 86_400 }),
+      /pre-upgrade hooks failed/,
+    )
     assert.match(await release.kubectl('logs', 'job/millrace-scale'), /would leave two of them down/)
     await bringBack()
   })

@@ -98,7 +98,7 @@ function changeCertificate(on: Installation): Promise<string[]> {
 }
 
 async function update(on: Installation): Promise<string[]> {
-  // Without the hold, the level would rise above what the earlier release reads, and `rollback` would fail.
+  // Without the hold, the level could rise above what the last release reads, and `rollback` would fail.
   const config = { 'feature.level.hold': (await on.admin.describeFeatures())[0]!.level }
   const figures = await on.change({ replaces: CONTROLLERS }, () =>
     on.release.upgrade({ image: imageValue(on.images.current), config }),
@@ -107,8 +107,6 @@ async function update(on: Installation): Promise<string[]> {
 }
 
 async function rollback(on: Installation): Promise<string[]> {
-  // The earlier release must start with this key, which it does not know, in its metadata.
-  await on.admin.alterConfigs([{ type: 'broker', name: '2', set: { 'cordoned.log.dirs': '*' } }])
   const figures = await on.change({ replaces: CONTROLLERS }, () =>
     on.release.helm('rollback', 'millrace', '--wait', PATIENTLY),
   )

@@ -13,11 +13,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { accepts, root } from './broker-process.ts'
 import { freePort } from './free-port.ts'
-import { installedMain, isOfOtherCommit } from './installed-main.ts'
+import { installedMain } from './installed-main.ts'
 import type { Slowness } from './lane.ts'
 import { bequeath } from './last-will.ts'
 import { type Direction, NodeProxy, type Peer } from './node-proxy.ts'
-import { forEarlierRelease, PATIENT_CLIENT } from './patient-settings.ts'
+import { PATIENT_CLIENT } from './patient-settings.ts'
 import { FORCED_SHARDS } from './shard-settings.ts'
 import { SmallDisk } from './small-disk.ts'
 import { WAIT_MS } from './time-limits.ts'
@@ -151,8 +151,7 @@ export class ClusterNode {
   /** Spawns the process; it listens a little later. */
   async spawn(): Promise<void> {
     await this.proxy?.accept()
-    const args = isOfOtherCommit(this.main) ? forEarlierRelease(this.#args) : this.#args
-    const child = spawn(process.execPath, [this.main, ...args, ...this.moreArgs], {
+    const child = spawn(process.execPath, [this.main, ...this.#args, ...this.moreArgs], {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
       env: { ...process.env, ...this.#environment() },

@@ -25,10 +25,6 @@ export function installedMain(commit?: string): string {
   return main
 }
 
-export function isOfOtherCommit(main: string): boolean {
-  return main.startsWith(CLONES)
-}
-
 /** @returns the folder of this checkout, or of another commit's clone, with its packages compiled */
 export function compiledCheckout(commit?: string): string {
   const checkout = commit === undefined ? root : cloneOf(commit)
@@ -48,12 +44,10 @@ function install(checkout: string): string {
   const installed = join(checkout, '.cache/installed')
   buildOnce(installed, checkout, () => {
     compile(checkout)
-    // The oldest commits don't know the flag, which only saves time.
-    const flags =
-      checkout === root || readFileSync(join(checkout, 'scripts/bundle.ts'), 'utf8').includes('--program')
-        ? ['--program']
-        : []
-    execFileSync(join(checkout, 'scripts/stage'), [installed, ...flags], { cwd: checkout, stdio: 'inherit' })
+    execFileSync(join(checkout, 'scripts/stage'), [installed, '--program'], {
+      cwd: checkout,
+      stdio: 'inherit',
+    })
     symlinkSync(join(checkout, 'packages/cli/node_modules'), join(installed, 'packages/cli/node_modules'))
   })
   return join(installed, 'packages/cli/dist/main.js')

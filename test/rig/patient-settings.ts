@@ -24,9 +24,3 @@ export const PATIENT = { ...PATIENT_WITH_BROKERS, 'controller.quorum.fetch.timeo
 
 /** Options of our clients. A single request keeps its limit, so that a client still leaves a node that is cut off. */
 export const PATIENT_CLIENT = { noBrokerTimeoutMs: WAIT_MS, apiTimeoutMs: WAIT_MS } as const
-
-/** Leaves out each `--set` of a key above that an earlier release would reject as unknown. */
-export function forEarlierRelease(args: readonly string[]): string[] {
-  const isUnknown = (arg = ''): boolean => /^(broker\.fault\.timeout|clock\.max\.skew)\.ms=/.test(arg)
-  return args.filter((arg, at) => !isUnknown(arg) && !isUnknown(args[at + 1]))
-}

@@ -56,6 +56,10 @@ export class RecordStream implements AsyncDisposable {
     return new RecordStream(bootstrap, topic)
   }
 
+  get acknowledged(): number {
+    return this.#acknowledged
+  }
+
   /** Resolves when so many more records are acknowledged. */
   nextAcknowledged(count: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()

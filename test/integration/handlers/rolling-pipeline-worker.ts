@@ -1,8 +1,8 @@
 /**
- * A worker of pipeline-upgrade.test.ts, with a chain of two pipelines and an aggregate. It uses only the API of 0.5.0.
- * Arguments: the bootstrap addresses, the file of the package `millrace` to import, and the pipelines' options as JSON.
+ * A worker of pipeline-upgrade.systems.test.ts, with a chain of two pipelines and an aggregate.
+ * Arguments: the bootstrap addresses, and the file of the package `millrace` to import.
  */
-const [bootstrap, library, options] = process.argv.slice(2)
+const [bootstrap, library] = process.argv.slice(2)
 const { Consumer, json, store, stream, string, topic } = await import(library)
 
 const [orders, payments, prices, balances] = ['orders', 'payments', 'prices', 'balances'].map((name) =>
@@ -10,7 +10,6 @@ const [orders, payments, prices, balances] = ['orders', 'payments', 'prices', 'b
 )
 const balance = store('balance', json())
 const counting = { initial: () => 0, add: (count) => count + 1 }
-const settings = JSON.parse(options)
 
 const billing = stream(orders)
   .filter(({ value }) => value.customer !== 'clock')
@@ -36,8 +35,8 @@ const visits = stream(balances)
 
 const consumers = ['billing', 'visits', 'counts'].map((group) => new Consumer({ bootstrap, group }))
 const runs = [
-  consumers[0].pipeline(billing, { ...settings, idleMs: Infinity }),
-  consumers[1].pipeline(visits, settings),
+  consumers[0].pipeline(billing, { idleMs: Infinity }),
+  consumers[1].pipeline(visits),
   consumers[2].aggregate(orders, {
     by: ({ value }) => value.customer,
     window: { sizeMs: 25_000 },

@@ -1,5 +1,5 @@
 /**
- * A worker of work-upgrade.test.ts, which prints each attempt. Every job fails twice.
+ * A worker of work-upgrade.systems.test.ts, which prints each attempt. Every job fails twice.
  * Arguments: the bootstrap addresses, the file of the package `millrace` to import, and the worker's name.
  */
 const [bootstrap, library, name] = process.argv.slice(2)

@@ -1,4 +1,4 @@
-/** Workers of 0.5.0 and of this checkout share a queue, in a rolling deploy and in its rollback. */
+/** Workers of the last release and of this checkout share a queue, in a rolling deploy and in its rollback. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -7,12 +7,13 @@ import { Producer } from '@millrace/producer-client'
 import { expect, it, onTestFinished } from 'vitest'
 import { startCluster } from '../../packages/testkit/src/index.ts'
 import { cloneOf, installedMain } from '../rig/installed-main.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
 const LIBRARY = 'packages/cli/dist/index.js'
 // Bundling compiles the release under a lock, which other test files share.
-installedMain('3463568')
-const [OLD, NEW] = [join(cloneOf('3463568'), LIBRARY), join(import.meta.dirname, '../..', LIBRARY)]
+installedMain(LAST_RELEASE.commit)
+const [OLD, NEW] = [join(cloneOf(LAST_RELEASE.commit), LIBRARY), join(import.meta.dirname, '../..', LIBRARY)]
 const PATIENCE = { timeout: WAIT_MS, interval: 50 }
 
 it('every attempt of every job runs once, whichever release has stored or scheduled it', async () => {

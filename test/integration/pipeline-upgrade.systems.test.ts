@@ -1,4 +1,4 @@
-/** Workers of 0.5.0 and of this checkout share stateful groups, in a rolling deploy and in its rollback. */
+/** Workers of the last release and of this checkout share stateful groups, in a rolling deploy and in its rollback. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -6,12 +6,13 @@ import { Producer } from '@millrace/producer-client'
 import { expect, it, onTestFinished } from 'vitest'
 import { startCluster } from '../../packages/testkit/src/index.ts'
 import { cloneOf, installedMain } from '../rig/installed-main.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 
 const LIBRARY = 'packages/cli/dist/index.js'
 // Bundling compiles the release under a lock, which other test files share.
-installedMain('3463568')
-const [OLD, NEW] = [join(cloneOf('3463568'), LIBRARY), join(import.meta.dirname, '../..', LIBRARY)]
+installedMain(LAST_RELEASE.commit)
+const [OLD, NEW] = [join(cloneOf(LAST_RELEASE.commit), LIBRARY), join(import.meta.dirname, '../..', LIBRARY)]
 const CUSTOMERS = ['ada', 'bob', 'cy', 'dee']
 const PHASE_ORDERS = 40
 const ORDER_INTERVAL_MS = 500
@@ -33,9 +34,9 @@ it('results are exact, whichever release has buffered, repartitioned or aggregat
     const records = await cluster.waitForRecords(topic, count, { timeoutMs: WAIT_MS })
     return records.map(({ key, value }) => [key, JSON.parse(value)])
   }
-  const start = async (library, options = {}) => {
+  const start = async (library) => {
     const worker = join(import.meta.dirname, 'handlers/rolling-pipeline-worker.ts')
-    const args = [worker, cluster.bootstrap, library, JSON.stringify(options)]
+    const args = [worker, cluster.bootstrap, library]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
     onTestFinished(() => void child.kill('SIGKILL'))
     const closed = once(child, 'close')
@@ -87,7 +88,7 @@ it('results are exact, whichever release has buffered, repartitioned or aggregat
   await stopNew()
   await addOrders()
   await stopRolledBack()
-  await start(NEW, { packRecords: true })
+  await start(NEW)
   await addOrders()
   for (const topic of ['prices', 'payments', 'orders']) await send(topic, clockRecords(startMs + HOUR_MS))
 

@@ -1,6 +1,6 @@
 /**
- * Only a secured cluster stores who owns groups, transactional ids, topics and configs. The last release must read past those
- * owners in a rolling upgrade and after its rollback, and so must Kafka's tools.
+ * Only a secured cluster stores who owns groups, transactional ids, topics and configs. Both releases must read those owners in
+ * a rolling upgrade and after its rollback, and Kafka's tools must read past them.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,11 +13,12 @@ import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { freePort } from '../rig/free-port.ts'
 import { kafkaTool, prepareKafkaTools } from '../rig/group-member.ts'
 import { installedMain } from '../rig/installed-main.ts'
+import { LAST_RELEASE } from '../rig/last-release.ts'
 import { PATIENT, PATIENT_CLIENT } from '../rig/patient-settings.ts'
 import { WAIT_MS } from '../rig/time-limits.ts'
 import { runTool } from '../rig/tool.ts'
 
-const [RELEASED, CURRENT] = [installedMain('3463568'), installedMain()]
+const [RELEASED, CURRENT] = [installedMain(LAST_RELEASE.commit), installedMain()]
 const PATIENCE = { timeout: WAIT_MS, interval: 100 }
 const PASSWORD = 'the same for all'
 const INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state', '_schemas']
@@ -40,7 +41,6 @@ const SETTINGS = {
   'transaction.state.log.num.partitions': 1,
   'group.initial.rebalance.delay.ms': 0,
   'metadata.log.max.record.bytes.between.snapshots': 2048,
-  'feature.level.hold': 4,
 }
 const OWN_NAMES = { resourceName: 'blog', patternType: 'prefixed' } as const
 const BLOGGER_ACLS = aclsOf('blogger', {
@@ -132,12 +132,11 @@ it("a tenant's state survives a rolling upgrade, its rollback and a second upgra
   await admin.setScramUsers([{ name: 'blogger', password: PASSWORD }])
   await admin.createAcls(BLOGGER_ACLS)
   await admin.createTopics([{ name: 'blog', partitions: 1, replicationFactor: 2 }])
-  const written: string[] = []
   const names: string[] = []
   const write = async (): Promise<void> => {
-    const name = `blog-${written.length}`
+    const name = `blog-${names.length}`
     await createState(name, addresses)
-    for (const list of [written, names]) list.push(name)
+    names.push(name)
   }
   const notInSync = async (): Promise<string[]> =>
     (await admin.describeTopics(['blog', ...INTERNAL_TOPICS]))
@@ -158,16 +157,9 @@ it("a tenant's state survives a rolling upgrade, its rollback and a second upgra
   await write()
   await moveTo(CURRENT)
   await moveTo(RELEASED)
-  // The last release deletes these without their owners' records, which the next upgrade finds.
-  const [deleted] = names.splice(3, 1) as [string]
-  await admin.deleteGroups([deleted])
-  await admin.alterConfigs([{ type: 'group', name: deleted, remove: Object.keys(RESET) }])
-  await admin.deleteTopics([deleted])
   await moveTo(CURRENT)
-  await createState(deleted, addresses)
-  await expectState(admin, [...names, deleted])
 
-  const expected = [...written, deleted].flatMap((name) => [name, name])
+  const expected = names.flatMap((name) => [name, name])
   const values: string[] = []
   await using consumer = new Consumer({ ...optionsOf('blogger', addresses), group: 'blog-reader' })
   for await (const { value } of consumer.subscribe('blog'))
