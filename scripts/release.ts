@@ -2,11 +2,12 @@
  * Builds the packages of the tagged commit, and publishes them to an npm registry. After a failure, run it again with the
  * same options: it skips what the registry already has.
  *
- *   pnpm release --dry-run          checks, builds, and prints what it would publish
- *   pnpm release                    publishes to npm's configured registry
- *   pnpm release --registry URL     publishes to this registry, whatever npm's configuration says
- *   pnpm release --repository URL   the source repository's web address, for the manifests; GitHub Actions supplies it
- *   pnpm release --provenance       with npm's provenance statements, which only a CI service can sign
+ *   pnpm release --dry-run              checks, builds, and prints what it would publish
+ *   pnpm release                        publishes to npm's configured registry
+ *   pnpm release --registry URL         publishes to this registry, whatever npm's configuration says
+ *   pnpm release --repository URL       the source repository's web address, for the manifests; GitHub Actions supplies it
+ *   pnpm release --trusted-publishing   authenticates as the GitHub Actions job, by OIDC
+ *   pnpm release --provenance           with npm's provenance statements, which only a CI service can sign
  */
 import { spawnSync } from 'node:child_process'
 import { globSync, rmSync } from 'node:fs'
@@ -24,6 +25,7 @@ const { values } = scriptArguments(import.meta.filename, {
     'dry-run': { type: 'boolean', default: false },
     registry: { type: 'string' },
     repository: { type: 'string' },
+    'trusted-publishing': { type: 'boolean', default: false },
     provenance: { type: 'boolean', default: false },
   },
 })
@@ -57,7 +59,10 @@ function build(): Tarball[] {
 }
 
 function release(): void {
-  const registry = new NpmRegistry(values.registry ?? configuredRegistry(), { provenance: values.provenance })
+  const registry = new NpmRegistry(values.registry ?? configuredRegistry(), {
+    provenance: values.provenance,
+    trustedPublishing: values['trusted-publishing'],
+  })
   console.log(`${isDryRun ? 'Dry run of release' : 'Release'} ${VERSION} to ${registry.url}`)
   console.log(`Repository in the manifests: ${repository ?? 'none'}`)
   const problems = [...checkoutProblems(VERSION, readCheckout(root)), ...registry.authenticationProblems()]

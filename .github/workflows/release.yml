@@ -1,4 +1,5 @@
-# Publishes the packages of a version tag, with npm provenance. CONTRIBUTING.md says what the repository needs for that.
+# Publishes the packages of a version tag, as their trusted publisher. Each package's settings on npm name this file and
+# its environment, so don't rename either. CONTRIBUTING.md has the setup.
 name: Release
 
 on:
@@ -12,7 +13,7 @@ concurrency:
   group: release
 
 jobs:
-  # Tests run in a job of their own, which can neither read the token nor sign.
+  # Tests run in a job of their own, which can neither publish nor sign.
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 45
@@ -35,7 +36,7 @@ jobs:
     environment: npm
     permissions:
       contents: read
-      id-token: write # signs the provenance statements
+      id-token: write # authenticates to npm, and signs the provenance statements
     steps:
       - uses: actions/checkout@v6
         with:
@@ -44,11 +45,4 @@ jobs:
         with:
           node-version: 24
       - run: npx -y pnpm@12.21.0 install --frozen-lockfile
-
-      - name: Let npm read its token from the environment
-        run: |
-          registry=$(npm config get registry)
-          echo "${registry#*:}:_authToken=\${NPM_TOKEN}" >> ~/.npmrc
-      - run: npx -y pnpm@12.21.0 release --provenance
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - run: npx -y pnpm@12.21.0 release --trusted-publishing --provenance

@@ -22,7 +22,7 @@ it("platforms.yml runs each of the README's commands", () => {
   for (const command of commands) expect(read('platforms.yml')).toContain(`run: ${command.trim()}\n`)
 })
 
-it('release.yml publishes with provenance after its check, and only that job can sign', () => {
+it('release.yml publishes without a secret after its check, and only that job gets an OIDC token', () => {
   const { permissions, jobs } = parse(read('release.yml'))
   expect([permissions, jobs.check.permissions, jobs.publish.permissions]).toEqual([
     {},
@@ -30,5 +30,6 @@ it('release.yml publishes with provenance after its check, and only that job can
     { contents: 'read', 'id-token': 'write' },
   ])
   expect(jobs.publish.needs).toBe('check')
-  expect(jobs.publish.steps.at(-1).run).toMatch(/ release --provenance$/)
+  expect(jobs.publish.steps.at(-1).run).toMatch(/ release --trusted-publishing --provenance$/)
+  expect(read('release.yml')).not.toContain('secrets.')
 })

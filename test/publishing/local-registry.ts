@@ -84,7 +84,7 @@ export class LocalRegistry implements AsyncDisposable {
   npmVariables(user: User | 'anonymous', ...lines: string[]): Record<string, string> {
     const home = mkdtempSync(join(this.#directory, 'npm-'))
     const token =
-      user === 'anonymous' ? [] : [`${this.url.slice('http:'.length)}:_authToken=${this.#tokens.get(user)}`]
+      user === 'anonymous' ? [] : [`${this.url.slice('http:'.length)}:_authToken=${this.tokenOf(user)}`]
     writeFileSync(join(home, 'npmrc'), [`registry=${this.url}`, ...token, ...lines].join('\n'))
     return {
       npm_config_userconfig: join(home, 'npmrc'),
@@ -93,6 +93,10 @@ export class LocalRegistry implements AsyncDisposable {
       npm_config_registry: this.url,
       npm_config_update_notifier: 'false',
     }
+  }
+
+  tokenOf(user: User): string {
+    return this.#tokens.get(user)!
   }
 
   /** @returns undefined if the registry has no version of the package */

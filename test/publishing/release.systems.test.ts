@@ -1,17 +1,21 @@
 /** `pnpm release` in a clone, from its first rejection to an application that installs the packages by name. In order. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { VERSION } from '../../packages/base/src/version.ts'
 import workspace from '../../package.json' with { type: 'json' }
 import { manifestOf, publishedName } from '../../scripts/bundling/packages.ts'
+import { README_PROGRAM } from '../integration/installation-page.ts'
 import { root } from '../rig/broker-process.ts'
 import { commitWorkingTree } from '../rig/commit-working-tree.ts'
 import { DEV_OFFSETS, freePort } from '../rig/free-port.ts'
 import { npmEnv, run } from '../rig/installed-packages.ts'
+import { NPM_12, pathWithNpm } from '../rig/npm-versions.ts'
+import { TEST_MS } from '../rig/time-limits.ts'
+import { guard, ONE_TIME_PASSWORD } from './guarded-registry.ts'
 import { LocalRegistry } from './local-registry.ts'
 
 const PNPM = ['-y', workspace.packageManager]
@@ -20,6 +24,8 @@ const NAMES = globSync('packages/*/', { cwd: root })
   .map((directory) => manifestOf(join(root, directory)))
   .filter((manifest) => manifest.private !== true)
   .map(publishedName)
+const REPOSITORY = 'https://git.example/acme/millrace'
+const PATH_WITH_NPM_12 = pathWithNpm(NPM_12)
 const work = mkdtempSync(join(tmpdir(), 'millrace-release-'))
 const clone = join(work, 'clone')
 const tag = (...flags: string[]) => run('git', ['tag', ...flags, `v${VERSION}`], { cwd: clone })
@@ -37,12 +43,21 @@ afterAll(async () => {
   rmSync(work, { recursive: true, force: true })
 })
 
-/** Runs the command with the variables that GitHub Actions sets. */
-async function release(user, ...flags: string[]): Promise<{ code: number; output: string }> {
-  const github = { GITHUB_SERVER_URL: 'https://git.example', GITHUB_REPOSITORY: 'acme/millrace' }
+/** @param npmrc more lines for the user's npmrc */
+function releaseEnv(user, ...npmrc: string[]): NodeJS.ProcessEnv {
   // The machine's cache already has pnpm.
   const cache = { npm_config_cache: npmEnv['npm_config_cache'] }
-  const env = { ...npmEnv, ...registry.npmVariables(user), ...cache, ...github }
+  return { ...npmEnv, ...registry.npmVariables(user, ...npmrc), ...cache, PATH: PATH_WITH_NPM_12 }
+}
+
+/** Runs the command with the repository that GitHub Actions names. */
+async function release(
+  user,
+  flags: string[] = [],
+  variables = {},
+): Promise<{ code: number; output: string }> {
+  const github = { GITHUB_SERVER_URL: 'https://git.example', GITHUB_REPOSITORY: 'acme/millrace' }
+  const env = { ...releaseEnv(user), ...github, ...variables }
   const args = [...PNPM, 'release', '--registry', registry.url, ...flags]
   // A failure's error has the exit code and the output.
   const { code = 0, stdout, stderr } = await run('npx', args, { cwd: clone, env }).catch((error) => error)
@@ -77,14 +92,29 @@ it('reports a dirty tree, a missing tag and missing authentication together, bef
 })
 
 it('a dry run lists every package, and publishes none', async () => {
-  const { code, output } = await release('owner', '--dry-run')
+  const { code, output } = await release('owner', ['--dry-run'])
   expect(code, output).toBe(0)
   expect(output.match(/(?<=would publish +)\S+(?=@)/g)?.toSorted()).toEqual(NAMES.toSorted())
   expect(await publishedNames()).toEqual([])
 })
 
-it('a release publishes every package', async () => {
-  const { code, output } = await release('owner')
+it('a release in a terminal asks for the one-time password, and publishes every package', async () => {
+  await using guarded = await guard(registry, [])
+  const command = `npx ${PNPM.join(' ')} release --registry ${guarded.url} --repository ${REPOSITORY}`
+  const env = releaseEnv('anonymous', guarded.login)
+  const terminal = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
+    cwd: clone,
+    env,
+  })
+  const closed = once(terminal, 'close')
+  let output = ''
+  terminal.stdout.on('data', (text: Buffer) => (output += text.toString()))
+  await expect
+    .poll(() => output.includes('OTP:') || terminal.exitCode !== null, { timeout: TEST_MS })
+    .toBe(true)
+  expect(terminal.exitCode, output).toBeNull()
+  terminal.stdin.write(`${ONE_TIME_PASSWORD}\r`)
+  const [code] = await closed
   expect(code, output).toBe(0)
   expect(output).toContain(`Published ${NAMES.length} of ${NAMES.length} packages`)
   expect(await publishedNames()).toEqual(NAMES)
@@ -94,7 +124,7 @@ it('every manifest names the repository, as provenance requires', async () => {
   for (const name of NAMES) {
     const directory = `packages/${name === 'millrace' ? 'cli' : name.split('/')[1]}`
     expect(Object.values((await registry.packument(name))!.versions), name).toMatchObject([
-      { repository: { type: 'git', url: 'git+https://git.example/acme/millrace.git', directory } },
+      { repository: { type: 'git', url: `git+${REPOSITORY}.git`, directory } },
     ])
   }
 })
@@ -127,9 +157,8 @@ it('`npx millrace dev` starts a cluster that stores a record', async () => {
 
 it("the README's program runs after `npm install`, and the installed addons match a rebuild", async () => {
   const user = newUser()
-  await run('npm', ['install', '--prefix', '.', 'millrace', '@millrace/testkit'], user)
-  const [, program] = /^```ts\n(.*?)^```$/ms.exec(readFileSync(join(root, 'README.md'), 'utf8'))!
-  writeFileSync(join(user.cwd, 'readme.mts'), program)
+  await run('npm', ['install', '--prefix', '.', 'millrace'], user)
+  writeFileSync(join(user.cwd, 'readme.mts'), README_PROGRAM)
   expect((await run(process.execPath, ['readme.mts'], user)).stdout).toBe('ada 1200\n')
 
   const { stdout } = await run(join(root, 'scripts/native'), ['--check', join(user.cwd, 'node_modules')])
@@ -150,9 +179,10 @@ it('all packages install together, and the one for kafkajs satisfies a peer depe
   expect((await run(process.execPath, ['--print', script], user)).stdout).toBe('@millrace/kafkajs function\n')
 })
 
-it('a second run builds the same bytes despite stale compiler output, and so has nothing to publish', async () => {
+it('a workflow without a token then builds the same bytes despite stale compiler output, and publishes nothing', async () => {
   writeFileSync(join(clone, 'packages/base/dist/deleted.d.ts'), 'export {}')
-  const { code, output } = await release('owner')
+  await using guarded = await guard(registry, [])
+  const { code, output } = await release('anonymous', ['--trusted-publishing'], guarded.jobVariables)
   expect(code, output).toBe(0)
   expect(output).toContain(`Published 0 of ${NAMES.length} packages`)
 })
