@@ -1,121 +1,31 @@
-/** Every way to get Millrace into an application: package managers, git, bundlers, Jest, an older Node. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
+/** Ways to get Millrace into an application: a tarball, git, bundlers, Jest, an older Node. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Producer, string, topic } from '@millrace/producer-client'
 import { startCluster } from '@millrace/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { accepts, BrokerProcess } from '../rig/broker-process.ts'
-import { commitWorkingTree } from '../rig/commit-working-tree.ts'
-import { freePort } from '../rig/free-port.ts'
-import {
-  compile,
-  install,
-  LIKE_NPM,
-  type Manager,
-  managers,
-  npmEnv,
-  pack,
-  run,
-} from '../rig/installed-packages.ts'
+import { BrokerProcess } from '../rig/broker-process.ts'
+import { install, LIKE_NPM, pack, run } from '../rig/installed-packages.ts'
 import { QUICK_COORDINATORS } from '../rig/quick-coordinators.ts'
-import { TEST_MS, WAIT_MS } from '../rig/time-limits.ts'
+import { WAIT_MS } from '../rig/time-limits.ts'
+import { InstallationPage, PNPM, README_PROGRAM, runProgram, SOURCES } from './installation-page.ts'
 
 /** Pinned versions of third-party tools, and the oldest Node that has zstd. */
 const TOOLS = ['esbuild@0.28.2', 'webpack@5.114.1', 'jest@30.5.2']
 const ZSTD_NODE = '22.15.0'
 const ALL = 'none gzip snappy lz4 zstd OFFSET_OUT_OF_RANGE'
 
-let work: string
 const tarballs = pack()
+const work = mkdtempSync(join(tmpdir(), 'millrace-install-'))
+const page = new InstallationPage(work)
 
 const tarball = (name: string): string => `file:${tarballs.get(name)}`
 
-beforeAll(() => {
-  work = mkdtempSync(join(tmpdir(), 'millrace-install-'))
-})
-
 afterAll(() => rmSync(work, { recursive: true, force: true }))
 
-/** A typed program that starts a cluster in itself, produces and consumes. */
-async function runTyped(folder: string): Promise<string> {
-  await compile(folder, 'embedded.ts')
-  const { stdout } = await run(process.execPath, ['embedded.js'], { cwd: folder })
-  return stdout
-}
-
-let repository: string | undefined
-const gitUrl = (): string => `git+file://${(repository ??= commitWorkingTree(join(work, 'clone')))}`
-
-const applications = new Map<string, Promise<string>>()
-
-/** Installs `millrace` once for all tests. @returns the application's directory */
-function application(manager: Manager, from: 'tarball' | 'git'): Promise<string> {
-  const folder = join(work, `${from}-${manager}`)
-  const create = async (): Promise<string> => {
-    const what =
-      from === 'git' ? [gitUrl()] : [tarball('millrace'), `kafkajs@${tarball('@millrace/kafkajs')}`]
-    expect(await install(folder, manager, what)).toHaveProperty('millrace')
-    return folder
-  }
-  if (!applications.has(folder)) applications.set(folder, create())
-  return applications.get(folder)!
-}
-
-describe.each(managers)('one command of %s installs the tarballs', (manager) => {
-  it('a typed program runs', async () => {
-    expect(await runTyped(await application(manager, 'tarball'))).toBe('SFO BOS 13 0 CONFIG\n')
-  })
-
-  it('kafkajs keeps its node_modules directory', async () => {
-    const cwd = await application(manager, 'tarball')
-    const { stdout } = await run(process.execPath, ['-p', "require('kafkajs').Kafka.name"], { cwd })
-    // The class of the hook files, which has the name of kafkajs's own.
-    expect(stdout).toBe('Client\n')
-  })
-})
-
-it.each(['tarball', 'git'] as const)('no dependency has an install script: %s', async (from) => {
-  const lock = readFileSync(join(await application('npm', from), 'package-lock.json'), 'utf8')
-  expect(lock).not.toContain('hasInstallScript')
-})
-
-describe('from git, without a build', () => {
-  it.each(['npm', 'pnpm'] as const)(
-    'a typed program and the schema registry run with %s',
-    async (manager) => {
-      const cwd = await application(manager, 'git')
-      expect(await runTyped(cwd)).toBe('SFO BOS 13 0 CONFIG\n')
-      const { stdout } = await run(process.execPath, ['schema-libraries.cjs', 'import', 'millrace'], { cwd })
-      expect(stdout).toBe('idle:\nused: @bufbuild ajv protobufjs\n')
-    },
-  )
-
-  it('npx starts a broker, which serves a client that has msgpackr', async () => {
-    const port = await freePort()
-    const args = ['-y', gitUrl(), 'broker', '--listen', `127.0.0.1:${port}`, '--data', join(work, 'npx-data')]
-    const npx = spawn('npx', args, {
-      cwd: work,
-      env: npmEnv,
-      stdio: ['ignore', 'ignore', 'inherit'],
-      detached: true,
-    })
-    try {
-      await expect.poll(() => accepts(port), { timeout: TEST_MS }).toBe(true)
-      const bootstrap = `127.0.0.1:${port}`
-      await using producer = new Producer({ bootstrap, wire: 'native', deliveryTimeoutMs: WAIT_MS })
-      expect(await producer.send(topic('flights', { value: string() }), { value: 'BOS' })).toMatchObject({
-        offset: 0,
-      })
-    } finally {
-      const exit = once(npx, 'exit')
-      // npx puts a process between itself and the broker; the group has them all.
-      process.kill(-npx.pid!, 'SIGTERM')
-      await exit
-    }
-  })
+// install.systems.test.ts has the other package managers.
+it.each(SOURCES)("the README's program compiles and runs after an install from %s", async (from) => {
+  expect(await runProgram(await page.application(PNPM, from), README_PROGRAM)).toBe('ada 1200\n')
 })
 
 describe('with other tools', () => {
@@ -143,9 +53,7 @@ describe('with other tools', () => {
   })
 
   it('OpenTelemetry is installed only on request, and then traces, also in a bundle', async () => {
-    expect(readdirSync(join(await application('npm', 'tarball'), 'node_modules'))).not.toContain(
-      '@opentelemetry',
-    )
+    expect(readdirSync(join(folder, 'node_modules'))).not.toContain('@opentelemetry')
     const cwd = join(work, 'traced')
     await install(cwd, 'pnpm', [
       tarball('millrace'),
@@ -240,8 +148,8 @@ describe('on another Node', () => {
     expect(stdout).toBe(`flights ${ZSTD_NODE}\n`)
   })
 
-  it.each(['tarball', 'git'] as const)('one line says which is needed: %s', async (from) => {
-    const folder = await application('npm', from)
+  it.each(SOURCES)('one line says which is needed, after an install from %s', async (from) => {
+    const folder = await page.application(PNPM, from)
     writeFileSync(
       join(folder, 'old.cjs'),
       "Object.defineProperty(process.versions, 'node', { value: '20.15.0' }); delete process.getBuiltinModule",
@@ -255,6 +163,9 @@ describe('on another Node', () => {
     const message = 'millrace needs Node 22.15 or a newer 22, or 24.0 or newer; this is 20.15.0'
     expect(await failure(['--input-type=module', '--eval', "import 'millrace'"])).toContain(message)
     expect(await failure(['--eval', "require('millrace')"])).toContain(message)
-    expect(await failure(['node_modules/.bin/millrace', '--help'])).toContain(message)
+    // pnpm puts a shell script into node_modules/.bin.
+    const installed = join(folder, 'node_modules/millrace')
+    const { bin } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
+    expect(await failure([join(installed, bin.millrace), '--help'])).toContain(message)
   })
 })

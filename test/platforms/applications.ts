@@ -17,7 +17,7 @@ export class Applications {
   readonly #packages: readonly string[]
   readonly #installed = new Set<string>()
 
-  /** @param packages tarballs or URLs */
+  /** @param packages tarballs or URLs, and flags */
   constructor(parent: string, packages: readonly string[]) {
     this.#parent = parent
     this.#packages = packages

@@ -50,7 +50,7 @@ describe('the smoke test passes', () => {
 
   it('installed from git, on wine', async () => {
     const url = `git+file://${commitWorkingTree(join(work, 'repository'))}`
-    const fromGit = new Applications(join(work, 'from-git'), [url])
+    const fromGit = new Applications(join(work, 'from-git'), [url, '--allow-git=root'])
     expect(await linesOf('smoke.ts', 'wine', fromGit)).toContain(`passed: ${onWine}`)
   })
 })

@@ -95,7 +95,7 @@ it('an ES module bundle by esbuild runs all schema formats, without node_modules
 
 describe('an install from git of the last commit', () => {
   const directory = join(work, 'git')
-  beforeAll(() => installWithPrograms(directory, [`git+${pathToFileURL(root).href}`]))
+  beforeAll(() => installWithPrograms(directory, [`git+${pathToFileURL(root).href}`, '--allow-git=root']))
 
   it.each([
     ['oldest-node', []],

@@ -32,11 +32,9 @@ export const npmEnv = {
 const MANAGERS = {
   npm: ['npm', 'install'],
   pnpm: ['npx', '-y', 'pnpm@12.21.0', 'add'],
-  yarn: ['npx', '-y', 'yarn@1.22.22', 'add'],
 } as const
 
-export type Manager = keyof typeof MANAGERS
-export const managers = Object.keys(MANAGERS) as Manager[]
+type Manager = keyof typeof MANAGERS
 
 /**
  * Packs if the sources have changed. All tests share the tarballs, and only read them.
@@ -73,6 +71,13 @@ export async function add(folder: string, manager: Manager, what: readonly strin
   await run(command, [...args, ...what], { cwd: folder, env: npmEnv })
 }
 
+/** Creates a project that has the sources of applications, and no dependencies. */
+export function createApplication(folder: string): void {
+  mkdirSync(folder, { recursive: true })
+  cpSync(join(root, 'test/integration/packed-app'), folder, { recursive: true })
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module", "private": true }')
+}
+
 /**
  * Runs one command in a folder that has nothing but the sources of applications.
  * @param what tarballs or URLs, and flags
@@ -83,9 +88,7 @@ export async function install(
   manager: Manager,
   what: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
-  mkdirSync(folder, { recursive: true })
-  cpSync(join(root, 'test/integration/packed-app'), folder, { recursive: true })
-  writeFileSync(join(folder, 'package.json'), '{ "type": "module", "private": true }')
+  createApplication(folder)
   await add(folder, manager, what)
   const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
     dependencies: Record<string, string>
