@@ -12,7 +12,7 @@
  *   with --transactions, --state, …    that workload instead of the default one (with --seed, --seeds or --minutes)
  *   with --all                         every workload in turn (with --seeds or --minutes)
  *   with --consumer-protocol           only fresh seeds with groups of KIP-848 (with --minutes; they are the seeds from 3000000000 on)
- *   with --shards N                    gives every broker N shard threads, in all modes but --replay; --shards=-N: up to N, changing at random
+ *   with --shards N                    gives every broker N shard threads, in all modes but --replay
  *   with --workers N (2)               worker processes for many runs
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
@@ -61,7 +61,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
   },
 })
 const workers = countOf('--workers', values.workers)
-const shards = values.shards === undefined ? undefined : shardCountOf(values.shards)
+const shards = values.shards === undefined ? undefined : countOf('--shards', values.shards)
 
 process.exitCode = (await main()) ? 0 : 1
 
@@ -193,8 +193,4 @@ function report(outcomes: readonly Outcome[]): boolean {
 function freshSeed(): number {
   if (values['consumer-protocol']) return PROTOCOL_SEEDS_FROM + Math.floor(Math.random() * PROTOCOL_SEEDS)
   return Math.floor(Math.random() * SEED_LIMIT)
-}
-
-function shardCountOf(text: string): number {
-  return text.startsWith('-') ? -countOf('--shards', text.slice(1)) : countOf('--shards', text)
 }

@@ -4,8 +4,6 @@ import { WORKLOAD_NAMES, WORKLOADS } from '../../test/sim/workloads.ts'
 import { regressions } from './report.ts'
 import { pinnedRun, type Run, seedRuns } from './run.ts'
 
-const SHARD_COUNTS = [7, -7]
-
 export async function scriptedIds(): Promise<string[]> {
   const { scriptedScenarios } = await import('../../test/sim/scripted/scenarios.ts')
   return scriptedScenarios.map(({ id }) => id)
@@ -27,9 +25,6 @@ export function checkedRuns(shards?: number): Run[] {
     const { known, checked, checkedWithShards = [] } = WORKLOADS[name]
     const pinned = pins.flatMap((run) => (run.type === 'seed' && run.workload === name ? [run.seed] : []))
     const others = new Set([...checked, ...pinned]).difference(new Set(known))
-    return [
-      ...seedRuns(name, [...others], shards),
-      ...SHARD_COUNTS.flatMap((count) => seedRuns(name, checkedWithShards, count)),
-    ]
+    return [...seedRuns(name, [...others], shards), ...seedRuns(name, checkedWithShards, 7)]
   })
 }

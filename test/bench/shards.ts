@@ -13,7 +13,7 @@
  *
  * Each part has its own clusters and default systems. A system is Millrace's settings, such as `shards=7+replica.linger.ms=8` or
  * `shards=1@COMMIT`, or `kafka`. In `light`, it may be `bare-node`: only the sockets, writes and flushes. `--baseline` adds
- * `shards=1@COMMIT` to `speed`. `shards.max=7` gives the defaults of a machine with eight cores.
+ * `shards=1@COMMIT` to `speed`.
  *
  * A cluster repeats the load until it stops improving, but starts no round after `--warm-up-seconds` (Kafka: four times as long).
  * Clusters keep running while they wait for their turn, because pausing them would expire their sessions. Their CPU is no part of
@@ -76,7 +76,7 @@ const PARTS = new Map<string, Part>(
     },
     light: {
       title: `Light loads with one reader, ${REPLICATED}`,
-      systems: ['shards=1', 'shards.max=7', 'shards=7', 'kafka', 'bare-node'],
+      systems: ['shards=1', 'shards=7', 'kafka', 'bare-node'],
       compared: ['cores', 'memory MB'],
       run: lightLoad,
     },

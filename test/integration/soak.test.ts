@@ -4,12 +4,12 @@ import { basename } from 'node:path'
 import { expect, it } from 'vitest'
 import { SoakRun } from '../rig/soak-run.ts'
 
-it('a soak moves partitions under load, and after Ctrl-C gives a partial verdict and leaves nothing behind', async () => {
+it('a soak runs its load, and after Ctrl-C gives a partial verdict and leaves nothing behind', async () => {
   await using soak = new SoakRun()
-  await expect.poll(() => soak.output).toMatch(/of 60 min .* [1-9]\d* topics, .* [1-9]\d* moves/)
+  await expect.poll(() => soak.output).toMatch(/of 60 min .* [1-9]\d* topics/)
   soak.child.kill('SIGINT')
   expect(await soak.exitCode, soak.output).toBe(0)
-  for (const figure of ['records read', 'partition moves', 'scale-ups', 'classic groups', 'share groups'])
+  for (const figure of ['records read', 'classic groups', 'share groups'])
     expect(soak.output).toMatch(new RegExp(`^${figure} +[1-9]`, 'm'))
   expect(soak.output).toMatch(/^live heap \(MiB\)( +[1-9][\d.]+ → [1-9][\d.]+){3}$/m)
   expect(soak.output).toMatch(/^PARTIAL[^]*too short to judge growth/m)

@@ -93,22 +93,17 @@ export const SETTINGS = {
   ...TRANSACTION_SETTINGS,
 }
 
-/** @param topics the names that the scenario has taken; it adds to them later */
-type Connect = (topics: readonly string[]) => Promise<RawConnection>
+type Connect = () => Promise<RawConnection>
 
 let names = 0
 async function observe(scenario: Scenario, connect: Connect): Promise<unknown> {
-  const taken: string[] = []
   const connections: RawConnection[] = []
   const open = async (): Promise<RawConnection> => {
-    const connection = await connect(taken)
+    const connection = await connect()
     connections.push(connection)
     return connection
   }
-  const topicName = (hint: string): string => {
-    taken.push(`${hint}-${++names}`)
-    return taken.at(-1)!
-  }
+  const topicName = (hint: string): string => `${hint}-${++names}`
   const world: World = { connection: await open(), open, topicName }
   try {
     return plain(await scenario.run(world))

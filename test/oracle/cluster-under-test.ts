@@ -29,8 +29,6 @@ export interface ClusterProcesses extends AsyncDisposable {
   pid(broker: number): number
   kill(broker: number): Promise<void>
   spawn(broker: number): Promise<void>
-  /** Gets each new connection, with the names that its scenario has taken. The scenario adds to them later. */
-  onConnected?(connection: RawConnection, broker: number, topics: readonly string[]): void
 }
 
 export class ClusterUnderTest implements AsyncDisposable {
@@ -94,11 +92,7 @@ export class ClusterUnderTest implements AsyncDisposable {
 
   #world(): ClusterWorld {
     const worlds = new Map<number, World>()
-    const taken: string[] = []
-    const topicName = (hint: string): string => {
-      taken.push(`${hint}-${++this.#names}`)
-      return taken.at(-1)!
-    }
+    const topicName = (hint: string): string => `${hint}-${++this.#names}`
     // A getter of this cluster, not of the object: scenarios read it in later phases.
     const live = (): readonly number[] => this.#live
     return {
@@ -110,7 +104,7 @@ export class ClusterUnderTest implements AsyncDisposable {
       at: async (broker) => {
         const known = worlds.get(broker)
         if (known !== undefined && !known.connection.closed) return known
-        const open = (): Promise<RawConnection> => this.#open(broker, taken)
+        const open = (): Promise<RawConnection> => this.#open(broker)
         const world: World = { connection: await open(), open, topicName }
         worlds.set(broker, world)
         return world
@@ -118,10 +112,9 @@ export class ClusterUnderTest implements AsyncDisposable {
     }
   }
 
-  async #open(broker: number, topics: readonly string[]): Promise<RawConnection> {
+  async #open(broker: number): Promise<RawConnection> {
     const connection = await RawConnection.open(this.#processes.port(broker), 'kafka')
     this.#connections.add(connection)
-    this.#processes.onConnected?.(connection, broker, topics)
     return connection
   }
 

@@ -1,6 +1,6 @@
-/** Settings for brokers with a fixed number of shards. */
+/** Settings for brokers with a chosen number of shards. */
 
-/** All that a server with eight cores has. */
+/** So many that most requests are forwarded. */
 export const SEVEN_SHARDS = { shards: 7 } as const
 
 const forced = process.env['TEST_SHARDS'] ?? ''

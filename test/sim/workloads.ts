@@ -13,7 +13,7 @@ export interface Workload {
   readonly known: readonly number[]
   /** `--check` runs these, and the seeds that planted bugs are pinned to. */
   readonly checked: readonly number[]
-  /** `--check` also runs these with seven shards, and with up to seven. */
+  /** `--check` also runs these with seven shards. */
   readonly checkedWithShards?: readonly number[]
   load(): Promise<ScenarioRunner | PlanRunner>
 }

@@ -7,7 +7,7 @@ import { root } from './sources.ts'
 
 const LIMIT = /\b(max|limit|bytes|size|slots|rate|threads)\b/
 const DURATION = /\.(ms|seconds|minutes)$/
-/** A duration that ends some state, and so could start again with a move. */
+/** A duration that ends some state. */
 const EXPIRY = /\b(expiration|expired|retention|session|lock|lag)\b/
 /** Such a duration only bounds what a client may ask for. */
 const BOUND = /\.(min|max)\.(session|record)\./

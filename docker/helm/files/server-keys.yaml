@@ -221,15 +221,12 @@ codec.threads: {"type":"int","min":0,"max":1024,"valid":"0 … 1024"}
 num.recovery.threads.per.data.dir: {"type":"int","min":0,"max":1024,"valid":"0 … 1024"}
 codec.inline.max.bytes: {"type":"int","min":0,"max":2147483647,"unit":"bytes","valid":"0 … 2147483647"}
 buffer.pool.max.bytes: {"type":"long","min":1048576,"unit":"bytes","valid":"≥ 1048576"}
-max.connections.scope: {"type":"enum","values":["shard","broker"],"valid":"one of shard, broker"}
 max.incremental.fetch.session.cache.slots: {"type":"int","min":0,"max":2147483647,"valid":"0 … 2147483647"}
 group.share.max.share.sessions: {"type":"int","min":1,"max":2147483647,"valid":"1 … 2147483647"}
 log.flush.journal.bytes: {"type":"int","min":0,"max":1073741824,"unit":"bytes","valid":"0 … 1073741824"}
 log.flush.journal.min.partitions: {"type":"int","min":1,"max":2147483647,"valid":"1 … 2147483647"}
 replica.linger.ms: {"type":"int","min":-1,"max":100,"unit":"ms","valid":"-1 … 100"}
 replica.page.cache.bytes: {"type":"long","min":-1,"unit":"bytes","valid":"≥ -1"}
-shards.scale.up.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
-shards.scale.down.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shard.restart.backoff.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shard.restart.backoff.max.ms: {"type":"long","min":1,"max":86400000,"unit":"ms","valid":"1 … 86400000"}
 shutdown.drain.timeout.ms: {"type":"long","min":0,"max":2147483647,"unit":"ms","valid":"0 … 2147483647"}

@@ -11,6 +11,7 @@ export interface BackupContext {
   readonly env: Env
   readonly config: {
     readonly nodeId: NodeId
+    readonly shards: number
     readonly remote: ConfigOf<typeof remoteArea>
     readonly staticEntries: ReadonlyMap<string, string>
     readonly transactions: { readonly coordinator: { readonly maxTimeoutMs: number } }
@@ -18,8 +19,6 @@ export interface BackupContext {
   readonly start: { readonly shard: number }
   readonly cluster: {
     readonly image: MetadataImage
-    /** By shard number; 0 for a shard that doesn't run, and empty if only one does. */
-    readonly ports: { readonly shardPorts: readonly number[] }
   }
   /** A slot holds a `Partition` if the partition is on this shard. */
   readonly topics: { byId(id: Uuid): { readonly slots: readonly unknown[] } | undefined }
@@ -46,7 +45,6 @@ export interface BackupHost {
   }
   /** Delays the markers of this shard's transaction coordinators. */
   readonly markerHold: {
-    readonly isActive: boolean
     /** @returns the paused coordinators' partitions, and the partitions that still lack an earlier marker */
     begin(
       id: string,

@@ -127,11 +127,6 @@ export interface Clock {
   /** How long this thread has waited for events so far. Absent where work takes no time, as in a simulation. */
   idleMs?(): number
   /**
-   * The CPU time that this thread has used so far. Only the clock of a shard's thread has this method.
-   * @unpublished
-   */
-  threadCpuMs?(): number
-  /**
    * Set once a simulation's `fastForward` has moved this clock. Its jumps stand for time in which everything was running.
    * @unpublished
    */

@@ -33,13 +33,6 @@ export class PrincipalMap<Value extends { readonly principal: string }> {
     if (keys.size === 0) this.#keysByPrincipal.delete(value.principal)
   }
 
-  /** Removes and returns the entries whose keys end with `suffix`. */
-  takeAll(suffix: string): [string, Value][] {
-    const taken = [...this.#entries].filter(([key]) => key.endsWith(suffix))
-    for (const [key] of taken) this.delete(key)
-    return taken
-  }
-
   /** The oldest entry if it has expired, and otherwise the oldest of the principal that holds the most. The map must not be empty. */
   evictionCandidate(isExpired: (value: Value) => boolean): [string, Value] {
     const oldest = this.#entries.entries().next().value!

@@ -35,8 +35,6 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
   readonly security?: NodeSecurity
   /** Worker threads that own sockets and partitions; 0 runs one shard on the calling thread. */
   readonly shards: number
-  /** Whether `shards` is only a maximum, and the broker uses as many as its load and memory need. Default: false. */
-  readonly scalesShards?: boolean
   /** `shard.heap.max.bytes`. If omitted, groups and producers don't share a memory budget. */
   readonly shardHeapBytes?: number
   /** The heap at which a shard's thread is ended. Default: `shardHeapBytes`, or else 512 MiB. */

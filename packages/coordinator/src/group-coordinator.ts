@@ -7,7 +7,6 @@
  */
 import { assert, type Offset, type PrincipalUsage } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import type { CarriedGroups } from './carried-groups.ts'
 import { restoreGroup } from './classic/rebalance.ts'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
 import type { CoordinatorEffect } from './effect.ts'
@@ -33,8 +32,6 @@ export interface GroupCoordinatorOptions {
   readonly budget?: ShardBudget
   /** Cluster-wide settings. By default, all types of group are allowed and no group has its own config. */
   readonly cluster?: GroupCluster
-  /** From the coordinator that had this log, in this leader epoch, on another thread. */
-  readonly carried?: CarriedGroups | undefined
 }
 
 function defaultCluster({ share }: GroupCoordinatorConfig): GroupCluster {
@@ -81,8 +78,6 @@ export class GroupCoordinator {
   #config: GroupCoordinatorConfig
   #topics: TopicsView
   #loadedState: LoadedState | null = null
-  /** Kept only until the log is loaded. */
-  #carried: CarriedGroups | undefined
   #hasResigned = false
   /** The writes of the append in flight, in record order. */
   #writes: readonly PendingWrite[] = []
@@ -95,12 +90,10 @@ export class GroupCoordinator {
     topics,
     budget = NO_BUDGET,
     cluster = defaultCluster(config),
-    carried,
   }: GroupCoordinatorOptions) {
     this.#host = { budget, cluster }
     this.#config = config
     this.#topics = topics
-    this.#carried = carried
   }
 
   /** Estimated memory of groups, members and offsets. */
@@ -126,17 +119,6 @@ export class GroupCoordinator {
   /** A new classic group is not in the log until its first assignment. */
   hasGroup(groupId: string): boolean {
     return this.store.get(groupId) !== undefined || this.live?.getClassic(groupId) !== undefined
-  }
-
-  /** Call this only while no request is pending. @returns null until the log is loaded */
-  carry(): CarriedGroups | null {
-    if (this.#loadedState === null) return null
-    const { live, expiry } = this.#loadedState
-    return {
-      live: live.carry(),
-      expiryCheckMonoMs: expiry.carry(),
-      topicDeletions: this.#deletedTopics.carry(),
-    }
   }
 
   step(now: ClockReading, event: CoordinatorEvent): readonly CoordinatorEffect[] {
@@ -205,24 +187,13 @@ export class GroupCoordinator {
     for (const group of this.store.groups()) {
       if (group.consumer !== null) live.refreshConsumerGroup(group.groupId, sessionStartMonoMs)
       else if (group.share !== null) live.refreshShareGroup(group.groupId, sessionStartMonoMs)
-      else if (this.#carried !== undefined) continue
       else if (isRestored) live.loadClassicGroup(group, sessionStartMonoMs)
       else restoreGroup(live, group, turn)
     }
     this.#loadedState = { live, expiry: new OffsetExpiry(live, monoMs) }
-    this.#maybeResume(this.#loadedState, monoMs)
     if (!isRestored) return
     this.#restoredOffsets.rewind(this.#topics, turn)
     expireMembers(live, this.#topics, turn)
-  }
-
-  #maybeResume({ live, expiry }: LoadedState, nowMonoMs: number): void {
-    const carried = this.#carried
-    if (carried === undefined) return
-    this.#carried = undefined
-    live.resume(carried.live, nowMonoMs)
-    expiry.resume(carried.expiryCheckMonoMs)
-    this.#deletedTopics.resume(carried.topicDeletions, nowMonoMs)
   }
 
   #onTimer(turn: CoordinatorStep): void {

@@ -21,10 +21,6 @@ export class GroupDeadlineQueue {
     return this.#heap.first?.dueMs ?? null
   }
 
-  carry(): Map<string, number> {
-    return new Map([...this.#byGroup].map(([groupId, { dueMs }]) => [groupId, dueMs]))
-  }
-
   /** Schedules a check of the group, unless an earlier one is scheduled already. */
   add(groupId: string, atMonoMs: number): void {
     const scheduled = this.#byGroup.get(groupId)

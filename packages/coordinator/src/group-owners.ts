@@ -74,14 +74,6 @@ export class GroupOwners {
     this.#onChanged(groupId, account)
   }
 
-  /** The owners that the log doesn't have, by group id. */
-  carry(): Map<string, string> {
-    const owners = new Map<string, string>()
-    for (const [groupId, { owner, loggedOwner }] of this.#accounts)
-      if (owner !== loggedOwner) owners.set(groupId, owner)
-    return owners
-  }
-
   /** @returns when to call `maybeWrite` */
   scheduleWrite(nowMonoMs: number): number {
     if (!this.hasUnwritten) this.#nextWriteMonoMs = Infinity

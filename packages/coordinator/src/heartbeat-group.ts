@@ -9,9 +9,8 @@ import {
   RECONNECT_GRACE_MS_MIN,
   type Session,
 } from './connections.ts'
-import { AssignmentDebouncer, type DebounceTimes } from './consumer/assignment-debouncer.ts'
+import { AssignmentDebouncer } from './consumer/assignment-debouncer.ts'
 import { heartbeatIntervalMs } from './consumer/heartbeat-interval.ts'
-import type { MemberTarget } from './consumer/partitions.ts'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
 import { ENTRY_BYTES } from './entry-bytes.ts'
 import type { GroupDeadlineQueue } from './group-deadline-queue.ts'
@@ -47,15 +46,6 @@ export interface MemberSession extends Session {
   permittedFor: { readonly matches: readonly string[]; readonly accessKey: string } | null
 }
 
-export interface CarriedSessions {
-  readonly sessions: readonly MemberSession[]
-  readonly stateSinceMonoMs: number
-  readonly disconnectedAtMonoMs: number
-  readonly debounce: DebounceTimes
-  /** Set for a share group, whose target assignment is not in the log. */
-  readonly target?: { readonly epoch: number; readonly members: Map<string, MemberTarget> }
-}
-
 export interface SharedState {
   readonly config: GroupCoordinatorConfig
   readonly cluster: GroupCluster
@@ -88,27 +78,6 @@ export abstract class HeartbeatGroup {
   /** Rough size in memory, without the stored group. `LiveGroups` keeps the sum of all groups. */
   get bytes(): number {
     return this.members.size * SESSION_BYTES
-  }
-
-  carry(): CarriedSessions {
-    return {
-      // `permittedFor` refers to a cache that stays behind.
-      sessions: [...this.members.values()].map((session) => ({ ...session, permittedFor: null })),
-      stateSinceMonoMs: this.stateSinceMonoMs,
-      disconnectedAtMonoMs: this.#disconnectedAtMonoMs,
-      debounce: this.debouncer.carry(),
-    }
-  }
-
-  /** Replaces the fresh sessions of a group that was just loaded. */
-  resume(carried: CarriedSessions): void {
-    this.stateSinceMonoMs = carried.stateSinceMonoMs
-    this.#disconnectedAtMonoMs = carried.disconnectedAtMonoMs
-    this.debouncer.resume(carried.debounce)
-    for (const former of carried.sessions) {
-      const session = this.members.get(former.memberId)
-      if (session !== undefined) this.shared.connections.add(Object.assign(session, former))
-    }
   }
 
   protected sessionTimeoutOf(_memberId: string): number {

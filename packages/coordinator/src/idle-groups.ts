@@ -5,14 +5,9 @@
  */
 const IDLE_MS_MAX = 3_600_000
 
-export interface IdleTimes {
-  readonly sinceMonoMs: number
-  readonly lastActivity: Map<string, number>
-}
-
 export class IdleGroups {
-  #lastActivity = new Map<string, number>()
-  #sinceMonoMs: number
+  readonly #lastActivity = new Map<string, number>()
+  readonly #sinceMonoMs: number
 
   /** @param sinceMonoMs start of tracking; earlier activity is unknown */
   constructor(sinceMonoMs: number) {
@@ -21,15 +16,6 @@ export class IdleGroups {
 
   get size(): number {
     return this.#lastActivity.size
-  }
-
-  carry(): IdleTimes {
-    return { sinceMonoMs: this.#sinceMonoMs, lastActivity: this.#lastActivity }
-  }
-
-  resume({ sinceMonoMs, lastActivity }: IdleTimes): void {
-    this.#sinceMonoMs = sinceMonoMs
-    this.#lastActivity = lastActivity
   }
 
   /** Resets the group's idle time. Called when the group commits offsets or loses its last member. */

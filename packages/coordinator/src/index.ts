@@ -1,4 +1,3 @@
-export type { CarriedGroups } from './carried-groups.ts'
 export type { CoordinatorEffect, CoreEffect, DroppedDeadLettersTask, EndOffsetsTask } from './effect.ts'
 export { GroupCoordinator } from './group-coordinator.ts'
 export type {
@@ -27,7 +26,7 @@ export type {
   PartitionProducer,
   StrandedProducer,
 } from './transactions/stranded-producers.ts'
-export { type CarriedTransactions, TransactionCoordinator } from './transactions/transaction-coordinator.ts'
+export { TransactionCoordinator } from './transactions/transaction-coordinator.ts'
 export {
   isOpen as isTransactionOpen,
   STATUS_NAMES as TRANSACTION_STATUS_NAMES,

@@ -6,7 +6,6 @@
  */
 import { getOrInsert, PrincipalUsage } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import type { CarriedLiveGroups } from './carried-groups.ts'
 import { Connections, type ConnectedMember, type Session } from './connections.ts'
 import { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
@@ -88,36 +87,6 @@ export class LiveGroups {
     const group =
       this.#consumerGroups.get(groupId) ?? this.#shareGroups.get(groupId) ?? this.#classicGroups.get(groupId)
     return group?.members.size === 0 ? undefined : group
-  }
-
-  /** Call this only while no JoinGroup or SyncGroup is parked, because requests can't move. */
-  carry(): CarriedLiveGroups {
-    const heartbeatGroups = [...this.#consumerGroups.values(), ...this.#shareGroups.values()]
-    return {
-      classicGroups: [...this.#classicGroups.values()].map((group) => Object.assign({}, group)),
-      heartbeatGroups: new Map(heartbeatGroups.map((group) => [group.groupId, group.carry()])),
-      deadlines: this.deadlines.carry(),
-      idle: this.idle.carry(),
-      owners: this.store.owners.carry(),
-    }
-  }
-
-  /**
-   * Call this once the consumer-protocol groups and share groups are loaded. Classic groups must not be loaded: during a
-   * rebalance, the log still has the members and the generation from before it.
-   */
-  resume(carried: CarriedLiveGroups, nowMonoMs: number): void {
-    for (const { members, pendingMembers, ...fields } of carried.classicGroups) {
-      const group = this.getOrCreateClassic(fields.groupId)
-      for (const member of members.values()) this.addMember(group, member)
-      for (const pending of pendingMembers.values()) this.addPendingMember(group, pending, nowMonoMs)
-      Object.assign(group, fields)
-    }
-    for (const [groupId, sessions] of carried.heartbeatGroups)
-      (this.#consumerGroups.get(groupId) ?? this.#shareGroups.get(groupId))?.resume(sessions)
-    for (const [groupId, atMonoMs] of carried.deadlines) this.deadlines.add(groupId, atMonoMs)
-    this.idle.resume(carried.idle)
-    for (const [groupId, owner] of carried.owners) this.store.owners.setOwner(groupId, owner)
   }
 
   // Groups of the consumer protocol

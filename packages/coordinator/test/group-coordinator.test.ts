@@ -31,28 +31,6 @@ describe('while the log is loaded', () => {
   })
 })
 
-describe('a move between shards', () => {
-  it('restarts no session, and brings back no member that a rebalance has yet to remove from the log', () => {
-    const driver = new GroupDriver()
-    const { memberIds, generationId } = stableGroup(driver, 2)
-    const memberId = memberIds[0]!
-    driver.advance(29_000)
-    heartbeat(driver, memberId, generationId)
-    expect(driver.move()).toBe(true)
-    driver.advance(999)
-    expect(describeGroup(driver).members).toHaveLength(2)
-    driver.advance(1)
-    driver.move()
-    expect(describeGroup(driver)).toMatchObject({ groupState: 'PreparingRebalance', members: [{ memberId }] })
-    join(driver, { memberId })
-    driver.move()
-    expect(describeGroup(driver).groupState).toBe('CompletingRebalance')
-    sync(driver, memberId, generationId + 1, { [memberId]: 'all' })
-    driver.failOver()
-    expect(describeGroup(driver)).toMatchObject({ groupState: 'Stable', members: [{ memberId }] })
-  })
-})
-
 describe('a new leader', () => {
   it('knows members, assignments and generations, and gives each a whole session', () => {
     const driver = new GroupDriver()

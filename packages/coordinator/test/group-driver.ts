@@ -15,7 +15,6 @@ import {
   type RequestInputOf,
   type ResponseOf,
 } from '@millrace/protocol'
-import type { CarriedGroups } from '../src/carried-groups.ts'
 import { groupCoordinatorArea, type GroupCoordinatorConfig } from '../src/coordinator-config.ts'
 import type { EndOffsetsTask } from '../src/effect.ts'
 import type { CoordinatorEvent, LoadedMarker, LoadedRecord } from '../src/event.ts'
@@ -168,7 +167,7 @@ export class GroupDriver {
     this.load()
   }
 
-  #newCore(carried?: CarriedGroups): GroupCoordinator {
+  #newCore(): GroupCoordinator {
     const cluster = {
       consumerGroupsRefusal: () => null,
       groupConfig: () => ({}),
@@ -184,7 +183,7 @@ export class GroupDriver {
       onRejected: (owner) => void this.rejected.add(owner),
     }
     this.tasks = []
-    return new GroupCoordinator({ config: this.config, topics: this.topics, budget, cluster, carried })
+    return new GroupCoordinator({ config: this.config, topics: this.topics, budget, cluster })
   }
 
   get now() {
@@ -389,17 +388,6 @@ export class GroupDriver {
       meanwhile()
     }
     this.step({ kind: 'loaded', records: [], isLast: true, isRestored: this.isRestored })
-  }
-
-  /** The partition moves to another shard, which only happens while no request is pending. @returns whether it has moved */
-  move(): boolean {
-    if (this.#sent.size > 0 || this.hasAskedForReload) return false
-    const carried = structuredClone(this.core.carry()!)
-    this.step({ kind: 'resign' })
-    this.core = this.#newCore(carried)
-    this.timerAtMonoMs = null
-    this.load([...this.log])
-    return true
   }
 
   /** Another leader takes over. @param records what compaction left of the log */

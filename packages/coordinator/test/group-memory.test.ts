@@ -3,7 +3,7 @@ import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { Member } from './consumer/consumers.ts'
 import { GroupDriver, topicsNamed } from './group-driver.ts'
-import { commit, join, joinWithId, sync, txnCommit } from './members.ts'
+import { commit, join, sync, txnCommit } from './members.ts'
 import { checkCore } from './random/check-core.ts'
 import { acknowledgedBatches, alter, changeTopics, read, Worker, write } from './share/workers.ts'
 
@@ -145,22 +145,19 @@ function expectOthersToWork(driver: GroupDriver): void {
 }
 
 describe.each(['partition', 'shard'] as const)("a principal that fills the %s's memory", (limit) => {
-  it.each(Object.keys(FILLS))(
-    'with %s stops nobody else, even if it goes on after a failover and a move',
-    (name) => {
-      const driver = limitedDriver(limit)
-      openShop(driver)
-      driver.principal = BLOG
-      for (const interrupt of [() => driver.failOver(), () => expect(driver.move()).toBe(true), () => {}]) {
-        FILLS[name]!(driver)
-        expect([...driver.rejected]).toEqual([BLOG])
-        driver.advance(0)
-        interrupt()
-      }
-      expect(driver.core.bytes).toBeLessThan(1.41 * LIMIT_BYTES)
-      expectOthersToWork(driver)
-    },
-  )
+  it.each(Object.keys(FILLS))('with %s stops nobody else, even if it goes on after a failover', (name) => {
+    const driver = limitedDriver(limit)
+    openShop(driver)
+    driver.principal = BLOG
+    for (const interrupt of [() => driver.failOver(), () => {}]) {
+      FILLS[name]!(driver)
+      expect([...driver.rejected]).toEqual([BLOG])
+      driver.advance(0)
+      interrupt()
+    }
+    expect(driver.core.bytes).toBeLessThan(1.41 * LIMIT_BYTES)
+    expectOthersToWork(driver)
+  })
 
   it('far beyond the limit, while it is alone, leaves the whole reserve to those who come later', () => {
     const driver = limitedDriver(limit)
@@ -221,13 +218,6 @@ describe("a group's owner", () => {
     const { stateEpoch } = read(driver)
     const state = { stateEpoch, sequence: 1, startOffset: 0, stateBatches: acknowledgedBatches(1, 500) }
     expect(as(driver, 'User:node', () => expect(write(driver, state)).toBe(0))).toBe(SHOP)
-  })
-
-  it('moves to another shard before it is written', () => {
-    const driver = Object.assign(new GroupDriver(), { principal: SHOP })
-    joinWithId(driver)
-    driver.move()
-    expect([driver.core.usage.heldBy(SHOP), ownerRecords(driver)]).toEqual([driver.core.bytes, []])
   })
 
   it('is written again if the write is rejected', () => {

@@ -7,13 +7,13 @@ export const serverLimitsArea = configArea(
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections of each shard, or with `max.connections.scope=broker` of the whole broker. A connection beyond the limit is closed at its first request. Other brokers are not counted, and principals with few connections have a reserve beyond the limit.',
+      text: 'The maximum number of client connections of a node. Unless it is set, a broker accepts the default for each shard, or for each 512 MiB of heap if that is more. A connection beyond the limit is closed at its first request. Other brokers are not counted, and principals with few connections have a reserve beyond the limit.',
     }),
     'max.connections.per.ip': intKey({
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections from one address, in the same scope as `max.connections`.',
+      text: 'The maximum number of client connections that a node accepts from one address. Its default grows like that of `max.connections`.',
     }),
     'connections.max.idle.ms': longKey({
       default: 600_000,

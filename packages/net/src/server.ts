@@ -66,8 +66,7 @@ export class Server {
   readonly #env: ServerOptions['env']
   readonly #host: ConnectionHost<ServerConnection>
   readonly #authenticated: boolean
-  /** The listeners, with their ports. */
-  readonly #closers = new Map<Closer, number>()
+  readonly #closers = new Set<Closer>()
   readonly #connections = new Map<ServerConnection, QuotaSlot | null>()
   /** Unauthenticated connections. They have no slot in the quota, so they can't displace other connections. */
   readonly #awaitingAuth = new PendingConnections<ServerConnection>()
@@ -132,27 +131,15 @@ export class Server {
   listen(options: ListenerOptions): Promise<Endpoint> {
     const { promise, resolve, reject } = Promise.withResolvers<Endpoint>()
     const closer = this.#env.net.listen(this.listenOptions(options), {
-      onReady: (endpoint) => {
-        if (this.#closers.has(closer)) this.#closers.set(closer, endpoint.port)
-        resolve(endpoint)
-      },
+      onReady: resolve,
       onError: (error) => {
         this.#closers.delete(closer)
         reject(error)
       },
       onConnection: (conn) => this.serve(conn, options.name, options.security),
     })
-    this.#closers.set(closer, options.port)
+    this.#closers.add(closer)
     return promise
-  }
-
-  /** Accepts no more connections on this port. Those that are open stay. */
-  stopListening(port: number): void {
-    for (const [closer, bound] of this.#closers) {
-      if (bound !== port) continue
-      this.#closers.delete(closer)
-      closer.close()
-    }
   }
 
   /** The options for `Net.listen`, including the listener's TLS. */
@@ -187,9 +174,7 @@ export class Server {
   async close(deadlineMs: number): Promise<void> {
     this.#closing = true
     const { clock, timers } = this.#env
-    const portsFree = [...this.#closers.keys()].map(
-      (closer) => new Promise<void>((done) => closer.close(done)),
-    )
+    const portsFree = [...this.#closers].map((closer) => new Promise<void>((done) => closer.close(done)))
     this.#closers.clear()
     if (this.#connections.size === 0 && this.#sweepTimer !== null) timers.cancel(this.#sweepTimer)
     const startedAtMs = clock.monoMs()

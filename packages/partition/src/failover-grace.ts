@@ -23,27 +23,15 @@ const FORMER_LEADER_MS = 5000
 /** How long a leader counts as new. Clients may wait this long (default `request.timeout.ms`) for the old leader. */
 const NEW_LEADER_MS = 30_000
 
-/** Times are on the monotonic clock. */
-export interface GraceHistory {
-  rejectedAtMs: number
-  lastErrorCode: number
-  /** The time at which a new producer was last rejected for lack of memory. */
-  noRoomAtMs: number
-  isLeader: boolean
-  ledSinceMs: number
-  ledUntilMs: number
-}
-
 export class FailoverGrace {
   readonly #clock: Clock
-  #history: GraceHistory = {
-    rejectedAtMs: -Infinity,
-    lastErrorCode: ErrorCode.NONE,
-    noRoomAtMs: -Infinity,
-    isLeader: false,
-    ledSinceMs: -Infinity,
-    ledUntilMs: -Infinity,
-  }
+  #rejectedAtMs = -Infinity
+  #lastErrorCode: number = ErrorCode.NONE
+  /** The time at which a new producer was last rejected for lack of memory. */
+  #noRoomAtMs = -Infinity
+  #isLeader = false
+  #ledSinceMs = -Infinity
+  #ledUntilMs = -Infinity
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -54,38 +42,29 @@ export class FailoverGrace {
    * leader. They come from clients with stale metadata, not from clients that learned of an election before this broker did.
    */
   get hasLedRecently(): boolean {
-    return this.#clock.monoMs() - this.#history.ledUntilMs <= FORMER_LEADER_MS
+    return this.#clock.monoMs() - this.#ledUntilMs <= FORMER_LEADER_MS
   }
 
   /** Whether producers may still have batches in flight that they sent before this replica led. */
   get isNewLeader(): boolean {
-    return this.#clock.monoMs() - this.#history.ledSinceMs < NEW_LEADER_MS
+    return this.#clock.monoMs() - this.#ledSinceMs < NEW_LEADER_MS
   }
 
   /** Whether a batch was rejected a moment ago, so that a gap in a producer's sequence may be our fault. */
   get hasRejectedRecently(): boolean {
-    return this.#clock.monoMs() - this.#history.rejectedAtMs < REJECTION_GRACE_MS
-  }
-
-  carry(): GraceHistory {
-    return { ...this.#history }
-  }
-
-  /** Call this before the first `onRole`. */
-  resume(history: GraceHistory): void {
-    this.#history = history
+    return this.#clock.monoMs() - this.#rejectedAtMs < REJECTION_GRACE_MS
   }
 
   onRole(role: ReplicaRole): void {
-    if (this.#history.isLeader && role !== 'leader') this.#history.ledUntilMs = this.#clock.monoMs()
-    if (!this.#history.isLeader && role === 'leader') this.#history.ledSinceMs = this.#clock.monoMs()
-    this.#history.isLeader = role === 'leader'
+    if (this.#isLeader && role !== 'leader') this.#ledUntilMs = this.#clock.monoMs()
+    if (!this.#isLeader && role === 'leader') this.#ledSinceMs = this.#clock.monoMs()
+    this.#isLeader = role === 'leader'
   }
 
   /** Fails an append with an error that its producer retries, and starts the grace period. */
   rejectRetriably(append: Append, errorCode: number, message: string | null = null): void {
-    this.#history.rejectedAtMs = this.#clock.monoMs()
-    this.#history.lastErrorCode = errorCode
+    this.#rejectedAtMs = this.#clock.monoMs()
+    this.#lastErrorCode = errorCode
     append.fail(errorCode, message)
   }
 
@@ -97,12 +76,12 @@ export class FailoverGrace {
     const { refusal, message } = verdict
     const nowMs = this.#clock.monoMs()
     const isFinal = refusal === 'invalid-producer-epoch' || refusal === 'outside-transaction'
-    if (refusal === 'no-room') this.#history.noRoomAtMs = nowMs
+    if (refusal === 'no-room') this.#noRoomAtMs = nowMs
     // The producer may be unknown because we just rejected its first batch for lack of memory. Such a rejection can't cause a gap
-    // for a known producer, so it is tracked in `noRoomAtMs` and doesn't start the general grace period.
-    if (refusal === 'unknown-producer-id' && nowMs - this.#history.noRoomAtMs < REJECTION_GRACE_MS)
+    // for a known producer, so it is tracked in `#noRoomAtMs` and doesn't start the general grace period.
+    if (refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < REJECTION_GRACE_MS)
       append.fail(RETRY_SAME_BROKER, message)
-    else if (!isFinal && this.hasRejectedRecently) append.fail(this.#history.lastErrorCode, message)
+    else if (!isFinal && this.hasRejectedRecently) append.fail(this.#lastErrorCode, message)
     // Use a retriable error, because `ResumedProducers` will accept the retry.
     else if (refusal === 'unknown-producer-id' && append.sequence !== null)
       append.fail(RETRY_SAME_BROKER, message)

@@ -6,7 +6,7 @@
  * Invariant: the first change after `watch` is always reported. A watch ends by itself, so nobody has to cancel it.
  */
 import type { Offset } from '@millrace/base'
-import { type TrackedWrite, WrittenBytes } from './written-bytes.ts'
+import { WrittenBytes } from './written-bytes.ts'
 
 interface WatchedPartition {
   readonly topic: string
@@ -34,12 +34,6 @@ interface Watch {
   hasEnded: boolean
 }
 
-/** It has no watches, because closing a partition wakes its fetches, which then watch the next one. */
-export interface CarriedNotifier {
-  readonly lastStableOffset: Offset
-  readonly unstable: readonly TrackedWrite[] | null
-}
-
 export class FetchNotifier {
   readonly #partition: WatchedPartition
   /** Allocated at first use, because most replicas have no consumers. */
@@ -50,15 +44,6 @@ export class FetchNotifier {
 
   constructor(partition: WatchedPartition) {
     this.#partition = partition
-  }
-
-  carry(): CarriedNotifier {
-    return { lastStableOffset: this.#lastStableOffset, unstable: this.#unstable?.carry() ?? null }
-  }
-
-  resume({ lastStableOffset, unstable }: CarriedNotifier): void {
-    this.#lastStableOffset = lastStableOffset
-    if (unstable !== null) (this.#unstable = new WrittenBytes()).resume(unstable)
   }
 
   /** Reports the next change, and then all newly readable bytes until there have been `bytes` of them. */

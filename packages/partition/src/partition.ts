@@ -13,7 +13,7 @@ import { expiryMs, DiskError } from '@millrace/base'
 import type { BufferPool, Clock, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
-import type { AckError, AckWait, MoveReadiness, ReplicaRole } from '@millrace/replication'
+import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
 import type { AbortedTransaction, Log } from '@millrace/storage'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
@@ -28,7 +28,6 @@ import { TopicTraffic } from './topic-traffic.ts'
 import { AcknowledgedEnd } from './acknowledged-end.ts'
 import type { Append } from './append.ts'
 import { isSchemaError, rejectInvalidBatch } from './batch-rejection.ts'
-import type { CarriedPartition } from './carried-partition.ts'
 import { EarlyAppends } from './early-appends.ts'
 import type { BatchValidator } from './batch-validator.ts'
 import { RemoteLog, type RemoteLogDependencies } from './remote-log.ts'
@@ -80,9 +79,6 @@ export type PartitionRead =
   /** `corruptEndOffset` is set if no intact copy of the next records exists. Reads can go on from there. */
   | { readonly kind: 'failed'; readonly errorCode: number; readonly corruptEndOffset?: Offset }
 
-/** Handling a batch takes about as much CPU as this many bytes of records do. */
-const BATCH_WORK_BYTES = 8192
-
 /** A pending acknowledgement. The replica returns it through `onReleased` or `onFailed`. */
 type AckWaiter = AckWait & Pick<Append, 'succeed' | 'fail'>
 
@@ -97,8 +93,6 @@ export class Partition implements ReplicaEvents {
   readonly transactions: PartitionTransactions
   readonly remote: RemoteLog | null
   readonly repair: ReplicaRepair
-  /** Estimates the CPU that the partition has used, in bytes of records. Whoever reads the counter resets it. */
-  workBytes = 0
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
   #verificationQueue: VerificationQueue | null = null
@@ -186,29 +180,9 @@ export class Partition implements ReplicaEvents {
     this.#observers.push(observer)
   }
 
-  /** Starts the replica as leader or follower, as the metadata says. @param carried from the shard that had the partition */
-  start(carried?: CarriedPartition): void {
-    if (carried === undefined) return this.replica.start()
-    this.log.memory.resume(carried.log)
-    this.#grace.resume(carried.grace)
-    this.#acknowledged.onAcknowledged(carried.acknowledgedEndOffset)
-    this.#uncommittedBytes.resume(carried.uncommittedWrites)
-    this.#fetchNotifier.resume(carried.notifier)
-    if (carried.remote !== null) this.remote?.resume(carried.remote)
-    this.replica.start(carried.replica)
-  }
-
-  /** Call this just before `close`, while `moveReadiness` is `ready`. */
-  carry(): CarriedPartition {
-    return {
-      log: this.log.memory.carry(),
-      replica: this.replica.carry(),
-      grace: this.#grace.carry(),
-      acknowledgedEndOffset: this.#acknowledged.endOffset,
-      uncommittedWrites: this.#uncommittedBytes.carry(),
-      notifier: this.#fetchNotifier.carry(),
-      remote: this.remote?.carry() ?? null,
-    }
+  /** Starts the replica as leader or follower, as the metadata says. */
+  start(): void {
+    this.replica.start()
   }
 
   /** The partition's state in the metadata. */
@@ -258,22 +232,6 @@ export class Partition implements ReplicaEvents {
     return this.#image.replicas.length === 1
   }
 
-  get moveReadiness(): MoveReadiness {
-    const { log, remote } = this
-    const isDamaged = log.failure !== null || log.corruption !== null || log.integrity.ranges.length > 0
-    // A download or a full upload may take hours, and would begin again on another shard.
-    const isRewritten =
-      this.repair.isInProgress || log.compaction.isRunning || remote?.pausesCompaction === true
-    if (isDamaged || isRewritten || remote?.mayHaveLastCopy === true) return 'blocked'
-    const queues = [this.#staged, this.#validationQueue, this.#verificationQueue, this.#earlyAppends]
-    return queues.some((queue) => queue?.isEmpty === false) ? 'busy' : this.replica.moveReadiness
-  }
-
-  /** Counts one read or write of this many bytes. */
-  countWork(bytes: number): void {
-    this.workBytes += BATCH_WORK_BYTES + bytes
-  }
-
   /** Whether records above the high watermark have been acknowledged to producers. */
   get hasUncommittedAcks(): boolean {
     return this.#acknowledged.endOffset > this.highWatermark
@@ -292,7 +250,6 @@ export class Partition implements ReplicaEvents {
 
   /** Appends one batch. `append` settles when the response can be sent, which is at once if the batch is rejected. */
   append(batch: Buffer, append: Append): void {
-    this.countWork(batch.length)
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#earlyAppends.tryHold(batch, append))
         this.#grace.rejectRetriably(append, ErrorCode.NOT_LEADER_OR_FOLLOWER, this.#notLeaderMessage)
@@ -492,7 +449,6 @@ export class Partition implements ReplicaEvents {
   }
 
   onHighWatermark(offset: Offset): void {
-    this.countWork(0)
     this.#fetchNotifier.onOffsetsMoved(
       offset,
       this.log.lastStableOffset(offset),
@@ -504,7 +460,6 @@ export class Partition implements ReplicaEvents {
 
   onFetched(endOffset: Offset, bytes: number): void {
     this.traffic.replicationBytesIn += bytes
-    this.countWork(bytes)
     this.#uncommittedBytes.add(endOffset, bytes)
   }
 

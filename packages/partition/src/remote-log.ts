@@ -25,14 +25,7 @@ import {
   RemoteReads,
   Uploader,
 } from '@millrace/tiering'
-import type {
-  CarriedUploads,
-  LeaderWait,
-  RemoteDependencies,
-  RemotePartition,
-  RemoteRead,
-  RemoteReadRequest,
-} from '@millrace/tiering'
+import type { RemoteDependencies, RemotePartition, RemoteRead, RemoteReadRequest } from '@millrace/tiering'
 import type { Deadlines } from './deadlines.ts'
 import type { PartitionObserver } from './partition-observer.ts'
 
@@ -51,13 +44,6 @@ export interface RemoteStatus {
   readonly unsavedBytes: number
   readonly fault: string | null
   readonly localStartOffset: Offset
-}
-
-/** What the remote log takes along to another shard. */
-export interface CarriedRemoteLog {
-  /** Valid only in this leader epoch. */
-  readonly leadership: { readonly leaderEpoch: number; readonly uploads: CarriedUploads } | null
-  readonly leaderWait: LeaderWait | null
 }
 
 interface RetentionPass {
@@ -79,8 +65,6 @@ export class RemoteLog implements PartitionObserver {
   readonly #dependencies: RemoteLogDependencies
   readonly #localRetention: LocalRetention
   #uploader: Uploader | null = null
-  /** From the previous shard, until the uploader is created. */
-  #carried: CarriedRemoteLog['leadership'] = null
   #reads: RemoteReads | null = null
   #epochs: RemoteEpochs | null = null
   readonly #retentionPasses: Record<'total' | 'local', RetentionPass> = {
@@ -102,22 +86,7 @@ export class RemoteLog implements PartitionObserver {
   get uploader(): Uploader | null {
     const { isLed, replica } = this.#partition
     if (!isLed || !replica.isLeader || this.#dependencies.store() === null) return null
-    const carried = this.#carried?.leaderEpoch === replica.leaderEpoch ? this.#carried.uploads : undefined
-    this.#carried = null
-    return (this.#uploader ??= new Uploader(this.#partition, this.#dependencies, carried))
-  }
-
-  carry(): CarriedRemoteLog {
-    const { leaderEpoch } = this.#partition.replica
-    return {
-      leadership: this.#uploader === null ? this.#carried : { leaderEpoch, uploads: this.#uploader.carry() },
-      leaderWait: this.#localRetention.carry(),
-    }
-  }
-
-  resume({ leadership, leaderWait }: CarriedRemoteLog): void {
-    this.#carried = leadership
-    this.#localRetention.resume(leaderWait)
+    return (this.#uploader ??= new Uploader(this.#partition, this.#dependencies))
   }
 
   /** Null unless this replica is the leader and some records are only in remote storage. */

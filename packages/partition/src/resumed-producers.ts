@@ -36,17 +36,6 @@ interface RejectedBatch {
   readonly refusedAtMs: number
 }
 
-/** The rejections of a partition that moves to another shard. */
-export interface CarriedRejections {
-  readonly rejected: readonly (readonly [key: string, RejectedBatch])[]
-  readonly overflowAtMs: number
-}
-
-interface NamedPartition {
-  readonly topic: string
-  readonly index: number
-}
-
 /**
  * Limits the tracked rejections. When the map is full, further producers keep retrying until there is room. Evicting recent
  * entries instead could lose every entry before its retry arrives, so that no producer would succeed. Principals with few entries have a reserve.
@@ -67,7 +56,7 @@ export class ResumedProducers {
    * The last time that a rejected batch could not be recorded because `#rejected` was full. For a while afterwards, any batch
    * must be treated as a possible successor of that rejected batch.
    */
-  #overflowAtMs = -Infinity
+  #overflowAtMs: number | null = null
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -117,17 +106,8 @@ export class ResumedProducers {
     }
   }
 
-  release({ topic, index }: NamedPartition): CarriedRejections {
-    return { rejected: this.#rejected.takeAll(` ${index} ${topic}`), overflowAtMs: this.#overflowAtMs }
-  }
-
-  adopt(_partition: NamedPartition, { rejected, overflowAtMs }: CarriedRejections): void {
-    for (const [key, batch] of rejected) this.#recordRejection(key, batch)
-    this.#overflowAtMs = Math.max(this.#overflowAtMs, overflowAtMs)
-  }
-
-  #isWithinLast(spanMs: number, atMs: number): boolean {
-    return atMs > -Infinity && this.#clock.monoMs() - atMs < spanMs
+  #isWithinLast(spanMs: number, atMs: number | null): boolean {
+    return atMs !== null && this.#clock.monoMs() - atMs < spanMs
   }
 
   #findRejection(key: () => string, producerEpoch: ProducerEpoch): RejectedBatch | undefined {

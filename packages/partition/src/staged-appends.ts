@@ -50,10 +50,6 @@ export class StagedAppends {
     this.#replica = options.replica
   }
 
-  get isEmpty(): boolean {
-    return this.#staged.length === 0
-  }
-
   isOutOfSequence(append: Append, batch: Buffer): boolean {
     return this.#checkProducers(append, batch).kind === 'refused'
   }

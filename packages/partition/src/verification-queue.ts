@@ -48,10 +48,6 @@ export class VerificationQueue {
     this.#options = options
   }
 
-  get isEmpty(): boolean {
-    return this.#pending.size === 0
-  }
-
   /** Stages, holds or rejects a valid transactional batch. A batch that is held is copied. */
   admit(append: Append, batch: Buffer): void {
     const { isOutOfSequence, transactions, grace, shardBytes, stage } = this.#options

@@ -10,7 +10,7 @@ import type { Offset } from '@millrace/base'
 
 const WRITES_MAX = 10_000
 
-export interface TrackedWrite {
+interface TrackedWrite {
   endOffset: Offset
   bytes: number
 }
@@ -22,14 +22,6 @@ export class WrittenBytes {
 
   constructor(writesMax = WRITES_MAX) {
     this.#writesMax = writesMax
-  }
-
-  carry(): readonly TrackedWrite[] {
-    return this.#writes.slice(this.#first)
-  }
-
-  resume(writes: readonly TrackedWrite[]): void {
-    for (const { endOffset, bytes } of writes) this.add(endOffset, bytes)
   }
 
   add(endOffset: Offset, bytes: number): void {

@@ -1,6 +1,5 @@
 /** Everything that can happen to a replica. This file and `effect.ts` are the core's whole interface. */
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
-import type { CarriedLeadership } from './follower-progress.ts'
 import type { AckWait, AlterPartitionResult, FetchResult, FlushReport, FollowerFetch } from './message.ts'
 import type { PartitionState } from './partition-state.ts'
 import type { ReplicationConfig } from './replica-options.ts'
@@ -12,8 +11,6 @@ export type ReplicationEvent =
       readonly partition: PartitionState
       /** Set if the config changed in the same update, so the new ISR is never checked against an old `min.insync.replicas`. */
       readonly config?: ReplicationConfig
-      /** Only in the first event: what this replica knew as leader on another thread. */
-      readonly carried?: CarriedLeadership | null | undefined
     }
   | { readonly kind: 'config'; readonly config: ReplicationConfig }
   /** Sent periodically while `wantsTick`, to measure lag and retry failures. */

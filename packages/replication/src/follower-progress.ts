@@ -5,31 +5,11 @@
  * the follower has written but not acknowledged don't count as progress, and don't reduce its lag.
  */
 import { NO_OFFSET } from '@millrace/base'
-import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
-import { LogEndHistory, type LogEndSample } from './log-end-history.ts'
+import type { NodeId, Offset } from '@millrace/base'
+import { LogEndHistory } from './log-end-history.ts'
 import type { FlushReport, FollowerFetch } from './message.ts'
 
 const NO_EPOCH = -1
-
-/** What a leader knows that its log and the metadata don't. It is cloneable, and valid only in the same process. */
-export interface CarriedLeadership {
-  readonly leaderEpoch: LeaderEpoch
-  readonly startOffset: Offset
-  readonly followers: ReadonlyMap<NodeId, CarriedProgress>
-}
-
-/** It omits the waiting fetch and what was sent to the follower, because the follower fetches again. */
-interface CarriedProgress {
-  readonly reported: Pick<
-    FollowerProgress,
-    'endOffset' | 'brokerEpoch' | 'logStartOffset' | 'reportedHighWatermark' | 'isDiskFull'
-  >
-  readonly fetchId: number
-  readonly caughtUpAtMs: number
-  readonly fetchedAtMs: number
-  readonly leaderEndAtFetch: Offset
-  readonly leaderEnds: readonly LogEndSample[]
-}
 
 export class FollowerProgress {
   readonly id: NodeId
@@ -61,29 +41,6 @@ export class FollowerProgress {
   constructor(id: NodeId, caughtUpAtMs: number) {
     this.id = id
     this.#caughtUpAtMs = caughtUpAtMs
-  }
-
-  carry(): CarriedProgress {
-    const { endOffset, brokerEpoch, logStartOffset, reportedHighWatermark, isDiskFull } = this
-    return {
-      reported: { endOffset, brokerEpoch, logStartOffset, reportedHighWatermark, isDiskFull },
-      fetchId: this.#fetchId,
-      caughtUpAtMs: this.#caughtUpAtMs,
-      fetchedAtMs: this.#fetchedAtMs,
-      leaderEndAtFetch: this.#leaderEndAtFetch,
-      leaderEnds: this.#leaderEndHistory.samples,
-    }
-  }
-
-  /** Does nothing for a follower that the former leader did not have. */
-  resume(carried: CarriedProgress | undefined): void {
-    if (carried === undefined) return
-    Object.assign(this, carried.reported)
-    this.#fetchId = carried.fetchId
-    this.#caughtUpAtMs = carried.caughtUpAtMs
-    this.#fetchedAtMs = carried.fetchedAtMs
-    this.#leaderEndAtFetch = carried.leaderEndAtFetch
-    for (const { endOffset, atMs } of carried.leaderEnds) this.#leaderEndHistory.add(endOffset, atMs)
   }
 
   /** @returns false if a newer fetch, or a fetch from a newer process, has overtaken this one */

@@ -9,17 +9,8 @@ import type { Offset } from '@millrace/base'
 const SAMPLE_INTERVAL_MS = 100
 const SAMPLES_MAX = 256
 
-export interface LogEndSample {
-  readonly endOffset: Offset
-  readonly atMs: number
-}
-
 export class LogEndHistory {
-  #samples: LogEndSample[] = []
-
-  get samples(): readonly LogEndSample[] {
-    return this.#samples
-  }
+  #samples: { readonly endOffset: Offset; readonly atMs: number }[] = []
 
   add(endOffset: Offset, atMs: number): void {
     const last = this.#samples.at(-1)

@@ -10,7 +10,6 @@ import { assert, NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type { DeclineReason, ReplicaRole, ReplicationEffect } from './effect.ts'
 import type { ReplicationEvent } from './event.ts'
-import type { CarriedLeadership } from './follower-progress.ts'
 import type { AckError, AppendRejection, EpochEnd, EpochStart, FetchError, FollowerFetch } from './message.ts'
 import { LeaderRecoveryState } from './partition-state.ts'
 import type { PartitionState } from './partition-state.ts'
@@ -26,12 +25,6 @@ export interface FollowerDescription {
   readonly endOffset: Offset
 }
 
-/**
- * Whether a replica can be closed, and opened again on another thread, without anyone noticing. If it is `busy`, it soon can, once
- * no new requests arrive.
- */
-export type MoveReadiness = 'ready' | 'busy' | 'blocked'
-
 export class PartitionReplica {
   readonly #replica: Replica
   #partition: PartitionState | null = null
@@ -40,8 +33,6 @@ export class PartitionReplica {
   #restoreGuard: RestoreGuard | null = null
   #isStopped = false
   #hasLogFailed = false
-  /** Whether the ISR has contained all replicas, so that none can have records that this log lost before it was opened. */
-  #hasHadFullIsr = false
 
   /** Starts from the recovered log state. The replica has no role until the first `metadata` event. */
   constructor(options: ReplicaOptions) {
@@ -135,21 +126,6 @@ export class PartitionReplica {
   /** Whether this replica leads but has most likely been replaced: see `Leader`. */
   get isLeadershipInDoubt(): boolean {
     return this.#leader?.isLeadershipInDoubt ?? false
-  }
-
-  /** A replica that has gone offline is `blocked`, because its successor would not know why, and might lead. */
-  get moveReadiness(): MoveReadiness {
-    if (this.#role === null || (this.#restoreGuard !== null && !this.#hasHadFullIsr)) return 'blocked'
-    if (this.#replica.owedEndOffset !== null) return 'blocked'
-    return this.#replica.log.isTruncating || this.#leader?.hasWaits === true ? 'busy' : 'ready'
-  }
-
-  /** What the next core needs in its first `metadata` event; null unless this replica leads. */
-  carry(): CarriedLeadership | null {
-    const leader = this.#leader
-    if (leader === null || leader.startOffset === null) return null
-    const followers = new Map(leader.followers.map((follower) => [follower.id, follower.carry()]))
-    return { leaderEpoch: leader.leaderEpoch, startOffset: leader.startOffset, followers }
   }
 
   get logStartOffset(): Offset {
@@ -253,8 +229,7 @@ export class PartitionReplica {
     switch (event.kind) {
       case 'metadata':
         if (event.config !== undefined) this.#replica.config = event.config
-        this.#onMetadata(event.partition)
-        return event.carried ? this.#leader?.resume(event.carried) : undefined
+        return this.#onMetadata(event.partition)
       case 'config':
         this.#replica.config = event.config
         return this.#role?.onConfig()
@@ -303,7 +278,6 @@ export class PartitionReplica {
       if (partition.partitionEpoch <= known.partitionEpoch) return
     }
     this.#partition = partition
-    this.#hasHadFullIsr ||= partition.leader !== NO_NODE && partition.isr.length === partition.replicas.length
     if (known === null) this.#restoreGuard = RestoreGuard.createIfNeeded(this.#replica, partition)
     if (!partition.replicas.includes(this.#replica.id)) return this.#stop()
     if (known?.leaderEpoch === partition.leaderEpoch) return this.#role?.onMetadata(partition)

@@ -35,7 +35,7 @@ export async function runNode(
 ): Promise<void> {
   const loaded = await loadConfig(sources)
   const { broker, membership } = nodeConfig(loaded)
-  prepareShardWorkers(broker?.scalesShards === true ? 1 : (broker?.shards ?? 0), broker?.shardHeapLimitBytes)
+  prepareShardWorkers(broker?.shards ?? 0, broker?.shardHeapLimitBytes)
   const { 'logging.level': level, 'logging.format': format } = loaded.values
   const log = createLog({ level, format })
   const stop = listenForStop(log, signal)

@@ -1,3 +1,3 @@
 /** A separate entry point, so that a process can start threads before it loads the rest of this package. */
 export { prepareShardWorkers } from '@millrace/broker/shard-workers'
-export { defaultShardHeapBytes, ioThreadCount, shardHeapLimitBytes } from './config/shard-sizes.ts'
+export { ioThreadCount, shardCount, shardHeapLimitBytes } from './config/shard-sizes.ts'

@@ -29,7 +29,7 @@ const FREE_BYTES_MAX = 4 * 2 ** 20
 
 export class BlockCache {
   readonly #clock: Pick<Clock, 'monoMs'>
-  bytesMax: number
+  readonly #bytesMax: number
   /** The oldest comes first. */
   readonly #blocks = new Set<CachedBlock>()
   readonly #pool = new BufferPool({ maxPooledBytes: FREE_BYTES_MAX })
@@ -38,7 +38,7 @@ export class BlockCache {
 
   constructor(clock: Pick<Clock, 'monoMs'>, bytesMax: number) {
     this.#clock = clock
-    this.bytesMax = bytesMax
+    this.#bytesMax = bytesMax
   }
 
   /** @param isReadAhead read-ahead blocks are admitted only up to half of the cache's size @returns false if there is no room */
@@ -52,14 +52,14 @@ export class BlockCache {
       if (cached.bytes !== null && isUnused) evictable.push(cached)
       else needed.add(cached.principal, allocatedBytes(cached))
     }
-    while (needed.total > 0 && needed.total + bytes > (isReadAhead ? this.bytesMax / 2 : this.bytesMax)) {
+    while (needed.total > 0 && needed.total + bytes > (isReadAhead ? this.#bytesMax / 2 : this.#bytesMax)) {
       const displaced = isReadAhead ? undefined : this.#findDisplaceable(added, needed, evictable)
       if (displaced === undefined) return false
       needed.add(displaced.principal, -allocatedBytes(displaced))
       evictable.push(displaced)
     }
     for (const cached of evictable) {
-      if (this.#bytes + bytes <= this.bytesMax && this.#blocks.size < BLOCKS_MAX) break
+      if (this.#bytes + bytes <= this.#bytesMax && this.#blocks.size < BLOCKS_MAX) break
       this.drop(cached)
     }
     this.#blocks.add(added)

@@ -78,7 +78,7 @@ export class Catalog {
   /** Request counters, for detecting stalls. An error response also counts as `answered`. */
   readonly reads = { pending: 0, answered: 0 }
   readonly merges = new MergeAdmission()
-  bytesMax: number
+  readonly #bytesMax: number
   /** The least recently used comes first. */
   readonly #cache = new Map<string, CacheEntry>()
   readonly #indexKeys = new Set<string>()
@@ -92,7 +92,7 @@ export class Catalog {
 
   constructor(store: ObjectStore, cacheBytes: number) {
     this.store = store
-    this.bytesMax = cacheBytes
+    this.#bytesMax = cacheBytes
   }
 
   async readManifest({ manifestKey }: Pick<RemoteHead, 'manifestKey'>): Promise<Manifest> {
@@ -286,7 +286,7 @@ export class Catalog {
     cached.bytes = bytes
     this.#bytes += bytes
     for (const key of this.#cache.keys()) {
-      if (this.#bytes <= this.bytesMax) return
+      if (this.#bytes <= this.#bytesMax) return
       this.#evict(key)
     }
   }

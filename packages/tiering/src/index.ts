@@ -3,7 +3,6 @@ export { Catalog, decodeObject, type RequiredObject } from './catalog.ts'
 export type { BackupPoint } from './core/backup-point.ts'
 export { InterruptedError, isLostObjectError, LOSS_ADVICE } from './core/errors.ts'
 export { epochAt, NO_HEAD, recoveredEndOffset, remoteHeadOf } from './core/partition-view.ts'
-export type { CarriedUploads } from './core/upload-machine.ts'
 export { corruptObjectError, decodeEnvelope, encodeEnvelope, retryIfObjectLost } from './envelope.ts'
 export {
   checkpointName,
@@ -31,7 +30,7 @@ export { findFirstLostObject } from './lost-objects.ts'
 export { RateLimiter } from './rate-limiter.ts'
 export { RemoteLogDraft, type UploadSource } from './remote-log-draft.ts'
 export { type RemoteRead, type RemoteReadRequest, RemoteReads } from './remote-reads.ts'
-export { type LeaderWait, LocalRetention } from './replica/local-retention.ts'
+export { LocalRetention } from './replica/local-retention.ts'
 export {
   logFieldsOf,
   pause,

@@ -10,7 +10,6 @@ import type { Plant } from '../arguments.ts'
 import { WatchedNode } from './watched-node.ts'
 
 export const RETENTION_MS = 60_000
-/** A broker uses all its shards from 40 % of this on, and gives them back below 20 %. */
 export const CONNECTIONS_MAX = 400
 const NODE_IDS = [1, 2, 3]
 const CHECK_MS = 5000
@@ -25,11 +24,8 @@ const SETTINGS = {
   'transaction.state.log.num.partitions': 2,
   'group.initial.rebalance.delay.ms': 0,
 
-  shards: -1,
-  'shards.max': 3,
-  'shards.scale.down.ms': 3000,
+  shards: 3,
   'max.connections': CONNECTIONS_MAX,
-  'max.connections.scope': 'broker',
 
   'log.retention.ms': RETENTION_MS,
   'log.roll.ms': 15_000,

@@ -21,7 +21,7 @@ function samplesOf(
 
 const GOOD: SoakResult = {
   records: { acknowledged: 9, read: 9, aborted: 1, uncertain: 0, expired: 0, anomalies: 0 },
-  events: { 'partition moves': 4 },
+  events: { 'share groups': 4 },
   warnings: [],
   samples: samplesOf(15, ({ phase, atMs }) => (phase === 'peak' ? 100 : 1) * Math.min(atMs, WARM_UP_MS_MIN)),
   problems: [],
@@ -52,7 +52,7 @@ it('fails with a problem, however short the run was', () => {
 
 it.each<[string, Partial<SoakResult>]>([
   ['too short', { samples: samplesOf(11, ({ atMs }) => atMs) }],
-  ['no partition moves', { events: { 'partition moves': 0 } }],
+  ['no share groups', { events: { 'share groups': 0 } }],
   ['no acknowledged records', { records: { ...GOOD.records, acknowledged: 0 } }],
   ['missed 3 records', { records: { ...GOOD.records, expired: 3 } }],
 ])('calls the verdict partial: %s', (gap, difference) => {

@@ -1,6 +1,6 @@
 /**
  * A soak: cycles of a peak and a lull under a steady load, with a sample of each node's resources at the end of each phase.
- * A peak is a crowd of connections, which makes the brokers add shards at almost no cost in CPU time.
+ * A peak is a crowd of connections.
  *
  * A lost record, a crash or a stall ends the run at once, so that the logs end with its cause.
  */
@@ -30,8 +30,6 @@ export interface SoakOptions extends SoakArguments {
 
 const PHASE_MS: Readonly<Record<Phase, number>> = { peak: 8000, lull: 12_000 }
 const CYCLE_MS = PHASE_MS.peak + PHASE_MS.lull
-/** A phase lasts up to this much longer while a broker has not scaled. */
-const SCALING_WAIT_MS = 20_000
 const WATCH_MS = 500
 
 /** @returns the exit code. After a failure, clients may still be waiting for the cluster, so the process must exit. */
@@ -91,19 +89,13 @@ class Soak {
       if (this.#options.view.isLive) this.#options.view.status([this.#status()])
     } while (!finished.signal.aborted && this.#problems().length === 0)
     this.#ended.abort()
-    const events = {
-      'partition moves': this.#total('moves'),
-      'scale-ups': this.#total('scaleUps'),
-      'scale-downs': this.#total('scaleDowns'),
-      ...load.churn.counts,
-    }
     const warnings = [
       ...nodes.flatMap((node) => [...node.warnings]),
       ...[...load.churn.errors].map(([code, count]) => [`client: ${code}`, count] as const),
     ]
     return {
       records: load.ledger.counts,
-      events,
+      events: load.churn.counts,
       warnings,
       samples: this.#samples,
       problems: this.#problems(),
@@ -134,10 +126,6 @@ class Soak {
   async #runPhase(phase: Phase): Promise<void> {
     const { nodes, directory } = this.#parts
     await rest(PHASE_MS[phase], this.#ending)
-    const hasScaled = (): boolean => nodes.every(({ shards }) => shards > 1 === (phase === 'peak'))
-    const deadlineMs = this.#elapsedMs() + SCALING_WAIT_MS
-    while (!hasScaled() && this.#elapsedMs() < deadlineMs && !this.#ending.aborted)
-      await rest(WATCH_MS, this.#ending)
     for (const node of nodes) {
       if (this.#ending.aborted) return
       const usage = await node.measure().catch((cause: unknown) => {
@@ -162,12 +150,7 @@ class Soak {
   #status(): string {
     const { ledger, churn } = this.#parts.load
     const time = `${(this.#elapsedMs() / 60_000).toFixed(1).padStart(5)} of ${this.#options.minutes} min`
-    const scaling = `${this.#total('scaleUps')} scale-ups, ${this.#total('moves')} moves`
-    return `${time}  ${ledger.counts.acknowledged} records, ${churn.counts.topics} topics, ${scaling}`
-  }
-
-  #total(count: keyof WatchedNode['counts']): number {
-    return this.#parts.nodes.reduce((sum, { counts }) => sum + counts[count], 0)
+    return `${time}  ${ledger.counts.acknowledged} records, ${churn.counts.topics} topics`
   }
 
   #elapsedMs(): number {

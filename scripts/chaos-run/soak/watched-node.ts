@@ -1,4 +1,4 @@
-/** One node of a soak, seen from outside: its resources, and the events in its log. */
+/** One node of a soak, seen from outside: its resources, and the warnings in its log. */
 import { appendFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -22,16 +22,9 @@ const WARN = 40
 interface LogLine {
   readonly level: number
   readonly msg: string
-  /** With `reason` or `to`: the number of shards in use from now on. */
-  readonly shards?: number
-  readonly reason?: string
-  readonly to?: number
-  /** How many partitions have moved between shards. */
-  readonly moved?: number
 }
 
 export class WatchedNode {
-  readonly counts = { moves: 0, scaleUps: 0, scaleDowns: 0 }
   /** How often each warning and error was logged. */
   readonly warnings = new Map<string, number>()
   readonly id: number
@@ -39,7 +32,6 @@ export class WatchedNode {
   readonly #options: WatchOptions
   /** The beginning of the paths of its log and its listings. */
   readonly #prefix: string
-  #shards = 1
   #threadCrashes: readonly string[] = []
 
   constructor(node: ClusterNode, options: WatchOptions) {
@@ -49,30 +41,21 @@ export class WatchedNode {
     this.#prefix = join(options.directory, `node-${node.id}`)
   }
 
-  /** The number of shards in use, as of the last `readLog`. */
-  get shards(): number {
-    return this.#shards
-  }
-
   get crashes(): string[] {
     const { endedByItself } = this.#node
     const crashes = this.#threadCrashes.map((error) => `a thread of node ${this.id} crashed: ${error}`)
     return endedByItself === null ? crashes : [...crashes, `node ${this.id} exited (${endedByItself})`]
   }
 
-  /** Counts the events in the node's new output, and moves that to a file. */
+  /** Counts the warnings in the node's new output, and moves that to a file. */
   readLog(): void {
     const output = this.#node.takeOutput()
     if (output === '') return
     appendFileSync(`${this.#prefix}.log`, output)
     for (const text of output.trimEnd().split('\n')) {
-      const { level, msg, shards, reason, to, moved = 0 } = parseLogLine(text)
+      const { level, msg } = parseLogLine(text)
       const warning = `${level === WARN ? 'warning' : 'error'}: ${msg}`
       if (level >= WARN) this.warnings.set(warning, (this.warnings.get(warning) ?? 0) + 1)
-      this.counts.moves += moved
-      if (shards === undefined || shards === this.#shards || (reason ?? to) === undefined) continue
-      this.counts[shards > this.#shards ? 'scaleUps' : 'scaleDowns'] += 1
-      this.#shards = shards
     }
   }
 

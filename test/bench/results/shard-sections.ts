@@ -6,14 +6,13 @@ import type { Medians, StoredPart, StoredShards } from './stored-shards.ts'
 const LABELS = new Map([
   ['shards=1', 'one shard'],
   ['shards=7', 'seven shards'],
-  ['shards.max=7', 'defaults of eight cores'],
   ['kafka', 'Kafka, no flush'],
   ['bare-node', 'bare Node'],
   ['java', 'Java'],
   ['millrace', 'our client'],
   ['with idle', 'with idle partitions'],
 ])
-/** The model starts from this many shards, which is the most that eight cores run by default. */
+/** The model starts from this many shards, which is one less than eight cores. */
 const MEASURED_SHARDS = 7
 const PREDICTED_CORES = [8, 32]
 

@@ -28,13 +28,6 @@ export interface ClusterNodeOptions {
   readonly checks: ClusterChecks
 }
 
-/** A batch of partitions that has moved between two shards. */
-export interface ShardMove {
-  readonly source: number
-  readonly target: number
-  readonly startMs: number
-}
-
 const RESTART_MS = 1000
 const STOP_MS_MAX = 120_000
 export const METADATA_LOG = '__cluster_metadata-0'
@@ -45,8 +38,6 @@ export class ClusterNode {
   view: NodeView | null = null
   readonly plan: NodePlan
   readonly machine: SimNode
-  /** The moves of all its processes, oldest first. */
-  readonly moves: ShardMove[] = []
   readonly #options: ClusterNodeOptions
   readonly #shardRng: Rng
   #files: MetadataFiles

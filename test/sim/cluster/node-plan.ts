@@ -81,7 +81,7 @@ export function loadPlan({ settings, flushPolicies, shards }: NodePlan): Promise
     const entries = Object.entries({
       ...settings,
       'flush.policy': flushPolicies[start % flushPolicies.length]!,
-      ...shardSettings(shards[start % shards.length]!),
+      shards: shards[start % shards.length]!,
     })
     return loadConfig({
       isSimulated: true,
@@ -89,12 +89,6 @@ export function loadPlan({ settings, flushPolicies, shards }: NodePlan): Promise
     })
   }
   return Promise.all(Array.from({ length: Math.max(flushPolicies.length, shards.length) }, load))
-}
-
-/** With these times, the random load of simulated threads makes a broker move partitions every few seconds. */
-function shardSettings(shards: number): NodePlan['settings'] {
-  if (shards >= 0) return { shards }
-  return { shards: -1, 'shards.max': -shards, 'shards.scale.up.ms': 400, 'shards.scale.down.ms': 1000 }
 }
 
 /** @param position a node's id, or a client's number */

@@ -4,14 +4,14 @@ import { seededRng } from '@millrace/base'
 export interface ShardPlan {
   /**
    * Values of the setting `shards`, used in rotation by the brokers and by each broker's starts. Default: 0, which is one shard
-   * on the main thread. With -N, a broker uses up to N shards, and changes their number at random times.
+   * on the main thread.
    */
   readonly shards?: readonly number[]
   /** Whether only the brokers' listeners can be reached, and not their shards' own ports. */
   readonly hasFirewall?: boolean
 }
 
-const COUNTS = [0, 1, 2, 3, 7, -3, -7]
+const COUNTS = [0, 1, 2, 3, 7, 4, 5]
 
 /** The count that `withShards` has set. */
 let forced: number | undefined
@@ -28,7 +28,7 @@ function drawCounts(seed: number): ShardPlan {
   if (forced !== undefined) return { shards: [forced] }
   const rng = seededRng(seed).fork('shards')
   const mixed = Array.from({ length: 4 }, () => COUNTS[rng.below(COUNTS.length)]!)
-  const shards = [[2 + rng.below(2)], [-2 - rng.below(6)], mixed, [7]][(seed % 16) - 12]
+  const shards = [[2 + rng.below(2)], [2 + rng.below(6)], mixed, [7]][(seed % 16) - 12]
   return shards === undefined ? {} : { shards }
 }
 

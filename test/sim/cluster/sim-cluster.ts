@@ -1,7 +1,7 @@
 /** A cluster of real nodes in a simulated world. */
 import { formatBootstrapServers } from '@millrace/base'
 import type { LoadedConfig } from '@millrace/server'
-import { EventKind, type LogLine, type World } from '@millrace/sim'
+import { EventKind, type World } from '@millrace/sim'
 import { preloadRegistry } from '../../../packages/broker/src/index.ts'
 import { holdersOf } from '../invariant/lost-records.ts'
 import { type ClusterChecks, clusterChecks } from './cluster-checks.ts'
@@ -50,9 +50,7 @@ export class SimCluster {
         ),
     )
     this.bootstrap = bootstrap
-    world.log.listeners.push((line) => {
-      const { fields } = line
-      this.#maybeRecordMove(line)
+    world.log.listeners.push(({ fields }) => {
       if ('restartInMs' in fields)
         this.shardRestartAtMs = Math.max(this.shardRestartAtMs, world.nowMs + Number(fields.restartInMs))
     })
@@ -75,11 +73,6 @@ export class SimCluster {
 
   get brokers(): readonly ClusterNode[] {
     return this.nodes.filter(({ plan }) => plan.isBroker)
-  }
-
-  /** How often its brokers together have moved partitions between their shards. */
-  get moves(): number {
-    return this.nodes.reduce((sum, { moves }) => sum + moves.length, 0)
   }
 
   node(id: number): ClusterNode {
@@ -111,18 +104,6 @@ export class SimCluster {
   /** The furthest that a jump has put any node's wall clock ahead; 0 if none has. */
   get clockAheadMsMax(): number {
     return Math.max(0, ...this.nodes.flatMap((node) => node.clockErrorsSince(0)))
-  }
-
-  #maybeRecordMove({ node, fields, atMs }: LogLine): void {
-    if (!('moved' in fields && 'source' in fields && 'target' in fields && 'tookMs' in fields)) return
-    if (fields.moved === 0) return
-    const move = {
-      source: Number(fields.source),
-      target: Number(fields.target),
-      startMs: atMs - Number(fields.tookMs),
-    }
-    // The node may belong to another cluster in the same world.
-    this.nodes.find(({ plan }) => plan.name === node)?.moves.push(move)
   }
 
   #mayForget(id: number): boolean {

@@ -20,14 +20,6 @@ function bug(
 
 export const backupMutants: readonly Mutant[] = [
   bug(
-    'move-restarts-upload-interval',
-    'timers-upload-moves',
-    "A move to another shard starts a partition's upload interval again",
-    'packages/tiering/src/core/upload-machine.ts',
-    'new UploadLag(carried?.lag)',
-    'new UploadLag()',
-  ),
-  bug(
     'deletion-ignores-heads',
     'bucket-full',
     'A deletion of backups also deletes the tiered records of live partitions',

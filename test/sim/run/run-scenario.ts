@@ -214,8 +214,7 @@ class Run {
   }
 
   get faults(): RunResult['faults'] {
-    const { moves } = this.cluster
-    return { ...Object.fromEntries(this.nemesis.counts), ...(moves > 0 && { 'move-partitions': moves }) }
+    return Object.fromEntries(this.nemesis.counts)
   }
 
   get outcomes(): RunResult['outcomes'] {

@@ -1,4 +1,4 @@
-/** The limits of docs/reference/shards.md: a client observes the same with one shard, with seven, and across a move. */
+/** The limits of docs/reference/shards.md: a client observes the same with one shard and with seven. */
 import { offset, timestampMs } from '@millrace/base'
 import { ErrorCode, type RequestInputOf } from '@millrace/protocol'
 import { preloadInlineShard } from '@millrace/server'
@@ -40,7 +40,6 @@ async function fill(broker: LayoutBroker): Promise<ClientConnection> {
   const connection = await broker.connect()
   await produce(connection, INDEXES)
   await produce(connection, INDEXES)
-  await broker.move()
   return connection
 }
 
@@ -70,17 +69,10 @@ function batchesIn({ responses }: WithRecords): number[] {
     )
 }
 
-/** Makes ten attempts, lets partitions move, and makes the others. @returns how many succeeded */
-async function countSuccesses(
-  broker: LayoutBroker,
-  attempts: number,
-  attempt: (at: number) => Promise<boolean>,
-): Promise<number> {
+/** @returns how many attempts succeeded */
+async function countSuccesses(attempts: number, attempt: (at: number) => Promise<boolean>): Promise<number> {
   let count = 0
-  for (let at = 0; at < attempts; at++) {
-    if (at === 10) await broker.move()
-    count += Number(await attempt(at))
-  }
+  for (let at = 0; at < attempts; at++) count += Number(await attempt(at))
   return count
 }
 
@@ -103,10 +95,10 @@ async function countConnections(broker: LayoutBroker): Promise<number[]> {
     if (connection !== null) open.push(connection)
     return connection !== null
   }
-  const accepted = await countSuccesses(broker, 50, attempt)
+  const accepted = await countSuccesses(50, attempt)
   for (const connection of open.slice(0, 3)) connection.close()
   await sleep(broker.env, 100)
-  return [accepted, await countSuccesses(broker, 10, attempt)]
+  return [accepted, await countSuccesses(10, attempt)]
 }
 
 /** Lets the share group `g` begin at offset 0. @returns a function that sends one member's fetches */
@@ -147,7 +139,6 @@ async function secondsUnderQuota(
   await broker.withAdmin((admin) =>
     admin.alterClientQuotas([{ entity: { clientId: 'limited' }, quotas: { [quota]: RATE } }]),
   )
-  await broker.move()
   const startMs = broker.env.clock.monoMs()
   for (const index of INDEXES) await task(await broker.connect('limited'), index)
   return Math.round((broker.env.clock.monoMs() - startMs) / 1000 - 0.25)
@@ -234,13 +225,13 @@ const CASES: readonly LimitCase[] = [
   },
   {
     limit: 'max.connections',
-    settings: { 'max.connections': 40, 'max.connections.scope': 'broker' },
+    settings: { 'max.connections': 40 },
     observe: countConnections,
     expected: [40, 3],
   },
   {
     limit: 'max.connections.per.ip',
-    settings: { 'max.connections.per.ip': 40, 'max.connections.scope': 'broker' },
+    settings: { 'max.connections.per.ip': 40 },
     observe: countConnections,
     expected: [40, 3],
   },
@@ -250,9 +241,9 @@ const CASES: readonly LimitCase[] = [
     async observe(broker) {
       const open = async (): Promise<boolean> =>
         (await fetch(await broker.connect(), { sessionEpoch: 0 })).sessionId !== 0
-      const granted = await countSuccesses(broker, 20, open)
+      const granted = await countSuccesses(20, open)
       await sleep(broker.env, 121_000)
-      return [granted, await countSuccesses(broker, 20, open)]
+      return [granted, await countSuccesses(20, open)]
     },
     expected: [12, 12],
   },
@@ -274,7 +265,7 @@ const CASES: readonly LimitCase[] = [
     settings: {
       'group.share.partition.max.record.locks': 1,
       'group.share.min.partition.max.record.locks': 1,
-      // No lock may expire during the wait for moves.
+      // No lock may expire during the test.
       'group.share.record.lock.duration.ms': 600_000,
       'group.share.max.record.lock.duration.ms': 600_000,
     },
@@ -283,7 +274,6 @@ const CASES: readonly LimitCase[] = [
       const member = await broker.connect()
       const acquired: number[] = []
       for (let shareSessionEpoch = 0; shareSessionEpoch < 40; shareSessionEpoch++) {
-        if (shareSessionEpoch === 20) await broker.move()
         acquired.push(...batchesIn(await shareFetch(member, { shareSessionEpoch })))
       }
       return acquired.toSorted((a, b) => a - b)
@@ -328,7 +318,6 @@ const CASES: readonly LimitCase[] = [
     settings: { 'remote.log.manager.copy.max.bytes.per.second': RATE },
     ...TIERED,
     async observe(broker) {
-      await broker.move()
       return takesAsLongAsRate(broker, async () => void (await tierOnePartition(broker)))
     },
     expected: true,
@@ -339,7 +328,6 @@ const CASES: readonly LimitCase[] = [
     ...TIERED,
     async observe(broker) {
       const connection = await tierOnePartition(broker)
-      await broker.move()
       return takesAsLongAsRate(broker, async () => {
         for (let at = 0; at < TIERED_BATCHES;) {
           const partitions = [{ partition: 1, fetchOffset: offset(at), partitionMaxBytes: 1 << 20 }]
@@ -356,7 +344,6 @@ const CASES: readonly LimitCase[] = [
     settings: { 'message.max.bytes': BATCH.length - 1 },
     async observe(broker) {
       const connection = await broker.connect()
-      await broker.move()
       const { responses } = await produce(connection, INDEXES)
       return responses[0]!.partitionResponses.map(({ errorCode }) => errorCode)
     },
@@ -471,46 +458,16 @@ describe.each(throttleScenarios.filter(({ id }) => id.startsWith('throttled-move
 })
 
 it("a dead shard's connections free their places before it has restarted", async () => {
-  const settings = {
-    'max.connections': 40,
-    'max.connections.scope': 'broker',
-    'shard.restart.backoff.ms': 5000,
-  }
+  const settings = { 'max.connections': 40, 'shard.restart.backoff.ms': 5000 }
   const observe = async (broker: LayoutBroker): Promise<number[]> => {
     const connections = await Promise.all(Array.from({ length: 40 }, () => tryConnect(broker)))
     let lost = 0
     for (const connection of connections) connection!.onceClosed(() => lost++)
     broker.cluster.brokers[0]!.machine.threads[3]!.terminate()
     await sleep(broker.env, 1000)
-    return [lost, await countSuccesses(broker, 20, async () => (await tryConnect(broker)) !== null)]
+    return [lost, await countSuccesses(20, async () => (await tryConnect(broker)) !== null)]
   }
   const [lost, accepted] = (await observeIn('seven-shards', { settings, observe })) as number[]
   expect(lost).toBeGreaterThan(0)
   expect(accepted).toBe(lost)
 })
-
-it('without a scope, each shard accepts max.connections, as in earlier releases', async () => {
-  const observe = (broker: LayoutBroker): Promise<number> =>
-    countSuccesses(broker, 100, async () => (await tryConnect(broker)) !== null)
-  expect(await observeIn('seven-shards', { settings: { 'max.connections': 5 }, observe })).toBe(35)
-})
-
-it.each([
-  { shards: 0, scope: undefined, warnings: 0 },
-  { shards: 1, scope: undefined, warnings: 0 },
-  { shards: 2, scope: 'shard', warnings: 0 },
-  { shards: 2, scope: undefined, warnings: 1 },
-])(
-  'a connection limit causes $warnings warnings with shards=$shards and the scope $scope',
-  async ({ shards, scope, warnings }) => {
-    const settings = { 'max.connections.per.ip': 5, ...(scope && { 'max.connections.scope': scope }) }
-    const lines = await runInLayout(
-      'one-shard',
-      { settings, shape: { shards: [shards] } },
-      async ({ cluster }) =>
-        cluster.world.log.lines().filter(({ message }) => message.includes('max.connections.scope')),
-    )
-    const bothLimits = expect.stringMatching(/10000 connections \(max.connections\), and 5 from one address/)
-    expect(lines.map(({ message }) => message)).toEqual(Array.from({ length: warnings }, () => bothLimits))
-  },
-)

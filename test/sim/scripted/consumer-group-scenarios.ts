@@ -106,19 +106,6 @@ const stubborn = watched(
   (cluster) => keepRevokedPartitions(cluster, REVOKE_MS),
 )
 
-const stubbornUnderMoves: ScriptedScenario = {
-  ...watched('moving-coordinator', "moves between shards don't restart a rebalance timeout", (cluster) => {
-    keepRevokedPartitions(cluster, 60_000)
-    assert(cluster.moves > 0, 'no partition moved')
-  }),
-  // With this count, the group's partition does not belong on shard 0.
-  shape: {
-    ...stubborn.shape,
-    shards: [-4],
-    ownSettings: new Map([[1, { 'offsets.topic.num.partitions': 9 }]]),
-  },
-}
-
 const silent = watched(
   'silent-owner',
   'a new coordinator removes a member that it never hears from',
@@ -304,7 +291,6 @@ export const consumerGroupScenarios: readonly ScriptedScenario[] = [
   handover,
   lostAnswer,
   stubborn,
-  stubbornUnderMoves,
   silent,
   grown,
   reordered,

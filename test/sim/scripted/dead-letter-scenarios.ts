@@ -120,22 +120,6 @@ const restarted = withDeadLetters('restart', 'archiving records survive a restar
   setEnabled(queue, true)
 })
 
-const moves = withDeadLetters(
-  'moves',
-  'dead letters are written while their partitions move between shards',
-  { shards: [-7] },
-  (queue) => {
-    const { cluster } = queue
-    const member = new ScriptedMember(queue, 'first')
-    for (let round = 0; round < 6; round++) {
-      setEnabled(queue, round % 2 === 1)
-      failTwo(queue, member)
-      const count = cluster.moves + 3
-      cluster.world.runUntil(() => cluster.moves >= count, 200_000, 'three moves')
-    }
-  },
-)
-
 const YEAR_MS = 365 * 86_400_000
 
 /** Each fault lasts while records fail, and ends in a power failure of the dead-letter topic's first leader. */
@@ -191,7 +175,6 @@ export const deadLetterScenarios: readonly ScriptedScenario[] = [
   uncommitted,
   unstored,
   restarted,
-  moves,
   ...faulty,
   corrupt,
 ]

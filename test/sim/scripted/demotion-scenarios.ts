@@ -12,7 +12,7 @@ import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { requireActive, restart, type ScriptedScenario } from './scripted-cluster.ts'
-import { currentThread, hangIn, MOVE_STEPS, readinessOf, type ShardStep } from './stall-scenarios.ts'
+import { currentThread, readinessOf } from './stall-scenarios.ts'
 
 const RESUME_MS = 10_000
 /** Longer than the first hold of a demotion, and than `replica.lag.time.max.ms`. */
@@ -105,22 +105,20 @@ function faultyLeader(
   }
 }
 
-function hungMove(step: ShardStep): ScriptedScenario {
-  return {
-    id: `demoted-shard-hangs-in-${step}`,
-    title: `writes resume if a shard hangs while partitions move (${step}), and nothing is lost`,
-    shape: { ...SHAPE, shards: [-3] },
-    script(cluster) {
-      const faulty = cluster.node(1)
-      const load = new Workload(cluster, faulty)
-      for (const name of ['second', 'third']) load.create(name, cluster.brokers, 2)
-      const hung = hangIn(step, cluster, faulty)
-      cluster.world.runUntil(() => leaderOf(cluster) !== faulty, RESUME_MS, 'the demotion')
-      requireWrites(cluster, RESUME_MS, load.write)
-      hung.resume()
-      load.requireReturnOf(faulty)
-    },
-  }
+const hungShard: ScriptedScenario = {
+  id: 'demoted-shard-hangs',
+  title: 'writes resume if a shard hangs, and nothing is lost',
+  shape: { ...SHAPE, shards: [3] },
+  script(cluster) {
+    const faulty = cluster.node(1)
+    const load = new Workload(cluster, faulty)
+    const hung = faulty.machine.threads[0]!
+    hung.hang()
+    cluster.world.runUntil(() => leaderOf(cluster) !== faulty, RESUME_MS, 'the demotion')
+    requireWrites(cluster, RESUME_MS, load.write)
+    hung.resume()
+    load.requireReturnOf(faulty)
+  },
 }
 
 const stalledMetadata: ScriptedScenario = {
@@ -306,7 +304,7 @@ export const demotionScenarios: readonly ScriptedScenario[] = [
     shape: COMBINED,
     victim: (cluster) => requireActive(cluster, CHANGE_MS),
   }),
-  ...MOVE_STEPS.map(hungMove),
+  hungShard,
   stalledMetadata,
   busyShard,
   slowFollower,

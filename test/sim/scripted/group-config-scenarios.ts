@@ -128,26 +128,4 @@ const lastMoment: ScriptedScenario = {
   },
 }
 
-const LONG_STEP_MS = 60_000
-const moves: ScriptedScenario = {
-  id: 'config-expiry-moves',
-  title: "a missing group's config ages although its coordinator moves between shards during each step",
-  shape: {
-    controllers: 1,
-    brokers: 1,
-    shards: [-7],
-    ownSettings: new Map([1, 101].map((id) => [id, { 'group.config.retention.ms': 30 * LONG_STEP_MS }])),
-  },
-  script(cluster) {
-    const names = ['a', 'b', 'c', 'd', 'e', 'f']
-    new ConfiguredGroups(cluster, names).client.commit('other', TOPIC, 0)
-    cluster.world.runUntil(
-      () => names.every((name) => groupConfigAge(cluster.checks.image.latest!, name).missingMs > 0),
-      2 * LONG_STEP_MS,
-      'the first step of every config',
-    )
-    assert(cluster.moves > 1, 'the partitions did not move')
-  },
-}
-
-export const groupConfigScenarios: readonly ScriptedScenario[] = [onlyMissing, briefGroup, lastMoment, moves]
+export const groupConfigScenarios: readonly ScriptedScenario[] = [onlyMissing, briefGroup, lastMoment]

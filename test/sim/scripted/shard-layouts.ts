@@ -1,17 +1,15 @@
-/** Runs a client's program against one broker with one shard, with seven, and with partitions that move between shards. */
+/** Runs a client's program against one broker with one shard, or with seven. */
 import type { Env } from '@millrace/base'
 import { Admin } from '@millrace/client'
 import { type ClientConnection, connect, type WireName } from '../../../packages/net/src/index.ts'
 import { type ClusterShape, type NodePlan, PORTS } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { sleep } from '../rude/stage.ts'
 import { runScripted } from './scripted-cluster.ts'
 
-/** Limits and timers must behave the same in all of these. */
+/** Limits and timers must behave the same in both. */
 export const SHARD_LAYOUTS = [
   { id: 'one-shard', when: 'with one shard', shards: 1 },
   { id: 'seven-shards', when: 'with seven shards', shards: 7 },
-  { id: 'moves', when: 'while partitions move between shards', shards: -7 },
 ] as const
 export type ShardLayout = (typeof SHARD_LAYOUTS)[number]['id']
 
@@ -22,19 +20,15 @@ export interface LayoutOptions {
 
 const BROKER = 1
 const TIME_LIMIT_MS = 200_000
-/** The first moves go to several shards, so most partitions have moved after this many. */
-const MOVES = 6
 
 /** The broker, as a client on another machine sees it. */
 export class LayoutBroker {
   readonly env: Env
   readonly cluster: SimCluster
-  readonly #movesPartitions: boolean
 
-  constructor(cluster: SimCluster, env: Env, movesPartitions: boolean) {
+  constructor(cluster: SimCluster, env: Env) {
     this.env = env
     this.cluster = cluster
-    this.#movesPartitions = movesPartitions
   }
 
   /** Each connection goes to a random shard. */
@@ -47,12 +41,6 @@ export class LayoutBroker {
   async withAdmin<T>(task: (admin: Admin) => Promise<T>): Promise<T> {
     await using admin = new Admin({ bootstrap: this.cluster.bootstrap, env: this.env })
     return await task(admin)
-  }
-
-  /** Waits until partitions have moved, if the layout has moves. They also move at other times. */
-  async move(): Promise<void> {
-    const moves = this.cluster.moves + (this.#movesPartitions ? MOVES : 0)
-    while (this.cluster.moves < moves) await sleep(this.env, 50)
   }
 }
 
@@ -70,7 +58,7 @@ export async function runInLayout<T>(
     script(cluster) {
       const machine = cluster.world.addNode('client')
       machine.start(() => {})
-      const run = (env: Env): Promise<T> => program(new LayoutBroker(cluster, env, shards < 0))
+      const run = (env: Env): Promise<T> => program(new LayoutBroker(cluster, env))
       result = cluster.world.perform(machine, run, TIME_LIMIT_MS)
     },
   })

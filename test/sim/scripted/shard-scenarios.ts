@@ -1,8 +1,6 @@
-/** Brokers with seven shards, whose clients mostly connect to another shard than their partition's. */
-import { assert } from '@millrace/base'
 import { probeFetchLimits } from '../invariant/fetch-limit-probe.ts'
 import { probeFetches } from '../invariant/fetch-probe.ts'
-import { probeMoves } from '../invariant/move-probe.ts'
+import { probeWriteOrder } from '../invariant/write-order-probe.ts'
 import { requireServing, type ScriptedScenario } from './scripted-cluster.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 
@@ -69,44 +67,11 @@ const deathDuringStart: ScriptedScenario = {
   },
 }
 
-const movesUnderFetches: ScriptedScenario = {
-  id: 'shards-move-under-fetches',
-  title: 'a waiting fetch follows its partitions from shard to shard',
-  shape: { controllers: 1, shards: [-7], sendfileBytes: 1 },
-  script(cluster) {
-    probeFetches(cluster, {
-      replicas: cluster.brokers,
-      isDone(records) {
-        assert(records < 2000, `partitions were moved only ${cluster.moves} times`)
-        return cluster.moves >= 12
-      },
-      beforeWrite: (rng) => cluster.world.runFor(rng.below(300)),
-    })
-  },
-}
-
-const moves: ScriptedScenario = {
-  id: 'shards-move-under-writes',
-  title: 'writers notice nothing when partitions move between shards',
-  shape: { controllers: 1, brokers: 2, shards: [-4] },
-  script: (cluster) => probeMoves(cluster, 10_000),
-}
-
-const movesWithSlowFollower: ScriptedScenario = {
-  id: 'shards-move-with-slow-follower',
-  title: 'writers notice no move, although their appends still wait for a follower when it is due',
-  shape: moves.shape,
-  script(cluster) {
-    cluster.brokers[1]!.machine.disk.setExtraLatency(30, 10)
-    probeMoves(cluster, 10_000)
-  },
-}
-
 const firewall: ScriptedScenario = {
   id: 'shards-behind-firewall',
-  title: 'replication goes on when load starts shards whose ports a firewall blocks',
-  shape: { controllers: 1, brokers: 2, shards: [-4], hasFirewall: true },
-  script: (cluster) => probeMoves(cluster, 10_000),
+  title: "replication goes on, and writes keep their order, when a firewall blocks the shards' ports",
+  shape: { controllers: 1, brokers: 2, shards: [4], hasFirewall: true },
+  script: probeWriteOrder,
 }
 
 const deathsBehindFirewall: ScriptedScenario = {
@@ -119,22 +84,17 @@ const deathsBehindFirewall: ScriptedScenario = {
 const fetchLimits = [
   { id: 'one', shards: 1, sendfileBytes: 20_000 },
   { id: 'seven', shards: 7, sendfileBytes: 20_000 },
-  { id: 'moving', shards: -7, sendfileBytes: 2 ** 30 },
 ].map(({ id, shards, sendfileBytes }): ScriptedScenario => ({
   id: `shards-fetch-limit-${id}`,
   title: `a fetch gets the batches that fit its limits, in the order of its partitions (${id})`,
   shape: { controllers: 1, shards: [shards], sendfileBytes },
-  script: (cluster) =>
-    probeFetchLimits(cluster, (sessions) => sessions >= 25 && (shards > 0 || cluster.moves >= 6)),
+  script: (cluster) => probeFetchLimits(cluster, (sessions) => sessions >= 25),
 }))
 
 export const shardScenarios: readonly ScriptedScenario[] = [
-  movesUnderFetches,
   wakeUps,
   deaths,
   deathDuringStart,
-  moves,
-  movesWithSlowFollower,
   firewall,
   deathsBehindFirewall,
   ...fetchLimits,

@@ -1,52 +1,37 @@
-/** A shard or a disk hangs while a broker scales or stops. The broker's other parts must go on. */
+/** A shard or a disk hangs while a broker serves or stops. The broker's other parts must go on. */
 import { assert } from '@millrace/base'
 import { type SimThread, stub } from '@millrace/sim'
 import { Shard } from '../../../packages/broker/src/shard/shard.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { strikeGray } from '../invariant/majority-writes.ts'
-import { sleep } from '../rude/stage.ts'
 import { RawClient } from './raw-client.ts'
 import { CHANGE_MS, keep } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
 import { requireServing, type ScriptedScenario } from './scripted-cluster.ts'
 
-export const MOVE_STEPS = ['holdRequests', 'settleMove', 'releasePartitions', 'adoptPartitions'] as const
-export type ShardStep =
-  | 'open'
-  | 'prepareMove'
-  | (typeof MOVE_STEPS)[number]
-  | 'resumeRequests'
-  | 'drain'
-  | 'close'
-
 /** `broker.fault.timeout.ms`, and some heartbeats. */
 const NOTICE_MS = 7000
 const STOP_MS = 40_000
-const SCALING = { controllers: 1, shards: [-3] } as const
 
 export function currentThread({ world }: SimCluster, { machine }: ClusterNode): SimThread | undefined {
   return machine.threads.find(({ incarnation }) => incarnation === world.scheduler.owner)
 }
 
 /** Runs until one of the broker's shards begins this step, and lets that thread hang as in a file call. */
-export function hangIn(step: ShardStep, cluster: SimCluster, broker: ClusterNode): SimThread {
+function hangIn(step: 'drain' | 'close', cluster: SimCluster, broker: ClusterNode): void {
   const run = Shard.prototype[step]
   let hung: SimThread | undefined
-  const unstub = stub(Shard.prototype, step, function (this: Shard, argument: never) {
+  const unstub = stub(Shard.prototype, step, function (this: Shard) {
     hung ??= currentThread(cluster, broker)
-    if (hung === undefined || hung !== currentThread(cluster, broker)) return run.call(this, argument)
-    hung.hang()
-    // A hang begins with the thread's next event, and an adoption would have responded by then.
-    if (step === 'adoptPartitions') return sleep(hung.env, 1).then(() => run.call(this, argument))
-    return run.call(this, argument)
+    if (hung === currentThread(cluster, broker)) hung?.hang()
+    return run.call(this)
   })
   try {
     cluster.world.runUntil(() => hung !== undefined, CHANGE_MS, step)
   } finally {
     unstub()
   }
-  return hung!
 }
 
 export function readinessOf({ world }: SimCluster, { machine, view }: ClusterNode): string | null {
@@ -67,83 +52,31 @@ function writeData(cluster: SimCluster): () => void {
   }
 }
 
-/** Runs until each of the threads has made this call. */
-function requireCall(
-  call: 'publish' | 'resumeRequests',
-  cluster: SimCluster,
-  threads: readonly SimThread[],
-  cause: () => void = () => {},
-): void {
-  const run = Shard.prototype[call]
+/** Runs until each of the threads has got a metadata update. */
+function requirePublish(cluster: SimCluster, threads: readonly SimThread[], cause: () => void): void {
+  const run = Shard.prototype.publish
   const missing = new Set<SimThread | undefined>(threads)
-  const unstub = stub(Shard.prototype, call, function (this: Shard, argument: never) {
+  const unstub = stub(Shard.prototype, 'publish', function (this: Shard, argument: never) {
     missing.delete(currentThread(cluster, cluster.brokers[0]!))
     return run.call(this, argument)
   })
   try {
     cause()
-    cluster.world.runUntil(() => missing.size === 0, NOTICE_MS, `${call} on the other shards`)
+    cluster.world.runUntil(() => missing.size === 0, NOTICE_MS, 'the update on the other shards')
   } finally {
     unstub()
   }
 }
 
-function hungMove(step: ShardStep): ScriptedScenario {
-  return {
-    id: `stall-in-${step}`,
-    title: `the other shards pass on their requests and apply metadata while one hangs in a move (${step})`,
-    shape: {
-      ...SCALING,
-      brokers: 2,
-      ownSettings: new Map([[101, { 'broker.fault.timeout.ms': 3_600_000 }]]),
-    },
-    script(cluster) {
-      const [broker, other] = cluster.brokers as [ClusterNode, ClusterNode]
-      const requireData = writeData(cluster)
-      const own = ['a', 'b', 'c']
-      new RawClient(cluster, 'creator').perform(({ admin }) =>
-        admin.createTopics(own.map((name) => ({ name, assignments: [[broker.id]] }))),
-      )
-      const hung = hangIn(step, cluster, broker)
-      const others = broker.machine.threads.filter((thread) => thread !== hung)
-      if (step !== 'prepareMove' && step !== 'resumeRequests') requireCall('resumeRequests', cluster, others)
-      // The other broker's fencing changes the metadata without a request to the hung one.
-      requireCall('publish', cluster, others, () => other.kill())
-      cluster.world.runFor(NOTICE_MS)
-      assert(readinessOf(cluster, broker)?.includes('does not respond') === true, 'the broker is ready')
-      hung.resume()
-      other.start()
-      requireServing(cluster)
-      cluster.world.runUntil(() => broker.view!.health().stalledMs < 1000, NOTICE_MS, 'the recovery')
-      assert(readinessOf(cluster, broker) === null, 'the broker stays unready')
-      requireData()
-      const client = new ScriptedClient(cluster, 'writer')
-      for (const topic of own) client.produce(topic, ['after'])
-    },
-  }
-}
-
-const hungStart: ScriptedScenario = {
-  id: 'stall-in-start',
-  title: 'a broker stays ready, and new topics take writes, while an added shard hangs in its start',
-  shape: SCALING,
-  script(cluster) {
-    const broker = cluster.brokers[0]!
-    const hung = hangIn('open', cluster, broker)
-    const startMs = cluster.world.nowMs
-    writeData(cluster)()
-    assert(cluster.world.nowMs - startMs < NOTICE_MS, 'the new topics waited for the shard')
-    const { moves } = cluster
-    cluster.world.runUntil(() => cluster.moves > moves, 600_000, 'a move to a shard that has started since')
-    assert(broker.machine.threads.includes(hung), 'the thread has not hung')
-    assert(readinessOf(cluster, broker) === null, 'the broker is unready')
-  },
-}
-
 const unstoppable: ScriptedScenario = {
   id: 'stall-in-kill',
   title: "a broker is unready while a failed shard's thread can't end, and restarts the shard when it has",
-  shape: { controllers: 1, brokers: 2, shards: [3], ownSettings: hungMove('open').shape.ownSettings! },
+  shape: {
+    controllers: 1,
+    brokers: 2,
+    shards: [3],
+    ownSettings: new Map([[101, { 'broker.fault.timeout.ms': 3_600_000 }]]),
+  },
   script(cluster) {
     const [broker, other] = cluster.brokers as [ClusterNode, ClusterNode]
     const requireData = writeData(cluster)
@@ -163,7 +96,7 @@ const unstoppable: ScriptedScenario = {
     cluster.world.runFor(2 * NOTICE_MS)
     unstub()
     assert(readinessOf(cluster, broker)?.includes('does not respond') === true, 'the broker is ready')
-    requireCall('publish', cluster, others, () => other.start())
+    requirePublish(cluster, others, () => other.start())
     failing.resume()
     requireServing(cluster)
     requireData()
@@ -202,8 +135,6 @@ function troubledStop(
 }
 
 export const stallScenarios: readonly ScriptedScenario[] = [
-  ...(['prepareMove', ...MOVE_STEPS, 'resumeRequests'] as const).map(hungMove),
-  hungStart,
   unstoppable,
   ...(['drain', 'close'] as const).map((step) =>
     troubledStop(`in-${step}`, 'unclean', (cluster, broker, stop) => {

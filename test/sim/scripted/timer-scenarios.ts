@@ -1,5 +1,5 @@
 /**
- * Runs the timers of `timers/timer-table.ts` side by side: with one shard, with seven, and while partitions move.
+ * Runs the timers of `timers/timer-table.ts` side by side: with one shard, and with seven.
  *
  * - `[timer-on-time]`: each fires at its time, and no request gets an unexpected error meanwhile.
  */
@@ -13,13 +13,12 @@ import { REPLICA_LAG_TIMER, SINGLE_BROKER_TIMERS, type Timer, TIMER_SETTINGS } f
 import { type ScriptedScenario, WITHOUT_DEMOTION } from './scripted-cluster.ts'
 import { SHARD_LAYOUTS } from './shard-layouts.ts'
 
-/** Each timer runs for this many partitions or keys, because those that belong on shard 0 never move. */
+/** Each timer runs for this many partitions or keys, so that it runs on several shards. */
 const RUNS = 3
 const POLL_MS = 400
-/** A timer starts before its response arrives, and a move delays a response. */
+/** A timer starts before its response arrives. */
 const SLACK_MS = 1200
 const RUN_MS_MAX = 120_000
-const MOVES_MIN = 5
 
 const SETTINGS = {
   ...TIMER_SETTINGS,
@@ -89,13 +88,9 @@ function runTimers(cluster: SimCluster, timers: readonly Timer[], beforeStart: (
   }
   const clients = world.perform(machine, prepare, RUN_MS_MAX)
   beforeStart()
-  const leader = cluster.brokers[0]!
-  const movesBefore = leader.moves.length
   const measureAll = () =>
     Promise.all(timers.flatMap((timer, at) => clients[at]!.map((client) => measure(cluster, timer, client))))
   world.perform(machine, measureAll, RUN_MS_MAX)
-  const moves = leader.moves.length - movesBefore
-  assert(leader.plan.shards[0]! >= 0 || moves >= MOVES_MIN, `the leader moved partitions only ${moves} times`)
 }
 
 export const timerScenarios: readonly ScriptedScenario[] = SHARD_LAYOUTS.flatMap(({ id, when, shards }) => {

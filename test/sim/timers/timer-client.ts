@@ -7,10 +7,9 @@ import {
   type RequestInputOf,
   type ResponseOf,
 } from '@millrace/protocol'
-import { type ClientConnection, connect, ConnectionError } from '../../../packages/net/src/index.ts'
+import { type ClientConnection, connect } from '../../../packages/net/src/index.ts'
 import { type BatchOptions, batchOf } from '../../../packages/partition/test/support/batches.ts'
 import { PORTS } from '../cluster/node-plan.ts'
-import { sleep } from '../rude/stage.ts'
 
 const TIMEOUT_MS = 30_000
 /** The APIs whose newest version needs topic ids, or is not for clients. */
@@ -87,23 +86,9 @@ export class TimerClient {
     this.#connection = null
   }
 
-  async #connect(): Promise<ClientConnection> {
+  #connect(): Promise<ClientConnection> {
     const { env } = this
     const endpoint = { host: this.#host, port: PORTS.broker }
-    for (;;) {
-      try {
-        return await connect({
-          env,
-          endpoint,
-          wire: 'kafka',
-          clientId: 'timers',
-          connectTimeoutMs: TIMEOUT_MS,
-        })
-      } catch (error) {
-        // A shard that stops listening resets the connections that it has not accepted yet.
-        if (!(error instanceof ConnectionError)) throw error
-        await sleep(env, 10)
-      }
-    }
+    return connect({ env, endpoint, wire: 'kafka', clientId: 'timers', connectTimeoutMs: TIMEOUT_MS })
   }
 }

@@ -17,7 +17,6 @@ export interface Timer {
   start(client: TimerClient): Promise<HasFired>
 }
 
-/** Long enough for several moves. */
 const TIMEOUT_MS = 12_000
 const LONG_MS = 300_000
 const CHECK_MS = 500

@@ -42,11 +42,6 @@ export class ShardBackups {
     }
   }
 
-  /** Whether a backup or a restore relies on this shard's partitions. */
-  get isBusy(): boolean {
-    return this.#cuts.isBusy || this.restoreJobs.isBusy
-  }
-
   /** See `ShardCuts.whenDeletable`. */
   whenDeletable(partition: Partition, wait: DeletionWait): Promise<boolean> | null {
     return this.#cuts.whenDeletable(partition, wait)

@@ -23,8 +23,7 @@ export async function publishRequestProblems(
   const task = `broker ${config.nodeId} shard ${start.shard}`
   const isRemovedShard = (other: string): boolean => {
     const [, broker, shard] = TASK.exec(other) ?? []
-    // Shard 0 always runs, and has no port of its own to announce while it is alone.
-    return Number(broker) === config.nodeId && shard !== '0' && !cluster.ports.shardPorts[Number(shard)]
+    return Number(broker) === config.nodeId && Number(shard) >= Math.max(1, config.shards)
   }
   for (;;) {
     await pause(context, INTERVAL_MS)

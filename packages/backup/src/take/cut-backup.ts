@@ -57,10 +57,6 @@ export class ShardCuts {
     this.#markerHold = hold
   }
 
-  get isBusy(): boolean {
-    return this.#cutsById.size > 0 || this.#markerHold.isActive
-  }
-
   handle({ cutId, step, isFull, listsUnmarked, omitted, lost }: Request): Response | Promise<Response> {
     // A requester of 0.5.0 or earlier sends no `prepare`.
     if (step === CutStep.prepare || step === CutStep.hold) this.#createOrRenewCut(cutId, step)

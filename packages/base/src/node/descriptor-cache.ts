@@ -60,11 +60,6 @@ export class DescriptorCache {
     return this.#max
   }
 
-  setBudget(max: number): void {
-    this.#max = Math.max(DESCRIPTORS_MIN, max)
-    this.#evict(this.#evictionQueue.size - this.#max)
-  }
-
   get openCount(): number {
     return this.#evictionQueue.size
   }

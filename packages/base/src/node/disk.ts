@@ -64,17 +64,8 @@ let shared: DescriptorCache | null = null
 
 /** @returns a disk with its own table of open files; one per thread is enough */
 export function nodeDisk({ threads = 1 }: NodeDiskOptions = {}): Disk {
-  shared ??= new DescriptorCache(descriptorsPerThread(threads))
+  shared ??= new DescriptorCache(Math.floor((openFilesMax() * SHARE_OF_FILES) / threads))
   return new NodeDisk(shared)
-}
-
-/** Changes this thread's descriptor budget, because `NodeDiskOptions.threads` has changed. @unpublished */
-export function shareDescriptors(threads: number): void {
-  shared?.setBudget(descriptorsPerThread(threads))
-}
-
-function descriptorsPerThread(threads: number): number {
-  return Math.floor((openFilesMax() * SHARE_OF_FILES) / threads)
 }
 
 class NodeDisk implements Disk {

@@ -21,6 +21,5 @@ export function createClusterClock(machine: Clock, config: ClockConfig, time: ()
     earliestMs: () => readWallMs(time().earliestOffsetMs, Math.min),
     machineMs: () => machine.wallMs(),
     ...(machine.idleMs !== undefined && { idleMs: () => machine.idleMs!() }),
-    ...(machine.threadCpuMs !== undefined && { threadCpuMs: () => machine.threadCpuMs!() }),
   }
 }

@@ -6,12 +6,9 @@ import type { ClusterTime } from '../clock/time-estimate.ts'
 import type { ShardConfig } from '../config.ts'
 import type { LimitMemory } from './limit-memory.ts'
 
-export interface PartitionId {
+export interface ShardPlacement {
   readonly topicId: Uuid
   readonly partition: number
-}
-
-export interface ShardPlacement extends PartitionId {
   readonly shard: number
 }
 

@@ -42,9 +42,6 @@ interface Absence extends GroupConfigAge {
   readonly sinceMonoMs: number
 }
 
-/** By group id. */
-export type Absences = ReadonlyMap<string, Absence>
-
 const CHECK_INTERVAL_MS_MAX = 600_000
 const CHECKS_PER_STEP_MIN = 4
 /** A client may be waiting for the report that its group is in use. */
@@ -75,17 +72,6 @@ export class GroupConfigExpiry {
     this.#used.add(groupId)
     if (isFirst && this.#nextCheck !== null) this.#scheduleCheck()
     return !isExpired
-  }
-
-  /** Gives up the groups whose coordinator moves to another shard. A broker may scale more often than a step lasts. */
-  release(isMoving: (groupId: string) => boolean): Absences {
-    const moving = new Map([...this.#absences].filter(([groupId]) => isMoving(groupId)))
-    for (const groupId of moving.keys()) this.#absences.delete(groupId)
-    return moving
-  }
-
-  adopt(absences: Absences): void {
-    for (const [groupId, absence] of absences) this.#absences.set(groupId, absence)
   }
 
   #scheduleCheck(): void {
@@ -121,25 +107,21 @@ export class GroupConfigExpiry {
     const image = this.#options.image()
     const nowMonoMs = this.#options.env.clock.monoMs()
     const absences = new Map<string, Absence>()
-    const missing: Report['missingGroups'][number][] = []
     for (const groupId of groupIdsWithOverrides(image)) {
       const presence = this.#options.presenceOf(groupId)
       if (presence?.exists === true) this.#used.add(groupId)
-      if (this.#used.has(groupId)) continue
-      const known = this.#absences.get(groupId)
-      // A coordinator loads again after a move. Its epoch tells afterwards whether another has served the group meanwhile.
-      if (presence === null && known !== undefined) absences.set(groupId, known)
-      if (presence === null) continue
+      if (presence === null || this.#used.has(groupId)) continue
       const { coordinatorEpoch } = presence
       const age = groupConfigAge(image, groupId)
+      const known = this.#absences.get(groupId)
       const isSame = known?.coordinatorEpoch === coordinatorEpoch && isSameAge(known, age)
       absences.set(groupId, isSame ? known : { ...age, coordinatorEpoch, sinceMonoMs: nowMonoMs })
-      if (isSame && nowMonoMs - known.sinceMonoMs >= this.#stepMs)
-        missing.push({ groupId, ...age, coordinatorEpoch })
     }
     this.#absences = absences
     for (const groupId of this.#used)
       if (groupConfigAge(image, groupId).missingMs === 0) this.#used.delete(groupId)
-    return missing
+    return [...absences].flatMap(([groupId, { sinceMonoMs, ...absence }]) =>
+      nowMonoMs - sinceMonoMs >= this.#stepMs ? { groupId, ...absence } : [],
+    )
   }
 }

@@ -2,7 +2,6 @@
 import type { Entropy, Logger } from '@millrace/base'
 import { toCoordinatorError, GroupCoordinator, groupErrorResponse } from '@millrace/coordinator'
 import type {
-  CarriedGroups,
   DroppedDeadLettersTask,
   EndOffsetsListed,
   EndOffsetsTask,
@@ -60,7 +59,6 @@ export interface GroupCoordinatorTypes {
   readonly view: Pick<GroupCoordinator, 'groups' | 'hasGroup' | 'live'>
   readonly task: EndOffsetsTask | DroppedDeadLettersTask
   readonly outcome: EndOffsetsListed
-  readonly carried: CarriedGroups
 }
 
 interface GroupDependencies extends EndOffsetDependencies {
@@ -132,8 +130,7 @@ export function createGroupKind(
       },
       verify,
     },
-    newCore: (topics, carried) =>
-      new GroupCoordinator({ config: groups.coordinator, topics, budget, cluster, carried }),
+    newCore: (topics) => new GroupCoordinator({ config: groups.coordinator, topics, budget, cluster }),
     createCall: (request, { requester, connection }, connectionId) => ({
       request,
       requester: {

@@ -8,10 +8,9 @@
 import type { BufferPool, Env } from '@millrace/base'
 import type { Group, MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
 import type { Connection, Permissions } from '@millrace/net'
-import type { Deadlines, MoveReadiness, Partition, TransactionMarker } from '@millrace/partition'
+import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import { markersInFlightMax, type StateBytes } from '../heap-shares.ts'
-import type { MoveGate } from '../context/move-gate.ts'
 import type { ProducerBudget } from '../context/producer-budget.ts'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import type { ProducerIds } from '../transactions/producer-ids.ts'
@@ -21,7 +20,6 @@ import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import type { EndOffsetDependencies } from './end-offsets.ts'
 import {
-  type Absences,
   GroupConfigExpiry,
   type GroupConfigExpiryOptions,
   type GroupPresence,
@@ -31,7 +29,7 @@ import { IdleIds } from './idle-ids.ts'
 import type { CoordinatorKind, CoordinatorTypes } from './runtime/coordinator-kind.ts'
 import type { CoordinatorPeers, ForwardedCoordinatorCall } from './runtime/coordinator-router.ts'
 import { CoordinatorRouter, awaitResponse } from './runtime/coordinator-router.ts'
-import { type CarriedCoordinator, CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
+import { CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
 import { CoordinatorTopic, type CoordinatorTopicDependencies } from './runtime/coordinator-topic.ts'
 import { StateBudget } from './state-budget.ts'
 import { createTransactionKind, type TxnCoordinatorTypes } from './transaction-kind.ts'
@@ -42,7 +40,6 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   readonly config: ShardConfig
   readonly cluster: Pick<ClusterView, 'image' | 'mayHaveNewLeader'>
   readonly topics: TopicTable
-  readonly gate: MoveGate
   readonly permissions: Permissions
   readonly deadlines: Deadlines
   readonly pool: BufferPool
@@ -59,10 +56,6 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
 /** How much heap a coordinator may need for each byte of its log, if no record is outdated. */
 const STATE_BYTES_PER_LOG_BYTE = 5
 
-export interface MovedCoordinator extends CarriedCoordinator {
-  readonly absences: Absences
-}
-
 export class ShardCoordinators {
   readonly groups: CoordinatorRouter<GroupCoordinatorTypes>
   readonly transactions: CoordinatorRouter<TxnCoordinatorTypes>
@@ -71,7 +64,6 @@ export class ShardCoordinators {
   readonly notices: TransactionNotices
   readonly markerHold: MarkerHold
   readonly #idleIds: IdleIds
-  readonly #configExpiry: GroupConfigExpiry
   readonly #markers: MarkerSender
   readonly #options: ShardCoordinatorsOptions
   readonly #shardCount: number
@@ -108,7 +100,7 @@ export class ShardCoordinators {
       replicas: () => this.transactions.runtime.coordinators(),
       others: () => ({ producers: producers.usedBytes, groups: this.groupBudget.reservedBytes }),
     })
-    this.#configExpiry = this.#newConfigExpiry()
+    const configExpiry = this.#newConfigExpiry()
     this.#idleIds = new IdleIds(this.transactionBudget, heapBytes)
     this.groups = this.#registerKind(
       createGroupKind(config, {
@@ -118,7 +110,7 @@ export class ShardCoordinators {
         permissions: options.permissions,
         verify: (write) => options.verifier.verify(write),
         image: () => options.cluster.image,
-        admitNewGroup: (groupId) => this.#configExpiry.admitNewGroup(groupId),
+        admitNewGroup: (groupId) => configExpiry.admitNewGroup(groupId),
         budget: this.groupBudget,
       }),
     )
@@ -210,33 +202,6 @@ export class ShardCoordinators {
     for (const runtime of this.#runtimes.values()) runtime.onPartitionOpened(partition)
   }
 
-  /** Whether the partition's coordinator, if it has one, can be loaded on another shard instead. */
-  moveReadiness(partition: Partition): MoveReadiness {
-    const coordinator = this.#runtimes.get(partition.topic)?.coordinatorOf(partition)
-    if (coordinator?.isActive !== true) return 'ready'
-    // The next coordinator has the same epoch, so nothing would fence a late marker of this one.
-    const sendsMarkers = partition.topic === this.transactions.topic.name && !this.#markers.isIdle
-    return sendsMarkers && coordinator.moveReadiness === 'ready' ? 'busy' : coordinator.moveReadiness
-  }
-
-  release(partition: Partition): MovedCoordinator | null {
-    const runtime = this.#runtimes.get(partition.topic)
-    if (runtime === undefined) return null
-    const { topic } = this.groups
-    const absences = this.#configExpiry.release(
-      (groupId) => partition.topic === topic.name && topic.partitionOf(groupId) === partition.index,
-    )
-    const carried = runtime.release(partition)
-    return carried && { ...carried, absences }
-  }
-
-  adopt(partition: Partition, moved: MovedCoordinator | null): void {
-    if (moved === null) return
-    const { absences, ...carried } = moved
-    this.#configExpiry.adopt(absences)
-    this.#runtimes.get(partition.topic)!.adopt(partition, carried)
-  }
-
   onTopicsChanged(): void {
     for (const runtime of this.#runtimes.values()) runtime.onTopicsChanged()
     this.#markers.onTopicsChanged()
@@ -283,13 +248,13 @@ export class ShardCoordinators {
     // Before the cluster's first consumer, every group is missing.
     if (!topic.exists)
       return this.#options.topics.ownShard === 0 ? { exists: false, coordinatorEpoch: -1 } : null
-    const { settled, view } = runtime.coordinatorOf({ index: topic.partitionOf(groupId) }) ?? {}
+    const { settled, view } = runtime.coordinatorOf(topic.partitionOf(groupId)) ?? {}
     if (!settled || !view) return null
     return { exists: view.hasGroup(groupId), coordinatorEpoch: settled.partition.leaderEpoch }
   }
 
   #registerKind<T extends CoordinatorTypes>(kind: CoordinatorKind<T>): CoordinatorRouter<T> {
-    const { env, cluster, topics, deadlines, pool, controller, peers, gate } = this.#options
+    const { env, cluster, topics, deadlines, pool, controller, peers } = this.#options
     const { clock, log: logger } = env
     const dependencies = {
       clock,
@@ -306,7 +271,6 @@ export class ShardCoordinators {
       runtime,
       topic: new CoordinatorTopic(kind.topic, { controller, logger, image: () => cluster.image }),
       topics,
-      gate,
       peers,
       connectionId: (connection) => this.#registerConnection(connection),
     })
@@ -314,16 +278,14 @@ export class ShardCoordinators {
 
   /** Watches for the connection to close, and returns an id for it that is unique across the broker's shards. */
   #registerConnection(connection: Connection): number {
-    const { topics, peers, gate } = this.#options
+    const { topics, peers } = this.#options
     const connectionId = connection.id * this.#shardCount + topics.ownShard
     if (this.#watchedConnections.has(connection)) return connectionId
     this.#watchedConnections.add(connection)
-    const report = (): void => {
+    connection.whenClosed(() => {
       this.onConnectionClosed(connectionId)
       peers().connectionClosed(connectionId)
-    }
-    // A coordinator that is between two shards would miss the report, and the connection's held requests must come first.
-    connection.whenClosed(() => gate.afterMove(report))
+    })
     return connectionId
   }
 }

@@ -1,7 +1,6 @@
 /** The `CoordinatorKind` for transactions: `__transaction_state`, its records, and the tasks of its core. */
 import { toCoordinatorError, TransactionCoordinator, transactionErrorResponse } from '@millrace/coordinator'
 import type {
-  CarriedTransactions,
   IncomingTxnRequest,
   TransactionBudget,
   TransactionOutcome,
@@ -30,7 +29,6 @@ export interface TxnCoordinatorTypes {
   readonly view: Pick<TransactionCoordinator, 'transactions' | 'idleIds'>
   readonly task: TransactionTask
   readonly outcome: TransactionOutcome
-  readonly carried: CarriedTransactions
 }
 
 export interface TransactionKindDependencies {
@@ -55,14 +53,8 @@ export function createTransactionKind(
       describe: ({ transactionalId }) => ({ transactionalId: transactionalId.slice(0, 200) }),
     },
     commitTimeoutMs: COMMIT_TIMEOUT_MS,
-    newCore: (topics, carried) =>
-      new TransactionCoordinator({
-        config: transactions.coordinator,
-        topics,
-        internalTopics,
-        budget,
-        carried,
-      }),
+    newCore: (topics) =>
+      new TransactionCoordinator({ config: transactions.coordinator, topics, internalTopics, budget }),
     createCall: (request, { requester }, connectionId) => ({
       request,
       requester: { connectionId, principal: ownerOf(requester) },

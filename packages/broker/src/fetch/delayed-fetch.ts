@@ -11,7 +11,6 @@ import type { Permissions, RequestContext } from '@millrace/net'
 import type { Deadline, Deadlines } from '@millrace/partition'
 import { ErrorCode, topicAction } from '@millrace/protocol'
 import type { MemoryWait } from '../unsent-records.ts'
-import type { MoveGate } from '../context/move-gate.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { failedRead, partitionError } from './failed-read.ts'
@@ -35,7 +34,6 @@ export interface DelayedFetchDependencies {
   readonly cluster: Pick<ClusterView, 'mayBeFenced' | 'shardPort'>
   readonly permissions: Pick<Permissions, 'authorizerFor' | 'hasAuthorizer'>
   readonly watches: PartitionWatches
-  readonly gate?: Pick<MoveGate, 'tryHoldRead'>
   readonly timers: Timers
   readonly deadlines: Deadlines
   readonly rotations: RequestRotations
@@ -88,7 +86,7 @@ export class DelayedFetch {
   #pendingReads = 0
   #state: 'reading' | 'waiting' | 'woken' | 'done' = 'reading'
   #isFirstRead = true
-  /** Whether the partitions have reported the missing bytes. A partition that moves wakes the fetch without any. */
+  /** Whether the partitions have reported the missing bytes. Other changes of a partition wake the fetch without any. */
   #hasCountedEnough = false
   #mayWaitForRecords: boolean
   #mayWaitForMemory: boolean
@@ -158,8 +156,6 @@ export class DelayedFetch {
     this.#dependencies.timers.endOfTurn(() => this.#state === 'woken' && this.#read())
   }
 
-  readonly #readAgain = (): void => this.#read()
-
   #read(): void {
     this.#state = 'reading'
     this.#memoryWait?.abandon()
@@ -167,7 +163,6 @@ export class DelayedFetch {
     this.#missingBytes = this.#minBytes
     // A leader that may have been replaced must not report end offsets. No partition reports that, because it depends on time.
     if (this.#dependencies.cluster.mayBeFenced) this.#session.invalidateAll()
-    if (this.#dependencies.gate?.tryHoldRead(this.#session.stale, this.#readAgain) === true) return
     const { responseBytesMax } = this.#dependencies
     const partitions = this.#rotate(this.#authorize(this.#session.takeStale()))
     this.#plan = new ResponsePlan(partitions, Math.min(this.#options.request.maxBytes, responseBytesMax))
@@ -249,11 +244,8 @@ export class DelayedFetch {
 
   #onReadCompleted(plan: Plan): void {
     if (--this.#pendingReads > 0) return
-    if (plan.settle()) return this.#onPlanSettled(plan)
-    const readOn = (): void => {
-      if (this.#dependencies.gate?.tryHoldRead(plan.unsettled, readOn) !== true) this.#readRound(plan)
-    }
-    readOn()
+    if (plan.settle()) this.#onPlanSettled(plan)
+    else this.#readRound(plan)
   }
 
   #onPlanSettled(plan: Plan): void {

@@ -140,7 +140,6 @@ export class FetchRead implements SliceRead {
     for (const at of indexes) {
       const { partition, bytes } = this.#reads.get(at)!
       partition.traffic.bytesOut += bytes
-      partition.countWork(bytes)
       if (this.#isFollowerRead(partition)) partition.traffic.followerBytesOut += bytes
     }
   }

@@ -6,7 +6,6 @@
 import type { Logger } from '@millrace/base'
 import type { FetchWatcher, Partition } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
-import type { MoveGate } from '../context/move-gate.ts'
 import type { MemoryWait } from '../unsent-records.ts'
 import { failedRead } from './failed-read.ts'
 import { FetchRead, type FetchReadDependencies, type PartitionFilter } from './fetch-read.ts'
@@ -14,7 +13,6 @@ import type { FetchSlice, FetchSource, SliceRead } from './fetch-source.ts'
 
 export interface LocalSourceDependencies extends FetchReadDependencies {
   readonly logger: Logger
-  readonly gate: Pick<MoveGate, 'keepHere'>
   /** True while the shard is shutting down. Fetches must then return at once instead of waiting. */
   readonly isDraining: () => boolean
 }
@@ -53,12 +51,10 @@ export class LocalSource implements FetchSource {
     const { cold } = read
     if (readable.length === 0 && cold.size === 0) return onRead(read)
     read.release()
-    const ready = Promise.all([...readable, ...loadIntoPageCache(read)])
-    void ready.then(() =>
+    void Promise.all([...readable, ...loadIntoPageCache(read)]).then(() =>
       // The shard may have closed its logs while the records were being loaded.
       onRead(cold.size > 0 && isDraining() ? failedRead(slice, ErrorCode.NONE) : this.#readNow(slice, cold)),
     )
-    this.#dependencies.gate.keepHere(slice.positions, ready)
   }
 
   whenMemoryAvailable(principal: string, onDone: () => void): MemoryWait {

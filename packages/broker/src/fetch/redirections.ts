@@ -4,7 +4,7 @@
  * meanwhile, or had nothing to read, and are redirected again. A consumer that has not advanced although there are records
  * probably can't reach the follower, so the leader serves it for a while. Redirecting it every time would starve it.
  */
-import { type Clock, type Offset, PrincipalMap, type Uuid } from '@millrace/base'
+import { type Clock, type Offset, PrincipalMap } from '@millrace/base'
 
 /** A client may repeat a fetch before it acts on a redirect. So a fetch within this time is simply redirected again. */
 const REPEAT_GRACE_MS = 1000
@@ -36,14 +36,6 @@ interface Redirection {
   serveEndMs: number | null
 }
 
-/** By key. */
-export type CarriedRedirections = ReadonlyMap<string, Redirection>
-
-interface RedirectingPartition {
-  readonly topicId: Uuid
-  readonly index: number
-}
-
 export class Redirections {
   readonly #clock: Pick<Clock, 'monoMs'>
   readonly #entries = new PrincipalMap<Redirection>()
@@ -52,7 +44,7 @@ export class Redirections {
     this.#clock = clock
   }
 
-  /** @param key identifies a connection and a partition; it ends with a space, the topic id, a space and the index */
+  /** @param key identifies a connection and a partition */
   decide(key: string, { fetchOffset, hasRecords }: ConsumerPosition, principal: string): RedirectDecision {
     const nowMs = this.#clock.monoMs()
     const last = this.#entries.get(key)
@@ -74,14 +66,6 @@ export class Redirections {
       serveEndMs: null,
     })
     return 'redirect'
-  }
-
-  release({ topicId, index }: RedirectingPartition): CarriedRedirections {
-    return new Map(this.#entries.takeAll(` ${topicId} ${index}`))
-  }
-
-  adopt(_partition: RedirectingPartition, carried: CarriedRedirections): void {
-    for (const [key, redirection] of carried) this.#remember(key, redirection)
   }
 
   #remember(key: string, redirection: Redirection): void {

@@ -57,7 +57,7 @@ export class ResponsePlan<P extends PlannedPartition, R extends SliceResult> {
     this.#bytesLeft = Math.max(0, maxBytes)
   }
 
-  get unsettled(): readonly P[] {
+  get #unsettled(): readonly P[] {
     return this.#partitions.slice(this.settled.length)
   }
 
@@ -67,7 +67,7 @@ export class ResponsePlan<P extends PlannedPartition, R extends SliceResult> {
     const slices = new Map<number, PlannedSlice<P>>()
     let plannedBytes = 0
     let count = 0
-    for (const partition of this.unsettled) {
+    for (const partition of this.#unsettled) {
       const limitBytes = limitOf(partition, maxBytes - plannedBytes)
       const extent = this.#extentOf(partition)
       const verdict = judge(extent, limitBytes, this.bytes + plannedBytes === 0)
@@ -108,7 +108,7 @@ export class ResponsePlan<P extends PlannedPartition, R extends SliceResult> {
 
   /** Call when all reads of a round have arrived. @returns false if another round is needed */
   settle(): boolean {
-    for (const partition of this.unsettled) {
+    for (const partition of this.#unsettled) {
       const limitBytes = limitOf(partition, this.#bytesLeft)
       const extent = this.#extentOf(partition)
       const verdict = judge(extent, limitBytes, this.bytes === 0)

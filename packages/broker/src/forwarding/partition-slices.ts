@@ -46,31 +46,6 @@ export function splitRequestByShard<N extends PartitionedApi>(
   return slices
 }
 
-/** Whether the request names a partition of a known topic for which `matches` is true. */
-export function namesPartition<N extends PartitionedApi>(
-  api: N,
-  request: RequestOf<N>,
-  table: TopicTable,
-  matches: (topic: TopicEntry, index: number) => boolean,
-): boolean {
-  const { splitByShard, partitions: fields } = routeOf(api)
-  if (splitByShard !== undefined) {
-    const slices = splitByShard(request, (name, index) => {
-      const topic = table.byName(name)
-      return Number(topic !== undefined && matches(topic, index))
-    })
-    return slices.has(1)
-  }
-  return ((request as Struct)[fields!.topics] as Struct[]).some((topic) => {
-    const entry = findTopic(topic, fields!, table)
-    const partitions = topic[fields!.partitions] as Struct[]
-    return (
-      entry !== undefined &&
-      partitions.some((partition) => matches(entry, partition[fields!.index] as number))
-    )
-  })
-}
-
 /** An unknown partition stays in this shard's slice, because any shard can report that it is unknown. */
 function targetShard(topic: TopicEntry | undefined, index: number, table: TopicTable): number {
   const shard = table.shardOf(topic, index)

@@ -10,13 +10,13 @@
  *   this follower's election before the follower itself has.
  */
 import { NO_OFFSET, targetOfScheduleTopic } from '@millrace/base'
-import type { Uuid } from '@millrace/base'
+import type { Clock, Uuid } from '@millrace/base'
 import { validateTopicName, isInternalTopic } from '@millrace/metadata'
 import { produceCloseCause, type RequestContext, type Requester } from '@millrace/net'
 import { ErrorCode, DeferredResponse, NO_RESPONSE } from '@millrace/protocol'
 import type { Handler, NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { batchSizeAt, CompressionType, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
-import { Append, type ResumedProducers } from '@millrace/partition'
+import { Append, ResumedProducers } from '@millrace/partition'
 import type { BatchSender, Deadlines, Partition, RequiredAcks } from '@millrace/partition'
 import { clientWorkarounds } from '../client-workarounds.ts'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
@@ -31,7 +31,7 @@ type ProduceResponse = ResponseInputOf<'Produce'>
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number]
 
 interface ProduceDependencies {
-  readonly resumedProducers: ResumedProducers
+  readonly clock: Clock
   readonly topics: TopicTable
   readonly cluster: ClusterView
   readonly deadlines: Deadlines
@@ -39,13 +39,14 @@ interface ProduceDependencies {
 }
 
 export function produceHandler({
-  resumedProducers: resumed,
+  clock,
   topics,
   cluster,
   deadlines,
   verifier,
 }: ProduceDependencies): Handler<'Produce', RequestContext> {
   const view = new RecordBatchView(Buffer.alloc(0))
+  const resumed = new ResumedProducers(clock)
 
   /** Describes the transaction of the batch at which `view` is positioned, with a callback that verifies it. */
   const claimedTransaction = (

@@ -1,5 +1,5 @@
 /** Config keys for a broker's job threads and buffers, and for restarting and stopping its shards. */
-import { configArea, enumKey, INT_MAX, intKey, longKey } from '@millrace/base'
+import { configArea, INT_MAX, intKey, longKey } from '@millrace/base'
 
 const DAY_MS = 86_400_000
 
@@ -29,11 +29,6 @@ export const resourceArea = configArea(
       min: 1_048_576,
       unit: 'bytes',
       text: 'Memory that a shard keeps pooled for responses. It may keep as much again for the batches that it forwards to other shards. (ours)',
-    }),
-    'max.connections.scope': enumKey({
-      default: 'shard',
-      values: ['shard', 'broker'],
-      text: 'What `max.connections` and `max.connections.per.ip` limit. shard: each shard, which protects its heap. broker: all shards together, as in Kafka. (ours)',
     }),
     'max.incremental.fetch.session.cache.slots': intKey({
       default: INT_MAX,
@@ -73,20 +68,6 @@ export const resourceArea = configArea(
       unit: 'bytes',
       text: 'Page cache that a broker keeps for the newest records of followers without consumers. It applies while they receive more than this in two seconds. Dropping older bytes saves CPU and leaves the cache to the leaders. After a failover they are read from disk. Compacted topics are not affected. With -1, nothing is dropped. (ours)',
     }),
-    'shards.scale.up.ms': longKey({
-      default: 3000,
-      min: 1,
-      max: DAY_MS,
-      unit: 'ms',
-      text: 'With `shards=-1`, partitions leave a shard that has used 70 % of a core for this long. They go to a shard with spare CPU, or to new shards. (ours)',
-    }),
-    'shards.scale.down.ms': longKey({
-      default: 300_000,
-      min: 1,
-      max: DAY_MS,
-      unit: 'ms',
-      text: 'With `shards=-1`, partitions return to fewer shards if half of them would have used at most 30 % of a core each over this time. An unused shard keeps its thread and its open connections, and gets no new ones. (ours)',
-    }),
     'shard.restart.backoff.ms': longKey({
       default: 100,
       min: 1,
@@ -114,7 +95,6 @@ export const resourceArea = configArea(
     jobThreads: { codec: values['codec.threads'], maintenance: values['num.recovery.threads.per.data.dir'] },
     inlineValidationBytesMax: values['codec.inline.max.bytes'],
     bufferPoolBytesMax: values['buffer.pool.max.bytes'],
-    connectionsScope: values['max.connections.scope'],
     fetchSessionsMax: values['max.incremental.fetch.session.cache.slots'],
     shareSessionsMax: values['group.share.max.share.sessions'],
     /** A size of 0 disables the flush journal. */
@@ -126,7 +106,6 @@ export const resourceArea = configArea(
     replicaLingerMs: values['replica.linger.ms'],
     /** −1: no limit. */
     followerCacheBytes: values['replica.page.cache.bytes'],
-    scaling: { upMs: values['shards.scale.up.ms'], downMs: values['shards.scale.down.ms'] },
     shardRestartBackoffMs: {
       first: values['shard.restart.backoff.ms'],
       max: values['shard.restart.backoff.max.ms'],

@@ -3,14 +3,7 @@ import { once } from 'node:events'
 import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import type { Env, Job, Logger } from '@millrace/base'
-import {
-  alignClock,
-  nodeClock,
-  nodeEnv,
-  nodeTimers,
-  cleanUpWhenIdle,
-  shareDescriptors,
-} from '@millrace/base/node'
+import { alignClock, cleanUpWhenIdle, nodeEnv, nodeTimers } from '@millrace/base/node'
 import { platform } from '@millrace/base/node/platform'
 import { withObjectStore } from '@millrace/tiering/node'
 import { serveShard } from '../shard/serve-shard.ts'
@@ -33,7 +26,7 @@ function createEnv(supervisor: SupervisorThreadCalls): Env {
   )
   const run = <Input, Output>({ pool, module }: Job<Input, Output>, input: Input) =>
     supervisor.runJob({ pool, module, input }) as Promise<Output>
-  return { ...env, clock: { ...env.clock, threadCpuMs }, jobs: { run } }
+  return { ...env, jobs: { run } }
 }
 
 function ownCalls(shard: ShardControl, env: Env): Partial<ShardControl> {
@@ -42,29 +35,12 @@ function ownCalls(shard: ShardControl, env: Env): Partial<ShardControl> {
       cleanUpWhenIdle(env.log)
       return shard.listen(options)
     },
-    announce(ports) {
-      shareDescriptors(ports.shardCount)
-      return shard.announce(ports)
-    },
-    setAccepting(isAccepting) {
-      // The thread of an unused shard stays, so it frees the memory that its partitions have left.
-      if (!isAccepting) cleanUpWhenIdle(env.log)
-      return shard.setAccepting(isAccepting)
-    },
     async metrics() {
       const { used_heap_size: usedBytes, heap_size_limit: limit } = getHeapStatistics()
       const maxBytes = platform.limitsHeap ? limit : (start.config.shardHeapBytes ?? limit)
       return { ...(await shard.metrics()), heap: { usedBytes, maxBytes } }
     },
   }
-}
-
-/** If the runtime can't tell, this grows with the time that the thread is not idle, which includes waiting for a core. */
-function threadCpuMs(): number {
-  if (typeof process.threadCpuUsage !== 'function')
-    return nodeClock.idleMs === undefined ? 0 : nodeClock.monoMs() - nodeClock.idleMs()
-  const { user, system } = process.threadCpuUsage()
-  return (user + system) / 1000
 }
 
 function createLoggerProxy(supervisor: SupervisorThreadCalls, context: object): Logger {

@@ -20,14 +20,10 @@ export class EventLoopMonitor {
     this.#timers = timers
   }
 
-  /**
-   * Returns the delays measured so far, and starts measuring if necessary. The first result is empty.
-   * @param hasWork false if the thread has nothing that a delay could affect, and so needs no timer
-   */
-  pollDelays(hasWork = true): DurationHistogram {
+  /** Returns the delays measured so far, and starts measuring if necessary. The first result is empty. */
+  pollDelays(): DurationHistogram {
     this.#lastQueryMs = this.#clock.monoMs()
-    if (!hasWork) this.close()
-    else if (this.#timer === null) this.#scheduleSample()
+    if (this.#timer === null) this.#scheduleSample()
     return this.#delays
   }
 

@@ -56,14 +56,6 @@ interface ReplicationState {
   readonly replicatedEndOffset: Offset
 }
 
-/** What the cleaner knows of a partition that moves to another shard. */
-export interface CarriedCleaning {
-  /** Null if the ISR has changed since the last check. */
-  readonly replication: (Omit<ReplicationState, 'isr'> & { readonly partitionEpoch: number }) | null
-  /** The error is only its message. */
-  readonly failure: Omit<CompactionFailure, 'repairs'> | null
-}
-
 /**
  * Once the ISR has contained all replicas for this long, the cleaner assumes that every replica has the records that were
  * committed before that period. The delay guards against a stale view of the ISR: if this broker's metadata lagged by this much,
@@ -106,26 +98,6 @@ export class LogCleaner {
         dirtiest = { topic, partition: index, dirtyRatio }
     }
     return dirtiest
-  }
-
-  release(partition: Partition): CarriedCleaning {
-    const { isr, partitionEpoch } = partition.image
-    const state = this.#replicationStates.get(partition)
-    const failure = this.#failures.get(partition)
-    return {
-      replication: state?.isr === isr ? { ...state, partitionEpoch } : null,
-      failure:
-        failure?.repairs === partition.repair.repairs
-          ? { ...failure, error: messageOf(failure.error) }
-          : null,
-    }
-  }
-
-  adopt(partition: Partition, { replication, failure }: CarriedCleaning): void {
-    const { isr, partitionEpoch } = partition.image
-    if (replication?.partitionEpoch === partitionEpoch)
-      this.#replicationStates.set(partition, { ...replication, isr })
-    if (failure !== null) this.#failures.set(partition, { ...failure, repairs: partition.repair.repairs })
   }
 
   /** @returns null if the partition's topic is not compacted */

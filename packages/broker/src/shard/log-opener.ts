@@ -29,7 +29,6 @@ import type {
   Journal,
   LogCheckpoints,
   LogConfig,
-  LogOptions,
   PartitionOffsets,
   RecoveryReport,
   RepairPolicy,
@@ -85,21 +84,13 @@ export class LogOpener {
     this.#recoveryCheckpoints = new Map(options.startingPoints.map((point) => [partitionName(point), point]))
   }
 
-  /**
-   * Opens a log that was there when the shard started, or that another shard has released.
-   * @throws DiskError, TopicIdMismatchError, DamagedFileError
-   */
-  async recover(
-    identity: LogIdentity,
-    config: LogConfig,
-    repair?: RepairPolicy,
-    keepsDeletedFiles = false,
-  ): Promise<Log> {
+  /** Opens a log that was there when the shard started. @throws DiskError, TopicIdMismatchError, DamagedFileError */
+  async recover(identity: LogIdentity, config: LogConfig, repair?: RepairPolicy): Promise<Log> {
     const { env } = this.#options
     const recoverInPool = this.#options.config.jobThreads.maintenance > 0
     const saved = this.#recoveryCheckpoints.get(partitionName(identity))
     if (saved === undefined) return this.#open(identity, config, NEW_LOG_CHECKPOINT)
-    const point = { ...saved, repair, keepsDeletedFiles }
+    const point = { ...saved, repair }
     const { dataDirectory } = this.#options.config
     const name = findPartitionDirectory(env.disk, dataDirectory, identity)
     for (const journal of point.journals ?? [])
@@ -135,12 +126,7 @@ export class LogOpener {
     this.#recoveryCheckpoints.set(partitionName(point), { ...point, isReopened: true })
   }
 
-  /** Takes the checkpoint of a log that another shard has closed, for its next `recover`. */
-  onAdopted(point: RecoveryCheckpoint): void {
-    this.#recoveryCheckpoints.set(partitionName(point), point)
-  }
-
-  /** Drops the checkpoint of a log that has left this shard. */
+  /** Drops the checkpoint of a log that was removed. */
   forget(identity: TopicPartition): void {
     this.#recoveryCheckpoints.delete(partitionName(identity))
   }
@@ -185,7 +171,7 @@ export class LogOpener {
   #open(
     identity: LogIdentity,
     config: LogConfig,
-    point: Omit<RecoveryCheckpoint, keyof TopicPartition> & Pick<LogOptions, 'repair' | 'keepsDeletedFiles'>,
+    point: Omit<RecoveryCheckpoint, keyof TopicPartition> & { readonly repair?: RepairPolicy | undefined },
     recovery?: RecoveryReport,
   ): Log {
     const { recoveryPoint, logStartOffset, cleanShutdown, isClaimed, cleanedEndOffset } = point
@@ -207,7 +193,6 @@ export class LogOpener {
       ...(logStartOffset !== null && { logStartOffset }),
       ...(recovery !== undefined && { recovery }),
       repair: point.repair,
-      keepsDeletedFiles: point.keepsDeletedFiles,
       checkpoints: this.#createCheckpointWriter(identity, directory),
       journal: this.#options.journal,
       followerPages: this.#followerPages,

@@ -15,20 +15,19 @@ import type { ShardConfig } from '../config.ts'
 import { hasPeers, Partition, topicSettings } from '@millrace/partition'
 import type { PartitionDependencies, ReopenOptions, TopicSettings } from '@millrace/partition'
 import type { PartitionSlot, TopicEntry, TopicTable } from '../view/topic-table.ts'
-import { checkpointOf, closedLogCheckpoint, closeLog } from './log-checkpoints.ts'
+import { checkpointOf, closeLog } from './log-checkpoints.ts'
 import { DirectoryRemovals } from './directory-removals.ts'
 import type { DirectoryRemoval } from './directory-removals.ts'
 import type { LogIdentity, LogOpener } from './log-opener.ts'
 import { ReplicaAdmission } from './replica-admission.ts'
-import type { ReleasedPartition, ShardCloseResult } from './shard-control.ts'
+import type { ShardCloseResult } from './shard-control.ts'
 import type { PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardPlacement } from '../context/shard-start.ts'
-import { endsWithin } from '../thread/ends-within.ts'
 import { UnopenedReplica } from './unopened-replica.ts'
 
 export interface PartitionHostOptions {
   readonly env: Pick<Env, 'clock' | 'log' | 'timers'>
-  readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries' | 'shardHeapBytes' | 'faultTimeoutMs'>
+  readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries' | 'shardHeapBytes'>
   readonly topics: TopicTable
   readonly logs: LogOpener
   readonly dependencies: PartitionDependencies
@@ -134,67 +133,16 @@ export class PartitionHost {
 
   /** Closes a partition, and recovers its log again. If it leads, another in-sync replica takes over. */
   reopen({ topicId, index }: Pick<Partition, 'topicId' | 'index'>, options: ReopenOptions): void {
-    const { replicas } = this.#options.dependencies
+    const { env, logs, dependencies } = this.#options
+    const { replicas } = dependencies
     const entry = this.#topics.byId(topicId)!
     const partition = entry.slots[index] as Partition
-    const { log } = partition
+    const { topic, log } = partition
     // Don't reopen an intact log on a full disk, where writing its indexes would fail. The scrubber or repair retries later.
     if (log.corruption === null && replicas.isDiskFull?.() === true) return
     partition.writeStaged()
     partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    this.#reopenWhenClosed(partition, closeLog(log), options)
-  }
-
-  /**
-   * Closes partitions for another shard. No metadata may be applied until that shard has adopted them.
-   * @returns those that were closed cleanly and in time. The others stay, and are recovered.
-   */
-  async release(partitions: readonly Partition[], shard: number): Promise<ReleasedPartition[]> {
-    const { env, config } = this.#options
-    const released = partitions.map(async (partition) => {
-      const { topicId, index, log, replica } = partition
-      const entry = this.#topics.byId(topicId)!
-      entry.slots[index] = { shard }
-      partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-      const closed = closeLog(log)
-      const isClosed = (await endsWithin(env.timers, config.faultTimeoutMs, [closed])) && (await closed)
-      if (!isClosed) return this.#reopenWhenClosed(partition, closed, {})
-      // Cancel its entries in this shard's journal, because the next shard may delete the directory that marks them as ended.
-      log.abandon()
-      this.#admission.release(identityOf(entry, index))
-      this.#options.logs.forget(identityOf(entry, index))
-      return { ...closedLogCheckpoint(replica, true), topicId }
-    })
-    return (await Promise.all(released)).filter((point) => point !== undefined)
-  }
-
-  /**
-   * Opens a partition that a shard has released. That of a dead shard is recovered afterwards, because that may take minutes.
-   * @param resume starts it with the state that it has carried, unless the opening fails or is delayed
-   */
-  async adopt(point: ReleasedPartition, resume?: (partition: Partition) => void): Promise<void> {
-    const { topicId, topic, partition: index } = point
-    const entry = this.#topics.byId(topicId)!
-    const image = this.#image.topics.byId(topicId)!.partitions[index]!
-    this.#recordPlacements([{ topicId, partition: index, shard: this.#topics.ownShard }])
-    this.#options.logs.onAdopted(point)
-    if (!point.cleanShutdown) return this.#openWhenAdmitted(entry, index, image, 'resumed')
-    const opening = { image, settings: this.#settingsOf(topic), resumesEpochs: true, resume }
-    await this.#openStored(entry, index, opening)
-  }
-
-  /** Routes requests to the shards that partitions have moved to. */
-  reroute(placements: readonly ShardPlacement[]): void {
-    this.#recordPlacements(placements)
-    for (const { topicId, partition, shard } of placements)
-      if (shard !== this.#topics.ownShard) this.#topics.byId(topicId)!.slots[partition] = { shard }
-  }
-
-  #reopenWhenClosed(partition: Partition, closed: Promise<boolean>, options: ReopenOptions): void {
-    const { env, logs, dependencies } = this.#options
-    const { replicas } = dependencies
-    const { topicId, topic, index, log } = partition
-    const entry = this.#topics.byId(topicId)!
+    const closed = closeLog(log)
     const replica = new UnopenedReplica(identityOf(entry, index), partition.image, replicas)
     entry.slots[index] = replica
     // Checkpoint the log start offset first, because recovery deletes the segments below it.
@@ -270,7 +218,6 @@ export class PartitionHost {
         identityOf(entry, index),
         opening.settings.logConfig,
         this.#repairPolicy(entry, index),
-        opening.resume !== undefined,
       )
       entry.slots[index] = this.#startPartition(entry, index, log, opening)
     } catch (error) {
@@ -307,7 +254,7 @@ export class PartitionHost {
     entry: TopicEntry,
     index: number,
     log: Log,
-    { image, settings, resumesEpochs, resume }: PartitionOpenOptions,
+    { image, settings, resumesEpochs }: PartitionOpenOptions,
   ): Partition {
     const { dependencies, logs } = this.#options
     const checkpoint = logs.checkpointOf(identityOf(entry, index))
@@ -318,8 +265,7 @@ export class PartitionHost {
     this.#options.onOpened(partition)
     // Fill the slot first: the effects of `start` may look the partition up.
     entry.slots[index] = partition
-    if (resume === undefined) partition.start()
-    else resume(partition)
+    partition.start()
     return partition
   }
 
@@ -553,7 +499,6 @@ interface PartitionOpenOptions {
   readonly image: PartitionImage
   readonly settings: TopicSettings
   readonly resumesEpochs: boolean
-  readonly resume?: ((partition: Partition) => void) | undefined
 }
 
 type TailOptions = Pick<ReopenOptions, 'cutsTornTail' | 'checksTailEpochs'>

@@ -13,20 +13,13 @@ import type {
   SchemasPosition,
   SchemasReadResult,
 } from '../context/registry-calls.ts'
-import type { PartitionId, RecoveryCheckpoint, ShardPlacement, ShardUpdate } from '../context/shard-start.ts'
+import type { ShardUpdate } from '../context/shard-start.ts'
 import type { LeaderLoss, PartitionCheckpoint } from '../context/supervisor-calls.ts'
 import type { AnnouncedPorts, BrokerSessionState, ClusterView } from '../view/cluster-view.ts'
-import type { CarriedState } from './carried-state.ts'
 import type { DirtyLog } from './log-cleaner.ts'
 import type { ShardMetrics } from './shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from './storage-report.ts'
 import type { WaitingCalls, WaitingCallsQuery } from './waiting-calls.ts'
-
-/** A partition whose log no shard has open, so that any shard can open it. */
-export interface ReleasedPartition extends RecoveryCheckpoint, PartitionId {
-  /** Absent if the partition's shard has died. */
-  readonly carried?: CarriedState
-}
 
 export interface ShardListenOptions {
   /** The broker's port, or 0 to let the system choose; null if this shard does not listen on it. */
@@ -54,26 +47,7 @@ export interface ShardCloseResult {
 }
 
 /** The cluster health that the supervisor learns from the controller's heartbeat responses. */
-export interface HealthVerdict extends Pick<ClusterView, 'demoted' | 'isMetadataStale'> {
-  /** Whether the report should have `ShardLoad.work`. */
-  readonly wantsWork?: boolean
-}
-
-export interface PartitionWork extends PartitionId {
-  /** See `Partition.workBytes`. */
-  readonly bytes: number
-}
-
-export interface ShardLoad {
-  /** On the monotonic clock. */
-  readonly atMs: number
-  /** The CPU time of the shard's thread so far. */
-  readonly cpuMs: number
-  /** How much of its limit on state, or on connections, the shard uses. */
-  readonly memoryShare: number
-  /** The partitions that have had work since the last report; null unless the supervisor has asked. */
-  readonly work: readonly PartitionWork[] | null
-}
+export type HealthVerdict = Pick<ClusterView, 'demoted' | 'isMetadataStale'>
 
 export interface HealthReport {
   readonly unreachable: readonly NodeId[]
@@ -81,8 +55,6 @@ export interface HealthReport {
   readonly createdCount: number
   /** The fsync latencies of the shard's worker thread; absent for a shard on the main thread. */
   readonly flushes?: FlushSample
-  /** Absent if the number of shards is fixed. */
-  readonly load?: ShardLoad
 }
 
 /** The supervisor's calls to a shard. Order: `open`, `listen`, `announce`, any others, `drain`, `close`. */
@@ -128,22 +100,6 @@ export interface ShardControl {
   /** Checks about 1 MiB of a log. Null if the log is not open. */
   scrubLog(step: ScrubStep): Promise<ScrubResult | null>
   storageReport(): Promise<StorageReport>
-  /** Flushes the logs of those partitions that may be able to move, and returns them. `PartitionMover` lists the steps. */
-  prepareMove(partitions: readonly PartitionId[]): Promise<readonly PartitionId[]>
-  /** Holds new requests for the partitions. Resolves when the source has received all earlier ones. */
-  holdRequests(move: { readonly source: number; readonly partitions: readonly PartitionId[] }): Promise<void>
-  /** Resolves when the partitions have no pending requests, or after the timeout. */
-  settleMove(move: { readonly partitions: readonly PartitionId[]; readonly timeoutMs: number }): Promise<void>
-  /** Closes those of the partitions that can move now. */
-  releasePartitions(move: {
-    readonly partitions: readonly PartitionId[]
-    readonly target: number
-  }): Promise<readonly ReleasedPartition[]>
-  adoptPartitions(partitions: readonly ReleasedPartition[]): Promise<void>
-  /** Ends `holdRequests`. @param placements those of the partitions that have moved */
-  resumeRequests(placements: readonly ShardPlacement[]): Promise<void>
-  /** Stops or resumes listening on the ports that all shards share. Open connections stay. */
-  setAccepting(isAccepting: boolean): Promise<void>
   /** Stops accepting requests, completes those in flight, and closes all connections. */
   drain(): Promise<void>
   /** Flushes and closes all logs. Call it only after all other shards have stopped forwarding requests to this shard. */

@@ -18,8 +18,6 @@ import type { TransactionMetrics } from './transaction-metrics.ts'
 
 /** One shard's metrics. They must be cloneable, because they are sent to the supervisor's thread. */
 export interface ShardMetrics {
-  /** The broker does not use this shard for now, and it has neither partitions nor connections left. */
-  readonly isIdle?: boolean
   /** Open connections, from clients and from other nodes. */
   readonly connections: number
   readonly sentBytes?: SentBytes

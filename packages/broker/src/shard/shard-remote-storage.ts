@@ -31,7 +31,9 @@ export class ShardRemoteStorage {
     const { env, config, deadlines, cluster, limitMemory } = context
     const { clock, timers, entropy, log: logger } = env
     const { remote, nodeId } = config
-    const limits = limitsPerShard(remote, Math.max(1, config.shards))
+    const shards = Math.max(1, config.shards)
+    const cacheBytes = remote.cacheBytes / shards
+    const uploadBytes = remote.objectBytes * Math.max(1, OBJECTS_IN_MEMORY / shards)
     this.#context = context
     this.#partitions = partitions
     this.#state = new RemoteState(context)
@@ -39,9 +41,9 @@ export class ShardRemoteStorage {
     this.guard = new BucketGuard(context, this.#store)
     this.dependencies = {
       ...{ clock, timers, entropy, deadlines, logger, nodeId, config: remote },
-      catalog: new Catalog(this.#store, limits.catalogBytes),
-      cache: new BlockCache(clock, limits.cacheBytes),
-      pool: new BufferPool({ maxPooledBytes: limits.uploadBytes }),
+      catalog: new Catalog(this.#store, cacheBytes * CATALOG_SHARE),
+      cache: new BlockCache(clock, cacheBytes * (1 - CATALOG_SHARE)),
+      pool: new BufferPool({ maxPooledBytes: uploadBytes }),
       copyRateLimiter: new RateLimiter(clock, remote.copyBytesPerSecondMax, limitMemory.uploadRate),
       fetchRateLimiter: new RateLimiter(clock, remote.fetchBytesPerSecondMax, limitMemory.downloadRate),
       recoveries: new Semaphore(LOG_DOWNLOADS_MAX),
@@ -54,7 +56,7 @@ export class ShardRemoteStorage {
         logger.error({ ...fields, reason, leftOut: this.#logLimiter.suppressedCount }, message)
       },
     }
-    this.uploads = new UploadQueue(this.dependencies, limits.uploadBytes, () => env.rng.u32(), {
+    this.uploads = new UploadQueue(this.dependencies, uploadBytes, () => env.rng.u32(), {
       tryAdd: (max) => context.counts.tryAdd(UPLOADS, 'the broker', max),
       remove: () => context.counts.remove(UPLOADS, 'the broker'),
     })
@@ -65,15 +67,6 @@ export class ShardRemoteStorage {
       const uploader = remote?.uploader ?? null
       if (uploader !== null) yield uploader
     }
-  }
-
-  /** Takes this shard's part of the broker's memory. */
-  shareAmong(shardCount: number): void {
-    const limits = limitsPerShard(this.#context.config.remote, shardCount)
-    const { catalog, cache } = this.dependencies
-    catalog.bytesMax = limits.catalogBytes
-    cache.bytesMax = limits.cacheBytes
-    this.uploads.bytesMax = limits.uploadBytes
   }
 
   onImage(): void {
@@ -94,14 +87,6 @@ export class ShardRemoteStorage {
       this.uploads.startDueSteps(this.uploaders())
       this.#scheduleUploadCheck()
     })
-  }
-}
-
-function limitsPerShard(remote: ShardContext['config']['remote'], shards: number) {
-  return {
-    catalogBytes: (remote.cacheBytes / shards) * CATALOG_SHARE,
-    cacheBytes: (remote.cacheBytes / shards) * (1 - CATALOG_SHARE),
-    uploadBytes: remote.objectBytes * Math.max(1, OBJECTS_IN_MEMORY / shards),
   }
 }
 

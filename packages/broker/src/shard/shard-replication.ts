@@ -25,7 +25,6 @@ import { StickyConsumers } from './sticky-consumers.ts'
 export class ShardReplication {
   readonly serving: ReplicaServing
   readonly lostLeaders: LostLeaders
-  readonly stickyConsumers: StickyConsumers
   readonly flushTimes = new DurationHistogram()
   isDiskFull = false
   readonly #context: ShardContext
@@ -34,6 +33,7 @@ export class ShardReplication {
   readonly #quotas: ReplicationQuotas
   readonly #fetcher: ReplicaFetcher
   readonly #proposals: AlterPartitionQueue
+  readonly #stickyConsumers: StickyConsumers
   /** Probes brokers that were demoted as unreachable. Null except on shard 0. */
   readonly #probes: ReachabilityProbes | null
 
@@ -70,8 +70,8 @@ export class ShardReplication {
       brokerEpoch: () => context.brokerEpoch,
       ask: (request) => supervisor.alterPartition(request),
     })
-    this.stickyConsumers = new StickyConsumers(this.#proposals)
-    cluster.onStickyRedirect = (partition, id) => this.stickyConsumers.onRedirected(partition, id)
+    this.#stickyConsumers = new StickyConsumers(this.#proposals)
+    cluster.onStickyRedirect = (partition, id) => this.#stickyConsumers.onRedirected(partition, id)
     this.#probes = start.shard === 0 ? new ReachabilityProbes(context) : null
     this.serving = this.#newReplicaServing()
     cluster.isFollowing = (id, partition) => this.serving.isFollowing(id, partition)
@@ -82,7 +82,7 @@ export class ShardReplication {
   onImage(image: MetadataImage): void {
     this.lostLeaders.onImage(image)
     this.#fetcher.onImage(image)
-    this.stickyConsumers.onImage(image)
+    this.#stickyConsumers.onImage(image)
   }
 
   unreachableBrokers(): NodeId[] {

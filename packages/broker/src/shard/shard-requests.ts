@@ -9,7 +9,6 @@ import type { Endpoint } from '@millrace/base'
 import { createDispatch, permissionStep, RequestMetrics, Server } from '@millrace/net'
 import type { Dispatch } from '@millrace/net'
 import { SaslAuthenticator } from '@millrace/login'
-import { ResumedProducers } from '@millrace/partition'
 import type { ListenerConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
@@ -32,7 +31,6 @@ import { ClientQuotas } from '../quotas/client-quotas.ts'
 import { ScheduleHolds } from '../quotas/schedule-holds.ts'
 import { ShardShareGroups } from '../share/shard-share-groups.ts'
 import { brokerClientCounter } from './client-counter.ts'
-import { RequestGate } from './request-gate.ts'
 import type { ShardListenOptions, ShardPorts } from './shard-control.ts'
 import type { ShardContext } from '../context/shard-context.ts'
 import type { ShardStorage } from './shard-storage.ts'
@@ -49,9 +47,6 @@ export class ShardRequests {
   readonly coordinators: ShardCoordinators
   readonly shareGroups: ShardShareGroups
   readonly peers: ShardPeers
-  readonly gate: RequestGate
-  readonly resumedProducers: ResumedProducers
-  readonly redirections: Redirections
   readonly brokerRequests: BrokerRequests
   readonly backups: ShardBackups
   readonly requestMetrics: RequestMetrics | null
@@ -62,18 +57,12 @@ export class ShardRequests {
   readonly #consumerFetches: ConsumerFetches
   readonly #producerIds: ProducerIds
   readonly #verifier: TransactionVerifier
-  /** The ports that this shard shares with the others. */
-  #sharedPorts: (readonly [ListenerConfig, number])[] = []
-  #isAccepting = true
 
   constructor(context: ShardContext, storage: ShardStorage, replicaServing: ReplicaServing) {
     const { env, config, topics, pool, cluster, deadlines, permissions } = context
     this.#context = context
     this.#storage = storage
     this.#replicaServing = replicaServing
-    this.gate = new RequestGate(topics)
-    this.resumedProducers = new ResumedProducers(env.clock)
-    this.redirections = new Redirections(env.clock)
     this.requestMetrics = config.measuresRequests === true ? new RequestMetrics() : null
     this.clientQuotas = this.#newClientQuotas()
     this.scheduleHolds = new ScheduleHolds(this.#context.cluster)
@@ -92,7 +81,7 @@ export class ShardRequests {
     const watches = new PartitionWatches()
     this.#consumerFetches = this.#newConsumerFetches(reads, watches)
     this.shareGroups = this.#newShareGroups()
-    const local = this.gate.trackWaits(this.#localHandlers())
+    const local = this.#localHandlers()
     this.peers = new ShardPeers({
       timers: env.timers,
       handlers: local,
@@ -107,7 +96,7 @@ export class ShardRequests {
       stagedWrites: storage.stagedWrites,
       onPressure: () => this.server.closeStalled(STALLED_MS),
     })
-    const routed = brokerHandlers(local, {
+    const handlers = brokerHandlers(local, {
       shards: config.shards > 1 ? { topics, cluster, peers: this.peers } : null,
       coordinators: this.coordinators,
       deadlines,
@@ -116,7 +105,6 @@ export class ShardRequests {
       allowsTopicDeletion: config.allowsTopicDeletion,
       shareLag: { brokers: this.brokerRequests, cluster, logger: env.log },
     })
-    const handlers = config.scalesShards === true ? this.gate.wrap(routed) : routed
     this.logins = new SaslAuthenticator(env, { image: () => cluster.image, node: config.security })
     this.dispatch = createDispatch('broker', handlers, [
       this.#consumerFetches.sessionStep,
@@ -128,7 +116,7 @@ export class ShardRequests {
       logins: this.logins,
       isNode: (requester) => permissions.isNode(requester),
       limits: { ...config.limits, heapBytes: config.shardHeapBytes ?? Infinity },
-      clientCounter: brokerClientCounter(context),
+      clientCounter: config.shards > 1 ? brokerClientCounter(context) : undefined,
       dispatch: this.dispatch,
       beforeReuse: () => storage.stagedWrites.writeAll(),
       metrics: this.requestMetrics ?? undefined,
@@ -148,26 +136,8 @@ export class ShardRequests {
     if (broker !== null) {
       for (const [at, port] of clientPorts.entries()) await this.#listen(clientListeners[at]!, port, shared)
     }
-    if (broker !== null && reusePort)
-      this.#sharedPorts = [
-        [listener, broker.port],
-        ...clientPorts.map((port, at) => [clientListeners[at]!, port] as const),
-      ]
     const own = ownPort ? await this.#listen(listener, 0) : null
     return { brokerPort: broker?.port ?? null, ownPort: own?.port ?? null }
-  }
-
-  get isAccepting(): boolean {
-    return this.#isAccepting
-  }
-
-  async setAccepting(isAccepting: boolean): Promise<void> {
-    if (isAccepting === this.#isAccepting || this.#context.isDraining) return
-    this.#isAccepting = isAccepting
-    for (const [listener, port] of this.#sharedPorts) {
-      if (isAccepting) await this.#listen(listener, port, { reusePort: true, isFirst: false })
-      else this.server.stopListening(port)
-    }
   }
 
   async drain(): Promise<void> {
@@ -204,8 +174,7 @@ export class ShardRequests {
       pool,
       cluster,
       unsentRecords: this.#unsentRecords,
-      redirections: this.redirections,
-      gate: this.gate,
+      redirections: new Redirections(env.clock),
       isDraining: () => this.#context.isDraining,
     }
   }
@@ -230,7 +199,6 @@ export class ShardRequests {
       watches,
       rotations: new RequestRotations(this.#context.limitMemory.fetchRotations),
       responseBytesMax: config.fetchResponseBytesMax,
-      gate: this.gate,
       sourceOf: (shard) => (shard === topics.ownShard ? local : this.peers.fetchSource(shard)),
       writeStaged: () => this.#storage.stagedWrites.writeAll(),
     })
@@ -243,7 +211,6 @@ export class ShardRequests {
       quotas: this.clientQuotas,
       createTopic: async (name, requester, configs) =>
         (await topicCreation.create([name], { requester }, configs)).get(name)!,
-      gate: this.gate,
       brokers: this.brokerRequests,
       unsentRecords: this.#unsentRecords,
       whenCurrent: (shard) => this.peers.whenDelivered(shard),
@@ -256,7 +223,7 @@ export class ShardRequests {
     const controller = this.#newControllerChannel()
     return localHandlers({
       env,
-      resumedProducers: this.resumedProducers,
+      clock: env.clock,
       topics,
       pool,
       config,
@@ -351,7 +318,6 @@ export class ShardRequests {
       permissions,
       deadlines,
       pool,
-      gate: this.gate,
       controller: this.#newControllerChannel(),
       reportGroups: (report) => this.#context.supervisor.expireGroupConfigs(report),
       producerIds: this.#producerIds,

@@ -16,21 +16,18 @@ import type { Port } from '../thread/port.ts'
 import type { DirtyLog } from './log-cleaner.ts'
 import { LogReporter } from './log-reporter.ts'
 import { EventLoopMonitor } from './event-loop-monitor.ts'
-import { PartitionHandover } from './partition-handover.ts'
-import { measureLoad } from './shard-load.ts'
 import { RetentionPass } from './retention-pass.ts'
 import { buildCommitTable, buildPartitionTable, type ShardMetrics } from './shard-metrics.ts'
 import type {
   HealthReport,
   HealthVerdict,
-  ReleasedPartition,
   ShardControl,
   ShardListenOptions,
   ShardPorts,
   ShardCloseResult,
 } from './shard-control.ts'
 import type { LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
-import type { PartitionId, ShardPlacement, ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
+import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { AnnouncedPorts, BrokerSessionState } from '../view/cluster-view.ts'
 import { ShardContext } from '../context/shard-context.ts'
 import { ShardReplication } from './shard-replication.ts'
@@ -58,7 +55,6 @@ export class Shard implements ShardControl {
   readonly #replication: ShardReplication
   readonly #storage: ShardStorage
   readonly #requests: ShardRequests
-  readonly #handover: PartitionHandover
 
   constructor(env: Env, start: ShardStartOptions, supervisor: SupervisorCalls) {
     const context = new ShardContext(env, start, supervisor)
@@ -71,7 +67,6 @@ export class Shard implements ShardControl {
     const replicas = this.#replication.replicaDependencies()
     this.#storage = new ShardStorage(context, replicas, () => this.#requests.coordinators)
     this.#requests = new ShardRequests(context, this.#storage, this.#replication.serving)
-    this.#handover = new PartitionHandover(context, this.#storage, this.#requests, this.#replication)
     this.dispatch = this.#requests.dispatch
   }
 
@@ -99,7 +94,6 @@ export class Shard implements ShardControl {
 
   async announce(ports: AnnouncedPorts): Promise<void> {
     this.#context.cluster.ports = ports
-    this.#storage.bucket.shareAmong(ports.shardCount)
   }
 
   async setSessionState(sessionState: BrokerSessionState): Promise<void> {
@@ -107,8 +101,8 @@ export class Shard implements ShardControl {
     if (sessionState === 'session-over') this.#tickLeaders()
   }
 
-  async checkHealth({ demoted, isMetadataStale, wantsWork = false }: HealthVerdict): Promise<HealthReport> {
-    const { cluster, config } = this.#context
+  async checkHealth({ demoted, isMetadataStale }: HealthVerdict): Promise<HealthReport> {
+    const { cluster } = this.#context
     const isChange =
       isMetadataStale !== cluster.isMetadataStale ||
       [...demoted.keys(), ...cluster.demoted.keys()].some((id) => demoted.get(id) !== cluster.demoted.get(id))
@@ -116,9 +110,7 @@ export class Shard implements ShardControl {
     cluster.isMetadataStale = isMetadataStale
     if (isChange) this.#tickLeaders()
     const { createdCount } = this.#storage.host
-    const report = { unreachable: this.#replication.unreachableBrokers(), createdCount }
-    if (config.scalesShards !== true) return report
-    return { ...report, load: measureLoad(this.#context, this.#storage, this.#requests, wantsWork) }
+    return { unreachable: this.#replication.unreachableBrokers(), createdCount }
   }
 
   #tickLeaders(): void {
@@ -181,12 +173,7 @@ export class Shard implements ShardControl {
   async metrics(): Promise<ShardMetrics> {
     const { env, permissions, topics, config } = this.#context
     const { timers, clock } = env
-    const hasWork =
-      topics.ownShard === 0 ||
-      this.#requests.server.connectionCount > 0 ||
-      this.#storage.host.partitions().next().done !== true
     return {
-      isIdle: !hasWork && !this.#requests.isAccepting,
       connections: this.#requests.server.connectionCount,
       sentBytes: { ...this.#requests.server.sentBytes },
       logins: this.#requests.logins.counts,
@@ -195,7 +182,7 @@ export class Shard implements ShardControl {
       scheduleHolds: this.#requests.scheduleHolds.list(),
       refusals: permissions.denialCount,
       flushTimes: this.#replication.flushTimes,
-      loopDelays: this.#eventLoopMonitor.pollDelays(hasWork),
+      loopDelays: this.#eventLoopMonitor.pollDelays(),
       traffic: topics.traffic(),
       formerTraffic: topics.formerTraffic,
       partitions: await buildPartitionTable(this.#storage.host.partitions(), timers),
@@ -282,40 +269,6 @@ export class Shard implements ShardControl {
       ),
       uncleanablePartitions: partitions.filter((partition) => cleaner.isUncleanable(partition)).length,
     }
-  }
-
-  prepareMove(partitions: readonly PartitionId[]): Promise<readonly PartitionId[]> {
-    return this.#handover.prepare(partitions)
-  }
-
-  holdRequests({ source, partitions }: Parameters<ShardControl['holdRequests']>[0]): Promise<void> {
-    this.#requests.gate.hold(partitions)
-    return this.#requests.peers.whenDelivered(source)
-  }
-
-  settleMove({ partitions, timeoutMs }: Parameters<ShardControl['settleMove']>[0]): Promise<void> {
-    return this.#handover.settle(partitions, timeoutMs)
-  }
-
-  releasePartitions({
-    partitions,
-    target,
-  }: Parameters<ShardControl['releasePartitions']>[0]): Promise<readonly ReleasedPartition[]> {
-    return this.#handover.release(partitions, target)
-  }
-
-  adoptPartitions(partitions: readonly ReleasedPartition[]): Promise<void> {
-    return this.#handover.adopt(partitions)
-  }
-
-  async resumeRequests(placements: readonly ShardPlacement[]): Promise<void> {
-    this.#storage.host.reroute(placements)
-    this.#requests.gate.resume()
-    this.#storage.stagedWrites.scheduleWrite()
-  }
-
-  setAccepting(isAccepting: boolean): Promise<void> {
-    return this.#requests.setAccepting(isAccepting)
   }
 
   connectPeer(shard: number, port: Port): void {

@@ -10,14 +10,12 @@ import type { LeaderEpoch, NodeId } from '@millrace/base'
 import type { MetadataImage, PartitionImage } from '@millrace/metadata'
 import type { AlterPartitionQueue, Partition } from '@millrace/partition'
 
-export interface RedirectTargets {
-  readonly epoch: LeaderEpoch
-  readonly followers: Set<NodeId>
-}
-
 export class StickyConsumers {
   readonly #proposals: Pick<AlterPartitionQueue, 'bumpLeaderEpoch'>
-  readonly #redirected = new Map<Partition, RedirectTargets>()
+  readonly #redirected = new Map<
+    Partition,
+    { readonly epoch: LeaderEpoch; readonly followers: Set<NodeId> }
+  >()
 
   constructor(proposals: Pick<AlterPartitionQueue, 'bumpLeaderEpoch'>) {
     this.#proposals = proposals
@@ -28,16 +26,6 @@ export class StickyConsumers {
     const known = this.#redirected.get(partition)
     if (known?.epoch === epoch) known.followers.add(follower)
     else this.#redirected.set(partition, { epoch, followers: new Set([follower]) })
-  }
-
-  release(partition: Partition): RedirectTargets | null {
-    const targets = this.#redirected.get(partition) ?? null
-    this.#redirected.delete(partition)
-    return targets
-  }
-
-  adopt(partition: Partition, targets: RedirectTargets | null): void {
-    if (targets !== null) this.#redirected.set(partition, targets)
   }
 
   onImage({ topics }: MetadataImage): void {

@@ -201,8 +201,7 @@ export class DelayedShareFetch {
     let left = partitions
     while (left.length > 0 && !this.#isStopped) {
       left = await router.toFirst(left, async (owner, owned, others) => {
-        // The fetch may have been stopped while a partition moved.
-        if (!this.#isStopped) await this.#acquireOn(owner, owned)
+        await this.#acquireOn(owner, owned)
         return others
       })
       if (this.#recordCount >= this.#options.maxRecords) left = left.filter(({ wasAsked }) => !wasAsked)

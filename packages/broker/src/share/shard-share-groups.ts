@@ -11,7 +11,6 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { copyByteFields } from '../context/byte-fields.ts'
 import { SliceContext } from '../context/slice-context.ts'
 import { shareBytesMax } from '../heap-shares.ts'
-import type { MoveGate } from '../context/move-gate.ts'
 import type { ShardContext } from '../context/shard-context.ts'
 import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
@@ -31,7 +30,6 @@ import { ShareSessions } from './share-sessions.ts'
 import { ShareStateClient } from './share-state-client.ts'
 
 export interface ShardShareGroupsOptions extends Pick<DeadLetterWriterOptions, 'quotas' | 'createTopic'> {
-  readonly gate: MoveGate
   readonly brokers: BrokerRequests
   readonly unsentRecords: UnsentRecords
   /** Resolves when this shard has received all that the other shard has sent so far. */
@@ -75,7 +73,7 @@ export class ShardShareGroups {
 
   constructor(context: ShardContext, options: ShardShareGroupsOptions) {
     const { env, config, topics, cluster, deadlines, pool, permissions } = context
-    const { gate, brokers, unsentRecords, quotas, createTopic } = options
+    const { brokers, unsentRecords, quotas, createTopic } = options
     const { clock, timers, log: logger } = env
     const { ownShard } = topics
     const bytesMax = shareBytesMax(config.shardHeapBytes ?? Infinity)
@@ -109,7 +107,6 @@ export class ShardShareGroups {
     })
     const router = new ShareRouter({
       topics,
-      gate,
       ownerOn: (shard) => (shard === ownShard ? this.partitions : this.#links.get(shard)),
     })
     const sessions: ShareSessions = new ShareSessions({
@@ -134,15 +131,6 @@ export class ShardShareGroups {
 
   get usedBytes(): number {
     return this.#sessions.usedBytes + this.#memory.usedBytes
-  }
-
-  /** The used fraction of the fuller one of the two memory budgets. */
-  get memoryShare(): number {
-    const bytesMax = shareBytesMax(this.#context.config.shardHeapBytes ?? Infinity)
-    return Math.max(
-      this.#sessions.usedBytes / bytesMax.sessions,
-      this.#memory.usedBytes / bytesMax.sharePartitions,
-    )
   }
 
   metrics(): ShareMetrics {

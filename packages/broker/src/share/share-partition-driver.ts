@@ -18,7 +18,7 @@ import { Acquisition } from './core/acquisition.ts'
 import { DeadLetterRounds } from './core/dead-letter-rounds.ts'
 import { type ArchivingRun, type InFlightRecords, notAcquiredError } from './core/in-flight-records.ts'
 import { type DeliveryTicket, NOT_LEADER, SharePartition } from './core/share-partition.ts'
-import type { SharePartitionSnapshot, StateRequest } from './core/share-partition.ts'
+import type { StateRequest } from './core/share-partition.ts'
 import type { DeadLetterWriter } from './dead-letter-writer.ts'
 import { findLogBounds, type LogBoundsDependencies } from './log-bounds.ts'
 import {
@@ -54,17 +54,6 @@ export interface FetchBudget {
   records: number
   bytes: number
   atLeastOneBatch: boolean
-}
-
-/** What a share-partition takes along to another shard. Its waiting sessions are woken, and then queue there. */
-export interface CarriedSharePartition {
-  readonly groupId: string
-  /** Who is charged for its memory. */
-  readonly principal: string
-  readonly leaderEpoch: LeaderEpoch
-  readonly snapshot: SharePartitionSnapshot | null
-  readonly sessions: readonly Omit<SessionIdentity, 'groupId'>[]
-  readonly deletedOffset: Offset | null
 }
 
 interface Member extends Omit<SessionIdentity, 'groupId'> {
@@ -103,22 +92,15 @@ export class SharePartitionDriver {
   #isStepScheduled = false
   #isClosed = false
 
-  constructor(
-    groupId: string,
-    partition: Partition,
-    dependencies: DriverDependencies,
-    carried?: CarriedSharePartition,
-  ) {
+  constructor(groupId: string, partition: Partition, dependencies: DriverDependencies) {
     const leaderEpoch: LeaderEpoch = partition.image.leaderEpoch
     this.groupId = groupId
     this.partition = partition
     this.key = { topicId: partition.topicId, partition: partition.index, leaderEpoch }
     this.#dependencies = dependencies
-    this.#core = new SharePartition(leaderEpoch, carried?.snapshot)
+    this.#core = new SharePartition(leaderEpoch)
     this.#reader = new ShareReader(partition, dependencies.pool, dependencies.batches)
     dependencies.memory.add('sharePartitions', 1, groupId)
-    for (const session of carried?.sessions ?? []) this.#join(session)
-    this.#deletedOffset = carried?.deletedOffset ?? null
     this.#scheduleStep()
   }
 
@@ -261,22 +243,6 @@ export class SharePartitionDriver {
     for (const member of this.#members.values()) if (member.shard === shard) this.leave(member, true)
   }
 
-  /** Call this only while `isStored`. */
-  carry(): CarriedSharePartition {
-    return {
-      groupId: this.groupId,
-      principal: this.#dependencies.memory.principal,
-      leaderEpoch: this.key.leaderEpoch,
-      snapshot: this.#core.toSnapshot(),
-      sessions: [...this.#members.values()].map(({ sessionId, memberId, shard }) => ({
-        sessionId,
-        memberId,
-        shard,
-      })),
-      deletedOffset: this.#deletedOffset,
-    }
-  }
-
   /** Fails the waiting acknowledgements, and wakes all waiting sessions, which then look the partition up again. */
   close(): void {
     if (this.#isClosed) return
@@ -294,7 +260,7 @@ export class SharePartitionDriver {
     for (const member of [...this.#blocked, ...this.#queue]) this.#wake(member)
   }
 
-  #join({ sessionId, memberId, shard }: Omit<SessionIdentity, 'groupId'>): Member {
+  #join({ sessionId, memberId, shard }: SessionIdentity): Member {
     const member = { sessionId, memberId, shard, ticket: this.#core.newTicket(), isWoken: false }
     this.#members.set(sessionId, member)
     this.#dependencies.memory.add('members', 1)
@@ -376,7 +342,6 @@ export class SharePartitionDriver {
     budget.bytes -= read.length
     budget.atLeastOneBatch = false
     this.partition.traffic.bytesOut += read.length
-    this.partition.countWork(read.length)
     return { kind: 'acquired', records: read, ranges: acquisition.ranges }
   }
 

@@ -6,7 +6,7 @@
  * Invariant: a share-partition is used only with the `Partition` object and the leader epoch that it was created for.
  */
 import { DiskError, getOrInsert } from '@millrace/base'
-import { type MoveReadiness, Partition } from '@millrace/partition'
+import { Partition } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { leaderPartitionOrError, type TopicTable } from '../view/topic-table.ts'
@@ -16,11 +16,7 @@ import { partitionKey, shareError } from './share-calls.ts'
 import type { AcknowledgeCall, AcquireCall, AcquireResult } from './share-calls.ts'
 import type { SessionPartitions, ShareOwner, TopicIdPartition } from './share-calls.ts'
 import { NO_MEMORY_MESSAGE, type ShareMemory, ShareMemoryAccount } from './share-memory.ts'
-import {
-  type CarriedSharePartition,
-  type DriverDependencies,
-  SharePartitionDriver,
-} from './share-partition-driver.ts'
+import { type DriverDependencies, SharePartitionDriver } from './share-partition-driver.ts'
 
 export interface SharePartitionsOptions extends Omit<
   DriverDependencies,
@@ -132,26 +128,6 @@ export class SharePartitions implements ShareOwner {
     for (const driver of this.values()) driver.onShardLost(shard)
   }
 
-  moveReadiness(partition: Partition): MoveReadiness {
-    return this.#driversOf(partition).every(({ isStored }) => isStored) ? 'ready' : 'busy'
-  }
-
-  /** Closes the share-partitions of a partition that moves to another shard. */
-  release(partition: Partition): CarriedSharePartition[] {
-    return this.#driversOf(partition).map((driver) => {
-      const carried = driver.carry()
-      driver.close()
-      return carried
-    })
-  }
-
-  adopt(partition: Partition, all: readonly CarriedSharePartition[]): void {
-    for (const carried of all)
-      if (carried.leaderEpoch === partition.image.leaderEpoch)
-        this.#create(carried.groupId, partition, carried.principal, carried)
-    this.#options.onUnattended()
-  }
-
   close(): void {
     for (const driver of this.values()) driver.close()
   }
@@ -179,26 +155,12 @@ export class SharePartitions implements ShareOwner {
     return typeof led === 'number' ? shareError(led) : led
   }
 
-  #create(
-    groupId: string,
-    partition: Partition,
-    principal: string,
-    carried?: CarriedSharePartition,
-  ): SharePartitionDriver {
+  #create(groupId: string, partition: Partition, principal: string): SharePartitionDriver {
     this.find(groupId, { topicId: partition.topicId, partition: partition.index })?.close()
     const memory = new ShareMemoryAccount(this.#options.memory, principal)
-    const driver = new SharePartitionDriver(
-      groupId,
-      partition,
-      { ...this.#driverDependencies, memory },
-      carried,
-    )
+    const driver = new SharePartitionDriver(groupId, partition, { ...this.#driverDependencies, memory })
     getOrInsert(this.#drivers, partitionKey(driver.key), () => new Map()).set(groupId, driver)
     return driver
-  }
-
-  #driversOf({ topicId, index: partition }: Partition): SharePartitionDriver[] {
-    return [...(this.#drivers.get(partitionKey({ topicId, partition }))?.values() ?? [])]
   }
 
   #isCurrent({ partition, key }: SharePartitionDriver): boolean {

@@ -1,15 +1,8 @@
-/**
- * Takes a session's calls to the shards that own their partitions. A call waits while one of its partitions moves between shards.
- *
- * Invariant: a session's calls for one partition arrive in the order in which they were made.
- */
-import type { MoveGate } from '../context/move-gate.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import type { ShareOwner, TopicIdPartition } from './share-calls.ts'
 
 export interface ShareRouterOptions {
   readonly topics: TopicTable
-  readonly gate: MoveGate
   /** @returns undefined while that shard is down */
   ownerOn(shard: number): ShareOwner | undefined
 }
@@ -22,14 +15,12 @@ export class ShareRouter {
   }
 
   /** Calls `send` once for each shard. The owner is undefined if that shard is down. */
-  async toAll<P extends TopicIdPartition, R>(
+  toAll<P extends TopicIdPartition, R>(
     partitions: readonly P[],
     send: (owner: ShareOwner | undefined, owned: P[]) => R,
   ): Promise<Awaited<R>[]> {
-    return this.#whenPlaced(partitions, () => {
-      const byShard = Map.groupBy(partitions, (id) => this.#shardOf(id))
-      return Promise.all([...byShard].map(([shard, owned]) => send(this.#options.ownerOn(shard), owned)))
-    })
+    const byShard = Map.groupBy(partitions, (id) => this.#shardOf(id))
+    return Promise.all([...byShard].map(([shard, owned]) => send(this.#options.ownerOn(shard), owned)))
   }
 
   /** Calls `send` for the shard of the first partition only. */
@@ -37,23 +28,11 @@ export class ShareRouter {
     partitions: readonly P[],
     send: (owner: ShareOwner | undefined, owned: P[], others: P[]) => Promise<R>,
   ): Promise<R> {
-    return this.#whenPlaced(partitions, () => {
-      const shard = this.#shardOf(partitions[0]!)
-      const owned: P[] = []
-      const others: P[] = []
-      for (const id of partitions) (this.#shardOf(id) === shard ? owned : others).push(id)
-      return send(this.#options.ownerOn(shard), owned, others)
-    })
-  }
-
-  #whenPlaced<R>(partitions: readonly TopicIdPartition[], send: () => Promise<R>): Promise<R> {
-    const { gate } = this.#options
-    if (!gate.isHolding) return send()
-    const positions = partitions.map(({ topicId, partition }) => ({ topic: '', topicId, partition }))
-    return new Promise((resolve) => {
-      const attempt = (): void => void (gate.tryHoldRead(positions, attempt) || resolve(send()))
-      attempt()
-    })
+    const shard = this.#shardOf(partitions[0]!)
+    const owned: P[] = []
+    const others: P[] = []
+    for (const id of partitions) (this.#shardOf(id) === shard ? owned : others).push(id)
+    return send(this.#options.ownerOn(shard), owned, others)
   }
 
   /** An unknown partition stays on this shard, because any shard can report that it is unknown. */

@@ -89,7 +89,6 @@ export class BrokerPorts {
     )
     slot.ownPort = ports.ownPort ?? 0
     slot.isServing = true
-    slot.hasServed = true
     if (ports.brokerPort !== null) this.#endpoint = { host, port: ports.brokerPort }
   }
 
@@ -98,11 +97,8 @@ export class BrokerPorts {
   }
 
   async #announceTo(recipients: readonly ShardSlot[]): Promise<void> {
-    const slots = this.#slots
-    const shardPorts = Array.from({ length: slots.length > 1 ? slots.at(-1)!.index + 1 : 0 }, () => 0)
-    if (slots.length > 1) for (const { index, ownPort } of slots) shardPorts[index] = ownPort
-    const shardCount = slots.filter(({ isUnused }) => !isUnused).length
-    const ports = { brokerPort: this.#endpoint.port, clientPorts: this.#clientPorts, shardPorts, shardCount }
+    const shardPorts = this.#slots.length > 1 ? this.#slots.map(({ ownPort }) => ownPort) : []
+    const ports = { brokerPort: this.#endpoint.port, clientPorts: this.#clientPorts, shardPorts }
     await Promise.all(recipients.map((slot) => slot.callQueued((shard) => shard.announce(ports))))
   }
 }

@@ -4,7 +4,6 @@
  * Owns: what was written last, so that an idle broker writes nothing. Must not know: shards.
  */
 import { type LogDirectory, partitionName, type TopicPartition } from '@millrace/storage'
-import type { ReleasedPartition } from '../shard/shard-control.ts'
 import type {
   LogFailure,
   PartitionCheckpoint,
@@ -82,26 +81,6 @@ export class CheckpointWriter implements Omit<
     this.#changedSincePoll.add(partitionName(checkpoint))
     // Even if nothing is new, wait for the latest write: it may not have put these offsets on disk yet.
     await (this.stageOffsets([checkpoint]) ? this.write() : this.#writing)
-  }
-
-  /** Keeps the offsets of closed logs, in case their new shard dies before it has reported any. */
-  onMoved(released: readonly ReleasedPartition[]): void {
-    for (const {
-      topic,
-      partition,
-      recoveryPoint,
-      highWatermark,
-      owedEndOffset,
-      cleanedEndOffset,
-    } of released) {
-      this.#changedSincePoll.add(partitionName({ topic, partition }))
-      // The files don't have these offsets yet, so the next report must count as a change.
-      this.#written.delete(partitionName({ topic, partition }))
-      this.#directory.setOffsets(
-        { topic, partition },
-        { recoveryPoint, highWatermark, owedEndOffset, cleanedEndOffset },
-      )
-    }
   }
 
   async logFailed(failure: LogFailure): Promise<void> {

@@ -16,7 +16,6 @@ import type { FlushMonitor, FlushSample } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
 import type { HealthReport } from '../shard/shard-control.ts'
 import type { LaunchedShard } from './shard-launcher.ts'
-import type { ShardScaler } from './shard-scaler.ts'
 import type { ShardSlot } from './shard-slot.ts'
 import { StallTimer } from './stall-timer.ts'
 
@@ -39,8 +38,6 @@ interface MetadataFlow {
   receivedOffset(): Offset
   /** The last offset that the shards were sent. */
   sentOffset(): Offset
-  /** Whether nothing depends on the metadata of this shard yet. */
-  mayLag(slot: ShardSlot): boolean
 }
 
 type HeartbeatFields = Pick<
@@ -53,8 +50,6 @@ const SAMPLE_HEARTBEATS = 2
 const FLUSH_MS_MAX = 2 ** 31 - 1
 
 export class HealthMonitor {
-  /** Gets the shards' load; null if their number is fixed. */
-  scaler: Pick<ShardScaler, 'wantsWork' | 'onLoad'> | null = null
   /** Null until the broker serves, because opening its logs may take minutes. */
   metadata: MetadataFlow | null = null
   readonly #options: HealthMonitorOptions
@@ -84,7 +79,7 @@ export class HealthMonitor {
   get health(): BrokerHealth {
     const blockedMs = this.#slots.map((slot) => this.#blockedMs(slot))
     return {
-      stalledMs: Math.max(0, ...blockedMs, ...this.#flushSamples().map(({ stalledMs }) => stalledMs)),
+      stalledMs: Math.max(...blockedMs, ...this.#flushSamples().map(({ stalledMs }) => stalledMs)),
       demotedFor: this.#demotedFor,
     }
   }
@@ -177,11 +172,10 @@ export class HealthMonitor {
     const isKnown = nowMs - this.#committed.atMs < config.faultTimeoutMs / 2
     const dueOffset = Math.max(metadata.receivedOffset(), isKnown ? this.#committed.offset : NO_OFFSET)
     const sentOffset = metadata.sentOffset()
-    const applyingMs = this.#slots.map((slot) => {
-      const { shard, updates } = slot
+    const applyingMs = this.#slots.map(({ shard, updates }) => {
       if (shard === null) return 0
       if (!this.#applyingTimers.has(shard)) this.#applyingTimers.set(shard, new StallTimer())
-      const hasWork = updates.finished < updates.sent && !metadata.mayLag(slot)
+      const hasWork = updates.finished < updates.sent
       const progress = updates.finished + (this.#reports.get(shard)?.createdCount ?? 0)
       return this.#applyingTimers.get(shard)!.sample(hasWork ? progress : null, nowMs)
     })
@@ -212,19 +206,16 @@ export class HealthMonitor {
 
   async #pollShardHealth(slot: ShardSlot): Promise<void> {
     const { shard } = slot
-    // An added shard creates the partitions that it has got before it listens, and only its reports show that progress.
-    const isPolled = slot.isServing || (!slot.isOpening && this.metadata?.mayLag(slot) === false)
+    // A restarted shard creates the partitions that it has got before it listens, and only its reports show that progress.
+    const isPolled = slot.isServing || (!slot.isOpening && this.metadata !== null)
     if (shard === null || !isPolled || this.#polledAtMs.has(shard)) return
     this.#polledAtMs.set(shard, this.#options.env.clock.monoMs())
     const verdict = {
       demoted: this.#demoted,
       isMetadataStale: this.#appliedOffset < this.#staleUntilOffset,
-      wantsWork: this.scaler?.wantsWork(slot.index) ?? false,
     }
     const report = await slot.callUnqueued(() => shard.checkHealth(verdict))
     this.#polledAtMs.delete(shard)
     if (report !== null) this.#reports.set(shard, report)
-    if (report?.load !== undefined && slot.shard === shard && slot.isServing)
-      this.scaler?.onLoad(slot.index, report.load)
   }
 }

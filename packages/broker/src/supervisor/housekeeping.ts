@@ -121,15 +121,14 @@ export class Housekeeping {
   /** Compacts the dirtiest log of all shards, then the next, until none is due. */
   readonly #compactLogs = async (): Promise<void> => {
     while (this.#timers.has(this.#compactLogs)) {
-      const slots = [...this.#slots]
       const candidates = await Promise.all(
-        slots.map((slot) => slot.callQueued((shard) => shard.dirtiestLog())),
+        this.#slots.map((slot) => slot.callQueued((shard) => shard.dirtiestLog())),
       )
       const ratios = candidates.map((candidate) => candidate?.dirtyRatio ?? -1)
       const highestRatio = Math.max(...ratios)
       if (highestRatio < 0) return
       const chosen = ratios.indexOf(highestRatio)
-      await slots[chosen]!.callUnqueued((shard) => shard.cleanLog(candidates[chosen]!))
+      await this.#slots[chosen]!.callUnqueued((shard) => shard.cleanLog(candidates[chosen]!))
     }
   }
 }

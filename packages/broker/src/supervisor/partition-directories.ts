@@ -5,8 +5,7 @@ import type { MetadataImage } from '@millrace/metadata'
 import { catchDiskError, DEFAULT_LOG_CONFIG, partitionName } from '@millrace/storage'
 import type { LeftoverJournals, LogDirectory } from '@millrace/storage'
 import type { BrokerConfig } from '../config.ts'
-import type { ReleasedPartition } from '../shard/shard-control.ts'
-import type { PartitionId } from '../context/shard-start.ts'
+import type { RecoveryCheckpoint } from '../context/shard-start.ts'
 import type { CheckpointWriter } from './checkpoint-writer.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { ShardSlot } from './shard-slot.ts'
@@ -90,20 +89,17 @@ export class PartitionDirectories {
    * For the logs of a shard that has died. It has written to them since the clean-shutdown marker was read, and may have left
    * directories of deleted topics, so they are scanned and their topic ids are checked.
    */
-  checkpointsAfterCrash(partitions?: readonly PartitionId[]): ReleasedPartition[] {
-    return this.recoveryCheckpoints(new Set(), partitions).map((point) => ({
+  checkpointsAfterCrash(): RecoveryCheckpoint[] {
+    return this.recoveryCheckpoints(new Set()).map((point) => ({
       ...point,
       cleanShutdown: false,
     }))
   }
 
   /** @param claimed the names of the directories whose topic id has been verified against the metadata */
-  recoveryCheckpoints(
-    claimed: ReadonlySet<string>,
-    partitions: readonly PartitionId[] = this.#options.map.allPlacements(),
-  ): ReleasedPartition[] {
-    const { directory } = this.#options
-    return partitions.map(({ topicId, partition }) => {
+  recoveryCheckpoints(claimed: ReadonlySet<string>): RecoveryCheckpoint[] {
+    const { directory, map } = this.#options
+    return map.allPlacements().map(({ topicId, partition }) => {
       const { name: topic } = this.#options.image().topics.byId(topicId)!
       const input = directory.recoveryInput({ topic, partition, topicId }, DEFAULT_LOG_CONFIG)
       const { recoveryPoint, logStartOffset, cleanShutdown } = input
@@ -113,15 +109,7 @@ export class PartitionDirectories {
       const journals = this.#options.journals.pendingJournalsFor(dirName)
       const cleanedEndOffset = directory.cleanedEndOffset(topic, partition)
       const offsets = { recoveryPoint, logStartOffset, highWatermark, owedEndOffset, cleanedEndOffset }
-      return {
-        topic,
-        topicId,
-        partition,
-        isClaimed: claimed.has(dirName),
-        cleanShutdown,
-        journals,
-        ...offsets,
-      }
+      return { topic, partition, isClaimed: claimed.has(dirName), cleanShutdown, journals, ...offsets }
     })
   }
 }

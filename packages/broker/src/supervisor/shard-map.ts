@@ -1,36 +1,23 @@
 /**
- * Maps this broker's partitions to shards: where each replica is, and where it belongs. `ShardAssignment` numbers the partitions
- * for all shards that the broker may use. While it uses fewer, the numbers wrap around.
+ * Maps this broker's partitions to shards. A replica gets the shard that `ShardAssignment` has numbered, and stays there.
  *
  * Must not know: what a shard is.
  * Invariants: each of this broker's replicas in the last image has one shard. No two shards use the same directory.
  */
-import { getOrInsert, type NodeId, type Uuid } from '@millrace/base'
-import { isInternalTopic, type MetadataImage, SCHEMAS_TOPIC, type TopicImage } from '@millrace/metadata'
+import type { NodeId, Uuid } from '@millrace/base'
+import type { MetadataImage, TopicImage } from '@millrace/metadata'
 import { partitionName } from '@millrace/storage'
 import type { TopicPartition } from '@millrace/storage'
-import type { PartitionId, ShardPlacement } from '../context/shard-start.ts'
+import type { ShardPlacement } from '../context/shard-start.ts'
 import { ShardAssignment } from './shard-assignment.ts'
 
 interface PlacedTopic {
   readonly name: string
   /** Maps each partition index to its shard number. */
   readonly shards: Map<number, number>
-  /** By partition index, from `ShardAssignment`. */
-  readonly assigned: readonly number[]
-  /** The partitions that belong on another shard than the assigned one, because that one was overloaded. */
-  readonly pinned: Map<number, number>
-}
-
-export interface PendingMove {
-  readonly source: number
-  readonly target: number
-  readonly partitions: readonly PartitionId[]
 }
 
 export class ShardMap {
-  /** A new partition goes to shard 0 if this rejects the shard on which it belongs. It moves there later. */
-  takesNewPartitions: (shard: number) => boolean = () => true
   readonly #nodeId: NodeId
   readonly #replicasMax: number
   readonly #assignment: ShardAssignment
@@ -41,25 +28,13 @@ export class ShardMap {
    * the old directory is removed.
    */
   readonly #pendingRemovals = new Map<string, number>()
-  /** The number of shards over which partitions are spread. */
-  #spreadCount: number
 
   /** @param replicasMax how many replicas fit on one shard */
   constructor(nodeId: NodeId, shardCount: number, replicasMax = Infinity) {
     this.#replicasMax = replicasMax
-    this.#spreadCount = shardCount
     this.#assignment = new ShardAssignment(shardCount)
     this.#nodeId = nodeId
     this.#partitionCountByShard = Array.from({ length: shardCount }, () => 0)
-  }
-
-  get replicaCount(): number {
-    return this.#partitionCountByShard.reduce((sum, count) => sum + count, 0)
-  }
-
-  /** Whether the shard has no partition, and no directory to remove. */
-  isEmpty(shard: number): boolean {
-    return this.#partitionCountByShard[shard] === 0 && this.pendingRemovalsOf(shard).size === 0
   }
 
   allPlacements(): ShardPlacement[] {
@@ -91,55 +66,6 @@ export class ShardMap {
     return placements
   }
 
-  /** From now on, all partitions belong on the first `count` shards, evenly. */
-  spreadOver(count: number): void {
-    this.#spreadCount = count
-    for (const { pinned } of this.#topics.values()) pinned.clear()
-  }
-
-  /** Until the next `spreadOver`, the partitions belong on this shard. */
-  pin(partitions: readonly PartitionId[], shard: number): void {
-    for (const { topicId, partition } of partitions) this.#topics.get(topicId)?.pinned.set(partition, shard)
-  }
-
-  /**
-   * The replicas that are not where they belong, in batches of at most `size`. A coordinator's partitions get batches of their own,
-   * because other partitions' pending requests may need the coordinator, and its own may need them.
-   */
-  pendingMoves(size = Number.MAX_SAFE_INTEGER): PendingMove[] {
-    const routes = new Map<string, PendingMove & { readonly partitions: PartitionId[] }>()
-    const counts = [...this.#partitionCountByShard]
-    for (const [topicId, topic] of this.#topics) {
-      for (const [partition, source] of topic.shards) {
-        const target = this.#wantedShard(topic, partition)
-        if (target === source || counts[target]! >= this.#replicasMax) continue
-        counts[target]!++
-        const key = `${source} ${target} ${isInternalTopic(topic.name) ? topic.name : ''}`
-        getOrInsert(routes, key, () => ({ source, target, partitions: [] })).partitions.push({
-          topicId,
-          partition,
-        })
-      }
-    }
-    return [...routes.values()].flatMap(({ partitions, ...route }) =>
-      Array.from({ length: Math.ceil(partitions.length / size) }, (_, at) => ({
-        ...route,
-        partitions: partitions.slice(at * size, (at + 1) * size),
-      })),
-    )
-  }
-
-  pendingMovesFrom(shard: number): PendingMove[] {
-    return this.pendingMoves().filter(({ source }) => source === shard)
-  }
-
-  onMoved({ topicId, partition, shard }: ShardPlacement): void {
-    const { shards } = this.#topics.get(topicId)!
-    this.#partitionCountByShard[shards.get(partition)!]!--
-    this.#partitionCountByShard[shard]!++
-    shards.set(partition, shard)
-  }
-
   /** Call when a removed partition's directory has been renamed. */
   directoryRemoved({ topic, partition }: TopicPartition): void {
     this.#pendingRemovals.delete(partitionName({ topic, partition }))
@@ -159,21 +85,15 @@ export class ShardMap {
     const { name } = topic
     const placements: ShardPlacement[] = []
     const assigned = this.#assignment.update(topic)
-    const placed: PlacedTopic = this.#topics.get(topic.id) ?? {
-      name,
-      shards: new Map(),
-      assigned,
-      pinned: new Map(),
-    }
+    const placed: PlacedTopic = this.#topics.get(topic.id) ?? { name, shards: new Map() }
     const { shards } = placed
     for (const [partition, { replicas }] of topic.partitions.entries()) {
       const isOwn = replicas.includes(this.#nodeId)
       const shard = shards.get(partition)
       if (isOwn && shard === undefined) {
-        const wanted = this.#wantedShard(placed, partition)
         const chosen =
           this.#pendingRemovals.get(partitionName({ topic: name, partition })) ??
-          this.#unlessFull(this.takesNewPartitions(wanted) ? wanted : 0)
+          this.#unlessFull(assigned[partition]!)
         this.#partitionCountByShard[chosen]!++
         shards.set(partition, chosen)
         placements.push({ topicId: topic.id, partition, shard: chosen })
@@ -200,16 +120,8 @@ export class ShardMap {
     this.#pendingRemovals.set(partitionName({ topic, partition }), shard)
   }
 
-  #wantedShard({ name, assigned, pinned }: PlacedTopic, partition: number): number {
-    // The registry's log never moves, because only its shard knows which former leaders may still hold a lease.
-    if (name === SCHEMAS_TOPIC) return 0
-    return pinned.get(partition) ?? assigned[partition]! % this.#spreadCount
-  }
-
   #unlessFull(shard: number): number {
     const counts = this.#partitionCountByShard
-    return counts[shard]! < this.#replicasMax
-      ? shard
-      : counts.indexOf(Math.min(...counts.slice(0, this.#spreadCount)))
+    return counts[shard]! < this.#replicasMax ? shard : counts.indexOf(Math.min(...counts))
   }
 }

@@ -22,12 +22,8 @@ export class ShardSlot {
   ownPort = 0
   /** The shard has recovered its partitions and serves them. */
   isServing = false
-  /** The shard was launched while the broker serves, and has not opened its partitions yet. */
+  /** The shard was restarted, and has not opened its partitions yet. */
   isOpening = false
-  /** Whether this shard, or one that it replaces, has ever served. */
-  hasServed = false
-  /** The broker uses fewer shards for now, so this one hands its partitions over and accepts no new connections. */
-  isUnused = false
   #shard: LaunchedShard | null = null
   #lastQueuedCall: Promise<unknown> = Promise.resolve()
   #lastPublished: Promise<unknown> = Promise.resolve()

@@ -6,7 +6,7 @@ import type { Env, SimulatedThread } from '@millrace/base'
 import type { SupervisorCalls } from '../context/supervisor-calls.ts'
 import type { ShardStartOptions } from '../context/shard-start.ts'
 import { serveShard } from '../shard/serve-shard.ts'
-import type { ShardControl, ShardThreadCalls } from '../shard/shard-control.ts'
+import type { ShardThreadCalls } from '../shard/shard-control.ts'
 import { memoryChannel, type MemoryPort } from '../thread/memory-channel.ts'
 import { nullIfPortClosed, RpcChannel } from '../thread/rpc-channel.ts'
 import { remoteShard } from './remote-shard.ts'
@@ -86,33 +86,8 @@ class ShardThread {
 
   #serve(start: ShardStartOptions, port: MemoryPort): void {
     const { env } = this.#thread
-    let isUsed = true
-    const createEnv = (): Env => ({
-      ...env,
-      clock: { ...env.clock, threadCpuMs: randomCpuTime(env, () => isUsed) },
-      log: env.log.child({ shard: start.shard }),
-    })
-    const ownCalls = (shard: ShardControl): Partial<ShardControl> => ({
-      setAccepting(isAccepting) {
-        isUsed = isAccepting
-        return shard.setAccepting(isAccepting)
-      },
-    })
+    const createEnv = (): Env => ({ ...env, log: env.log.child({ shard: start.shard }) })
     const openPeerPort = (at: number): MemoryPort => this.#ports[at]!
-    serveShard({ timers: env.timers, createEnv, openPeerPort, ownCalls }, port, start)
-  }
-}
-
-/**
- * Work takes no time in a simulation. So a thread reports phases of high and low load at random, and a broker with `shards=-1`
- * changes its number of shards and moves partitions at random times. An unused shard has no load.
- */
-function randomCpuTime({ clock, rng }: Env, isUsed: () => boolean): () => number {
-  let [cpuMs, lastMs, utilization] = [0, clock.monoMs(), 0]
-  return () => {
-    if (rng.below(4) === 0) utilization = [0, 0, 0, 0, 0.8, 1][rng.below(6)]!
-    if (isUsed()) cpuMs += utilization * (clock.monoMs() - lastMs)
-    lastMs = clock.monoMs()
-    return cpuMs
+    serveShard({ timers: env.timers, createEnv, openPeerPort }, port, start)
   }
 }

@@ -41,12 +41,9 @@ import { HealthMonitor } from './health-monitor.ts'
 import { Housekeeping } from './housekeeping.ts'
 import type { LaunchedShard, ShardLauncher } from './shard-launcher.ts'
 import { ShardMap } from './shard-map.ts'
-import { needsAllShards } from './scaling-policy.ts'
-import { ShardCountFile } from './shard-count-file.ts'
 import { ShardPool } from './shard-pool.ts'
-import { ShardScaler } from './shard-scaler.ts'
 import { closeShards, killShards } from './shard-shutdown.ts'
-import type { ShardSlot } from './shard-slot.ts'
+import { ShardSlot } from './shard-slot.ts'
 import { isReplicaAssigned, type StrayUsage } from './stray-directories.ts'
 import { BrokerPorts } from './broker-ports.ts'
 import { PartitionDirectories } from './partition-directories.ts'
@@ -68,10 +65,8 @@ export class Supervisor {
   readonly healthMonitor: HealthMonitor
   readonly clocks: ClockMonitor
   readonly #options: SupervisorOptions
-  /** The shards that run. `#pool` changes the list. */
-  readonly #slots: ShardSlot[] = []
+  readonly #slots: readonly ShardSlot[]
   readonly #pool: ShardPool
-  readonly #countFile: ShardCountFile
   readonly #shardMap: ShardMap
   readonly #checkpoints: CheckpointWriter
   readonly #housekeeping: Housekeeping
@@ -91,12 +86,9 @@ export class Supervisor {
   #unsubscribe: () => void = () => {}
   #sessionState: BrokerSessionState = 'in-session'
   #leaseEndMs = -Infinity
-  /** Null if the number of shards is fixed. */
-  #scaler: ShardScaler | null = null
-  /** Null unless metadata updates are being delayed. */
-  #delayedUpdates: (() => void)[] | null = null
-  #lastDelayedUpdate: Promise<void> = Promise.resolve()
   #starting: Promise<Endpoint> | null = null
+  /** False until the shards are launched. Until then, a deleted partition has no shard that would remove its directory. */
+  #isPlaced = false
   #isStarted = false
 
   constructor(options: SupervisorOptions) {
@@ -106,6 +98,7 @@ export class Supervisor {
     this.#shardConfig = shardConfig
     this.#limitMemory = newLimitMemory(config.shards)
     const count = Math.max(1, config.shards)
+    this.#slots = Array.from({ length: count }, (_, index) => new ShardSlot(index))
     this.healthMonitor = new HealthMonitor(options, this.#slots)
     this.clocks = new ClockMonitor(options, (time) => {
       for (const slot of this.#slots) void slot.callUnqueued((shard) => shard.setTime(time))
@@ -152,7 +145,6 @@ export class Supervisor {
       },
       this.#slots,
     )
-    this.#countFile = new ShardCountFile(env, config)
     this.#pool = new ShardPool({
       ...options,
       calls: this.#newCalls(),
@@ -162,11 +154,7 @@ export class Supervisor {
       directories: this.#directories,
       startOptions: () => this.#startOptions(),
       catchUp: (slot) => this.#catchUp(slot),
-      onEnded: (shard) => this.#onShardEnded(shard),
-      onOutOfMemory: () => this.#scaler?.onOutOfMemory(),
-      beforeRestart: async (slot) => this.#scaler?.beforeRestart(slot),
-      isEmpty: (shard) => this.#shardMap.isEmpty(shard),
-      onStartFailed: (shard) => this.#scaler?.onStartFailed(shard),
+      onEnded: (shard) => clearCounts(this.#limitMemory.counts, shard),
     })
   }
 
@@ -214,9 +202,7 @@ export class Supervisor {
       const deaths = crashLoop.consecutiveCrashes(this.#options.env.clock.monoMs())
       if (deaths > 0) return `shard ${index} keeps dying, ${deaths} times in a row: the log says why`
     }
-    const downShards = this.#slots
-      .filter(({ isServing, hasServed, deathsInARow }) => !isServing && (hasServed || deathsInARow > 0))
-      .map(({ index }) => index)
+    const downShards = this.#slots.filter(({ isServing }) => !isServing).map(({ index }) => index)
     return downShards.length === 0 ? null : `shard ${downShards.join(', ')} died and is being started again`
   }
 
@@ -287,7 +273,7 @@ export class Supervisor {
 
   async #start(): Promise<Endpoint> {
     const { metadata } = this.#options
-    this.#unsubscribe = metadata.subscribe((update) => this.#onMetadataUpdate(update))
+    this.#unsubscribe = metadata.subscribe((update) => this.#publish(update))
     this.#image = metadata.current().image
     this.#lifecycle.onApplied(this.#image.position.lastOffset)
     try {
@@ -295,7 +281,6 @@ export class Supervisor {
       await this.#startShards()
       this.#pool.becomeRunning()
       this.#housekeeping.start()
-      if (this.#options.config.scalesShards === true) this.#startScaler()
       this.#options.space?.onChange(() => this.#publishDiskState())
       this.#publishDiskState()
       await this.#lifecycle.unfence()
@@ -309,7 +294,6 @@ export class Supervisor {
     this.healthMonitor.metadata = {
       receivedOffset: () => metadata.current().image.position.lastOffset,
       sentOffset: () => this.#image.position.lastOffset,
-      mayLag: (slot) => this.#mayLag(slot),
     }
     return this.#ports.endpoint
   }
@@ -323,39 +307,11 @@ export class Supervisor {
   async #startShards(): Promise<void> {
     await this.#journals.replay(null)
     const claimed = await this.#directories.setStraysAside(() => () => true)
-    const count = this.#initialShardCount()
-    this.#shardMap.spreadOver(count)
     this.#shardMap.update(this.#image)
-    await this.#pool.open(count, this.#directories.recoveryCheckpoints(claimed))
+    this.#isPlaced = true
+    await this.#pool.open(this.#directories.recoveryCheckpoints(claimed))
     await this.#ports.listen()
     this.#ports.releaseClaims()
-  }
-
-  #initialShardCount(): number {
-    const { shards, scalesShards, shardHeapBytes = Infinity, nodeId } = this.#options.config
-    const lastCount = this.#countFile.take()
-    if (scalesShards !== true) return Math.max(1, shards)
-    let replicaCount = 0
-    for (const { partitions } of this.#image.topics.values())
-      for (const { replicas } of partitions) if (replicas.includes(nodeId)) replicaCount++
-    if (needsAllShards(replicaCount / replicasMax(shardHeapBytes))) return shards
-    return replicaCount > 0 ? Math.min(shards, lastCount ?? shards) : 1
-  }
-
-  #startScaler(): void {
-    const scaler = new ShardScaler({
-      ...this.#options,
-      pool: this.#pool,
-      map: this.#shardMap,
-      checkpoints: this.#checkpoints,
-      directories: this.#directories,
-      countFile: this.#countFile,
-      withMetadataPaused: (work) => this.#withMetadataPaused(work),
-    })
-    this.#scaler = scaler
-    this.healthMonitor.scaler = scaler
-    this.#shardMap.takesNewPartitions = (shard) => scaler.takesNewPartitions(shard)
-    scaler.beforeMetadata([])
   }
 
   async #abandonStart(error: unknown): Promise<void> {
@@ -369,8 +325,6 @@ export class Supervisor {
     this.registry.close()
     this.#controller.close()
     this.#unsubscribe()
-    await this.#scaler?.close()
-    await this.#scaler?.whenSaved()
     // The shards may still write to their logs, and the caller unlocks the data directory afterwards.
     const launched = this.#slots.flatMap(({ shard }) => shard ?? [])
     await this.#shutdown.run('ending the shards', Promise.all(launched.map((shard) => shard.kill())))
@@ -384,16 +338,13 @@ export class Supervisor {
   /** Drains connections, flushes and closes all logs, writes the checkpoints and the clean-shutdown marker. */
   async #drainAndClose(): Promise<void> {
     const { config } = this.#options
-    await this.#scaler?.close()
     this.#pool.state = 'stopping'
     // Unsubscribe first to avoid a deadlock. A metadata update would queue behind `drain`. But `drain` waits for
     // requests, and a request may be waiting for that update.
     this.#unsubscribe()
     this.#housekeeping.stop()
     this.registry.close()
-    // A shard that is still starting has nothing to flush, and its start may hang.
-    const served = this.#slots.filter((slot) => !this.#pool.isBlank(slot))
-    const closing = closeShards(served, {
+    const closing = closeShards(this.#slots, {
       watch: this.#shutdown,
       drainTimeoutMs: config.drainTimeoutMs,
       onDrained: () => this.#controller.close(),
@@ -407,7 +358,6 @@ export class Supervisor {
   async #saveFinalState(closed: readonly ShardCloseResult[]): Promise<void> {
     const { directory, env } = this.#options
     for (const { checkpoints } of closed) this.#checkpoints.stageOffsets(checkpoints)
-    await this.#scaler?.whenSaved()
     await this.clocks.saveCheckpoint()
     if (closed.every(({ clean }) => clean)) {
       await this.#journals.removeAll()
@@ -433,11 +383,6 @@ export class Supervisor {
     }
   }
 
-  #onShardEnded(shard: number): void {
-    clearCounts(this.#limitMemory.counts, shard)
-    this.#scaler?.onShardEnded(shard)
-  }
-
   /** Bypasses the queue, so that `open` follows at once. Until then, the shard would reject forwarded requests for lack of metadata. */
   #catchUp(slot: ShardSlot): void {
     void slot.callUnqueued((shard) => shard.setLeaseEnd(this.#leaseEndMs))
@@ -445,39 +390,15 @@ export class Supervisor {
     void slot.callUnqueued((shard) => shard.setDiskFull(this.#options.space?.isFull ?? false))
   }
 
-  async #withMetadataPaused<T>(work: () => Promise<T>): Promise<T> {
-    const delayed: (() => void)[] = []
-    this.#delayedUpdates = delayed
-    try {
-      return await work()
-    } finally {
-      this.#delayedUpdates = null
-      for (const publish of delayed) publish()
-    }
-  }
-
   /** Resolves when every shard has applied the update. */
-  #onMetadataUpdate(update: MetadataUpdate): Promise<void> {
-    const delayed = this.#delayedUpdates
-    if (delayed === null) return this.#publish(update)
-    this.#lastDelayedUpdate = new Promise(
-      (resolve) => void delayed.push(() => resolve(this.#publish(update))),
-    )
-    return this.#lastDelayedUpdate
-  }
-
   async #publish({ image, records }: MetadataUpdate): Promise<void> {
-    this.#scaler?.beforeMetadata(records)
-    // Before the shards are launched, their number is not known.
-    const placements =
-      this.#slots.length === 0 ? [] : this.#shardMap.updateTopics(image, affectedTopicIds(records))
+    const placements = this.#isPlaced ? this.#shardMap.updateTopics(image, affectedTopicIds(records)) : []
     this.#image = image
     const { position, controllerId } = image
     const update: ShardUpdate = { records, position, controllerId, placements }
-    const published = this.#slots.map((slot) => {
-      const applied = slot.publish(update).catch((error: unknown) => this.#onPublishFailed(slot, error))
-      return this.#mayLag(slot) ? Promise.resolve() : applied
-    })
+    const published = this.#slots.map((slot) =>
+      slot.publish(update).catch((error: unknown) => this.#onPublishFailed(slot, error)),
+    )
     this.#lifecycle.onImage(image)
     this.#housekeeping.onImage(image)
     await Promise.all(published)
@@ -525,17 +446,8 @@ export class Supervisor {
   }
 
   async #whenMetadataApplied(): Promise<void> {
-    if (this.#delayedUpdates !== null) await this.#lastDelayedUpdate
-    const applied = this.#slots.flatMap((slot) => (this.#mayLag(slot) ? [] : slot.whenMetadataApplied()))
+    const applied = this.#slots.map((slot) => slot.whenMetadataApplied())
     await this.healthMonitor.awaitUnlessBlocked(Promise.all(applied))
-  }
-
-  /**
-   * A thread may take seconds to start on a busy machine, and the lease would expire meanwhile. An empty shard needs no lease, and
-   * it applies its queued updates before it listens.
-   */
-  #mayLag({ isOpening, hasServed, index }: ShardSlot): boolean {
-    return (isOpening || (!hasServed && this.#isStarted)) && this.#shardMap.isEmpty(index)
   }
 
   /** A shard that can't apply the metadata must stop serving. */

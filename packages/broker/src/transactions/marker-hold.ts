@@ -50,10 +50,6 @@ export class MarkerHold {
     this.#listSettledCoordinators = settled
   }
 
-  get isActive(): boolean {
-    return this.#hold !== null
-  }
-
   send(...job: Parameters<MarkerSender['send']>): void {
     if (this.#hold === null) this.#sender.send(...job)
     else this.#hold.held.push(job)

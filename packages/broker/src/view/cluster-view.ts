@@ -14,8 +14,6 @@ export interface AnnouncedPorts {
   readonly clientPorts: readonly number[]
   /** Each shard's own port, by shard number; 0 if it doesn't run, and empty if only one shard does. */
   readonly shardPorts: readonly number[]
-  /** How many shards share the broker's descriptors, caches and bandwidth. */
-  readonly shardCount: number
 }
 
 /**
@@ -85,7 +83,7 @@ export class ClusterView {
     this.#config = config
     this.image = MetadataImage.empty(config.clusterId)
     const clientPorts = config.clientListeners.map(({ port }) => port)
-    this.ports = { brokerPort: config.listener.port, clientPorts, shardPorts: [], shardCount: 1 }
+    this.ports = { brokerPort: config.listener.port, clientPorts, shardPorts: [] }
   }
 
   /**

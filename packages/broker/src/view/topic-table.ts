@@ -108,7 +108,6 @@ export function leaderPartitionOrError(
     return slot.isLed ? slot : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
   if (slot === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-  // A partition is on another shard only if it moved there after the request was routed to this shard.
   return 'errorCode' in slot ? slot.errorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER
 }
 

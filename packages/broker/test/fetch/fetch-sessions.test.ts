@@ -91,7 +91,7 @@ describe('a fetch session', () => {
   it("names an idle partition's other shard after a wait, and again if that shard's port changes", async () => {
     await using two = await TwoShards.open()
     const announce = (port: number) =>
-      two.first.shard.announce({ brokerPort: 7000, clientPorts: [], shardPorts: [7001, port], shardCount: 2 })
+      two.first.shard.announce({ brokerPort: 7000, clientPorts: [], shardPorts: [7001, port] })
     const connection = Object.assign(new TestConnection(), { wire: 'native' as const })
     const topicId = two.broker.metadata.image.topics.byName('t')!.id
     const partitions = [{ partition: 1, fetchOffset: offset(0), partitionMaxBytes: 1000 }]

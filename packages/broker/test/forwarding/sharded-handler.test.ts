@@ -48,7 +48,6 @@ describe('a request that concerns two shards', () => {
         brokerPort: 7000,
         clientPorts: [],
         shardPorts: [7001, 7002],
-        shardCount: 2,
       })
       const partitionData = [0, 1].map((index) => ({ index, records: batchOf(['a']) }))
       const body = { acks: 1, timeoutMs: 1000, topicData: [{ name: 't', partitionData }] }

@@ -81,20 +81,14 @@ describe('a log of this broker', () => {
   })
 })
 
-it.each(['moves to another shard', 'is deleted'])('keeps no checkpoint of a log that %s', async (fate) => {
-  using adoptions = vi.spyOn(LogOpener.prototype, 'onAdopted')
+it('keeps no checkpoint of a log that is deleted', async () => {
+  using recoveries = vi.spyOn(LogOpener.prototype, 'recover')
   await using fixture = await ShardFixture.open({ topics: { t: 1 } })
-  const { shard, broker } = fixture
-  await fixture.produce('t', 0, batchOf(['a']), { acks: -1 })
-  const partitions = [{ topicId: broker.metadata.image.topics.byName('t')!.id, partition: 0 }]
-  await shard.setLeaseEnd(broker.time.monoMs() + 60_000)
-  await shard.adoptPartitions(
-    await shard.releasePartitions({ partitions: await shard.prepareMove(partitions), target: 1 }),
-  )
-  const opener = adoptions.mock.contexts[0] as LogOpener
+  const opener = recoveries.mock.contexts[0] as LogOpener
+  const log = (await recoveries.mock.results[0]!.value) as Log
+  opener.onClosed({ topic: 't', index: 0, log, highWatermark: offset(1), owedEndOffset: null }, true)
   expect(opener.checkpointOf(IDENTITY).highWatermark).toBe(1)
-  if (fate === 'is deleted') broker.metadata.deleteTopic('t')
-  else await shard.releasePartitions({ partitions, target: 1 })
+  fixture.broker.metadata.deleteTopic('t')
   await expect.poll(() => opener.checkpointOf(IDENTITY).highWatermark).toBe(0)
 })
 

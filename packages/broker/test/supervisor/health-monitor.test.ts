@@ -32,7 +32,7 @@ function monitorOfMetadata() {
   const state = { nowMs: 0, received: 0, sent: 0, createdCount: 0, committed: 0 as number | null }
   const slot = new ShardSlot(0)
   slot.attach({
-    checkHealth: async () => ({ unreachable: [], createdCount: state.createdCount, load: {} }),
+    checkHealth: async () => ({ unreachable: [], createdCount: state.createdCount }),
     publish: () => new Promise(() => {}),
   } as unknown as LaunchedShard)
   slot.isServing = true
@@ -42,7 +42,6 @@ function monitorOfMetadata() {
   monitor.metadata = {
     receivedOffset: () => state.received as Offset,
     sentOffset: () => state.sent as Offset,
-    mayLag: () => false,
   }
   /** @returns the faults that the heartbeats of six seconds report */
   const run = async (step = (): unknown => null): Promise<number[]> => {
@@ -93,13 +92,10 @@ test('one long update is no fault while its shard creates partitions', async () 
   expect(await run()).toEqual([none, stalledMetadata])
 })
 
-test('an added shard that creates thousands of partitions before it listens is no fault', async () => {
-  const { state, slot, monitor, run } = monitorOfMetadata()
-  const onLoad = vi.fn()
-  monitor.scaler = { wantsWork: () => false, onLoad }
+test('a restarted shard that creates thousands of partitions before it listens is no fault', async () => {
+  const { state, slot, run } = monitorOfMetadata()
   slot.isServing = false
   void slot.publish({} as never)
   expect(await run(() => (state.createdCount += 25))).toEqual([none])
   expect(await run()).toEqual([none, stalledMetadata])
-  expect(onLoad).not.toHaveBeenCalled()
 })

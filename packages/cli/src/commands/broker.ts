@@ -32,7 +32,7 @@ export default defineCommand<Options>({
       )
       .option(
         '--shards <count>',
-        'worker threads; 0: none, -1: as many as the load needs, up to shards.max (shards)',
+        'worker threads; 0: none, -1: half of the cores, up to shards.max (shards)',
         integerParser(-1, 1024),
       )
     addGeneralNodeOptions(command)
@@ -42,12 +42,12 @@ export default defineCommand<Options>({
     // Start the first shard thread while the rest of the server loads. The shard count is not known yet.
     const shards = options.shards ?? Number(options.set?.get('shards') ?? -1)
     if (shards !== 0) {
-      const shardsMax = shards > 0 ? shards : Number(options.set?.get('shards.max') ?? -1)
-      const { ioThreadCount, prepareShardWorkers, shardHeapLimitBytes } =
+      const { ioThreadCount, prepareShardWorkers, shardCount, shardHeapLimitBytes } =
         await import('@millrace/server/shard-workers')
+      const count = shardCount(shards, Number(options.set?.get('shards.max') ?? -1))
       // libuv reads this variable when it starts its pool, which is before the config files have been read.
-      process.env['UV_THREADPOOL_SIZE'] ??= String(ioThreadCount(shardsMax))
-      prepareShardWorkers(1, shardHeapLimitBytes(shardsMax))
+      process.env['UV_THREADPOOL_SIZE'] ??= String(ioThreadCount(count))
+      prepareShardWorkers(1, shardHeapLimitBytes(count))
     }
     const settings = settingsFromFlags(options, output.format, [
       // Without --controllers, the process is both broker and controller.

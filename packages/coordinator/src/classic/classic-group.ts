@@ -24,16 +24,6 @@ export interface PendingMember {
   sessionDeadlineMonoMs: number
 }
 
-/** The data of a group, without its methods and getters. */
-export type ClassicGroupFields = Omit<
-  {
-    [
-      K in keyof ClassicGroup as ClassicGroup[K] extends (...rest: never) => unknown ? never : K
-    ]: ClassicGroup[K]
-  },
-  'rebalanceTimeoutMs' | 'hasAllJoined'
->
-
 export class ClassicGroup implements Group {
   readonly type = 'classic'
   readonly groupId: string

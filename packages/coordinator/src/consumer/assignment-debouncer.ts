@@ -11,12 +11,6 @@ const PAUSE_MS_MIN = 200
 /** A steady stream of joins postpones an assignment for this long at most. */
 const PAUSE_MS_MAX = 5000
 
-export interface DebounceTimes {
-  readonly pauseMs: number
-  readonly computedAtMonoMs: number
-  readonly nextMonoMs: number
-}
-
 export class AssignmentDebouncer {
   readonly #intervalMs: () => number
   #pauseMs = 0
@@ -25,16 +19,6 @@ export class AssignmentDebouncer {
 
   constructor(intervalMs: () => number) {
     this.#intervalMs = intervalMs
-  }
-
-  carry(): DebounceTimes {
-    return { pauseMs: this.#pauseMs, computedAtMonoMs: this.#computedAtMonoMs, nextMonoMs: this.#nextMonoMs }
-  }
-
-  resume({ pauseMs, computedAtMonoMs, nextMonoMs }: DebounceTimes): void {
-    this.#pauseMs = pauseMs
-    this.#computedAtMonoMs = computedAtMonoMs
-    this.#nextMonoMs = nextMonoMs
   }
 
   isDue(nowMonoMs: number): boolean {

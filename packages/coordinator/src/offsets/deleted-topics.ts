@@ -1,6 +1,5 @@
 /** Deletes the committed and pending offsets of deleted topics, so that a new topic of the same name starts without any. */
-import { ZERO_UUID } from '@millrace/base'
-import type { UnfinishedDeletion } from '../carried-groups.ts'
+import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset, OffsetKey } from '../stored-group.ts'
@@ -9,6 +8,13 @@ import { matchesTopicId } from './offset-fetch.ts'
 import { Tombstones } from './tombstones.ts'
 
 const DELETION_INTERVAL_MS = 10
+
+/** A deleted topic with more offsets than one write can delete. */
+interface UnfinishedDeletion {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly atWallMs: number
+}
 
 /**
  * Deletes a topic's offsets only when it sees the metadata change that deletes or replaces the topic. A topic that is
@@ -23,15 +29,6 @@ export class DeletedTopics {
 
   constructor(store: GroupStore) {
     this.#store = store
-  }
-
-  carry(): readonly UnfinishedDeletion[] {
-    return this.#unfinished
-  }
-
-  resume(unfinished: readonly UnfinishedDeletion[], nowMonoMs: number): void {
-    this.#unfinished = [...unfinished]
-    if (unfinished.length > 0) this.nextMonoMs = nowMonoMs
   }
 
   onTopicsChanged(before: TopicsView, now: TopicsView, turn: CoordinatorStep): void {

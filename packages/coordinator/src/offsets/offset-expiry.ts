@@ -38,15 +38,6 @@ export class OffsetExpiry {
     this.#nextMonoMs = nowMonoMs + live.config.offsetsRetentionCheckIntervalMs
   }
 
-  /** @returns the time of the next check. A scan that is under way starts again. */
-  carry(): number {
-    return this.#nextMonoMs
-  }
-
-  resume(nextMonoMs: number): void {
-    this.#nextMonoMs = nextMonoMs
-  }
-
   /** When to call `maybeExpireOffsets` next; null if no group is stored. */
   get nextMonoMs(): number | null {
     return this.#live.store.size === 0 ? null : this.#nextMonoMs

@@ -4,7 +4,7 @@
  */
 import type { MemberTarget } from '../consumer/partitions.ts'
 import type { Group } from '../group.ts'
-import { type CarriedSessions, HeartbeatGroup, type SharedState } from '../heartbeat-group.ts'
+import { HeartbeatGroup, type SharedState } from '../heartbeat-group.ts'
 import type { TopicsView } from '../message.ts'
 import type { ShareMember, StoredShareGroup } from './stored-share-group.ts'
 
@@ -47,16 +47,6 @@ export class ShareGroup extends HeartbeatGroup implements Group {
 
   subscribedTopics(): ReadonlySet<string> {
     return subscribedNames(this.stored.members.values())
-  }
-
-  override carry(): CarriedSessions {
-    return { ...super.carry(), target: { epoch: this.assignmentEpoch, members: this.targets } }
-  }
-
-  override resume(carried: CarriedSessions): void {
-    super.resume(carried)
-    this.assignmentEpoch = carried.target!.epoch
-    this.targets = carried.target!.members
   }
 
   /** Starts or ends a member's session after its records have changed. */

@@ -15,10 +15,6 @@ export class IdDeadlines {
     return this.#heap.first?.dueMs ?? Infinity
   }
 
-  carry(): Map<string, number> {
-    return new Map([...this.#byId].map(([transactionalId, { dueMs }]) => [transactionalId, dueMs]))
-  }
-
   has(transactionalId: string): boolean {
     return this.#byId.has(transactionalId)
   }

@@ -12,11 +12,6 @@ import type { StoredTransaction, TransactionStore } from './transaction-store.ts
 
 const IDS_PER_SCAN_BATCH = 2000
 
-export interface ExpiryCheck {
-  readonly dueMonoMs: number
-  readonly checkedEndOffset: Offset
-}
-
 export class IdExpiry {
   readonly #store: TransactionStore
   readonly #config: TransactionCoordinatorConfig
@@ -35,16 +30,6 @@ export class IdExpiry {
 
   get nextMonoMs(): number {
     return this.#store.size === 0 ? Infinity : this.#dueMonoMs
-  }
-
-  /** A scan that is under way starts again. */
-  carry(): ExpiryCheck {
-    return { dueMonoMs: this.#dueMonoMs, checkedEndOffset: this.#checkedEndOffset }
-  }
-
-  resume({ dueMonoMs, checkedEndOffset }: ExpiryCheck): void {
-    this.#dueMonoMs = dueMonoMs
-    this.#checkedEndOffset = checkedEndOffset
   }
 
   /** Scans the next batch of ids, if a scan is due, and returns the expired ones. The caller must delete them. */

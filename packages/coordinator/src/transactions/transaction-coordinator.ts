@@ -23,7 +23,7 @@ import type { InternalTopics } from './decision.ts'
 import { handleDescribeTransactions, handleListTransactions } from './describe-transactions.ts'
 import { handleTxnRequest, type PendingTxnRequest, transactionalIdOf } from './handle-request.ts'
 import { IdDeadlines } from './id-deadlines.ts'
-import { type ExpiryCheck, IdExpiry } from './id-expiry.ts'
+import { IdExpiry } from './id-expiry.ts'
 import type { TransactionEffect, TransactionEvent, TransactionResponse } from './message.ts'
 import type { TransactionCoordinatorConfig } from './transaction-config.ts'
 import type { TransactionBudget } from './transaction-memory.ts'
@@ -32,21 +32,12 @@ import { type StoredTransaction, TransactionStore } from './transaction-store.ts
 import { TransactionStep } from './transaction-step.ts'
 import { WAIT_MAX_MS, WaitingRequests } from './waiting-requests.ts'
 
-/** The timers of a coordinator, which its log doesn't have. It is cloneable, and valid only in the same process. */
-export interface CarriedTransactions {
-  /** By transactional id. */
-  readonly deadlines: ReadonlyMap<string, number>
-  readonly expiryCheck: ExpiryCheck
-}
-
 export interface TransactionCoordinatorOptions {
   readonly config: TransactionCoordinatorConfig
   readonly topics: TopicsView
   readonly internalTopics: InternalTopics
   /** The memory that this shard's transaction coordinators share. Default: no limit. */
   readonly budget?: TransactionBudget
-  /** From the coordinator that had this log, in this leader epoch, on another thread. */
-  readonly carried?: CarriedTransactions | undefined
 }
 
 /** Backoff before the coordinator retries a failed write of its own: a timeout abort or a Complete record. */
@@ -69,8 +60,6 @@ export class TransactionCoordinator {
   #topics: TopicsView
   /** Null until the log is loaded. */
   #expiry: IdExpiry | null = null
-  /** Kept only until the log is loaded. */
-  #carried: CarriedTransactions | undefined
   #hasResigned = false
   /** The records and pending responses of the append in flight; null if there is none. */
   #appending: TransactionStep | null = null
@@ -81,9 +70,7 @@ export class TransactionCoordinator {
     topics,
     internalTopics,
     budget = { ...NO_BUDGET, displaceOwnIds: () => {} },
-    carried,
   }: TransactionCoordinatorOptions) {
-    this.#carried = carried
     this.#config = config
     this.#topics = topics
     this.#internalTopics = internalTopics
@@ -116,11 +103,6 @@ export class TransactionCoordinator {
    */
   idleIds(owner: string): Iterator<StoredTransaction, undefined> {
     return this.#expiry === null ? [].values() : this.store.idleIds(owner)
-  }
-
-  /** Call this only while no request is pending. @returns null until the log is loaded */
-  carry(): CarriedTransactions | null {
-    return this.#expiry && { deadlines: this.#deadlines.carry(), expiryCheck: this.#expiry.carry() }
   }
 
   step(now: ClockReading, event: TransactionEvent): readonly TransactionEffect[] {
@@ -172,10 +154,6 @@ export class TransactionCoordinator {
     for (const { offset, record } of records) this.store.replay(offset, record)
     if (!isLast) return
     this.#expiry = new IdExpiry(this.store, this.#config, turn.now.monoMs)
-    if (this.#carried !== undefined) this.#expiry.resume(this.#carried.expiryCheck)
-    for (const [transactionalId, dueMonoMs] of this.#carried?.deadlines ?? [])
-      if (this.store.get(transactionalId) !== undefined) this.#deadlines.set(transactionalId, dueMonoMs)
-    this.#carried = undefined
     for (const { transactionalId } of this.store.all()) this.#onStateChanged(turn, transactionalId)
   }
 

@@ -29,12 +29,10 @@ function changeTopics(driver, topics) {
 }
 
 describe('a handover', () => {
-  it('times out as if the partition had not moved between shards', () => {
+  it('removes an owner that has not let go at its rebalance timeout', () => {
     const { driver } = handover()
     const memberIds = () => [...driver.core.store.get('g')!.consumer!.members.keys()]
     driver.advance(19_999)
-    expect(driver.move()).toBe(true)
-    driver.advance(0)
     expect(memberIds()).toEqual(['a', 'b'])
     driver.advance(1)
     expect(memberIds()).toEqual(['b'])

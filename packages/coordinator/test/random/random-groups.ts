@@ -15,7 +15,6 @@ import { RandomShareGroup } from './random-share-group.ts'
 import { requireAtLeast, requireSame } from './require-same.ts'
 import { CALM, type Moods, RandomClient, REBALANCE_MS, SESSION_MS } from './random-client.ts'
 
-const TICKS_PER_MOVE = 97
 const TICK_MS = 100
 const TICKS = 4000
 const GROUPS = ['a', 'b', 'c']
@@ -87,7 +86,6 @@ export class RandomGroups {
     if (this.#rng.below(3) > 0) this.#commitLog()
     if (this.#driver.hasAskedForReload) this.#failOver()
     this.#ledger.settle()
-    if (this.#ticks % TICKS_PER_MOVE === 0) this.#driver.move()
   }
 
   #commitLog(): void {
@@ -179,7 +177,11 @@ export class RandomGroups {
     requireSame(driver.core.store.size, GROUPS.length, 'groups that are remembered')
     driver.advance(2 * DAY_MS)
     requireSame(driver.core.store.bytes, 0, 'bytes of offsets')
-    requireSame(driver.core.store.owners.carry().size + driver.core.usage.total, 0, 'what is left of owners')
+    requireSame(
+      Number(driver.core.store.owners.hasUnwritten) + driver.core.usage.total,
+      0,
+      'what is left of owners',
+    )
     requireSame(driver.timerAtMonoMs, null, 'the last timer')
   }
 

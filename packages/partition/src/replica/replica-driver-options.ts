@@ -1,6 +1,6 @@
 import type { Uuid } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
-import type { CarriedLeadership, PartitionState } from '@millrace/replication'
+import type { PartitionState } from '@millrace/replication'
 import type { Log } from '@millrace/storage'
 import type { TopicSettings } from '../topic-settings.ts'
 import type { TopicTraffic } from '../topic-traffic.ts'
@@ -13,12 +13,6 @@ import type {
 
 /** A partition's metadata as the replication state machine needs it, with `addingReplicas` required. */
 export type ReplicaImage = PartitionState & Pick<PartitionImage, 'addingReplicas'>
-
-/** What a replica takes along to another shard. */
-export interface CarriedReplica {
-  readonly leadership: CarriedLeadership | null
-  readonly lastConsumerFetchMs: number
-}
 
 export interface ReplicaDriverOptions {
   readonly topic: string

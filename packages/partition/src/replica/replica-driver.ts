@@ -32,7 +32,7 @@ import type { TopicTraffic } from '../topic-traffic.ts'
 import { LogTruncations } from './log-truncations.ts'
 import { hasPeers, summarizeLog } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
-import type { CarriedReplica, ReplicaDriverOptions, ReplicaImage } from './replica-driver-options.ts'
+import type { ReplicaDriverOptions, ReplicaImage } from './replica-driver-options.ts'
 import { describeDeclineReason } from './replica-error.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
 import type {
@@ -87,7 +87,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   #hasRequestedFlush = false
   /** A log start offset that is not on disk yet. It is kept here so that it survives when the core is replaced. */
   #unflushedStartOffset: Offset | null = null
-  #lastConsumerFetchMs = -Infinity
+  #lastConsumerFetchMs: number | null = null
   readonly #waitingFetches = new WaitingFetches()
 
   constructor(options: ReplicaDriverOptions) {
@@ -110,17 +110,12 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   /** Becomes leader or follower, as the metadata says. */
-  start(carried?: CarriedReplica): void {
-    this.#lastConsumerFetchMs = carried?.lastConsumerFetchMs ?? this.#lastConsumerFetchMs
+  start(): void {
     if (this.#recovery?.maybeStart() === true) return this.#step({ kind: 'stop' })
     this.#resumesEpochs = true
     // `reopen` creates a new state machine, which doesn't know that the log has already failed.
     if (this.log.failure !== null) this.onLogFailed()
-    this.#step({ kind: 'metadata', partition: this.#image, carried: carried?.leadership })
-  }
-
-  carry(): CarriedReplica {
-    return { leadership: this.#core.carry(), lastConsumerFetchMs: this.#lastConsumerFetchMs }
+    this.#step({ kind: 'metadata', partition: this.#image })
   }
 
   get role(): ReplicaRole {
@@ -158,10 +153,6 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   get refusalToLead(): PartitionReplica['refusalToLead'] {
     return this.#core.refusalToLead
-  }
-
-  get moveReadiness(): PartitionReplica['moveReadiness'] {
-    return (this.#lingeringAppend ?? this.#unflushedStartOffset) === null ? this.#core.moveReadiness : 'busy'
   }
 
   get isInSync(): boolean {
@@ -218,8 +209,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   get hasReaders(): boolean {
-    const lastMs = this.#lastConsumerFetchMs
-    return lastMs > -Infinity && this.#dependencies.clock.monoMs() - lastMs < READER_TIMEOUT_MS
+    return (
+      this.#lastConsumerFetchMs !== null &&
+      this.#dependencies.clock.monoMs() - this.#lastConsumerFetchMs < READER_TIMEOUT_MS
+    )
   }
 
   /** A consumer fetches from this follower. */

@@ -41,8 +41,8 @@ export class LeaderStates {
   readonly #lastSent = new WeakMap<PartitionQueue, LastSent>()
 
   /**
-   * The address for a partition's next batch. Under one leader it changes only if the partition has moved to another shard.
-   * The old shard forwards batches, so one that is sent to the new shard could overtake them.
+   * The address for a partition's next batch. Under one leader it changes between the broker's port and a shard's own port.
+   * Other shards forward batches, so one that is sent directly could overtake them.
    * @returns null if the batch must wait for those in flight
    */
   choose(queue: PartitionQueue, endpoint: Endpoint): LeaderState | null {

@@ -13,7 +13,7 @@ import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import { AckWaits } from '../ack-waits.ts'
 import { isExcludedFromIsr, shouldStepDown } from '../demotion.ts'
 import { hasUpdateFor, lagsLogStart } from '../fetch-updates.ts'
-import { type CarriedLeadership, FollowerProgress, readOffsetOf } from '../follower-progress.ts'
+import { FollowerProgress, readOffsetOf } from '../follower-progress.ts'
 import type { FetchReply } from '../effect.ts'
 import { InSyncReplicas } from '../in-sync-replicas.ts'
 import type {
@@ -86,10 +86,6 @@ export class Leader {
     return this.#startOffset !== null && this.#replica.log.highWatermark >= this.#startOffset
   }
 
-  get hasWaits(): boolean {
-    return !this.#appendWaits.isEmpty || !this.#deletionWaits.isEmpty
-  }
-
   get followers(): readonly FollowerProgress[] {
     return this.#followers
   }
@@ -144,13 +140,6 @@ export class Leader {
 
   onEnter(): void {
     if (!this.#replica.log.isTruncating) this.#beginEpoch()
-  }
-
-  /** Goes on where this replica has stopped on another thread. Call it right after `onEnter`. */
-  resume({ leaderEpoch, startOffset, followers }: CarriedLeadership): void {
-    if (leaderEpoch !== this.leaderEpoch || this.#startOffset === null) return
-    this.#startOffset = startOffset
-    for (const follower of this.#followers) follower.resume(followers.get(follower.id))
   }
 
   onTruncated(): void {

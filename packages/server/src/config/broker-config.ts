@@ -8,12 +8,14 @@ import { configTable } from './server-config.ts'
 import {
   defaultShardHeapBytes,
   scaleBufferBytes,
+  scaleConnections,
   SHARD_HEAP_BYTES_MIN,
   shardCount,
   shardHeapLimitBytes,
 } from './shard-sizes.ts'
 
 const BUFFER_KEYS = ['fetch.max.bytes', 'queued.max.request.bytes', 'log.cleaner.dedupe.buffer.size'] as const
+const CONNECTION_KEYS = ['max.connections', 'max.connections.per.ip'] as const
 
 /** `clusterId` comes from the data directory. @throws StartupError CONFIG_INVALID if settings conflict */
 export function brokerConfig(
@@ -23,9 +25,10 @@ export function brokerConfig(
 ): BrokerConfig {
   const { values } = loaded
   const { limits, oldGenerationBytes } = getMachineInfo(loaded)
-  const shards = shardCount(shardsMax(values), limits)
+  const shards = shardCount(values.shards, values['shards.max'], limits)
+  const heapBytes = shardHeapBytes(loaded, shards)
   return {
-    ...brokerArea.read(scaleBuffersToMemory(loaded)),
+    ...brokerArea.read(scaleDefaultsToMemory(loaded, shards, heapBytes)),
     nodeId: nodeId(values['node.id']),
     clusterId,
     rack: values['broker.rack'],
@@ -33,10 +36,9 @@ export function brokerConfig(
     listener,
     clientListeners,
     shards,
-    scalesShards: values.shards < 0 && shards > 1,
-    shardHeapBytes: shardHeapBytes(loaded),
-    shardHeapLimitBytes: shardHeapLimitBytes(shards, shardHeapBytes(loaded), limits),
-    mainHeapBytes: loaded.isSimulated && shards === 0 ? shardHeapBytes(loaded) : oldGenerationBytes,
+    shardHeapBytes: heapBytes,
+    shardHeapLimitBytes: shardHeapLimitBytes(shards, heapBytes, limits),
+    mainHeapBytes: loaded.isSimulated && shards === 0 ? heapBytes : oldGenerationBytes,
     measuresRequests: values['http.listeners'].length > 0,
     staticEntries: loaded.explicit,
     brokerKeys: configTable,
@@ -55,28 +57,26 @@ export function dataDirectory(loaded: LoadedConfig): string {
   return getMachineInfo(loaded).absolutePath(dir)
 }
 
-/** @returns a negative number if the machine decides */
-function shardsMax({ shards, 'shards.max': max }: LoadedConfig['values']): number {
-  if (shards >= 0) return shards
-  return max < 0 ? max : Math.max(1, max)
-}
-
-function shardHeapBytes(loaded: LoadedConfig): number {
+function shardHeapBytes(loaded: LoadedConfig, shards: number): number {
   const { values } = loaded
   const { limits, mainHeapBytes } = getMachineInfo(loaded)
   const configured = values['shard.heap.max.bytes']
   // The main thread's heap is fixed when the process starts. A simulated node can have any.
-  if (values.shards === 0 && !(loaded.isSimulated && configured > 0)) return mainHeapBytes
-  return configured > 0
-    ? Math.max(configured, SHARD_HEAP_BYTES_MIN)
-    : defaultShardHeapBytes(shardsMax(values), limits)
+  if (shards === 0 && !(loaded.isSimulated && configured > 0)) return mainHeapBytes
+  return configured > 0 ? Math.max(configured, SHARD_HEAP_BYTES_MIN) : defaultShardHeapBytes(shards, limits)
 }
 
-function scaleBuffersToMemory(loaded: LoadedConfig): LoadedConfig['values'] {
+function scaleDefaultsToMemory(
+  loaded: LoadedConfig,
+  shards: number,
+  heapBytes: number,
+): LoadedConfig['values'] {
   const { values, explicit } = loaded
   const { limits } = getMachineInfo(loaded)
   const fitted = { ...values }
   for (const key of BUFFER_KEYS)
-    if (!explicit.has(key)) fitted[key] = scaleBufferBytes(values[key], shardsMax(values), limits)
+    if (!explicit.has(key)) fitted[key] = scaleBufferBytes(values[key], shards, limits)
+  for (const key of CONNECTION_KEYS)
+    if (!explicit.has(key)) fitted[key] = scaleConnections(values[key], shards, heapBytes)
   return fitted
 }

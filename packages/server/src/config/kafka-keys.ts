@@ -97,7 +97,7 @@ const GUARDED_KEYS: ReadonlyMap<string, KeyGuard> = new Map(
     // This guard applies only to the per-listener form. Millrace supports `max.connections` without a listener's prefix.
     'max.connections': singleValueGuard(
       String(INT_MAX),
-      'a listener has no limit of its own. Limit all listeners with max.connections and max.connections.scope=broker, and remove the key',
+      'a listener has no limit of its own. Limit all listeners with max.connections, and remove the key',
     ),
     'max.connections.per.ip.overrides': ipOverridesProblem,
     'quota.consumer.default': defaultQuotaGuard(),

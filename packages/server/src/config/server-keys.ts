@@ -72,13 +72,13 @@ export const shardKeys = {
     default: -1,
     min: -1,
     max: 1024,
-    text: 'Worker threads that own connections and partitions. With -1, the broker uses as many as its load and memory need, up to `shards.max`, and moves partitions between them. It uses all once its replicas, state or connections fill 40 % of one shard. With 0, everything runs on the main thread. (ours)',
+    text: 'Worker threads that own connections and partitions. -1 means half of the cores, but at most `shards.max`, at most one for each GiB of memory, and at least one. The CPU and memory limits of a container count. With 0, everything runs on the main thread. (ours)',
   }),
   'shards.max': intKey({
     default: -1,
     min: -1,
     max: 1024,
-    text: 'The most shards that a broker with `shards=-1` uses. -1 means the number of cores minus one, but at most one for each GiB of memory, and at least one. The CPU and memory limits of a container count. (ours)',
+    text: 'The most shards that a broker with `shards=-1` starts. -1 sets no limit. (ours)',
   }),
   'shard.heap.max.bytes': longKey({
     default: -1,

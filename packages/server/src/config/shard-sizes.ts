@@ -15,24 +15,28 @@ const PROCESS_BYTES = 96 * MIB
 const FULL_TABLES_FACTOR = 1.5
 /** For the tables whose limits don't depend on the heap, such as the cluster's group configs. */
 const FIXED_TABLES_BYTES = 64 * MIB
+/** A shard with a larger heap than this takes more connections by default. */
+const BASE_CONNECTIONS_HEAP_BYTES = 512 * MIB
 const IO_THREADS_PER_SHARD = 3
 const IO_THREADS_MAX = 128
 
-/** @param shards the value of the `shards` config key; a negative number selects the default */
-export function shardCount(shards: number, { cores, memoryBytes }: ProcessLimits = processLimits()): number {
-  return shards >= 0 ? shards : Math.max(1, Math.floor(Math.min(cores - 1, memoryBytes / SHARD_BYTES)))
+/** Takes the values of the config keys `shards` and `shards.max`. */
+export function shardCount(shards: number, shardsMax = -1, { cores, memoryBytes } = processLimits()): number {
+  if (shards >= 0) return shards
+  const count = Math.min(cores / 2, memoryBytes / SHARD_BYTES, shardsMax < 0 ? Infinity : shardsMax)
+  return Math.max(1, Math.floor(count))
 }
 
 /**
  * The size of libuv's thread pool, which runs the flushes of all shards. Each shard's flush journal counts on one thread for its
  * commits, and two for segments. libuv's default of four threads would make the shards wait for each other's flushes.
  */
-export function ioThreadCount(shards = -1, limits = processLimits()): number {
-  return Math.min(IO_THREADS_MAX, 1 + IO_THREADS_PER_SHARD * Math.max(1, shardCount(shards, limits)))
+export function ioThreadCount(shards: number): number {
+  return Math.min(IO_THREADS_MAX, 1 + IO_THREADS_PER_SHARD * Math.max(1, shards))
 }
 
 /** The shards share half of the memory. The other half is for buffers and the page cache. */
-export function defaultShardHeapBytes(shards = -1, limits = processLimits()): number {
+export function defaultShardHeapBytes(shards: number, limits = processLimits()): number {
   return Math.max(SHARD_HEAP_BYTES_MIN, Math.floor(bytesPerShard(shards, limits) / 2))
 }
 
@@ -53,8 +57,13 @@ export function scaleBufferBytes(defaultBytes: number, shards: number, limits = 
   return Math.floor(defaultBytes * share)
 }
 
+/** A broker's default for a connection limit: `perShard` for each shard, or in proportion to its heap if that is large. */
+export function scaleConnections(perShard: number, shards: number, heapBytes: number): number {
+  return Math.floor(perShard * Math.max(1, shards) * Math.max(1, heapBytes / BASE_CONNECTIONS_HEAP_BYTES))
+}
+
 function bytesPerShard(shards: number, limits: ProcessLimits): number {
-  return limits.memoryBytes / Math.max(1, shardCount(shards, limits))
+  return limits.memoryBytes / Math.max(1, shards)
 }
 
 /** @returns null if the heaps of this many shards fit into the memory */

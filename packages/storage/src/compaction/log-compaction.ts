@@ -44,20 +44,8 @@ export interface CleaningReport {
   readonly cleanedEndOffset: Offset
 }
 
-/** The type of `Log.compaction`. It omits what only the log itself calls. */
-export type Compaction = Omit<LogCompaction, 'onTruncated' | 'carry' | 'resume'>
-
-interface TailTombstone {
-  readonly endOffset: Offset
-  readonly otherHorizonMs: number
-}
-
-/** What the last run has left in memory. It decides when the next run is due. */
-export interface CarriedCompaction {
-  readonly chosenEndOffset: Offset
-  readonly wasKeyMapFull: boolean
-  readonly tailTombstone: TailTombstone | null
-}
+/** The type of `Log.compaction`. It omits `onTruncated`, which only the log itself calls. */
+export type Compaction = Omit<LogCompaction, 'onTruncated'>
 
 interface LogCompactionOptions {
   readonly cleanedEndOffset: Offset
@@ -83,7 +71,7 @@ export class LogCompaction {
    * Set if compaction kept a tombstone because it is the last committed record. That tombstone can't be dropped until the high
    * watermark passes `endOffset`. Until then, only the other tombstones' delete horizon (`otherHorizonMs`) counts.
    */
-  #tailTombstone: TailTombstone | null = null
+  #tailTombstone: { readonly endOffset: Offset; readonly otherHorizonMs: number } | null = null
   /** The key map of the running compaction; null if none is running. */
   #keyMap: KeyMap | null = null
   #isSwapping = false
@@ -174,20 +162,6 @@ export class LogCompaction {
     // with the same keys.
     this.abandon()
     this.#wasKeyMapFull = false
-  }
-
-  carry(): CarriedCompaction {
-    return {
-      chosenEndOffset: this.#chosenEndOffset,
-      wasKeyMapFull: this.#wasKeyMapFull,
-      tailTombstone: this.#tailTombstone,
-    }
-  }
-
-  resume(carried: CarriedCompaction): void {
-    this.#chosenEndOffset = carried.chosenEndOffset
-    this.#wasKeyMapFull = carried.wasKeyMapFull
-    this.#tailTombstone = carried.tailTombstone
   }
 
   /** Stops the current run soon. */

@@ -7,7 +7,7 @@
 import type { DiskError } from '@millrace/base'
 import { catchDiskError } from './disk-step.ts'
 
-export interface DelayedRemoval {
+interface DelayedRemoval {
   readonly path: string
   readonly dueMs: number
 }
@@ -19,10 +19,6 @@ export class DelayedRemovals {
   /** @param remove must tolerate a path that is already gone */
   constructor(remove: (path: string) => void) {
     this.#remove = remove
-  }
-
-  get waiting(): readonly DelayedRemoval[] {
-    return this.#waiting
   }
 
   /** @param dueMs a time on the monotonic clock */

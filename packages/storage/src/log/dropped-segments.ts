@@ -24,13 +24,13 @@ export class DroppedSegments {
   readonly #options: DroppedSegmentsOptions
   readonly #disk: Disk
   #pendingRename: Segment[] = []
-  readonly pendingUnlinks: DelayedRemovals
+  readonly #pendingUnlinks: DelayedRemovals
 
   constructor(options: DroppedSegmentsOptions) {
     this.#options = options
     const { disk } = options
     this.#disk = disk
-    this.pendingUnlinks = new DelayedRemovals((path) => {
+    this.#pendingUnlinks = new DelayedRemovals((path) => {
       if (disk.exists(path)) disk.unlink(path)
     })
   }
@@ -61,7 +61,7 @@ export class DroppedSegments {
         const path = segment.path + suffix
         if (!this.#disk.exists(path)) continue
         this.#disk.rename(path, path + FileSuffix.deleted)
-        this.pendingUnlinks.add(path + FileSuffix.deleted, unlinkAtMs)
+        this.#pendingUnlinks.add(path + FileSuffix.deleted, unlinkAtMs)
       }
       this.#pendingRename = this.#pendingRename.filter((other) => other !== segment)
     }
@@ -88,6 +88,6 @@ export class DroppedSegments {
 
   /** Unlinks the `.deleted` files whose delay has passed. @throws the first DiskError; the next call retries */
   purge(nowMonoMs: number): void {
-    this.pendingUnlinks.runDue(nowMonoMs)
+    this.#pendingUnlinks.runDue(nowMonoMs)
   }
 }

@@ -66,7 +66,7 @@ export class LogAppender {
   #offsetSpan = 0
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
   /** When the active segment was started. `segment.ms` counts from this time if the first batch has no timestamp. */
-  activeSinceMs: number
+  #activeSinceMs: number
   /** The size of the active segment when it was last compared with the free space. */
   #spaceCheckedBytes = 0
 
@@ -74,7 +74,7 @@ export class LogAppender {
     this.#options = options
     this.#segments = options.segments
     this.#staged = new StagedBatches(options.disk, options.recentWrites)
-    this.activeSinceMs = options.clock.monoMs()
+    this.#activeSinceMs = options.clock.monoMs()
   }
 
   get hasStaged(): boolean {
@@ -174,7 +174,7 @@ export class LogAppender {
     flusher.markSegmentDirty(previous)
     flusher.markSegmentDirty(next)
     flusher.markDirectoryDirty(directory)
-    this.activeSinceMs = clock.monoMs()
+    this.#activeSinceMs = clock.monoMs()
   }
 
   /**
@@ -312,7 +312,7 @@ export class LogAppender {
 
   #segmentAgeMs(active: Segment): number {
     const first = active.firstTimestamp()
-    return first >= 0 ? this.#largestTimestamp - first : this.#options.clock.monoMs() - this.activeSinceMs
+    return first >= 0 ? this.#largestTimestamp - first : this.#options.clock.monoMs() - this.#activeSinceMs
   }
 
   #registerBatch({ indexIntervalBytes }: LogConfig): void {

@@ -30,8 +30,6 @@ export interface LogOptions {
   /** The result of `recoverSegments`, if a worker has already run it. Otherwise `Log.open` runs recovery. */
   readonly recovery?: RecoveryReport
   readonly repair?: RepairPolicy | undefined
-  /** Whether recovery leaves the `.deleted` files, because `LogMemory.resume` will tell when they are due. Default false. */
-  readonly keepsDeletedFiles?: boolean | undefined
   readonly checkpoints: LogCheckpoints
   /** Lets small flushes of many logs share one fsync. After a crash, replay the journal before recovering this log. */
   readonly journal?: Journal | undefined
@@ -80,7 +78,6 @@ export function recoveryInputOf(options: LogOptions): RecoveryInput {
     indexIntervalBytes: options.config.indexIntervalBytes,
     gapsAllowed: options.config.cleanupPolicy.includes('compact'),
     repair: options.repair,
-    keepsDeletedFiles: options.keepsDeletedFiles,
     tracksProducers: options.tracksProducers ?? true,
     endedProducersMax: options.endedProducers?.replayMax,
   }

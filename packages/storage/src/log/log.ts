@@ -28,7 +28,6 @@ import type { LogConfig } from './log-config.ts'
 import { prepareLogFiles } from './log-open.ts'
 import type { LogOptions } from './log-options.ts'
 import { LogIntegrity } from '../integrity/log-integrity.ts'
-import { LogMemory } from './log-memory.ts'
 import { FileRangeReader } from './file-range-reader.ts'
 import { type LogRead, LogReader, type ReadOptions, type ReadRange } from './log-reader.ts'
 import { verifyOrWriteTopicId } from '../files/partition-metadata.ts'
@@ -60,7 +59,6 @@ export class Log {
   /** Serves zero-copy reads as file ranges, for `sendfile`. */
   readonly ranges: FileRangeReader
   readonly integrity: LogIntegrity
-  readonly memory: LogMemory
   readonly #appender: LogAppender
   readonly #dropped: DroppedSegments
   readonly #producers: LogProducers
@@ -139,7 +137,6 @@ export class Log {
       isAbandoned: () => this.#isAbandoned,
     })
     this.#compaction = compaction
-    this.memory = new LogMemory(parts, compaction)
     this.#start = new LogStart({ ...parts, compaction }, recovery.logStartOffset)
     this.ranges = new FileRangeReader(parts, this.#start, () => this.#readableEnd())
     this.#truncation = new LogTruncation({
@@ -491,7 +488,7 @@ export class Log {
   }
 
   /**
-   * Stops the log because its partition was removed or has moved. Running operations, such as a truncation, no longer touch
+   * Stops the log because its partition was removed. Running operations, such as a truncation, no longer touch
    * checkpoints or files, because a new log may reuse the directory's name. Waiting flushes get an error. Call this before
    * removing the log from the checkpoints.
    */

@@ -37,7 +37,6 @@ export function cleanUpLeftoverFiles(
   directory: string,
   pool: BufferPool,
   kept: readonly string[] = [],
-  keepsDeletedFiles = false,
 ): CleanupResult {
   const cleared: string[] = []
   const names = new Set(restoreAndListFiles(disk, directory))
@@ -65,7 +64,7 @@ export function cleanUpLeftoverFiles(
   const cleaned = files.filter(({ stage }) => stage === FileSuffix.cleaned)
   const incompleteFrom = Math.min(Infinity, ...cleaned.map((file) => file.baseOffset))
   for (const { name, stage, suffix, baseOffset } of files) {
-    if (stage === FileSuffix.deleted && !keepsDeletedFiles) unlink(name)
+    if (stage === FileSuffix.deleted) unlink(name)
     if (stage !== FileSuffix.swap && stage !== FileSuffix.cleaned) continue
     const path = `${directory}/${name}`
     if (suffix !== FileSuffix.log) unlink(name)

@@ -30,8 +30,6 @@ export interface RecoveryInput {
   /** Whether offsets may be missing between the batches of a segment, as in a topic that Kafka has compacted. */
   readonly gapsAllowed: boolean
   readonly repair?: RepairPolicy | undefined
-  /** See `LogOptions`. */
-  readonly keepsDeletedFiles?: boolean | undefined
   /** False for a log that no producer appends to. Default true. */
   readonly tracksProducers?: boolean
   /** Limits how many producers whose transaction has completed are recovered. The newest are kept. Default: no limit. */

@@ -45,7 +45,7 @@ class LogRecovery {
     this.#input = input
     // Keep segment 0's indexes until the log start offset is checkpointed. In a log without a marker, they show that it began at 0.
     const kept = input.repair !== undefined && input.logStartOffset === null ? SEGMENT_ZERO_INDEXES : []
-    this.#files = cleanUpLeftoverFiles(disk, input.directory, this.#pool, kept, input.keepsDeletedFiles)
+    this.#files = cleanUpLeftoverFiles(disk, input.directory, this.#pool, kept)
     this.#survey = new LogSurvey(disk, input, this.#pool, this.#files)
     this.#changes = new LogChanges(disk, input)
   }

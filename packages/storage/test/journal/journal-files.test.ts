@@ -1,4 +1,4 @@
-/** The files beside a log's segments stay few, however long it runs and however often it moves between shards. */
+/** The files beside a log's segments stay few, however long it runs and however often it is reopened. */
 import { expect, test } from 'vitest'
 import { writeFile } from '../../src/files/transfer.ts'
 import type { Log } from '../../src/index.ts'
@@ -22,13 +22,13 @@ async function closeAll(shard: TestShard, logs: readonly Log[]): Promise<void> {
   for (const log of logs) shard.checkpoint(log)
 }
 
-test('a log that moves between shards has one ticket file for each journal, and loses nothing in a power cut', async () => {
+test('a log that is reopened in two journals has one ticket file for each journal, and loses nothing in a power cut', async () => {
   const shard = new TestShard(simDisk())
   const journals = [shard.journal, shard.newJournal()]
   let logs: Log[] = []
-  for (let move = 0; move < 10; move++) {
-    if (move > 0) await closeAll(shard, logs)
-    shard.journal = journals[move % 2]!
+  for (let round = 0; round < 10; round++) {
+    if (round > 0) await closeAll(shard, logs)
+    shard.journal = journals[round % 2]!
     logs = FOLDERS.map((folder) => shard.open(folder))
     await shard.produce(logs, WARM_UP)
   }
@@ -52,12 +52,12 @@ test('a startup deletes the ended tickets of journals that are gone, also after 
   expect(filesOfA(shard, /journal-/)).toEqual([])
 })
 
-test('new producers, aborted transactions, fast retention and moves leave no files behind', async () => {
+test('new producers, aborted transactions, fast retention and reopenings leave no files behind', async () => {
   const shard = new TestShard(simDisk())
   const counts: number[] = []
-  for (let move = 0; move < 30; move++) {
+  for (let round = 0; round < 30; round++) {
     const logs = FOLDERS.map((folder) => shard.open(folder, FAST_RETENTION))
-    for (let producer = 4 * move; producer < 4 * move + 4; producer++) {
+    for (let producer = 4 * round; producer < 4 * round + 4; producer++) {
       write(logs[0]!, transactional(producer, [{ key: 'k', value: 'v' }]))
       write(logs[0]!, marker(producer, 'abort', 1))
       await shard.produce(logs, WARM_UP)

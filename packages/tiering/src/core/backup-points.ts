@@ -7,13 +7,6 @@ import type { ShardView } from './partition-view.ts'
 /** How many completed backup points are remembered, because any of them may still become the newest backup. */
 const COMPLETED_POINTS_MAX = 4
 
-export interface CarriedBackupBytes {
-  readonly uploadedBytes: number
-  readonly completed: readonly { readonly cutId: string; readonly bytes: number }[]
-  readonly backedUpBytes: number
-  readonly bytesAtRepair: number
-}
-
 export class BackupPoints {
   readonly #shard: ShardView
   /** In the order of their end offsets. */
@@ -22,28 +15,14 @@ export class BackupPoints {
    * The total bytes of new records that this leader has uploaded. `#completed` and `#backedUpBytes` store the values that this
    * counter had when backups were completed.
    */
-  #uploadedBytes: number
-  #completed: CarriedBackupBytes['completed']
-  #backedUpBytes: number
+  #uploadedBytes = 0
+  #completed: { readonly cutId: string; readonly bytes: number }[] = []
+  #backedUpBytes = 0
   /** `#uploadedBytes` after the last lost object was replaced. */
-  #bytesAtRepair: number
+  #bytesAtRepair = 0
 
-  constructor(shard: ShardView, carried?: CarriedBackupBytes) {
+  constructor(shard: ShardView) {
     this.#shard = shard
-    this.#uploadedBytes = carried?.uploadedBytes ?? 0
-    this.#completed = carried?.completed ?? []
-    this.#backedUpBytes = carried?.backedUpBytes ?? 0
-    this.#bytesAtRepair = carried?.bytesAtRepair ?? 0
-  }
-
-  /** A partition doesn't move while a backup point is pending. */
-  carry(): CarriedBackupBytes {
-    return {
-      uploadedBytes: this.#uploadedBytes,
-      completed: this.#completed,
-      backedUpBytes: this.#backedUpBytes,
-      bytesAtRepair: this.#bytesAtRepair,
-    }
   }
 
   /** The end offset of the first pending backup point; null if none is pending. */

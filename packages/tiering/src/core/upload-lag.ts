@@ -1,20 +1,7 @@
-/** The records between the previous sample and `endOffset` were first seen at `atMs`. */
-export interface LagSample {
-  readonly endOffset: number
-  readonly atMs: number
-}
-
 /** Measures how long the oldest record has waited for upload. Record timestamps can't tell, because producers set them. */
 export class UploadLag {
-  #samples: LagSample[]
-
-  constructor(carried: readonly LagSample[] = []) {
-    this.#samples = [...carried]
-  }
-
-  carry(): readonly LagSample[] {
-    return this.#samples
-  }
+  /** The records between the previous sample and `endOffset` were first seen at `atMs`. */
+  #samples: { readonly endOffset: number; readonly atMs: number }[] = []
 
   /** @returns how many milliseconds the oldest record has waited for upload; 0 if all are uploaded */
   sampleLagMs(nowMs: number, uploadedEndOffset: number, logEndOffset: number): number {

@@ -10,13 +10,13 @@ import { assert, ObjectStoreError, type Offset, unreachable } from '@millrace/ba
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { RemoteHead } from '@millrace/protocol'
 import { BackupPoint } from './backup-point.ts'
-import { BackupPoints, type CarriedBackupBytes } from './backup-points.ts'
+import { BackupPoints } from './backup-points.ts'
 import { InterruptedError, StaleUploadError } from './errors.ts'
 import { isHeadOutdated } from './head-changes.ts'
 import { hasBackups, NO_HEAD, type PartitionView, remoteHeadOf, type ShardView } from './partition-view.ts'
 import { canReuploadAll, canReuploadSome, hasMissedTombstones } from './reupload.ts'
 import type { DraftedHead, PlanView, UploadEffect, UploadEvent, UploadStep } from './upload-events.ts'
-import { type LagSample, UploadLag } from './upload-lag.ts'
+import { UploadLag } from './upload-lag.ts'
 
 interface Uploading<Plan> {
   readonly name: 'uploading'
@@ -48,17 +48,6 @@ type UploadState<Plan> =
   | { readonly name: 'updating-head'; readonly dropAtOffset: Offset | null }
   | { readonly name: 'backing-off' }
 
-/** What a leadership takes along to another shard. Times are on the monotonic clock. */
-export interface CarriedUploads {
-  readonly lag: readonly LagSample[]
-  readonly backupBytes: CarriedBackupBytes
-  readonly stableOffset: StableOffset | null
-  readonly corruptSinceMs: number
-  readonly isFullUploadRequested: boolean
-  readonly isRepairing: boolean
-  readonly fullUploadHeadNumber: number
-}
-
 interface StableOffset {
   readonly offset: Offset
   readonly sinceMs: number
@@ -75,45 +64,27 @@ export class UploadMachine<Plan extends PlanView> {
   readonly backupPoints: BackupPoints
   readonly #partition: PartitionView
   readonly #shard: ShardView
-  readonly #lag: UploadLag
+  readonly #lag = new UploadLag()
   /** Since when backups have found the last stable offset where it is. */
-  #stableOffset: StableOffset | null
+  #stableOffset: StableOffset | null = null
   #state: UploadState<Plan> = { name: 'idle' }
   /** It outlasts a step if the upload takes several objects. */
   #plan: Plan | null = null
   /** When a corrupt download first made an upload fail. Reset to Infinity when an upload is committed. */
-  #corruptSinceMs: number
+  #corruptSinceMs = Infinity
   /** When the current upload began, or last wrote an object. */
   #progressAtMs = 0
-  #isFullUploadRequested: boolean
+  #isFullUploadRequested = false
   /** Whether the next full upload replaces a lost object. */
-  #isRepairing: boolean
+  #isRepairing = false
   /** The `RemoteHead.number` that this leader's last full upload produced. */
-  #fullUploadHeadNumber: number
+  #fullUploadHeadNumber = 0
   #isStopped = false
 
-  constructor(partition: PartitionView, shard: ShardView, carried?: CarriedUploads) {
+  constructor(partition: PartitionView, shard: ShardView) {
     this.#partition = partition
     this.#shard = shard
-    this.backupPoints = new BackupPoints(shard, carried?.backupBytes)
-    this.#lag = new UploadLag(carried?.lag)
-    this.#stableOffset = carried?.stableOffset ?? null
-    this.#corruptSinceMs = carried?.corruptSinceMs ?? Infinity
-    this.#isFullUploadRequested = carried?.isFullUploadRequested ?? false
-    this.#isRepairing = carried?.isRepairing ?? false
-    this.#fullUploadHeadNumber = carried?.fullUploadHeadNumber ?? 0
-  }
-
-  carry(): CarriedUploads {
-    return {
-      lag: this.#lag.carry(),
-      backupBytes: this.backupPoints.carry(),
-      stableOffset: this.#stableOffset,
-      corruptSinceMs: this.#corruptSinceMs,
-      isFullUploadRequested: this.#isFullUploadRequested,
-      isRepairing: this.#isRepairing,
-      fullUploadHeadNumber: this.#fullUploadHeadNumber,
-    }
+    this.backupPoints = new BackupPoints(shard)
   }
 
   get state(): UploadState<Plan>['name'] {

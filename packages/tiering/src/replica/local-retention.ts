@@ -26,12 +26,6 @@ const LEADER_WAIT_MS = 15 * 60_000
 /** Limits `#verifiedEnds`, which would grow without bound if objects are replaced while checks keep failing. */
 const VERIFIED_ENDS_MAX = 100_000
 
-/** When a follower began to wait for its leader to verify the records below `endOffset`. */
-export interface LeaderWait {
-  readonly endOffset: Offset
-  readonly sinceMs: number
-}
-
 export class LocalRetention {
   /** Whether the last completed check found that an object in remote storage is lost. */
   hasFoundLoss = false
@@ -39,19 +33,12 @@ export class LocalRetention {
   readonly #dependencies: RemoteDependencies
   /** Remote blocks that are already verified, so that a retry need not download them again. Cleared on success. */
   readonly #verifiedEnds: VerifiedEnds = new Map()
-  #waiting: LeaderWait | null = null
+  /** When this follower began to wait for its leader to verify the records below `endOffset`. */
+  #waiting: { readonly endOffset: Offset; readonly sinceMs: number } | null = null
 
   constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
     this.#partition = partition
     this.#dependencies = dependencies
-  }
-
-  carry(): LeaderWait | null {
-    return this.#waiting
-  }
-
-  resume(waiting: LeaderWait | null): void {
-    this.#waiting = waiting
   }
 
   /**

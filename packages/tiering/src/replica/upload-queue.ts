@@ -32,7 +32,7 @@ export class UploadQueue {
   /** The object store's error in the last upload; null if there was none. */
   failure: ObjectStoreError | null = null
   readonly #dependencies: RemoteDependencies
-  bytesMax: number
+  readonly #bytesMax: number
   readonly #random: () => number
   readonly #ofBroker: UploadCount
   /** The uploaders that wait for memory, in order, with the bytes that they need. */
@@ -50,7 +50,7 @@ export class UploadQueue {
     ofBroker: UploadCount,
   ) {
     this.#dependencies = dependencies
-    this.bytesMax = bytesMax
+    this.#bytesMax = bytesMax
     this.#random = random
     this.#ofBroker = ofBroker
   }
@@ -86,7 +86,7 @@ export class UploadQueue {
         (this.#storeBackoff.count > 0 && this.#runningUploadCount > 0)
       )
         return
-      if (this.#runningUploadCount > 0 && this.#runningUploadBytes + bytes > this.bytesMax) return
+      if (this.#runningUploadCount > 0 && this.#runningUploadBytes + bytes > this.#bytesMax) return
       if (!this.#ofBroker.tryAdd(this.#runningUploadCount === 0 ? Infinity : UPLOADS_MAX)) return
       this.#waiting.delete(uploader)
       const step = this.#nextStepFor(uploader)

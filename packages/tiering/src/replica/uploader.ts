@@ -5,7 +5,7 @@ import { awaitDiskStep } from '@millrace/storage'
 import type { BackupPoint } from '../core/backup-point.ts'
 import { remoteHeadOf } from '../core/partition-view.ts'
 import type { UploadEvent, UploadStep, UploadTask } from '../core/upload-events.ts'
-import { type CarriedUploads, UploadMachine } from '../core/upload-machine.ts'
+import { UploadMachine } from '../core/upload-machine.ts'
 import { HeadUpdater } from './head-updater.ts'
 import { LogSource } from './log-source.ts'
 import { logFieldsOf, pause, type RemoteDependencies, type RemotePartition } from './remote-dependencies.ts'
@@ -22,10 +22,10 @@ export class Uploader {
   /** Caches the producer state at the end of the remote log. Valid while `manifestKey` is the current manifest. */
   #producers: { readonly manifestKey: string; readonly bytes: Buffer } | null = null
 
-  constructor(partition: RemotePartition, dependencies: RemoteDependencies, carried?: CarriedUploads) {
+  constructor(partition: RemotePartition, dependencies: RemoteDependencies) {
     this.partition = partition
     this.#dependencies = dependencies
-    this.#machine = new UploadMachine(partition, dependencies, carried)
+    this.#machine = new UploadMachine(partition, dependencies)
     this.changes = new HeadUpdater(partition, dependencies)
   }
 
@@ -58,10 +58,6 @@ export class Uploader {
   /** For how long backups have been waiting for the same open transaction. */
   sampleStableOffsetAgeMs(): number {
     return this.#machine.sampleStableOffsetAgeMs(this.#nowMs)
-  }
-
-  carry(): CarriedUploads {
-    return this.#machine.carry()
   }
 
   addBackupPoint(cutId: string, isFull: boolean): BackupPoint {

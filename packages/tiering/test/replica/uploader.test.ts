@@ -6,7 +6,6 @@ import { batch } from '../../../storage/test/rig.ts'
 import { StaleUploadError } from '../../src/core/errors.ts'
 import { InterruptedError, RateLimiter } from '../../src/index.ts'
 import { LogSource } from '../../src/replica/log-source.ts'
-import { Uploader } from '../../src/replica/uploader.ts'
 import { BATCH_BYTES, OBJECT_BYTES, TestPartition, uploadedLeader } from './rig.ts'
 
 const OBJECT = { kind: 'object', bytes: OBJECT_BYTES }
@@ -160,14 +159,13 @@ test('reads for an upload keep to the rate limit, and never wait for the disk on
   expect([7, 8].map((id) => source.hasProducer(id))).toEqual([true, false])
 })
 
-test('a move to another shard keeps the waits, the bytes that the backup lacks, and a requested repair', async () => {
+test('an uploader keeps its waits, the bytes that the backup lacks, and a requested repair', async () => {
   const partition = (await uploadedLeader()).append(1)
   const { shard, uploader } = partition
   expect([uploader.lag.lagMs, uploader.sampleStableOffsetAgeMs()]).toEqual([0, 0])
   uploader.requestReupload(shard.head)
   shard.time.advance(700)
-  const moved = new Uploader(partition, shard.dependencies, structuredClone(uploader.carry()))
-  expect([moved.lag.lagMs, moved.sampleStableOffsetAgeMs()]).toEqual([700, 700])
-  expect(moved.uploadedSinceBackupBytes).toBe(12 * BATCH_BYTES)
-  expect(moved.nextStep()).toEqual(OBJECT)
+  expect([uploader.lag.lagMs, uploader.sampleStableOffsetAgeMs()]).toEqual([700, 700])
+  expect(uploader.uploadedSinceBackupBytes).toBe(12 * BATCH_BYTES)
+  expect(uploader.nextStep()).toEqual(OBJECT)
 })

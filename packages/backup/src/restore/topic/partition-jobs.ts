@@ -44,10 +44,6 @@ export class PartitionJobs {
     this.#remote = remote
   }
 
-  get isBusy(): boolean {
-    return this.#jobs.size > 0
-  }
-
   /** Call it while the topics' partitions are still open. */
   onTopicsDeleted(topicIds: Iterable<Uuid>): void {
     const { topics, cluster, config } = this.#context

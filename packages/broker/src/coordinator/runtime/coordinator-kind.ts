@@ -27,8 +27,6 @@ export interface CoordinatorTypes {
   /** The tasks passed to `runTask`, and the events that report their completion. `never` if the kind has no tasks. */
   readonly task: CoreTask
   readonly outcome: { readonly kind: string }
-  /** The timers and the state that the log doesn't have. It must be cloneable, because it moves with the partition. */
-  readonly carried: object
 }
 
 export type EventOf<T extends CoordinatorTypes> = CoreEvent<T['call'], T['record']> | T['outcome']
@@ -39,8 +37,6 @@ export type Core<T extends CoordinatorTypes> = T['view'] & {
   readonly usage: PrincipalUsage
   /** The part of `usage` that can be evicted. */
   readonly idleUsage?: PrincipalUsage
-  /** Null until the log is loaded. */
-  carry(): T['carried'] | null
   step(now: ClockReading, event: EventOf<T>): readonly EffectOf<T>[]
 }
 
@@ -53,7 +49,7 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   readonly commitTimeoutMs: number
   /** Set if producers can write to this coordinator's topic in a transaction, as with transactional offset commits. */
   readonly transactions?: TransactionalCalls<T['call']>
-  newCore(topics: TopicsView, carried?: T['carried']): Core<T>
+  newCore(topics: TopicsView): Core<T>
   /** Combines a request with information about its sender. Runs on the shard that has the client's connection. */
   createCall(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']
   /**

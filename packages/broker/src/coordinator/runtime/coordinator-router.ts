@@ -4,7 +4,6 @@
  *
  * Must not know: what the keys stand for.
  */
-import { ZERO_UUID } from '@millrace/base'
 import type { Connection, RequestContext } from '@millrace/net'
 import {
   type Handler,
@@ -14,7 +13,6 @@ import {
   routeOf,
 } from '@millrace/protocol'
 import { copyByteFields } from '../../context/byte-fields.ts'
-import type { MoveGate } from '../../context/move-gate.ts'
 import type { TopicTable } from '../../view/topic-table.ts'
 import type { CoordinatorTypes } from './coordinator-kind.ts'
 import type { CoordinatorRuntime } from './coordinator-runtime.ts'
@@ -40,7 +38,6 @@ interface CoordinatorRouterOptions<T extends CoordinatorTypes> {
   readonly runtime: CoordinatorRuntime<T>
   readonly topic: CoordinatorTopic
   readonly topics: TopicTable
-  readonly gate: MoveGate
   peers(): CoordinatorPeers
   connectionId(connection: Connection): number
 }
@@ -97,30 +94,11 @@ export class CoordinatorRouter<T extends CoordinatorTypes> {
 
   async #listActivePartitions(): Promise<number[]> {
     const { runtime, peers } = this.#options
-    // A partition may move during the wait. Its former shard has then listed it, and its next shard may do so too.
-    const own = runtime.activePartitions()
-    return [...new Set([...own, ...(await peers().coordinatorPartitions(this.topic.name))])].sort(
-      (a, b) => a - b,
-    )
+    const onOtherShards = await peers().coordinatorPartitions(this.topic.name)
+    return [...runtime.activePartitions(), ...onOtherShards].sort((a, b) => a - b)
   }
 
-  /** A request that has waited since it passed the gate may meet a move that began later. */
   #sendToPartition(
-    api: ApiOf<T>,
-    body: unknown,
-    partition: number,
-    context: RequestContext,
-  ): PendingResponse<T['response']> {
-    const { gate } = this.#options
-    if (!gate.isHolding) return this.#sendToShard(api, body, partition, context)
-    const { promise, resolve } = Promise.withResolvers<T['response']>()
-    const send = async () => awaitResponse(this.#sendToPartition(api, body, partition, context))
-    const position = { topic: this.topic.name, topicId: ZERO_UUID, partition }
-    const isHeld = gate.tryHoldRead([position], () => resolve(send()))
-    return isHeld ? promise : this.#sendToShard(api, body, partition, context)
-  }
-
-  #sendToShard(
     api: ApiOf<T>,
     body: unknown,
     partition: number,

@@ -7,12 +7,7 @@ import { getOrInsert } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
 import type { DeferredResponse } from '@millrace/protocol'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
-import { type CarriedCore, notCoordinatorResponse, PartitionCoordinator } from './partition-coordinator.ts'
-
-export interface CarriedCoordinator<T extends CoordinatorTypes = CoordinatorTypes> extends CarriedCore<T> {
-  /** The open connections that have sent requests to the coordinator. */
-  readonly connectionIds: readonly number[]
-}
+import { notCoordinatorResponse, PartitionCoordinator } from './partition-coordinator.ts'
 
 export class CoordinatorRuntime<T extends CoordinatorTypes> {
   readonly kind: CoordinatorKind<T>
@@ -34,23 +29,7 @@ export class CoordinatorRuntime<T extends CoordinatorTypes> {
     partition.addObserver(coordinator)
   }
 
-  /** Forgets the coordinator of a partition that is about to close, and move to another shard. */
-  release({ index }: Partition): CarriedCoordinator<T> | null {
-    const coordinator = this.#byPartition.get(index)!
-    this.#byPartition.delete(index)
-    const connectionIds: number[] = []
-    for (const [id, used] of this.#byConnection) if (used.delete(coordinator)) connectionIds.push(id)
-    const carried = coordinator.carry()
-    return carried && { ...carried, connectionIds }
-  }
-
-  adopt({ index }: Partition, { connectionIds, ...carried }: CarriedCoordinator<T>): void {
-    const coordinator = this.#byPartition.get(index)!
-    for (const id of connectionIds) getOrInsert(this.#byConnection, id, () => new Set()).add(coordinator)
-    coordinator.resume(carried)
-  }
-
-  coordinatorOf({ index }: Pick<Partition, 'index'>): PartitionCoordinator<T> | undefined {
+  coordinatorOf(index: number): PartitionCoordinator<T> | undefined {
     return this.#byPartition.get(index)
   }
 

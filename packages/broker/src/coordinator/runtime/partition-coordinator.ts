@@ -4,23 +4,14 @@
  *
  * Owns: one core per leader epoch, and the pending requests. Must not know: the kind of coordinator, routes, connections.
  * Invariants: the core gets one event at a time. A response leaves once its records are committed, or else with an error.
- * Each request is answered exactly once, also when the leadership ends. After a move between shards, the core gets no event
- * until it has loaded the log again, so that clients don't notice the load.
+ * Each request is answered exactly once, also when the leadership ends.
  */
-import {
-  expiryMs,
-  AssertionError,
-  LogLimiter,
-  type LeaderEpoch,
-  type Offset,
-  type PrincipalUsage,
-} from '@millrace/base'
+import { expiryMs, AssertionError, LogLimiter, type Offset, type PrincipalUsage } from '@millrace/base'
 import { RESTORE_EPOCHS_SKIPPED } from '@millrace/metadata'
 import { epochAt } from '@millrace/tiering'
 import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
-import type { CommitWaiter, Deadline, MoveReadiness, Partition, PartitionObserver } from '@millrace/partition'
+import type { CommitWaiter, Deadline, Partition, PartitionObserver } from '@millrace/partition'
 import { EncodeError, ErrorCode, DeferredResponse } from '@millrace/protocol'
-import { copyByteFields } from '../../context/byte-fields.ts'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
 import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
 import { CoordinatorLoad } from './coordinator-load.ts'
@@ -34,12 +25,6 @@ interface WaitingRequest<T extends CoordinatorTypes> {
   readonly sinceMonoMs: number
 }
 
-/** What a coordinator takes along to another shard. */
-export interface CarriedCore<T extends CoordinatorTypes> {
-  readonly leaderEpoch: LeaderEpoch
-  readonly state: T['carried']
-}
-
 type AppendEffect<T extends CoordinatorTypes> = Extract<
   CoreEffect<T['response'], T['record']>,
   { readonly kind: 'append' }
@@ -49,11 +34,7 @@ type AppendEffect<T extends CoordinatorTypes> = Extract<
 const RELOAD_PAUSE_MS = 10_000
 /** Delay before the coordinator is reloaded after its state machine has thrown. */
 const RECOVERY_PAUSE_MS = 100
-/** After a move, requests wait this long for the load. That is less than clients' default timeouts. */
-const RESUME_TIMEOUT_MS = 20_000
 const WARNING_INTERVAL_MS = 60_000
-/** A request that has waited this long, such as a JoinGroup, is not expected to end soon. */
-const LONG_WAIT_MS = 200
 
 export class PartitionCoordinator<T extends CoordinatorTypes> implements PartitionObserver {
   readonly #kind: CoordinatorKind<T>
@@ -65,10 +46,6 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #load: CoordinatorLoad<T['record']> | null = null
   /** The requests that wait for the end of the load; null once the log is loaded. */
   #deferredRequestIds: number[] | null = null
-  /** Kept from a move until the replica leads. */
-  #carried: CarriedCore<T> | null = null
-  /** What has happened since a move, in order; null unless the log is being loaded after one. */
-  #sinceMove: (() => void)[] | null = null
   #loadedEndOffset = 0
   /** Counts tasks recovered from the log that have not started yet. An earlier leader may have partly completed them. */
   #unstartedRecoveredTasks = 0
@@ -98,13 +75,6 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     return this.#core !== null && isSettled ? { partition, core: this.#core } : null
   }
 
-  get moveReadiness(): MoveReadiness {
-    if (this.#sinceMove !== null) return 'busy'
-    const [oldest] = this.#waiting.values()
-    if (oldest === undefined) return 'ready'
-    return this.#dependencies.clock.monoMs() - oldest.sinceMonoMs < LONG_WAIT_MS ? 'busy' : 'blocked'
-  }
-
   get logBytes(): number {
     return this.#partition.log.sizeBytes
   }
@@ -122,22 +92,9 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     return this.#core
   }
 
-  /** Call this only while `moveReadiness` is `ready`. @returns null if nothing is loaded */
-  carry(): CarriedCore<T> | null {
-    const state = this.#core?.carry() ?? null
-    return state && { leaderEpoch: this.#partition.leaderEpoch, state }
-  }
-
-  /** Call this before the partition starts. */
-  resume(carried: CarriedCore<T>): void {
-    this.#carried = carried
-  }
-
   onLeadershipGained(): void {
-    const carried = this.#carried
-    this.#carried = null
     this.#isLeader = true
-    this.#startLoad(carried?.leaderEpoch === this.#partition.leaderEpoch ? carried.state : undefined)
+    this.#startLoad()
   }
 
   onLeadershipLost(): void {
@@ -150,21 +107,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     if (this.#core === null) return notCoordinatorResponse(this.#kind, call.request)
     const answer = new DeferredResponse<T['response']>()
     const requestId = this.#nextRequestId++
-    // A call's bytes may be views of a network frame, which is reused after this turn.
-    const owned = this.#sinceMove === null ? call : copyByteFields(call)
-    this.#waiting.set(requestId, { call: owned, answer, sinceMonoMs: this.#dependencies.clock.monoMs() })
-    this.#whenResumed(() => this.#admit(requestId))
-    return answer
-  }
-
-  #whenResumed(handle: () => void): void {
-    if (this.#sinceMove === null) handle()
-    else this.#sinceMove.push(handle)
-  }
-
-  #admit(requestId: number): void {
-    const call = this.#waiting.get(requestId)?.call
-    if (call === undefined) return
+    this.#waiting.set(requestId, { call, answer, sinceMonoMs: this.#dependencies.clock.monoMs() })
     const { transactions } = this.#kind
     if (transactions === undefined) this.#dispatch(requestId)
     else if (this.#deferredRequestIds === null) {
@@ -173,6 +116,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
       )
     } else if (transactions.isMarker(call)) this.#deferredRequestIds.push(requestId)
     else this.#dispatch(requestId)
+    return answer
   }
 
   /** Gives a request to the core, or rejects it. Does nothing if the request was rejected while it waited. */
@@ -196,7 +140,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
       unansweredMs = Math.max(unansweredMs, this.#dependencies.clock.monoMs() - sinceMonoMs)
       this.#reject(requestId, ErrorCode.NOT_COORDINATOR)
     }
-    this.#whenResumed(() => this.#step({ kind: 'connection-closed', connectionId, unansweredMs }))
+    this.#step({ kind: 'connection-closed', connectionId, unansweredMs })
   }
 
   /** Passes a kind-specific event to the core. Never call it while a core is handling an event. */
@@ -205,7 +149,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   onTopicsChanged(): void {
-    this.#whenResumed(() => this.#step({ kind: 'metadata', topics: this.#dependencies.topics() }))
+    this.#step({ kind: 'metadata', topics: this.#dependencies.topics() })
   }
 
   /** Rejects all pending requests. */
@@ -213,15 +157,11 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#resign()
   }
 
-  #startLoad(carried?: T['carried']): void {
+  #startLoad(): void {
     const { topics, deadlines, clock, pool, logger } = this.#dependencies
     const partition = this.#partition
-    const core = this.#kind.newCore(topics(), carried)
+    const core = this.#kind.newCore(topics())
     this.#core = core
-    if (carried !== undefined) {
-      this.#sinceMove = []
-      this.#setTimer(clock.monoMs() + RESUME_TIMEOUT_MS, () => this.#reload())
-    }
     this.#deferredRequestIds = []
     this.#loadedEndOffset = partition.log.logEndOffset
     this.#unstartedRecoveredTasks = 0
@@ -243,16 +183,10 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
 
   #onLoaded(slice: LoadedSlice<T['record']>, isLast: boolean): void {
     const deferred = this.#deferredRequestIds ?? []
-    const sinceMove = this.#sinceMove
-    if (isLast) {
-      this.#deferredRequestIds = null
-      this.#sinceMove = null
-      this.#setTimer(null)
-    }
+    if (isLast) this.#deferredRequestIds = null
     this.#step({ kind: 'loaded', ...slice, isLast, isRestored: isLast && isFreshlyRestored(this.#partition) })
     if (!isLast) return
     for (const requestId of deferred) this.#dispatch(requestId)
-    for (const handle of sinceMove ?? []) handle()
     this.#dependencies.onLoaded?.()
   }
 
@@ -272,7 +206,6 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#load?.stop()
     this.#load = null
     this.#core = null
-    this.#sinceMove = null
     this.#setTimer(null)
     for (const requestId of this.#waiting.keys()) this.#reject(requestId, ErrorCode.NOT_COORDINATOR)
   }

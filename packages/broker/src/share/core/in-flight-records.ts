@@ -64,13 +64,6 @@ interface OffsetRange {
   firstDeliverySize: number
 }
 
-/** The whole state, including locks. It is cloneable. */
-export interface RecordsSnapshot {
-  readonly startOffset: number
-  readonly ranges: readonly OffsetRange[]
-  readonly discardedCount: number
-}
-
 /** Counts the records whose delivery has ended without success. */
 export interface ReleaseCounts {
   /** Records that lost their lock. */
@@ -93,9 +86,9 @@ export class InFlightRecords {
   #logStartOffset = 0
   #nextExpiryMs = Infinity
 
-  constructor({ startOffset, ranges, discardedCount }: RecordsSnapshot) {
+  private constructor(startOffset: number, ranges: OffsetRange[], discardedCount: number) {
     this.#startOffset = startOffset
-    this.#ranges = ranges.map((range) => ({ ...range }))
+    this.#ranges = ranges
     this.#discardedCount = discardedCount
     let offset = startOffset
     for (const range of this.#ranges) {
@@ -125,7 +118,7 @@ export class InFlightRecords {
         ranges.push({ ...range, deliveryCount, archiving })
       } else ranges.push({ ...range, isComplete: true })
     }
-    return new InFlightRecords({ startOffset, ranges, discardedCount: stored.discardedCount })
+    return new InFlightRecords(startOffset, ranges, stored.discardedCount)
   }
 
   get startOffset(): number {
@@ -321,10 +314,6 @@ export class InFlightRecords {
   *unfinished(): Generator<{ firstOffset: number; endOffset: number; isAcquired: boolean }> {
     for (const { firstOffset, endOffset, isComplete, lock, archiving } of this.#ranges)
       if (!isComplete && archiving === null) yield { firstOffset, endOffset, isAcquired: lock !== null }
-  }
-
-  toSnapshot(): RecordsSnapshot {
-    return { startOffset: this.#startOffset, ranges: this.#ranges, discardedCount: this.#discardedCount }
   }
 
   /** Below this offset, all records are complete or deleted. Only archiving records keep the start offset below it. */

@@ -14,7 +14,7 @@
 import { assert, backoffMs, type BackoffOptions } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ShareError } from './acknowledgements.ts'
-import { InFlightRecords, type RecordsSnapshot, type StoredRecords } from './in-flight-records.ts'
+import { InFlightRecords, type StoredRecords } from './in-flight-records.ts'
 
 export interface StoredState extends StoredRecords {
   readonly stateEpoch: number
@@ -41,14 +41,6 @@ export interface DeliveryTicket {
   /** The last fetch that found no lease, and the first request after that. */
   fetchId: number
   fetchRequest: number
-}
-
-/** The state of a share-partition that moves to another shard. It is cloneable. */
-export interface SharePartitionSnapshot {
-  readonly stateEpoch: number
-  readonly sequence: number
-  readonly records: RecordsSnapshot
-  readonly predecessorLeaseEndMs: number
 }
 
 interface CommitWait<Waiter> {
@@ -104,13 +96,8 @@ export class SharePartition<Waiter> {
   #retryAtMs = -Infinity
   #predecessorLeaseEndMs = -Infinity
 
-  constructor(leaderEpoch: number, snapshot: SharePartitionSnapshot | null = null) {
+  constructor(leaderEpoch: number) {
     this.#mayHavePredecessor = leaderEpoch > 0
-    if (snapshot === null) return
-    this.records = new InFlightRecords(snapshot.records)
-    this.#stateEpoch = snapshot.stateEpoch
-    this.#sequence = snapshot.sequence
-    this.#predecessorLeaseEndMs = snapshot.predecessorLeaseEndMs
   }
 
   /** Whether the coordinator has everything that is stored of this state. */
@@ -242,18 +229,6 @@ export class SharePartition<Waiter> {
     this.#write = null
     this.#validatedAtMs = -Infinity
     this.#endWaits(() => true, error)
-  }
-
-  /** Call this only while `isStored`. @returns null if the state is not loaded */
-  toSnapshot(): SharePartitionSnapshot | null {
-    assert(this.isStored, 'a share-partition moves only when it is stored')
-    if (this.records === null) return null
-    return {
-      stateEpoch: this.#stateEpoch,
-      sequence: this.#sequence,
-      records: this.records.toSnapshot(),
-      predecessorLeaseEndMs: this.#predecessorLeaseEndMs,
-    }
   }
 
   /** @returns the number of the next request */

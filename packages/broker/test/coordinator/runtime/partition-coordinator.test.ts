@@ -41,7 +41,7 @@ class Rig {
   readonly coordinator: PartitionCoordinator<GroupCoordinatorTypes>
 
   /** @param written what the log has when it is led */
-  constructor(written: readonly Buffer[] = [], beforeLoad = (_rig: Rig): void => {}) {
+  constructor(written: readonly Buffer[] = []) {
     this.rig = new PartitionRig({ 'flush.policy': 'commit' })
     for (const batch of written) this.rig.partition.own.append(batch, () => [])
     const kind = { ...GROUPS, commitTimeoutMs: 5000, runTask: this.runTask, newCore: () => this.#newCore() }
@@ -59,7 +59,6 @@ class Rig {
       mayHaveNewLeader: () => false,
     })
     this.rig.partition.addObserver(this.coordinator)
-    beforeLoad(this)
     this.coordinator.onLeadershipGained()
   }
 
@@ -184,43 +183,6 @@ test('groups are not served from a log of which a part can not be read, and it i
   expect(rig.kinds).toEqual([[]])
   rig.rig.time.advance(10_000)
   expect(rig.kinds).toEqual([[], []])
-})
-
-/** A coordinator that has moved here. Its log takes two reads, and it yields after the first. */
-function movedRig(): Rig {
-  const large = (): Buffer => batchOf(['x'.repeat(200_000)])
-  return new Rig([large(), large()], ({ rig, coordinator }) => {
-    coordinator.resume({ leaderEpoch: rig.partition.leaderEpoch, state: {} as never })
-    const read = rig.partition.read.bind(rig.partition)
-    vi.spyOn(rig.partition, 'read').mockImplementationOnce((...range) => {
-      rig.time.advance(10)
-      return read(...range)
-    })
-  })
-}
-
-test('a core that has moved gets no event during its load, and then all of them in order', () => {
-  const rig = movedRig()
-  rig.wants.set('request', [respond(0)])
-  const asked = rig.ask()
-  rig.coordinator.onTopicsChanged()
-  rig.coordinator.onConnectionClosed(2)
-  expect([rig.kinds, asked.answer, rig.coordinator.moveReadiness]).toEqual([[['loaded']], null, 'busy'])
-  rig.rig.time.advance(1)
-  expect(rig.kinds).toEqual([['loaded', 'loaded', 'request', 'metadata', 'connection-closed']])
-  expect([asked.answer, rig.coordinator.moveReadiness]).toEqual([DONE, 'ready'])
-})
-
-test('requests stop waiting for a moved core whose load is stuck', () => {
-  const rig = movedRig()
-  const { partition, time } = rig.rig
-  vi.spyOn(partition, 'read').mockReturnValue({ kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR })
-  vi.spyOn(partition.repair, 'isInProgress', 'get').mockReturnValue(true)
-  const asked = rig.ask()
-  time.advance(19_000)
-  expect(asked.answer).toBeNull()
-  time.advance(1000)
-  expect(asked.answer).toEqual({ errorCode: ErrorCode.NOT_COORDINATOR })
 })
 
 test('a core that can not know what was written is replaced by one that reads it', () => {

@@ -165,7 +165,7 @@ function emptyRecords(): InFlightRecords {
 
 /** Applies the same random events to both. */
 class Comparison {
-  records = emptyRecords()
+  readonly records = emptyRecords()
   readonly model: Model
   nowMs = 0
   end = 2 * BATCH
@@ -185,7 +185,7 @@ class Comparison {
   step(): void {
     const { records, model } = this
     const member = ['a', 'b', 'own'][this.below(3)]!
-    const roll = this.below(43)
+    const roll = this.below(42)
     const [before, version] = [records.toStored(), records.version]
     if (roll < 12) this.#acquire(member)
     else if (roll < 30) this.#acknowledge(member)
@@ -198,11 +198,7 @@ class Comparison {
       records.releaseMember(member, model.policy)
       for (const record of model.locked) if (record.lock!.member === member) model.release(record)
     } else if (roll < 39) this.#delete(roll === 37)
-    else if (roll < 42) this.#archive(roll === 39 && this.below(4) === 0)
-    else {
-      this.records = new InFlightRecords(structuredClone(records.toSnapshot()))
-      this.records.onLogStart(model.logStart)
-    }
+    else this.#archive(roll === 39 && this.below(4) === 0)
     // An acquisition need not be stored, although it lowers the stored count of a record that is at the limit.
     if (roll >= 12 && records.version === version) assert.deepEqual(records.toStored(), before)
   }
@@ -219,8 +215,9 @@ class Comparison {
       [model.start, model.discarded, model.stored()],
     )
     assert.equal(records.acquiredCount, model.locked.length)
-    const { ranges } = records.toSnapshot()
-    assert.equal(records.archivingRangeCount, ranges.filter(({ archiving }) => archiving !== null).length)
+    const archivingCount = model.records.filter(({ archiving }) => archiving).length
+    assert.ok(records.archivingRangeCount >= Math.sign(archivingCount))
+    assert.ok(records.archivingRangeCount <= archivingCount)
     assert.ok(records.acquiredCount < LOCKS_MAX + BATCH)
     const unfinished = model.records
       .slice(0, records.endOffset)

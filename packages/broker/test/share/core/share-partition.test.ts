@@ -105,12 +105,6 @@ describe('a share-partition', () => {
     expect(core.takeRequest(1)).toEqual({ kind: 'validate' })
   })
 
-  it("still waits for a predecessor's lease after a move between shards", () => {
-    const moved = new SharePartition<string>(1, structuredClone(loaded({ leaderEpoch: 1 }).core.toSnapshot()))
-    moved.records!.archiveAvailable(10, 11)
-    expect(moved.requestDueMs).toBe(STATE_LEASE_MS)
-  })
-
   it('makes only a new session wait for a check of the state epoch', () => {
     const { core, ticket } = loaded()
     const joined = core.newTicket()

@@ -100,7 +100,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
     return false
   }
 
-  /** Whether this shard is opening its first connection to the leader, as it does when a follower has moved here. */
+  /** Whether this shard is opening its first connection to the leader, as it may after a leader change. */
   isConnecting(leaderId: NodeId): boolean {
     for (const link of this.#links.values()) if (link.leaderId === leaderId && link.isOpening) return true
     return false

@@ -450,10 +450,7 @@ export const processMetrics = {
   ),
   residentBytes: gauge('process_resident_memory_bytes', 'Memory of the process.'),
   heapBytes: gauge('nodejs_heap_size_used_bytes', 'Used heap of the main thread.'),
-  shards: gauge(
-    'millrace_shards',
-    "Shards that serve. With `shards=-1`, their number follows the load, and unused ones without partitions and connections don't count.",
-  ),
+  shards: gauge('millrace_shards', 'Shards that serve.'),
   shardHeapBytes: gauge('millrace_shard_heap_used_bytes', 'Heap of a shard that has its own thread.', [
     'shard',
   ]),

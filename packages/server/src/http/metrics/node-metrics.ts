@@ -338,11 +338,7 @@ export class NodeMetrics {
 
   #writeProcessMetrics(out: PrometheusWriter, shards: MetricsByShard): void {
     const nowMs = performance.now()
-    if (this.#node.isBroker)
-      out.writeSingle(
-        processMetrics.shards,
-        [...shards.values()].filter(({ isIdle }) => isIdle !== true).length,
-      )
+    if (this.#node.isBroker) out.writeSingle(processMetrics.shards, shards.size)
     out.begin(processMetrics.loopDelay)
     for (const [shard, { loopDelays }] of shards) {
       const all = new DurationHistogram()

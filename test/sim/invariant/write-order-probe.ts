@@ -1,10 +1,10 @@
 /**
- * Writers without idempotence or retries, on a healthy cluster whose brokers keep moving partitions between shards.
+ * Writers without idempotence or retries, on a healthy cluster whose shards forward most requests to each other.
  *
- * - `[invisible-move]`: no request fails and no connection closes. Each record gets the offset after the one that was sent before
+ * - `[write-order]`: no request fails and no connection closes. Each record gets the offset after the one that was sent before
  *   it, whatever their `acks`. No leader and no ISR changes.
  */
-import { assert, type Env } from '@millrace/base'
+import type { Env } from '@millrace/base'
 import { Admin } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { type ClientConnection, connect, ConnectionError } from '../../../packages/net/src/index.ts'
@@ -13,20 +13,17 @@ import { PORTS } from '../cluster/node-plan.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { sleep } from '../rude/stage.ts'
 
-const TOPIC = 'moved'
+const TOPIC = 'ordered'
 const WRITERS = 4
 const PARTITIONS_PER_WRITER = 2
 const TIMEOUT_MS = 30_000
-const WRITE_MS_MAX = 120_000
+const WRITE_MS = 10_000
 const REQUEST = { timeoutMs: TIMEOUT_MS, version: 9 }
 
-/**
- * Writes for at least `durationMsMin`, and until the leader has moved partitions both to a higher shard and to a lower one.
- * @throws Violation, Error
- */
-export function probeMoves(cluster: SimCluster, durationMsMin: number): void {
+/** @throws Violation, Error */
+export function probeWriteOrder(cluster: SimCluster): void {
   const { world, bootstrap, brokers } = cluster
-  const machine = world.addNode('move-probe')
+  const machine = world.addNode('write-order-probe')
   machine.start(() => {})
   const assignments = Array.from({ length: WRITERS * PARTITIONS_PER_WRITER }, () =>
     brokers.map(({ id }) => id),
@@ -45,22 +42,9 @@ export function probeMoves(cluster: SimCluster, durationMsMin: number): void {
   }
   const before = states()
   const startMs = world.nowMs
-  const hasMovedBothWays = (): boolean => {
-    const moves = brokers[0]!.moves.filter((move) => move.startMs > startMs)
-    return (
-      moves.some(({ source, target }) => target > source) &&
-      moves.some(({ source, target }) => target < source)
-    )
-  }
-  const mustWrite = (): boolean => {
-    const writtenMs = world.nowMs - startMs
-    if (hasMovedBothWays()) return writtenMs < durationMsMin
-    assert(writtenMs < WRITE_MS_MAX, 'the leader has not moved partitions in both directions')
-    return true
-  }
   const write = async (env: Env, writer: number): Promise<void> => {
     const ends = Array.from({ length: PARTITIONS_PER_WRITER }, () => 0)
-    while (mustWrite()) {
+    while (world.nowMs - startMs < WRITE_MS) {
       // A new connection may reach a new shard.
       const connection = await connectToLeader(cluster, env)
       const responses: Promise<void>[] = []
@@ -78,23 +62,15 @@ export function probeMoves(cluster: SimCluster, durationMsMin: number): void {
   }
   const writeAll = (env: Env) =>
     Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(env, writer)))
-  world.perform(machine, writeAll, WRITE_MS_MAX + TIMEOUT_MS)
+  world.perform(machine, writeAll, WRITE_MS + TIMEOUT_MS)
   if (states() !== before)
-    cluster.checks.violate('invisible-move', `the epochs went from ${before} to ${states()}`)
+    cluster.checks.violate('write-order', `the epochs went from ${before} to ${states()}`)
   machine.kill()
 }
 
-async function connectToLeader(cluster: SimCluster, env: Env): Promise<ClientConnection> {
+function connectToLeader(cluster: SimCluster, env: Env): Promise<ClientConnection> {
   const endpoint = { host: cluster.brokers[0]!.plan.name, port: PORTS.broker }
-  for (;;) {
-    try {
-      return await connect({ env, endpoint, wire: 'kafka', clientId: 'probe', connectTimeoutMs: TIMEOUT_MS })
-    } catch (error) {
-      // A shard that stops listening resets the connections that it has not accepted yet.
-      if (!(error instanceof ConnectionError)) throw error
-      await sleep(env, 10)
-    }
-  }
+  return connect({ env, endpoint, wire: 'kafka', clientId: 'probe', connectTimeoutMs: TIMEOUT_MS })
 }
 
 async function produce(
@@ -111,7 +87,7 @@ async function produce(
     topicData: [{ name: TOPIC, partitionData }],
   }
   const violate = (problem: string): void =>
-    checks.violate('invisible-move', `${JSON.stringify(records)}: ${problem}`)
+    checks.violate('write-order', `${JSON.stringify(records)}: ${problem}`)
   try {
     if (acks === 0) return await connection.send('Produce', request, REQUEST)
     const { responses } = await connection.request('Produce', request, REQUEST)
