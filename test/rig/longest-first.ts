@@ -29,11 +29,9 @@ const ORDER: Readonly<Record<string, readonly string[]>> = {
     'packed',
     'chaos',
     'update',
-    'quorum',
     'cluster-bad-input',
     'fuzz-requests',
     'broker-logins',
-    'group-chaos',
   ],
   systems: [
     'kafka-versions.systems',
