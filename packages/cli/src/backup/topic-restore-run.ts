@@ -159,8 +159,8 @@ export function sendRestore(
         if (!(error instanceof MillraceError) || error.code !== 'UNSUPPORTED_VERSION') throw error
         throw new CliError(
           error.code,
-          "this broker's release can't restore a topic",
-          'Upgrade every node, then run `millrace feature upgrade`.',
+          "this broker can't restore a topic, because it is not Millrace",
+          'Apache Kafka has no such feature.',
         )
       })
     const { errorCode, errorMessage } = response

@@ -53,7 +53,7 @@ async function checkResponse(
     throw new OperationError(
       error.code,
       'this broker has no backups, because it is not Millrace',
-      'Upgrade every node of a Millrace cluster, then run `millrace feature upgrade`. Apache Kafka has no such feature.',
+      'Apache Kafka has no such feature.',
     )
   })
   const { errorCode, errorMessage } = response

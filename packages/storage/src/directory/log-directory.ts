@@ -508,7 +508,7 @@ function requireNoDuplicateDirs(path: string, found: readonly PartitionDirInfo[]
       continue
     throw new DamagedFileError(
       `${path}/${escapedName}`,
-      `Its partition also has the directory ${partitionName(partition)}, as after a rollback to 0.4.0. Move one of them out of the data directory; \`millrace log verify\` counts their records.`,
+      `Its partition also has the directory ${partitionName(partition)}. Move one of them out of the data directory; \`millrace log verify\` counts their records.`,
       'duplicated',
     )
   }
