@@ -59,6 +59,7 @@ export default defineConfig({
     execArgv: ['--conditions=source'],
     maxWorkers: WORKERS,
     sequence: { sequencer: LongestFirst },
+    tags: [{ name: 'volume', description: 'has cases that only the long tier runs (test/rig/volume.ts)' }],
     testTimeout: TEST_MS,
     hookTimeout: TEST_MS,
     expect: { poll: { timeout: WAIT_MS } },

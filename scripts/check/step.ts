@@ -41,7 +41,9 @@ interface Outcome {
 interface VitestReport {
   readonly numPassedTests: number
   readonly numFailedTests: number
-  readonly numPendingTests: number
+  readonly testResults: readonly {
+    readonly assertionResults: readonly { readonly status: string; readonly tags: readonly string[] }[]
+  }[]
 }
 
 const OUTPUT = join(root, '.cache/check')
@@ -86,10 +88,15 @@ interface VitestOptions {
   readonly projects?: readonly string[]
   /** The files or directories to run; by default, all of the projects. */
   readonly paths?: () => readonly string[]
+  /** Runs only the tests with this tag. The others don't count as skipped. */
+  readonly tag?: string
   readonly environment?: NodeJS.ProcessEnv
 }
 
-export function vitest(name: string, { projects = [name], paths, environment }: VitestOptions = {}): Step {
+export function vitest(
+  name: string,
+  { projects = [name], paths, tag, environment }: VitestOptions = {},
+): Step {
   return {
     name,
     async run(conditions) {
@@ -98,6 +105,7 @@ export function vitest(name: string, { projects = [name], paths, environment }: 
       const flags = projects.map((project) => `--project=${project}`)
       flags.push('--reporter=default', '--reporter=json', `--outputFile.json=${report}`)
       flags.push('--reporter=./scripts/check/progress-reporter.ts')
+      if (tag !== undefined) flags.push(`--tags-filter=${tag}`)
       if (conditions.paths.length > 0) flags.push('--passWithNoTests', ...conditions.paths)
       else flags.push(...(paths?.() ?? []))
       const invocation = ['node_modules/vitest/vitest.mjs', 'run', ...flags]
@@ -106,13 +114,15 @@ export function vitest(name: string, { projects = [name], paths, environment }: 
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       })
       const json = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as VitestReport) : null
-      return resultOf(json, outcome)
+      return resultOf(json, outcome, tag)
     },
   }
 }
 
-function resultOf(json: VitestReport | null, { code, lines, cpuSeconds }: Outcome): StepResult {
-  const skipped = json?.numPendingTests ?? 0
+function resultOf(json: VitestReport | null, { code, lines, cpuSeconds }: Outcome, tag?: string): StepResult {
+  const skipped = (json?.testResults ?? [])
+    .flatMap(({ assertionResults }) => assertionResults)
+    .filter(({ status, tags }) => status === 'skipped' && (tag === undefined || tags.includes(tag))).length
   const details = [...new Set(lines.filter((line) => line.includes('NOT TESTED')))]
   details.push(...failuresIn(lines))
   const failed = json?.numFailedTests ?? 0

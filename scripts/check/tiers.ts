@@ -60,6 +60,7 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
           vitest('volume', {
             projects: FIRST_TIER,
             paths: () => volumeTests(root),
+            tag: 'volume',
             environment: { FULL_VOLUME: '1' },
           }),
           ...['windows', 'macos'].flatMap(underDiskRules),

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Runs in which nothing is wrong; a seed is replayed by `CHECKER_SEED=n`, more seeds are run by `CHECKER_SEEDS=n`. */
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../test/rig/volume.ts'

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Clean runs, spoiled in one place: the checker finds that, whatever else goes on around it. */
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../test/rig/volume.ts'

@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT as PATIENT_NODES } from '../../../test/rig/patient-settings.ts'
 import { WAIT_MS } from '../../../test/rig/time-limits.ts'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { Admin, Consumer, Producer, startCluster, startServer } from '../src/index.ts'
 import { callCli } from './run-cli.ts'
 
@@ -115,7 +116,7 @@ test('a log that ends too early names the command, which shows the loss and acce
   expect(await readOrders(server.bootstrap)).toEqual(['0a', '1b', '2c', '6g'])
 })
 
-test.each([
+sampledTests(1, [
   ['the high watermark', ['recovery-point-offset-checkpoint'], 6],
   ["a group's offset", ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'], 5],
 ])('a loss that only %s shows is found, and its offsets are not used again', async (_, checkpoints, end) => {
@@ -226,7 +227,7 @@ test('a repaired replica does not lead, so the records on another broker stay', 
   expect(await readOrders(cluster.bootstrap)).toEqual(['0a', '1b', '2c'])
 })
 
-test.each([
+sampledTests(1, [
   ['is the last in the ISR', 1],
   ['has left the ISR', 2],
 ])(
@@ -286,7 +287,7 @@ test('a controller that is one of several keeps its damaged metadata log', async
   expect(contentsOf(join(data, '__cluster_metadata-0'))).toEqual(before)
 })
 
-test.each([
+sampledTests(1, [
   ['', []],
   ['', ['orders-0', '__cluster_metadata-0']],
   ['orders-0', []],

@@ -5,6 +5,7 @@ import { promisify } from 'node:util'
 import { Consumer, json, stream, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { recordSpans } from '../../../test/rig/recorded-spans.ts'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { inSimulation, orders } from '../../handlers/test/run/run-rig.ts'
 import { startCluster } from '../../testkit/src/index.ts'
 
@@ -86,7 +87,7 @@ describe('a call of another library', () => {
       expect(warnings).toEqual(only(/reads orders twice/))
     }))
 
-  it.each(['disconnect', 'stop'])('%s closes the consumer', (method) =>
+  sampledTests(1, ['disconnect', 'stop'])('%s closes the consumer', (method) =>
     inSimulation(async ({ consumer, warnings }) => {
       const client = consumer()
       const run = client.run('orders', nothing)
@@ -97,7 +98,7 @@ describe('a call of another library', () => {
     }),
   )
 
-  it.each([
+  sampledTests(2, [
     ['run', ({ message }) => message, /no field message: a handler gets the message itself/],
     ['run', ({ heartbeat }) => heartbeat, /heartbeats are automatic/],
     ['run', ({ headers }) => headers.tenant, /use message\.header\("tenant"\)/],
@@ -148,7 +149,7 @@ describe('a call of another library', () => {
 
 describe('a run or reader that never starts', () => {
   const to = topic('results', { value: json() })
-  it.each([
+  sampledTests(2, [
     ['run', (c) => c.run(orders, nothing)],
     ['runBatches', (c) => c.runBatches(orders, nothing)],
     ['work', (c) => c.work(orders, nothing)],
@@ -164,7 +165,7 @@ describe('a run or reader that never starts', () => {
     }),
   )
 
-  it.each([(c) => c.subscribe(orders), (c) => c.read(orders, ALL)])('%s names the loop', (open) =>
+  sampledTests(1, [(c) => c.subscribe(orders), (c) => c.read(orders, ALL)])('%s names the loop', (open) =>
     inSimulation(async ({ consumer, warnings }) => {
       const client = consumer()
       await open(client)
@@ -211,7 +212,7 @@ describe('a second handler for a topic', () => {
     subscribe: (c) => c.subscribe(orders).connect(),
   }
 
-  it.each([
+  sampledTests(3, [
     'run run',
     'run pattern',
     'pattern pattern',
@@ -229,7 +230,7 @@ describe('a second handler for a topic', () => {
     }),
   )
 
-  it.each(['run', 'work'])('warns on two consumers with %s only if their code differs', (method) =>
+  sampledTests(1, ['run', 'work'])('warns on two consumers with %s only if their code differs', (method) =>
     inSimulation(async ({ consumer, warnings }) => {
       for (const name of ['a', 'b']) await starts[method](consumer(), () => name)
       await starts[method](consumer({ group: 'shipping' }), ship)
@@ -286,16 +287,18 @@ describe('capacity that is never used', () => {
     }),
   )
 
-  it.each(['classic', 'consumer'])('a %s member warns after a minute without a partition', (groupProtocol) =>
-    inSimulation(async ({ sim, consumer, warnings }) => {
-      const join = () => consumer({ groupProtocol, sessionTimeoutMs: undefined }).run(orders, nothing).ready
-      await join()
-      await join()
-      await sim.sleep(50_000)
-      expect(warnings).toEqual([])
-      await sim.sleep(80_000)
-      expect(warnings).toEqual(only(/no partition for a minute.*the only partition of orders/))
-    }),
+  sampledTests(1, ['classic', 'consumer'])(
+    'a %s member warns after a minute without a partition',
+    (groupProtocol) =>
+      inSimulation(async ({ sim, consumer, warnings }) => {
+        const join = () => consumer({ groupProtocol, sessionTimeoutMs: undefined }).run(orders, nothing).ready
+        await join()
+        await join()
+        await sim.sleep(50_000)
+        expect(warnings).toEqual([])
+        await sim.sleep(80_000)
+        expect(warnings).toEqual(only(/no partition for a minute.*the only partition of orders/))
+      }),
   )
 })
 
@@ -320,7 +323,7 @@ describe('a copy of a message', () => {
     )
 
   describe.each([undefined, api])('with tracing %#', (tracing) => {
-    it.each([
+    sampledTests(2, [
       [(p, m) => p.send('audit', { ...m, value: 'new' }), 'new'],
       [(p, m) => p.send(audit, Object.assign({}, m, { value: 'new' })), 'new'],
       [(p, { value, ...rest }) => p.send(audit, { ...rest, value: `${value}!` }), 'tea!'],
@@ -334,7 +337,7 @@ describe('a copy of a message', () => {
     )
   })
 
-  it.each([
+  sampledTests(1, [
     (c) => c.transform(orders, (message, output) => output.send(audit, { ...message, value: 'new' })),
     (c) =>
       c.pipeline(

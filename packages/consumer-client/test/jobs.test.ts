@@ -2,6 +2,7 @@ import { jobRetryTopic } from '@millrace/base'
 import { failureHeaders } from '@millrace/handlers'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
+import { volumeTest } from '../../../test/rig/volume.ts'
 import { inSimulation, orders, range } from '../../handlers/test/run/run-rig.ts'
 import { json, topic } from '../src/index.ts'
 
@@ -104,7 +105,7 @@ describe('a queue whose group has never run', () => {
 })
 
 describe('a queue with workers', () => {
-  it('tells active, waiting and finished jobs apart, also after the workers have left', () =>
+  volumeTest('tells active, waiting and finished jobs apart, also after the workers have left', () =>
     inSimulation(
       async (rig) => {
         await rig.send(2600)
@@ -131,7 +132,8 @@ describe('a queue with workers', () => {
         expect(await jobs.get('orders/0/2')).toBeNull()
       },
       { brokers: 3 },
-    ))
+    ),
+  )
 
   it("counts and finds only its own topic's dead letters", () =>
     inSimulation(async (rig) => {

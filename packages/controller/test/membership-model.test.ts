@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Brokers that start, stop, crash, come back, and are called gone wrongly, while topics are created and deleted, in any
  * order: after every decision the metadata keep what KIP-841 and KIP-903 promise.

@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Replicated partitions through everything that is decided on them, in any order: brokers that crash, stop and come back
  * with and without their disk, leaders that propose and refuse, stale and forged requests, operators that elect, reassign

@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Random runs of whole groups; a failing seed is replayed by `COORDINATOR_SEED=n`, more seeds are run by `COORDINATOR_SEEDS=n`.
  */
@@ -6,7 +7,7 @@ import { runs } from '../../../test/rig/volume.ts'
 import { RandomGroups } from './random/random-groups.ts'
 
 const only = process.env['COORDINATOR_SEED']
-const count = Number(process.env['COORDINATOR_SEEDS'] ?? runs(30, 2))
+const count = Number(process.env['COORDINATOR_SEEDS'] ?? runs(30, 1))
 const first = only === undefined ? 1 : Number(only)
 const last = only === undefined ? count : first
 

@@ -1,11 +1,12 @@
 import { resolveConsumerOptions, resolveGroupOptions } from '@millrace/reader'
 import { expect, test } from 'vitest'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { resolveMemberSettings, resolveRunSettings } from '../src/consumer/run-settings.ts'
 import { KafkaContext, parseTimeoutMs } from '../src/context.ts'
 import { resolveRetry, retryTimeMs } from '../src/retry.ts'
 import { inSimulation } from './consumer/consumer-rig.ts'
 
-test.each([NaN, null])('a numeric option that is %s has its default', (unset) => {
+sampledTests(1, [NaN, null])('a numeric option that is %s has its default', (unset) => {
   expect(parseTimeoutMs(unset, 30_000)).toBe(30_000)
   for (const name of Object.keys(resolveRetry()))
     expect(resolveRetry({ [name]: 7 }, { [name]: unset })).toEqual(resolveRetry({ [name]: 7 }))
@@ -27,7 +28,7 @@ test('retry options may be text, and are never negative', () => {
   })
 })
 
-test.each([NaN, null, '7', 0, -1, Infinity, 7.5])(
+sampledTests(2, [NaN, null, '7', 0, -1, Infinity, 7.5])(
   '%s in a numeric option works, or its error names the option',
   (odd) => {
     for (const name of Object.keys(resolveRetry()))

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** A client without a secret sends the messages of real logins again: changed, mixed and out of order. */
 import fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'

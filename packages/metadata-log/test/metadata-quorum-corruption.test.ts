@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Any file of one replica may be corrupt: nothing is lost, no operator is needed, and no vote is unsafe. */
 import assert from 'node:assert/strict'
 import { DiskError } from '@millrace/base'

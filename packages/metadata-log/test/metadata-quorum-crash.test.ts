@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Power cuts at every step of writing, and failed syncs with a restart before the power cut: what was acknowledged is there
  * afterwards, whole, and the log goes on.

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Voters that have all lost records repair each other without a leader. */
 import { DiskError, NO_LEADER_EPOCH, NO_OFFSET, nodeId } from '@millrace/base'
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Snapshots made, served, fetched, and what becomes of damaged ones (KIP-630). */
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'

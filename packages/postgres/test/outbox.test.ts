@@ -10,6 +10,7 @@ import type { TestCluster } from '@millrace/testkit'
 import { PATIENT_CLIENT } from '../../../test/rig/patient-settings.ts'
 import { recordSpans } from '../../../test/rig/recorded-spans.ts'
 import { WAIT_MS } from '../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../test/rig/volume.ts'
 import { once, Outbox, outboxIdOf } from '../src/index.ts'
 import type { OutboxOptions, RelayOptions } from '../src/index.ts'
 
@@ -294,7 +295,7 @@ describe('relay', () => {
     await expect.poll(() => plans.join()).toMatch(/id = ANY \('\{[^']+\}'::uuid\[\]\)/)
   })
 
-  it('a batch ends after 4 MiB, and takes a larger row', async () => {
+  volumeTest('a batch ends after 4 MiB, and takes a larger row', async () => {
     const limit = 6_000_000
     const { start, send, name } = await setUp(
       { messageBytesMax: limit },
@@ -400,30 +401,35 @@ describe('relay', () => {
     expect(await values(2)).toEqual(['a', 'b'])
   })
 
-  it('a standby says that the relay of a copy is active, and a new id in the copy stops that relay', async () => {
-    const { name, start, values, send } = await setUp()
-    const staging = new Outbox({ name, schema: 'copy' })
-    await db.exec(`CREATE SCHEMA copy; ${staging.ddl()}`)
-    await db.exec(`UPDATE copy.${name}_outbox_id SET id = (SELECT id FROM public.${name}_outbox_id)`)
-    const { bootstrap } = cluster
-    const ofCopy = staging.relay({
-      ...PATIENT_CLIENT,
-      bootstrap,
-      pool: db,
-      pollIntervalMs: 20,
-      clientId: 'a',
-    })
-    await staging.send(db, name, { value: 'of the copy' })
-    await values(1)
-    const relay = start({ clientId: 'b' })
-    await send('a')
-    await db.exec(`UPDATE ${name}_outbox SET created_at = now() - interval '100 seconds'`)
-    await expect.poll(async () => (await relay.status()).error?.message).toContain('a copy of this database')
-    await db.exec(`UPDATE copy.${name}_outbox_id SET id = gen_random_uuid()`)
-    await expect(ofCopy.done).rejects.toMatchObject({ code: 'OUTBOX_MISMATCH' })
-    expect(await values(2)).toEqual(['of the copy', 'a'])
-    await expect.poll(() => relay.status()).toMatchObject({ isActive: true, error: null })
-  })
+  volumeTest(
+    'a standby says that the relay of a copy is active, and a new id in the copy stops that relay',
+    async () => {
+      const { name, start, values, send } = await setUp()
+      const staging = new Outbox({ name, schema: 'copy' })
+      await db.exec(`CREATE SCHEMA copy; ${staging.ddl()}`)
+      await db.exec(`UPDATE copy.${name}_outbox_id SET id = (SELECT id FROM public.${name}_outbox_id)`)
+      const { bootstrap } = cluster
+      const ofCopy = staging.relay({
+        ...PATIENT_CLIENT,
+        bootstrap,
+        pool: db,
+        pollIntervalMs: 20,
+        clientId: 'a',
+      })
+      await staging.send(db, name, { value: 'of the copy' })
+      await values(1)
+      const relay = start({ clientId: 'b' })
+      await send('a')
+      await db.exec(`UPDATE ${name}_outbox SET created_at = now() - interval '100 seconds'`)
+      await expect
+        .poll(async () => (await relay.status()).error?.message)
+        .toContain('a copy of this database')
+      await db.exec(`UPDATE copy.${name}_outbox_id SET id = gen_random_uuid()`)
+      await expect(ofCopy.done).rejects.toMatchObject({ code: 'OUTBOX_MISMATCH' })
+      expect(await values(2)).toEqual(['of the copy', 'a'])
+      await expect.poll(() => relay.status()).toMatchObject({ isActive: true, error: null })
+    },
+  )
 
   it('a row that no relay could send is rejected at its insert', async () => {
     const { name } = await setUp()

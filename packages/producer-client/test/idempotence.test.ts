@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Each record once and in order, whatever is lost on the way (KIP-98, KIP-360). */
 import { seededRng } from '@millrace/base'
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'

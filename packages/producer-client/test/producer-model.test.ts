@@ -1,3 +1,4 @@
+// @module-tag volume
 /** A producer that is used at random, short of memory, against brokers that fail at random and take small batches only. */
 import { seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'

@@ -1066,16 +1066,20 @@ describe('abort and time-out of one send', () => {
     expect(storedValues(cluster)).toEqual(['yes'])
   })
 
-  it('cost tens of thousands of records that share a signal no more than one by one', async () => {
-    const { cluster, producer } = await producerRig({ bufferBytes: 1024 * 1024 })
-    const { signal } = new AbortController()
-    const value = 'x'.repeat(100)
-    const sent = Array.from({ length: runs(40_000, 12_000) }, () =>
-      producer.send('flights', { value }, { signal }),
-    )
-    expect((await cluster.until(Promise.all(sent))).at(-1)).toMatchObject({ offset: sent.length - 1 })
-    expect(getEventListeners(signal, 'abort')).toEqual([])
-  })
+  it(
+    'cost tens of thousands of records that share a signal no more than one by one',
+    { tags: 'volume' },
+    async () => {
+      const { cluster, producer } = await producerRig({ bufferBytes: 1024 * 1024 })
+      const { signal } = new AbortController()
+      const value = 'x'.repeat(100)
+      const sent = Array.from({ length: runs(40_000, 12_000) }, () =>
+        producer.send('flights', { value }, { signal }),
+      )
+      expect((await cluster.until(Promise.all(sent))).at(-1)).toMatchObject({ offset: sent.length - 1 })
+      expect(getEventListeners(signal, 'abort')).toEqual([])
+    },
+  )
 
   it('that came before the call send nothing, and leave no failure that nobody hears of', async () => {
     const { cluster, producer } = await producerRig()

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Decoders against broken frames: what comes back is a value, and its size is bounded by the bytes that came in. */
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../test/rig/volume.ts'

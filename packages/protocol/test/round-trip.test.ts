@@ -1,3 +1,4 @@
+// @module-tag volume
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../test/rig/volume.ts'

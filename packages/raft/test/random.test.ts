@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Random runs of whole clusters of the core; a failing seed is replayed by `RAFT_SEED=n`, more seeds are run by `RAFT_SEEDS=n`. */
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../test/rig/volume.ts'

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** A reader of logs that lose records at their end and grow again: what they hold in the end, it has delivered last. */
 import { seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** A reader that is used at random, against brokers that fail at random: each record once and in order, from wherever. */
 import { seededRng } from '@millrace/base'
 import type { Rng } from '@millrace/base'

@@ -1,3 +1,4 @@
+// @module-tag volume
 import type { TimestampMs } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../test/rig/volume.ts'

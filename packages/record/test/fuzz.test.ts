@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Everything that reads bytes of strangers, against mutants of real batches: answers are values, no throw escapes but
  * the documented one, and nothing comes out larger than its cap.

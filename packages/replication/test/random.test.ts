@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Random runs of whole clusters of replicas; a failing seed is replayed by `REPLICATION_SEED=n` (`TRACE=n` for its last
  * effects), more seeds are run by `REPLICATION_SEEDS=n`.

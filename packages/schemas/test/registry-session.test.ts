@@ -4,6 +4,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
+import { sampledTests, volumeTest } from '../../../test/rig/volume.ts'
 import { encodeIdPrefix } from '../src/framing.ts'
 import { SchemaRegistry } from '../src/index.ts'
 import { RegistryCalls } from '../src/registry-calls.ts'
@@ -71,7 +72,7 @@ it('a loop stays in its group, and reads its other topics meanwhile', () =>
     await Promise.all([reader.close(), loop])
   }))
 
-it.each(['a transform', 'a send', 'a send past timeoutMs', 'a transaction'])(
+sampledTests(1, ['a transform', 'a send', 'a send past timeoutMs', 'a transaction'])(
   '%s fails no message for want of a registry',
   (kind) =>
     withRig(async (rig) => {
@@ -135,7 +136,7 @@ it('a message in a retry topic waits for its schema in a new process', () =>
     expect(seen).toEqual([{ n: 7 }])
   }))
 
-it.each([input, topic('in')])(
+sampledTests(1, [input, topic('in')])(
   'a close during an outage is prompt, and commits nothing that waits (%#)',
   (source) =>
     withRig(async (rig) => {
@@ -197,7 +198,7 @@ it('a seek and a pause end the wait of a batch', () =>
     expect(await offsets).toEqual([2])
   }))
 
-it.each([
+sampledTests(1, [
   [DOWN, 'REGISTRY_UNAVAILABLE'],
   [new ConfigError('this cluster has no registry'), 'CONFIG'],
 ])('a reader with an end gives up, and its next loop misses nothing (%#)', (fault, code) =>
@@ -294,7 +295,7 @@ it('a new id is asked for again, because a node of another registry may lag', ()
     expect(fake.requests).toHaveLength(20)
   }))
 
-it('a handler that ignores its signal piles up no sends during an outage', () =>
+volumeTest('a handler that ignores its signal piles up no sends during an outage', () =>
   withRig(async (rig) => {
     const { sim, producer, consumer } = rig
     await producer.send('in', { value: '' })
@@ -305,4 +306,5 @@ it('a handler that ignores its signal piles up no sends during an outage', () =>
     await awayForTwoMinutes(rig)
     await sim.waitFor(() => run.status().handled === 1)
     expect(await sim.records(output)).toHaveLength(1)
-  }))
+  }),
+)

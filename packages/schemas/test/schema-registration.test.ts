@@ -4,6 +4,7 @@ import { nullable, topic } from '@millrace/client'
 import type { Serde } from '@millrace/client'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { SchemaRegistry } from '../src/index.ts'
 import { RecordSchemas } from '../src/tools.ts'
 import { withClients } from './simulated-registry.ts'
@@ -63,7 +64,7 @@ it('a record is read after its schema and the references of that were soft-delet
 const ruled = { ...STORED, ruleSet: { domainRules: [ENCRYPT] } }
 const other = { schema: JSON.stringify({ ...CARD, doc: 'other' }) }
 
-it.each([
+sampledTests(2, [
   ['its own version', [{ ...STORED, ruleSet: { encodingRules: [ENCRYPT] } }]],
   ['only a later version', [STORED, { ...ruled, ...other }]],
   ['only its own, older version', [ruled, { ...STORED, ...other, ruleSet: {} }]],
@@ -105,13 +106,15 @@ it('rules that are disabled, or only for readers, stop no send', () =>
     expect(await producer.send(cards, card)).toMatchObject({ offset: 0 })
   }))
 
-it.each(['IMPORT', 'READONLY'])('the mode %s makes a transform wait, and makes no dead letter', (mode) =>
-  withClients(async ({ sim, producer, consumer, api }) => {
-    await api.setMode(null, mode)
-    await producer.send('in', { value: '' })
-    const run = consumer.transform('in', (_, output) => output.send(cards, card), STRICT)
-    await sim.waitFor(() => run.status().failed > 0)
-    await api.setMode(null, 'READWRITE')
-    expect(await sim.waitForRecords(cards, 1)).toMatchObject([card])
-  }),
+sampledTests(1, ['IMPORT', 'READONLY'])(
+  'the mode %s makes a transform wait, and makes no dead letter',
+  (mode) =>
+    withClients(async ({ sim, producer, consumer, api }) => {
+      await api.setMode(null, mode)
+      await producer.send('in', { value: '' })
+      const run = consumer.transform('in', (_, output) => output.send(cards, card), STRICT)
+      await sim.waitFor(() => run.status().failed > 0)
+      await api.setMode(null, 'READWRITE')
+      expect(await sim.waitForRecords(cards, 1)).toMatchObject([card])
+    }),
 )

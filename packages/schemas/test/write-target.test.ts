@@ -1,6 +1,7 @@
 import { topic } from '@millrace/client'
 import { loadProto } from '@millrace/schema-formats/protobuf'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { SchemaRegistry } from '../src/index.ts'
 import type { SubjectOptions } from '../src/index.ts'
 import { avroRecord, register, withClients } from './simulated-registry.ts'
@@ -67,7 +68,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(4, [
   [
     avroRecord({ a: 'int', b: 'int' }),
     avroRecord({ a: 'int' }),

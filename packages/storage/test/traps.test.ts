@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Mistakes that log implementations repeat, each with the guarantee that it would break. */
 import { deepEqual } from 'node:assert/strict'
 import { seededRng } from '@millrace/base'

@@ -1,6 +1,7 @@
 /** Measures the table "Delays" in docs/build/pipelines.md. Each result must come at its watermark, and not a millisecond earlier. */
 import { json, stream, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from './pipeline-rig.ts'
 import { events, results } from './state-rig.ts'
 
@@ -92,14 +93,16 @@ function expectResultsAt(expected) {
   })
 }
 
-it.each(STEPS)('%s: the result, and the wait of a later sorting step', (_name, step, ownMs, sortedMs) =>
-  expectResultsAt([
-    ['own', step(source()), ownMs],
-    ['sorted', sorted(step(source())), sortedMs + NEXT],
-  ]),
+sampledTests(2, STEPS)(
+  '%s: the result, and the wait of a later sorting step',
+  (_name, step, ownMs, sortedMs) =>
+    expectResultsAt([
+      ['own', step(source()), ownMs],
+      ['sorted', sorted(step(source())), sortedMs + NEXT],
+    ]),
 )
 
-it.each([
+sampledTests(1, [
   ['', (input) => input],
   [' and a keyBy', rekeyed],
 ])('a lookup after a left join%s waits for its table, and not for withinMs', (_name, between) =>

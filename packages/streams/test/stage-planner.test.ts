@@ -1,5 +1,6 @@
 import { Consumer, json, store, stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { range } from '../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, withPipeline } from './pipeline-rig.ts'
 import { events, results, sums } from './state-rig.ts'
@@ -150,7 +151,7 @@ it('commits the watermarks of a stage with the most stores, and dozens of branch
     expect(await values(24)).toHaveLength(24)
   }))
 
-it.each([
+sampledTests(2, [
   ['a window', 7, (input) => input.aggregate('first', listing({ sizeMs: 5, graceMs: 7 }))],
   [
     'a sorted window',

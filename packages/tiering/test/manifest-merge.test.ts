@@ -2,6 +2,7 @@ import { ObjectStoreError, sumField } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import { ProducerTracker } from '@millrace/storage'
 import { expect, test, vi } from 'vitest'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { Catalog } from '../src/catalog.ts'
 import { RateLimiter } from '../src/rate-limiter.ts'
 import { computeRetention } from '../src/retention.ts'
@@ -109,7 +110,7 @@ test('a merged object lists each aborted transaction once, and none beyond the m
   expect(aborted).toEqual([abort(1, 0, 2), abort(2, 3, 5), abort(3, 4, 4), abort(4, 14, 20)])
 })
 
-test.each([true, false])(
+sampledTests(0, [true, false])(
   '1,000 small uploads after 40 MB cost less than 5 times their bytes (tiered: %s)',
   async (isTiered) => {
     const { log, bucket } = setUp({ isTiered })
@@ -328,7 +329,8 @@ const FAILURES = {
   },
 }
 
-test.each(
+sampledTests(
+  2,
   Object.entries(FAILURES).flatMap((entry) => [
     [...entry, 'data'],
     [...entry, 'page'],

@@ -6,7 +6,7 @@ import { nodeEntropy, nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import { ErrorCode, errorInfo, metadataRecord } from '@millrace/protocol'
 import { CompressionType } from '@millrace/record'
-import { runs, sample } from '../../../../test/rig/volume.ts'
+import { runs, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
 import type { ListenerConfig } from '../../src/config.ts'
 import type { LeaderLoss, SupervisorCalls } from '../../src/context/supervisor-calls.ts'
@@ -172,18 +172,21 @@ it('a shard that is busy with a slow call still gets its lease renewed', async (
 })
 
 describe('a clean stop', () => {
-  it.each([0, runs(2, 1)])('leaves everything for the next start, with %i worker shards', async (shards) => {
-    const first = await RunningBroker.start({ shards })
-    first.metadata.createTopic('flights', 2)
-    const client = await first.connect()
-    await produceTo(client, 'flights', 0, batchOf(['a', 'b']))
-    await produceTo(client, 'flights', 1, batchOf(['c']))
-    await first.stop()
+  sampledTests(2, [0, 2, 1])(
+    'leaves everything for the next start, with %i worker shards',
+    async (shards) => {
+      const first = await RunningBroker.start({ shards })
+      first.metadata.createTopic('flights', 2)
+      const client = await first.connect()
+      await produceTo(client, 'flights', 0, batchOf(['a', 'b']))
+      await produceTo(client, 'flights', 1, batchOf(['c']))
+      await first.stop()
 
-    const second = await start({ shards }, first)
-    expect(second.cleanShutdown).toBe(true)
-    expect(await readBack(await second.connect(), 'flights', 2)).toEqual([['a', 'b'], ['c']])
-  })
+      const second = await start({ shards }, first)
+      expect(second.cleanShutdown).toBe(true)
+      expect(await readBack(await second.connect(), 'flights', 2)).toEqual([['a', 'b'], ['c']])
+    },
+  )
 
   it('still answers the requests under way, those to the controller included', async () => {
     const broker = await start({ drainTimeoutMs: 60_000, shards: 1 })
@@ -281,7 +284,7 @@ describe('a start', () => {
     rmSync(path, { recursive: true })
   })
 
-  it.each(sample([0, 2], 1))(
+  sampledTests(1, [0, 2])(
     'of two brokers at one port at the same moment fails for one, with %i shards',
     async (shards) => {
       const { port, release } = await claimPort(nodeEnv().net, { host: '127.0.0.1', port: 0 })
@@ -379,7 +382,7 @@ describe('a start', () => {
 })
 
 describe('a broker that is fenced for a while', () => {
-  it.each(sample([0, 2], 1))(
+  sampledTests(1, [0, 2])(
     'leads again, with everything, and new epochs: %i worker shards',
     async (shards) => {
       const broker = await start({ shards })
@@ -410,7 +413,7 @@ describe('a broker that is fenced for a while', () => {
 })
 
 describe('a topic request', () => {
-  it('is answered when every shard has applied the change', async () => {
+  it('is answered when every shard has applied the change', { tags: 'volume' }, async () => {
     const broker = await start({ shards: 2 })
     const client = await broker.connect('kafka')
     for (let round = 0; round < runs(20, 3); round++) {
@@ -484,56 +487,59 @@ describe('two shards', () => {
     expect(partitions.map(({ shardPort }) => shardPort)).toEqual([0, 0])
   })
 
-  it('find replicas that follow on each other: they are read, and keep what is sent when they are about to lead', async () => {
-    const broker = await start({ shards: 2 })
-    const { metadata } = broker
-    const other = nodeId(2)
-    metadata.register(other)
-    metadata.createTopic('flights', 2)
-    const client = await onShard(broker, 0)
-    const writeToNewFollowers = async () => {
-      const topicId = randomUuid(nodeEntropy)
-      const name = `trains-${topicId}`
-      const replicas = [other, NODE]
-      metadata.commit([
-        metadataRecord('TopicRecord', { name, topicId }),
-        ...[0, 1].map((index) => ({ ...partitionRecord(topicId, index, other), replicas, isr: replicas })),
-      ])
-      const known = () => client.request('Metadata', { topics: [{ name }] }, { timeoutMs: WAIT_MS })
-      while ((await known()).topics[0]!.partitions.length < 2);
-      // A tool that compares replicas also reads followers.
-      const partitions = [0, 1].map((partition) => ({
-        partition,
-        fetchOffset: offset(0),
-        partitionMaxBytes: 1,
-      }))
-      const fetch = {
-        replicaId: -2 as typeof other,
-        maxWaitMs: 0,
-        minBytes: 0,
-        topics: [{ topic: name, partitions }],
-      }
-      const errorCodes = async () => {
-        const { responses } = await client.request('Fetch', fetch, { timeoutMs: WAIT_MS, version: 12 })
-        return responses[0]!.partitions.map(({ errorCode }) => errorCode)
-      }
-      // The other shard may get the topic later than the one that answered Metadata.
-      await expect.poll(errorCodes).toEqual([0, 0])
+  volumeTest(
+    'find replicas that follow on each other: they are read, and keep what is sent when they are about to lead',
+    async () => {
+      const broker = await start({ shards: 2 })
+      const { metadata } = broker
+      const other = nodeId(2)
+      metadata.register(other)
+      metadata.createTopic('flights', 2)
+      const client = await onShard(broker, 0)
+      const writeToNewFollowers = async () => {
+        const topicId = randomUuid(nodeEntropy)
+        const name = `trains-${topicId}`
+        const replicas = [other, NODE]
+        metadata.commit([
+          metadataRecord('TopicRecord', { name, topicId }),
+          ...[0, 1].map((index) => ({ ...partitionRecord(topicId, index, other), replicas, isr: replicas })),
+        ])
+        const known = () => client.request('Metadata', { topics: [{ name }] }, { timeoutMs: WAIT_MS })
+        while ((await known()).topics[0]!.partitions.length < 2);
+        // A tool that compares replicas also reads followers.
+        const partitions = [0, 1].map((partition) => ({
+          partition,
+          fetchOffset: offset(0),
+          partitionMaxBytes: 1,
+        }))
+        const fetch = {
+          replicaId: -2 as typeof other,
+          maxWaitMs: 0,
+          minBytes: 0,
+          topics: [{ topic: name, partitions }],
+        }
+        const errorCodes = async () => {
+          const { responses } = await client.request('Fetch', fetch, { timeoutMs: WAIT_MS, version: 12 })
+          return responses[0]!.partitions.map(({ errorCode }) => errorCode)
+        }
+        // The other shard may get the topic later than the one that answered Metadata.
+        await expect.poll(errorCodes).toEqual([0, 0])
 
-      const early = [0, 1].map((index) => produceTo(client, name, index, batchOf(['early']), 1))
-      // Once this is answered, they have arrived.
-      await known()
-      const leader = NODE
-      metadata.commit(
-        [0, 1].map((partitionId) =>
-          metadataRecord('PartitionChangeRecord', { topicId, partitionId, leader }),
-        ),
-      )
-      return (await Promise.all(early)).map(({ errorCode }) => errorCode)
-    }
-    // Followers hold appends for 250 ms, and a busy machine may take longer to apply the election.
-    await expect.poll(writeToNewFollowers).toEqual([0, 0])
-  })
+        const early = [0, 1].map((index) => produceTo(client, name, index, batchOf(['early']), 1))
+        // Once this is answered, they have arrived.
+        await known()
+        const leader = NODE
+        metadata.commit(
+          [0, 1].map((partitionId) =>
+            metadataRecord('PartitionChangeRecord', { topicId, partitionId, leader }),
+          ),
+        )
+        return (await Promise.all(early)).map(({ errorCode }) => errorCode)
+      }
+      // Followers hold appends for 250 ms, and a busy machine may take longer to apply the election.
+      await expect.poll(writeToNewFollowers).toEqual([0, 0])
+    },
+  )
 
   it('wake a fetch that waits on both for what arrives at one of them', async () => {
     const broker = await start({ shards: 2 })
@@ -572,28 +578,31 @@ describe('a shard that dies', () => {
     })
   })
 
-  it('leaves requests that wait for it at other shards with a retriable error, and finds its peers again', async () => {
-    const [broker, threads] = await threadsOf(() => start({ shards: 2 }))
-    broker.metadata.createTopic('flights', 2)
-    const client = await onShard(broker, 0)
-    await produceTo(client, 'flights', 1, batchOf(['kept']))
-    const waiting = fetchFrom(client, 'flights', [0, 1], { maxWaitMs: 30_000 })
-    // Once this is answered, the slice of the fetch waits on the other shard.
-    await client.request('Metadata', { topics: [] }, { timeoutMs: WAIT_MS })
-    await threads[1]!.terminate()
-    const [own, other] = await waiting
-    expect(own!.errorCode).toBe(0)
-    expect(other!.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    expect(errorInfo(other!.errorCode).retriable).toBe(true)
+  volumeTest(
+    'leaves requests that wait for it at other shards with a retriable error, and finds its peers again',
+    async () => {
+      const [broker, threads] = await threadsOf(() => start({ shards: 2 }))
+      broker.metadata.createTopic('flights', 2)
+      const client = await onShard(broker, 0)
+      await produceTo(client, 'flights', 1, batchOf(['kept']))
+      const waiting = fetchFrom(client, 'flights', [0, 1], { maxWaitMs: 30_000 })
+      // Once this is answered, the slice of the fetch waits on the other shard.
+      await client.request('Metadata', { topics: [] }, { timeoutMs: WAIT_MS })
+      await threads[1]!.terminate()
+      const [own, other] = await waiting
+      expect(own!.errorCode).toBe(0)
+      expect(other!.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      expect(errorInfo(other!.errorCode).retriable).toBe(true)
 
-    let produced = await produceTo(client, 'flights', 1, batchOf(['after']))
-    while (produced.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
-      produced = await produceTo(client, 'flights', 1, batchOf(['after']))
-    }
-    expect(produced).toMatchObject({ errorCode: 0, baseOffset: 1 })
-    const fetched = await fetchFrom(client, 'flights', [0, 0])
-    expect(values(fetched[1]!.records)).toEqual(['kept', 'after'])
-  })
+      let produced = await produceTo(client, 'flights', 1, batchOf(['after']))
+      while (produced.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+        produced = await produceTo(client, 'flights', 1, batchOf(['after']))
+      }
+      expect(produced).toMatchObject({ errorCode: 0, baseOffset: 1 })
+      const fetched = await fetchFrom(client, 'flights', [0, 0])
+      expect(values(fetched[1]!.records)).toEqual(['kept', 'after'])
+    },
+  )
 })
 
 describe('a topic that is deleted while a shard is dead', () => {

@@ -6,6 +6,7 @@ import { type Acl, Admin, encodeAcl, MillraceError } from '@millrace/client'
 import { AclIndex, decideAccess } from '@millrace/protocol'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { callCli } from '../run-cli.ts'
 
 const server = await startEmbeddedServer({
@@ -237,7 +238,7 @@ describe('deleting a preset', () => {
     [SCHEDULER, '--scheduler --topic mails.eu'],
     [SCHEDULE, '--producer --schedule --topic-prefix ma'],
   ]
-  test.each([
+  sampledTests(2, [
     ...PAIRS,
     ...PAIRS.map((pair) => pair.toReversed()),
     [SCHEDULER, SCHEDULE],

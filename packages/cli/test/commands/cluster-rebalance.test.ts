@@ -7,6 +7,7 @@ import { type RunningCluster, startCluster, startEmbeddedServer } from '@millrac
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { callCli } from '../run-cli.ts'
 import rebalance from '../../src/commands/cluster-rebalance.ts'
 
@@ -77,7 +78,7 @@ test('new brokers get their share, and a second run moves nothing', async () => 
   })
 })
 
-test('a broker that is down is waited for, or emptied if --brokers leaves it out', async () => {
+volumeTest('a broker that is down is waited for, or emptied if --brokers leaves it out', async () => {
   await fill(
     'down',
     [
@@ -123,7 +124,7 @@ test('a stall, Ctrl-C and --cancel each leave no move and no throttle', async ()
   await expect.poll(counts).toEqual({ 1: '1/1' })
 })
 
-test('moves that a killed run has left are taken back or finished', async () => {
+volumeTest('moves that a killed run has left are taken back or finished', async () => {
   await fill('left', [[1]], 30)
   for (const id of [1, 3]) {
     await cli('broker uncordon 3')
@@ -136,38 +137,41 @@ test('moves that a killed run has left are taken back or finished', async () => 
   }
 })
 
-test("an operator's throttle of a whole topic outlasts every command, but not the lists of earlier moves", async () => {
-  const [list, rate] = ['follower.replication.throttled.replicas', 'follower.replication.throttled.rate']
-  await fill('kept', [[1]], 30)
-  await fill('earlier', [[1]], 0)
-  const byHand = [
-    { type: 'topic', name: 'kept', set: { [list]: '*' } },
-    { type: 'topic', name: 'earlier', set: { [list]: '0:1' } },
-    { type: 'broker', name: '2', set: { [rate]: '777000000' } },
-  ] as const
-  await admin.alterConfigs(byHand)
-  const throttles = async () =>
-    (await admin.describeConfigs([...byHand, { type: 'broker', name: '1' }])).flatMap(({ configs }) =>
-      configs
-        .filter(({ name, source }) => name.includes('throttled') && source.startsWith('dynamic'))
-        .map(({ value }) => value),
-    )
-  await expect.poll(throttles).toEqual(['*', '0:1', '777000000'])
-  for (const [args, code, said] of [
-    ['cluster rebalance --brokers 1', 0, 'warning: removed the throttles of single replicas from earlier'],
-    ['cluster rebalance --brokers 2 --throttle 1 --wait-timeout 1s', 1, `broker 2 has ${rate}=777000000`],
-    ['cluster rebalance --brokers 2 --throttle 1GB', 0, 'the throttle of all replicas stays on kept'],
-    ['broker uncordon 1', 0, ''],
-    ['broker decommission 2 --throttle 1GB', 0, 'stays on kept'],
-    ['cluster rebalance --cancel', 0, 'stays on kept'],
-  ] as const) {
-    const result = await cli(args)
-    await expect.poll(throttles, { message: args }).toEqual(['*', '777000000'])
-    expect(result).toMatchObject({ code, stderr: expect.stringContaining(said) })
-  }
-  await cli('partition reassign --verify --all')
-  await expect.poll(throttles).toEqual([])
-})
+volumeTest(
+  "an operator's throttle of a whole topic outlasts every command, but not the lists of earlier moves",
+  async () => {
+    const [list, rate] = ['follower.replication.throttled.replicas', 'follower.replication.throttled.rate']
+    await fill('kept', [[1]], 30)
+    await fill('earlier', [[1]], 0)
+    const byHand = [
+      { type: 'topic', name: 'kept', set: { [list]: '*' } },
+      { type: 'topic', name: 'earlier', set: { [list]: '0:1' } },
+      { type: 'broker', name: '2', set: { [rate]: '777000000' } },
+    ] as const
+    await admin.alterConfigs(byHand)
+    const throttles = async () =>
+      (await admin.describeConfigs([...byHand, { type: 'broker', name: '1' }])).flatMap(({ configs }) =>
+        configs
+          .filter(({ name, source }) => name.includes('throttled') && source.startsWith('dynamic'))
+          .map(({ value }) => value),
+      )
+    await expect.poll(throttles).toEqual(['*', '0:1', '777000000'])
+    for (const [args, code, said] of [
+      ['cluster rebalance --brokers 1', 0, 'warning: removed the throttles of single replicas from earlier'],
+      ['cluster rebalance --brokers 2 --throttle 1 --wait-timeout 1s', 1, `broker 2 has ${rate}=777000000`],
+      ['cluster rebalance --brokers 2 --throttle 1GB', 0, 'the throttle of all replicas stays on kept'],
+      ['broker uncordon 1', 0, ''],
+      ['broker decommission 2 --throttle 1GB', 0, 'stays on kept'],
+      ['cluster rebalance --cancel', 0, 'stays on kept'],
+    ] as const) {
+      const result = await cli(args)
+      await expect.poll(throttles, { message: args }).toEqual(['*', '777000000'])
+      expect(result).toMatchObject({ code, stderr: expect.stringContaining(said) })
+    }
+    await cli('partition reassign --verify --all')
+    await expect.poll(throttles).toEqual([])
+  },
+)
 
 test('decommission warns a user who sees only some topics', async () => {
   const settings = { 'authorizer.class.name': 'StandardAuthorizer' }
@@ -196,7 +200,7 @@ test.for(['cluster rebalance --brokers 1,2,3', 'broker decommission 4'])(
   },
 )
 
-test('a run outlasts a restart of the controller, and topics that come and go', async () => {
+volumeTest('a run outlasts a restart of the controller, and topics that come and go', async () => {
   await fill('going', [[1]], 30)
   await cli('partition reassign --topic going --replicas 2 --throttle 1')
   const running = cli('cluster rebalance --brokers 2')

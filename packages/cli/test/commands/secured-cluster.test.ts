@@ -8,6 +8,7 @@ import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { commandTable } from '../../src/program/command-table.ts'
 import { callCli, jsonLines, runCli, wordsOf } from '../run-cli.ts'
 
@@ -89,68 +90,71 @@ test('acl add allows scheduling, and rejects an ACL that would open a topic thro
   await succeeds('topic delete later.mails millrace-schedule.later.mails --yes')
 })
 
-test("a user's recurring schedules are listed and cancelled across topics, and user delete points to them", async () => {
-  for (const topic of ['cron.a', 'cron.b']) await succeeds(`topic create ${topic}`)
-  for (const name of ['ticker', 'tocker', 'tucker']) {
-    await using producer = new Producer(await newUser(name))
-    await succeeds(`acl add ${name} --producer --schedule --topic-prefix cron.`)
-    for (const topic of ['cron.a', 'cron.b'])
-      await producer.schedule(topic, { value: 'x' }, { cron: '0 9 1 1 *', id: `of-${name}` })
-  }
-  const list = async (words: string): Promise<string[]> =>
-    jsonLines(await succeeds(`schedule list --output json ${words}`.trim())).map(
-      ({ topic, owner }) => `${topic} ${owner}`,
+volumeTest(
+  "a user's recurring schedules are listed and cancelled across topics, and user delete points to them",
+  async () => {
+    for (const topic of ['cron.a', 'cron.b']) await succeeds(`topic create ${topic}`)
+    for (const name of ['ticker', 'tocker', 'tucker']) {
+      await using producer = new Producer(await newUser(name))
+      await succeeds(`acl add ${name} --producer --schedule --topic-prefix cron.`)
+      for (const topic of ['cron.a', 'cron.b'])
+        await producer.schedule(topic, { value: 'x' }, { cron: '0 9 1 1 *', id: `of-${name}` })
+    }
+    const list = async (words: string): Promise<string[]> =>
+      jsonLines(await succeeds(`schedule list --output json ${words}`.trim())).map(
+        ({ topic, owner }) => `${topic} ${owner}`,
+      )
+    expect(await list('--owner ticker')).toEqual(['cron.a User:ticker', 'cron.b User:ticker'])
+    expect(await succeeds('schedule list cron.a --owner User:tocker')).toMatch(
+      /OWNER\nof-tocker .* User:tocker\n$/,
     )
-  expect(await list('--owner ticker')).toEqual(['cron.a User:ticker', 'cron.b User:ticker'])
-  expect(await succeeds('schedule list cron.a --owner User:tocker')).toMatch(
-    /OWNER\nof-tocker .* User:tocker\n$/,
-  )
-  for (const words of [
-    '',
-    'cron.a',
-    'cron.a x --owner ticker',
-    '--owner ticker --include-single',
-    'cron.a x --include-single',
-    'retry.g.jobs.cron.a --owner ticker --include-single',
-  ])
-    expect((await cli(`schedule cancel ${words}`.trim())).code).toBe(2)
-  await using single = new Producer(await newUser('single'))
-  await succeeds('acl add single --producer --schedule --topic cron.a')
-  await single.schedule('cron.a', { value: 'x' }, { delayMs: 3_600_000, id: 'later' })
-  expect([await list('--owner single'), await list('--owner single --recurring')]).toEqual([
-    ['cron.a User:single'],
-    [],
-  ])
-  await succeeds('topic create millrace-schedule.retry.g.jobs.cron.a')
-  await succeeds('acl add wide --operation write --topic *')
-  expect((await cli('acl delete wide --execute')).stderr).not.toContain('cancel retry.')
-  await succeeds('topic delete millrace-schedule.retry.g.jobs.cron.a --yes --force')
-  const remedy = /millrace (schedule cancel cron.a .*--include-single)/.exec(
-    (await cli('acl delete single --execute')).stderr,
-  )![1]!
-  expect(await succeeds(remedy)).toBe('cancelled later for cron.a, of User:single\n')
-  const revoked = await cli('acl delete tucker --execute')
-  expect(revoked.stderr).toContain('millrace schedule cancel --owner User:tucker')
+    for (const words of [
+      '',
+      'cron.a',
+      'cron.a x --owner ticker',
+      '--owner ticker --include-single',
+      'cron.a x --include-single',
+      'retry.g.jobs.cron.a --owner ticker --include-single',
+    ])
+      expect((await cli(`schedule cancel ${words}`.trim())).code).toBe(2)
+    await using single = new Producer(await newUser('single'))
+    await succeeds('acl add single --producer --schedule --topic cron.a')
+    await single.schedule('cron.a', { value: 'x' }, { delayMs: 3_600_000, id: 'later' })
+    expect([await list('--owner single'), await list('--owner single --recurring')]).toEqual([
+      ['cron.a User:single'],
+      [],
+    ])
+    await succeeds('topic create millrace-schedule.retry.g.jobs.cron.a')
+    await succeeds('acl add wide --operation write --topic *')
+    expect((await cli('acl delete wide --execute')).stderr).not.toContain('cancel retry.')
+    await succeeds('topic delete millrace-schedule.retry.g.jobs.cron.a --yes --force')
+    const remedy = /millrace (schedule cancel cron.a .*--include-single)/.exec(
+      (await cli('acl delete single --execute')).stderr,
+    )![1]!
+    expect(await succeeds(remedy)).toBe('cancelled later for cron.a, of User:single\n')
+    const revoked = await cli('acl delete tucker --execute')
+    expect(revoked.stderr).toContain('millrace schedule cancel --owner User:tucker')
 
-  const { code, stdout, stderr } = await cli('user delete ticker')
-  expect([code, stdout]).toEqual([0, 'deleted user ticker\n'])
-  expect(stderr).toMatch(
-    /cron.a +of-ticker\n +cron.b +of-ticker\n.*\n.*millrace schedule cancel --owner User:ticker/,
-  )
-  expect(await succeeds('schedule cancel cron.b --owner ticker')).toBe(
-    'cancelled of-ticker for cron.b, of User:ticker\n',
-  )
-  await succeeds('schedule cancel --owner ticker')
-  const deletion = JSON.parse(await succeeds('user delete tocker --cancel-schedules --output json'))
-  expect(deletion).toMatchObject({
-    deleted: ['tocker'],
-    cancelledSchedules: [{ topic: 'cron.a' }, { topic: 'cron.b' }],
-  })
-  expect(await list('')).toEqual(['cron.a User:tucker', 'cron.b User:tucker'])
-  expect(JSON.parse(await succeeds('user delete tucker --output json')).schedules).toHaveLength(2)
-  for (const name of ['ticker', 'tocker']) await succeeds(`acl delete ${name} --execute`)
-  await succeeds('topic delete cron.a cron.b millrace-schedule.cron.a millrace-schedule.cron.b --yes')
-})
+    const { code, stdout, stderr } = await cli('user delete ticker')
+    expect([code, stdout]).toEqual([0, 'deleted user ticker\n'])
+    expect(stderr).toMatch(
+      /cron.a +of-ticker\n +cron.b +of-ticker\n.*\n.*millrace schedule cancel --owner User:ticker/,
+    )
+    expect(await succeeds('schedule cancel cron.b --owner ticker')).toBe(
+      'cancelled of-ticker for cron.b, of User:ticker\n',
+    )
+    await succeeds('schedule cancel --owner ticker')
+    const deletion = JSON.parse(await succeeds('user delete tocker --cancel-schedules --output json'))
+    expect(deletion).toMatchObject({
+      deleted: ['tocker'],
+      cancelledSchedules: [{ topic: 'cron.a' }, { topic: 'cron.b' }],
+    })
+    expect(await list('')).toEqual(['cron.a User:tucker', 'cron.b User:tucker'])
+    expect(JSON.parse(await succeeds('user delete tucker --output json')).schedules).toHaveLength(2)
+    for (const name of ['ticker', 'tocker']) await succeeds(`acl delete ${name} --execute`)
+    await succeeds('topic delete cron.a cron.b millrace-schedule.cron.a millrace-schedule.cron.b --yes')
+  },
+)
 
 test('user delete handles the schedules of users that are gone, even if it fails for a name', async () => {
   await succeeds('topic create cron.c')

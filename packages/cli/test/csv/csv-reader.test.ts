@@ -1,5 +1,6 @@
 import { gzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { CsvReader } from '../../src/csv/csv-reader.ts'
 import { NO_ENCODERS } from '../../src/records/record-encoding.ts'
 import { readTextBlocks } from '../../src/records/text-blocks.ts'
@@ -229,7 +230,7 @@ describe('a quote', () => {
 describe('a row with too many cells', () => {
   const rowsOf = (count: number): string => `1,${'x'.repeat(1000)}\n`.repeat(count)
 
-  test.each<[string, (row: string) => string, number]>([
+  sampledTests(1, [
     ['the header', (row) => `${row}\n1,2\n`, 1],
     ['the header below a title', (row) => `Sales\n${row}\n`, 2],
     ['the first row', (row) => `a,b\n${row}\n`, 2],

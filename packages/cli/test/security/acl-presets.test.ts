@@ -1,3 +1,4 @@
+// @module-tag volume
 /** The presets of two users with similar names, judged by the authorizer on the names that their programs use. */
 import { type Acl, encodeAcl } from '@millrace/client'
 import { AclIndex, decideAccess } from '@millrace/protocol'

@@ -1,3 +1,4 @@
+// @module-tag volume
 import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'

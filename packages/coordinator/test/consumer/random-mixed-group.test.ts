@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Classic members of a mixed group change their topics and are removed at random moments. They have the habits of real clients:
  * like Java's, they ignore an assignment with a topic that they don't subscribe to, and like franz-go's, they keep their

@@ -2,6 +2,7 @@ import { ZERO_UUID } from '@millrace/base'
 import { readFailure } from '@millrace/consumer-client'
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, test } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { batchOf, numbers } from '../../../reader/test/reader-rig.ts'
 import { FAILURE, LetterRig } from './letter-rig.ts'
 
@@ -41,15 +42,18 @@ describe('what a redrive sends', () => {
     expect(rig.cluster.topics.has('retry.billing.0')).toBe(false)
   })
 
-  test('each partition keeps its order over many rounds, and no request is made for a single letter', async () => {
-    const rig = await LetterRig.start(2)
-    rig.add(numbers(0, 5000))
-    rig.add(numbers(5000, 7500), { partition: 1 })
-    expect(await rig.redrive()).toEqual({ sent: 7500 })
-    expect(rig.values('retry.billing.0', 0)).toEqual(numbers(0, 5000))
-    expect(rig.values('retry.billing.0', 1)).toEqual(numbers(5000, 7500))
-    expect(rig.cluster.requests('Produce').length).toBeLessThan(100)
-  })
+  volumeTest(
+    'each partition keeps its order over many rounds, and no request is made for a single letter',
+    async () => {
+      const rig = await LetterRig.start(2)
+      rig.add(numbers(0, 5000))
+      rig.add(numbers(5000, 7500), { partition: 1 })
+      expect(await rig.redrive()).toEqual({ sent: 7500 })
+      expect(rig.values('retry.billing.0', 0)).toEqual(numbers(0, 5000))
+      expect(rig.values('retry.billing.0', 1)).toEqual(numbers(5000, 7500))
+      expect(rig.cluster.requests('Produce').length).toBeLessThan(100)
+    },
+  )
 
   test('a letter that fits only when compressed is not overtaken', async () => {
     const rig = await LetterRig.start()
@@ -192,7 +196,7 @@ describe('what a redrive remembers', () => {
 })
 
 describe('a redrive that is cut short', () => {
-  test('letters whose copies were never acknowledged are sent by the next one', async () => {
+  volumeTest('letters whose copies were never acknowledged are sent by the next one', async () => {
     const rig = await LetterRig.start()
     rig.add(numbers(0, 9000))
     rig.refuse('retry.billing.0', 'ignore', () => rig.values().length >= 3000)
@@ -216,22 +220,25 @@ describe('a redrive that is cut short', () => {
     expect([rig.values('orders'), rig.values('trips')]).toEqual([['a', 'b'], ['trip']])
   })
 
-  test.each(['abort', 'close', 'throw'])('after %s, the next one doubles and skips nothing', async (how) => {
-    const rig = await LetterRig.start()
-    rig.add(numbers(0, 3000))
-    const stop = new AbortController()
-    const filter = ({ offset }: { offset: number }): boolean => {
-      if (offset !== 2500) return true
-      if (how === 'throw') throw new Error('stopped')
-      if (how === 'abort') stop.abort(new Error('stopped'))
-      else void rig.consumer.close()
-      return true
-    }
-    await expect(rig.redrive({ filter, signal: stop.signal })).rejects.toThrow(/stopped|closed/)
-    expect(rig.values().length).toBeLessThan(3000)
-    await rig.until(rig.newConsumer().redrive())
-    expect(rig.values()).toEqual(numbers(0, 3000))
-  })
+  sampledTests(1, ['abort', 'close', 'throw'])(
+    'after %s, the next one doubles and skips nothing',
+    async (how) => {
+      const rig = await LetterRig.start()
+      rig.add(numbers(0, 3000))
+      const stop = new AbortController()
+      const filter = ({ offset }: { offset: number }): boolean => {
+        if (offset !== 2500) return true
+        if (how === 'throw') throw new Error('stopped')
+        if (how === 'abort') stop.abort(new Error('stopped'))
+        else void rig.consumer.close()
+        return true
+      }
+      await expect(rig.redrive({ filter, signal: stop.signal })).rejects.toThrow(/stopped|closed/)
+      expect(rig.values().length).toBeLessThan(3000)
+      await rig.until(rig.newConsumer().redrive())
+      expect(rig.values()).toEqual(numbers(0, 3000))
+    },
+  )
 
   test('a client that may not write notes sends nothing', async () => {
     const rig = await LetterRig.start()

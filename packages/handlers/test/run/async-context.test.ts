@@ -1,8 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders } from './run-rig.ts'
 
-it.each(['run', 'runBatches', 'transform'])(
+sampledTests(1, ['run', 'runBatches', 'transform'])(
   'each handler of %s starts in the context of that call',
   (method) =>
     inSimulation(async ({ sim, consumer, send }) => {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledSuites, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
 const never = () => new Promise(() => {})
@@ -11,7 +12,7 @@ const offsetsOf = (input) => [input].flat().map(({ offset }) => offset)
 describe('an attempt that ignores its timeout', () => {
   const options = { timeoutMs: 100, retry: { attempts: 3 }, onFailure: 'dead-letter' }
 
-  it.each(METHODS)('is left behind by %s, and only its message becomes a dead letter', (method) =>
+  sampledTests(1, METHODS)('is left behind by %s, and only its message becomes a dead letter', (method) =>
     inSimulation(async ({ sim, consumer, send, letters, warnings, committed }) => {
       await send(4, { keys: 2 })
       const run = consumer()[method](orders, (input) => offsetsOf(input).includes(1) && never(), options)
@@ -26,7 +27,7 @@ describe('an attempt that ignores its timeout', () => {
     }),
   )
 
-  it.each(['run', 'transform'])('keeps its count through clean restarts of %s', (method) =>
+  sampledTests(1, ['run', 'transform'])('keeps its count through clean restarts of %s', (method) =>
     inSimulation(async ({ sim, consumer, send, letters }) => {
       await send(1)
       const numbers = []
@@ -41,7 +42,7 @@ describe('an attempt that ignores its timeout', () => {
     }),
   )
 
-  it('keeps its place at the bound, until another one ends', () =>
+  volumeTest('keeps its place at the bound, until another one ends', () =>
     inSimulation(async ({ sim, consumer, send, warnings }) => {
       await send(1200)
       const gate = Promise.withResolvers()
@@ -59,7 +60,8 @@ describe('an attempt that ignores its timeout', () => {
       gate.resolve()
       await sim.waitFor(() => run.status().handled === 200)
       expect(run.status()).toMatchObject({ leftBehind: 0, skipped: 1000 })
-    }))
+    }),
+  )
 })
 
 describe('a clean restart', () => {
@@ -75,7 +77,7 @@ describe('a clean restart', () => {
     await run.close()
   }
 
-  it.each(['run', 'runBatches'])('of %s repeats nothing behind a failing key', (method) =>
+  sampledTests(1, ['run', 'runBatches'])('of %s repeats nothing behind a failing key', (method) =>
     inSimulation(async (rig) => {
       const handled = []
       await rig.send(1)
@@ -94,7 +96,7 @@ describe('a clean restart', () => {
     }),
   )
 
-  it('does not wait for the queue of a busy key, and repeats nothing', () =>
+  volumeTest('does not wait for the queue of a busy key, and repeats nothing', () =>
     inSimulation(async ({ sim, consumer, producer }) => {
       const records = range(1000).map((i) => ({ key: i % 2 === 0 ? 'busy' : `k${i}`, value: '' }))
       await producer.sendMany(orders, records)
@@ -108,7 +110,8 @@ describe('a clean restart', () => {
       consumer().run(orders, handler, BY_KEY)
       await sim.sleep(70_000)
       expect(sorted(handled)).toEqual(range(1000))
-    }))
+    }),
+  )
 
   it('runs everything again after somebody has moved the offset, even with its metadata', () =>
     inSimulation(async (rig) => {
@@ -124,7 +127,7 @@ describe('a clean restart', () => {
       expect(sorted(handled)).toEqual(range(9, 1))
     }))
 
-  it("commits without the note if the broker's limit on metadata is too low, and says so", () =>
+  volumeTest("commits without the note if the broker's limit on metadata is too low, and says so", () =>
     inSimulation(
       async (rig) => {
         await rig.send(2000, { keys: 2 })
@@ -134,7 +137,8 @@ describe('a clean restart', () => {
         await rig.sim.waitFor(() => run.status().handled === 2000)
       },
       { config: { 'offsets.topic.num.partitions': 1, 'offset.metadata.max.bytes': 100 } },
-    ))
+    ),
+  )
 })
 
 it('a run says in its commit at which message it has stopped, until another gets past it', () =>
@@ -182,7 +186,7 @@ it('a message that fits its topic only with zstd becomes a dead letter', () =>
     expect((await letters()).map((letter) => String(letter.value) === value)).toEqual([true])
   }))
 
-describe.each(['run', 'transform'])('a %s finds fatal messages behind a failing one', (kind) => {
+sampledSuites(1, ['run', 'transform'])('a %s finds fatal messages behind a failing one', (kind) => {
   /** Offset 0 always fails. @returns the run that has handled all healthy messages */
   async function survivor({ sim, admin, consumer, send, committed }, killers, options) {
     await send(10)
@@ -206,13 +210,15 @@ describe.each(['run', 'transform'])('a %s finds fatal messages behind a failing 
     throw new Error('the crashes do not end')
   }
 
-  it.each([[[1]], [[1, 2, 7]]])('while a breaker waits for another message to succeed: %j', (killers) =>
-    inSimulation(async (rig) => {
-      await survivor(rig, killers, { breaker: { outageMaxMs: 7_200_000 } })
-      await rig.sim.sleep(20_000)
-      const offsets = (await rig.letters()).map(({ failure }) => failure.origin.offset)
-      expect(sorted(offsets)).toEqual([0, ...killers])
-    }),
+  sampledTests(1, [[[1]], [[1, 2, 7]]])(
+    'while a breaker waits for another message to succeed: %j',
+    (killers) =>
+      inSimulation(async (rig) => {
+        await survivor(rig, killers, { breaker: { outageMaxMs: 7_200_000 } })
+        await rig.sim.sleep(20_000)
+        const offsets = (await rig.letters()).map(({ failure }) => failure.origin.offset)
+        expect(sorted(offsets)).toEqual([0, ...killers])
+      }),
   )
 
   it('while it is retried for ever', () =>

@@ -1,6 +1,6 @@
 import { Admin, BrokerError } from '@millrace/client'
-import { describe, expect, it, vi } from 'vitest'
-import { sample } from '../../../../test/rig/volume.ts'
+import { expect, it, vi } from 'vitest'
+import { sampledSuites, volumeTest } from '../../../../test/rig/volume.ts'
 import { AssignerProtocol, Kafka } from '../../../kafkajs/src/index.ts'
 import { ErrorCode } from '../../../protocol/src/index.ts'
 import { inSimulation, sorted } from './run-rig.ts'
@@ -14,7 +14,7 @@ function copyHeaders(more = {}) {
   return Object.fromEntries(fields.map(([name, value]) => [`__dlq.errors.${name}`, value]))
 }
 
-describe.each(sample(['run', 'runBatches', 'transform'], 1))('%s', (method) => {
+sampledSuites(1, ['run', 'runBatches', 'transform'])('%s', (method) => {
   const valuesTo = (seen) => (given) => void seen.push(...[given].flat().map(({ value }) => String(value)))
 
   it('takes over the retry topic of a canary with another delay, and no topic of a group whose name begins with its own', () =>
@@ -43,27 +43,30 @@ describe.each(sample(['run', 'runBatches', 'transform'], 1))('%s', (method) => {
       await Promise.race([old.done, sim.waitFor(() => old.status().handled === 1, { timeoutMs: 200_000 })])
     }))
 
-  it('passes on the retry of an unknown topic until a member reads that topic, and handles those behind it', () =>
-    inSimulation(async ({ sim, consumer, producer, send, letters, warnings }) => {
-      await sim.createTopic('refunds')
-      await producer.send('refunds', { value: 'refund' })
-      const canary = consumer()[method](['orders', 'refunds'], fail, delayed(10_000))
-      await sim.waitFor(() => canary.status().delayed === 1)
-      await send(1)
-      await sim.waitFor(() => canary.status().delayed === 2)
-      await canary.close()
-      const seen = []
-      const old = consumer()[method]('orders', valuesTo(seen), delayed(5000))
-      await sim.sleep(100_000)
-      expect(seen).toEqual(['0'])
-      expect(old.status()).toMatchObject({ failed: 0, deadLettered: 0 })
-      expect(warnings).toContainEqual(expect.stringMatching(/topic refunds.*passed on/))
-      await old.close()
-      const next = consumer()[method](['orders', 'refunds'], fail, delayed(10_000))
-      await sim.waitFor(() => next.status().deadLettered === 1)
-      const origin = { topic: 'refunds', partition: 0, offset: 0 }
-      expect(await letters()).toMatchObject([{ headers: [], failure: { origin, deliveryCount: 2 } }])
-    }))
+  volumeTest(
+    'passes on the retry of an unknown topic until a member reads that topic, and handles those behind it',
+    () =>
+      inSimulation(async ({ sim, consumer, producer, send, letters, warnings }) => {
+        await sim.createTopic('refunds')
+        await producer.send('refunds', { value: 'refund' })
+        const canary = consumer()[method](['orders', 'refunds'], fail, delayed(10_000))
+        await sim.waitFor(() => canary.status().delayed === 1)
+        await send(1)
+        await sim.waitFor(() => canary.status().delayed === 2)
+        await canary.close()
+        const seen = []
+        const old = consumer()[method]('orders', valuesTo(seen), delayed(5000))
+        await sim.sleep(100_000)
+        expect(seen).toEqual(['0'])
+        expect(old.status()).toMatchObject({ failed: 0, deadLettered: 0 })
+        expect(warnings).toContainEqual(expect.stringMatching(/topic refunds.*passed on/))
+        await old.close()
+        const next = consumer()[method](['orders', 'refunds'], fail, delayed(10_000))
+        await sim.waitFor(() => next.status().deadLettered === 1)
+        const origin = { topic: 'refunds', partition: 0, offset: 0 }
+        expect(await letters()).toMatchObject([{ headers: [], failure: { origin, deliveryCount: 2 } }])
+      }),
+  )
 })
 
 it("a plain run gives another service's retry topic back, and warns if nobody reads it", () =>
@@ -79,31 +82,36 @@ it("a plain run gives another service's retry topic back, and warns if nobody re
     )
   }))
 
-it('a passed-on retry visits each partition, and so reaches the only member that reads its topic', () =>
-  inSimulation(
-    async ({ sim, consumer, producer }) => {
-      await sim.createTopic('refunds')
-      const seen = []
-      // This assignor gives each member one partition of each topic.
-      const member = () => consumer({ assignors: ['range'] })
-      const canary = member().run(
-        ['orders', 'refunds'],
-        ({ value }) => seen.push(String(value)),
-        delayed(5000),
-      )
-      const olds = [1, 2].map(() => member().run('orders', fail, delayed(5000)))
-      await sim.waitFor(() => [canary, ...olds].every((run) => topicsOf(run).includes('retry.billing.5000')))
-      for (const partition of [0, 1, 2])
-        await producer.send('retry.billing.5000', {
-          value: `${partition}`,
-          partition,
-          headers: copyHeaders(),
-        })
-      await sim.sleep(80_000)
-      expect(sorted(seen.map(Number))).toEqual([0, 1, 2])
-    },
-    { partitions: 3 },
-  ))
+volumeTest(
+  'a passed-on retry visits each partition, and so reaches the only member that reads its topic',
+  () =>
+    inSimulation(
+      async ({ sim, consumer, producer }) => {
+        await sim.createTopic('refunds')
+        const seen = []
+        // This assignor gives each member one partition of each topic.
+        const member = () => consumer({ assignors: ['range'] })
+        const canary = member().run(
+          ['orders', 'refunds'],
+          ({ value }) => seen.push(String(value)),
+          delayed(5000),
+        )
+        const olds = [1, 2].map(() => member().run('orders', fail, delayed(5000)))
+        await sim.waitFor(() =>
+          [canary, ...olds].every((run) => topicsOf(run).includes('retry.billing.5000')),
+        )
+        for (const partition of [0, 1, 2])
+          await producer.send('retry.billing.5000', {
+            value: `${partition}`,
+            partition,
+            headers: copyHeaders(),
+          })
+        await sim.sleep(80_000)
+        expect(sorted(seen.map(Number))).toEqual([0, 1, 2])
+      },
+      { partitions: 3 },
+    ),
+)
 
 it('a retry that no member has taken for a day becomes a dead letter', () =>
   inSimulation(async ({ sim, consumer, producer, letters }) => {
@@ -132,7 +140,7 @@ it('a first start waits while the broker is fenced', () =>
     { controllers: 1 },
   ))
 
-it('the first copy waits for the end of a long outage', () =>
+volumeTest('the first copy waits for the end of a long outage', () =>
   inSimulation(async ({ sim, consumer, send }) => {
     await send(1)
     const cut = Promise.withResolvers()
@@ -144,7 +152,8 @@ it('the first copy waits for the end of a long outage', () =>
     await sim.sleep(200_000)
     await sim.heal(1)
     await Promise.race([run.done, sim.waitFor(() => run.status().delayed > 0)])
-  }))
+  }),
+)
 
 it("warns if the group's leader assigns only its own topics, as kafkajs does", () =>
   inSimulation(async ({ sim, consumer, warnings }) => {
@@ -177,18 +186,21 @@ it("warns if the group's leader assigns only its own topics, as kafkajs does", (
     await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
   }))
 
-it('a plain run of the consumer protocol adopts a retry topic, and gives it back when the group reads a hidden topic', () =>
-  inSimulation(async ({ sim, consumer, warnings }) => {
-    await sim.createTopic('retry.billing.5000')
-    const run = consumer({ groupProtocol: 'consumer', sessionTimeoutMs: undefined }).run(
-      'orders',
-      () => undefined,
-    )
-    await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
-    const refusal = new BrokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'describe group billing')
-    using stack = new DisposableStack()
-    stack.use(vi.spyOn(Admin.prototype, 'describeGroups').mockRejectedValue(refusal))
-    await sim.sleep(60_000)
-    expect(topicsOf(run)).toEqual(['orders'])
-    expect(warnings).toContainEqual(expect.stringMatching(/reads a topic that is hidden/))
-  }))
+volumeTest(
+  'a plain run of the consumer protocol adopts a retry topic, and gives it back when the group reads a hidden topic',
+  () =>
+    inSimulation(async ({ sim, consumer, warnings }) => {
+      await sim.createTopic('retry.billing.5000')
+      const run = consumer({ groupProtocol: 'consumer', sessionTimeoutMs: undefined }).run(
+        'orders',
+        () => undefined,
+      )
+      await sim.waitFor(() => topicsOf(run).includes('retry.billing.5000'))
+      const refusal = new BrokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'describe group billing')
+      using stack = new DisposableStack()
+      stack.use(vi.spyOn(Admin.prototype, 'describeGroups').mockRejectedValue(refusal))
+      await sim.sleep(60_000)
+      expect(topicsOf(run)).toEqual(['orders'])
+      expect(warnings).toContainEqual(expect.stringMatching(/reads a topic that is hidden/))
+    }),
+)

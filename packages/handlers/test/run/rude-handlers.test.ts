@@ -1,5 +1,6 @@
 import { bytes, json, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders } from './run-rig.ts'
 
 const ONCE = { retry: { attempts: 1 }, onFailure: 'dead-letter' }
@@ -29,7 +30,7 @@ describe('the search for a message that kills the process', () => {
       expect(await rig.letters()).toHaveLength(1)
     }))
 
-  it('shows in the status, and ends after a while if the kills came from outside', () =>
+  volumeTest('shows in the status, and ends after a while if the kills came from outside', () =>
     inSimulation(async (rig) => {
       await rig.send(2000)
       const done = new Set()
@@ -43,7 +44,8 @@ describe('the search for a message that kills the process', () => {
       await rig.sim.waitFor(() => seen.run.status().isSearching)
       await rig.sim.waitFor(() => done.size === 2000, { timeoutMs: 60_000 })
       expect(seen.run.status().isSearching).toBe(false)
-    }))
+    }),
+  )
 })
 
 describe('an attempt that outlasts maxPollIntervalMs', () => {
@@ -57,7 +59,7 @@ describe('an attempt that outlasts maxPollIntervalMs', () => {
       expect((await letters())[0].failure.message).toMatch(/maxPollIntervalMs/)
     }))
 
-  it('is not repeated if it succeeds late', () =>
+  volumeTest('is not repeated if it succeeds late', () =>
     inSimulation(async ({ sim, consumer, send, committed, warnings }) => {
       await send(2)
       const calls = []
@@ -66,7 +68,8 @@ describe('an attempt that outlasts maxPollIntervalMs', () => {
       expect(calls).toEqual([0, 1])
       expect((await committed()).offset).toBe(2)
       expect(warnings).toContainEqual(expect.stringMatching(/offset 0 of orders-0.*maxPollIntervalMs/))
-    }))
+    }),
+  )
 
   it('goes to onFailure in the end if it always fails late', () =>
     inSimulation(async ({ sim, consumer, send }) => {
@@ -116,7 +119,7 @@ it("a retried message waits for its topic's run, if that starts a little later",
     expect([handled, refunds.status().deadLettered]).toEqual([['0'], 0])
   }))
 
-it.each([
+sampledTests(1, [
   ['JSON', json(), (value) => value.cents++],
   ['bytes', bytes(), (value) => value.fill(0)],
 ])('a handler that changes its %s changes neither the next attempt nor the dead letter', (_, serde, change) =>
@@ -151,16 +154,19 @@ it('a dead letter shows a thrown object, and the errors in an AggregateError', (
     ])
   }))
 
-it('the status says for how long a message has been failing, and an order of undefined is reported', () =>
-  inSimulation(async ({ sim, consumer, send, warnings }) => {
-    await send(1)
-    const options = { retry: { attempts: Infinity }, order: ({ value }) => value.account }
-    const run = consumer().run(orders, () => Promise.reject(new Error('no')), options)
-    expect(run.status().failingMs).toBe(0)
-    await sim.sleep(100_000)
-    expect(run.status().failingMs).toBeGreaterThan(95_000)
-    expect(warnings).toContainEqual(expect.stringMatching(/order has returned undefined/))
-  }))
+volumeTest(
+  'the status says for how long a message has been failing, and an order of undefined is reported',
+  () =>
+    inSimulation(async ({ sim, consumer, send, warnings }) => {
+      await send(1)
+      const options = { retry: { attempts: Infinity }, order: ({ value }) => value.account }
+      const run = consumer().run(orders, () => Promise.reject(new Error('no')), options)
+      expect(run.status().failingMs).toBe(0)
+      await sim.sleep(100_000)
+      expect(run.status().failingMs).toBeGreaterThan(95_000)
+      expect(warnings).toContainEqual(expect.stringMatching(/order has returned undefined/))
+    }),
+)
 
 it('a message that is skipped for its crashes gets a warning of its own', () =>
   inSimulation(async ({ sim, consumer, send, warnings }) => {

@@ -1,5 +1,6 @@
 /** The rate limit, `retry.afterMs` and the breaker, against a real broker in virtual time. */
 import { describe, expect, it } from 'vitest'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { resolveThrottle } from '../../src/run/throttle-settings.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
@@ -37,7 +38,7 @@ function database(bad = []) {
 
 const numbersOf = (letters) => sorted(letters.map(({ value }) => Number(value)))
 
-describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
+sampledSuites(1, ['run', 'runBatches', 'transform'])('%s', (method) => {
   it('starts no more messages than its rate limit allows, and shows the limit while it holds', () =>
     simulated(async ({ sim, consumer, send, committed }) => {
       await send(50)
@@ -60,7 +61,7 @@ describe.each(['run', 'runBatches', 'transform'])('%s', (method) => {
       expect((await committed()).metadata).not.toContain('brake')
     }))
 
-  it.each([
+  sampledTests(1, [
     ['one partition in order', {}],
     ['many keys', { order: 'key', concurrency: 16 }],
   ])('gives up no message in an outage, with %s', (_, options) =>
@@ -152,7 +153,7 @@ describe('the breaker', () => {
       expect(await letters()).toEqual([])
     }))
 
-  it.each([NO_CHECK, { check: () => false }])('warns every minute while it is open: %j', (breaker) =>
+  sampledTests(1, [NO_CHECK, { check: () => false }])('warns every minute while it is open: %j', (breaker) =>
     simulated(async ({ sim, consumer, send, warnings }) => {
       await send(1)
       start(consumer(QUIET), 'run', database([0]).save, { breaker })
@@ -163,7 +164,7 @@ describe('the breaker', () => {
     }),
   )
 
-  it.each([
+  sampledTests(1, [
     [{ check() {} }, 5000],
     [{ outageMaxMs: 30_000 }, 60_000],
   ])('with %j, gets past a bad message within %i ms, although its key fills the memory', (breaker, limitMs) =>
@@ -274,7 +275,7 @@ describe('retry.afterMs', () => {
       expect(run.status().skipped).toBe(1)
     }))
 
-  it.each([
+  sampledTests(2, [
     [() => Infinity, { handled: 1 }, null],
     [() => -5, { handled: 1 }, null],
     [() => undefined, { skipped: 1 }, null],
@@ -299,7 +300,7 @@ describe('retry.afterMs', () => {
   )
 })
 
-it.each([
+sampledTests(1, [
   ['breaker', { breaker: NO_CHECK }],
   ['retry-after', { retry: { afterMs: () => 600_000 } }],
   ['rate-limit', { rateLimit: { max: 3, perMs: 600_000 } }],
@@ -352,7 +353,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   [30, 4],
   [1000, 64],
 ])(

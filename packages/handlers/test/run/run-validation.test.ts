@@ -1,6 +1,7 @@
 /** Runs of topics with an asynchronous schema. It turns 7 into `#7`, and refuses 13. */
 import { json, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { numberSchema } from '../../../client/test/serde/number-schema.ts'
 import { inSimulation, range } from './run-rig.ts'
 
@@ -13,7 +14,7 @@ function validatedOrders(sim) {
 
 const accepted = range(20).flatMap((value) => (value === 13 ? [] : `#${value}`))
 
-it.each(['run', 'runBatches'])(
+sampledTests(1, ['run', 'runBatches'])(
   '%s gets validated values in order, and a refused one is not retried',
   (method) =>
     inSimulation(async ({ sim, consumer, send, letters, committed }) => {

@@ -1,7 +1,7 @@
 import { HandlerError, json, onClientEvent, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
-import { runs, volumeTest } from '../../../../test/rig/volume.ts'
+import { runs, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from './run-rig.ts'
 
 describe('order and concurrency', () => {
@@ -110,62 +110,66 @@ describe('failures', () => {
       expect(calls[4].atMs - calls[3].atMs).toBeGreaterThanOrEqual(1600)
     }))
 
-  it("waits long in a retry topic, gives the handler the original message, and keeps a dead letter's bytes", () =>
-    inSimulation(
-      async ({ sim, consumer, producer, letters, committed }) => {
-        const headers = [['trace', Buffer.from([0, 255])]]
-        await producer.send(orders, { key: 'a', value: 'bad', headers, timestamp: Date.now() - 5000 })
-        const calls = []
-        const handler = (message, { number, origin }) => {
-          calls.push({ message: message.toJSON(), number, origin, atMs: Date.now() })
-          throw new RangeError('no such card')
-        }
-        const events = []
-        const stop = onClientEvent(
-          '*',
-          (event) => /handler|dead/.test(event.name) && events.push(event.next ?? event.name),
-        )
-        const longMs = runs(3_600_000, 420_000)
-        const retry = { attempts: 2, delaysMs: [60_000, longMs] }
-        const slow = { heartbeatIntervalMs: 100_000, sessionTimeoutMs: 400_000, maxWaitMs: 20_000 }
-        const run = consumer(slow).run(orders, handler, {
-          retry,
-          onFailure: 'dead-letter',
-          from: 'beginning',
-        })
-        await sim.sleep(longMs + 100_000).finally(stop)
-        expect(calls.map(({ number }) => number)).toEqual([1, 2, 3, 4])
-        expect(calls[2].atMs - calls[1].atMs).toBeCloseTo(60_000, -3)
-        expect(calls[3].atMs - calls[2].atMs).toBeCloseTo(longMs, -3)
-        for (const call of calls)
-          expect(call).toMatchObject({ message: calls[0].message, origin: calls[0].origin })
-        expect(events).toEqual(['retry', 'delay', 'delay', 'dead-letter', 'dead-letter'])
-        expect(await letters()).toMatchObject([
-          {
-            key: Buffer.from('a'),
-            value: Buffer.from('bad'),
-            headers: [{ key: 'trace', value: Buffer.from([0, 255]) }],
-            failure: {
-              origin: { topic: 'orders', offset: 0 },
-              deliveryCount: 4,
-              exception: 'RangeError',
-              message: 'no such card',
+  it(
+    "waits long in a retry topic, gives the handler the original message, and keeps a dead letter's bytes",
+    { tags: 'volume' },
+    () =>
+      inSimulation(
+        async ({ sim, consumer, producer, letters, committed }) => {
+          const headers = [['trace', Buffer.from([0, 255])]]
+          await producer.send(orders, { key: 'a', value: 'bad', headers, timestamp: Date.now() - 5000 })
+          const calls = []
+          const handler = (message, { number, origin }) => {
+            calls.push({ message: message.toJSON(), number, origin, atMs: Date.now() })
+            throw new RangeError('no such card')
+          }
+          const events = []
+          const stop = onClientEvent(
+            '*',
+            (event) => /handler|dead/.test(event.name) && events.push(event.next ?? event.name),
+          )
+          const longMs = runs(3_600_000, 420_000)
+          const retry = { attempts: 2, delaysMs: [60_000, longMs] }
+          const slow = { heartbeatIntervalMs: 100_000, sessionTimeoutMs: 400_000, maxWaitMs: 20_000 }
+          const run = consumer(slow).run(orders, handler, {
+            retry,
+            onFailure: 'dead-letter',
+            from: 'beginning',
+          })
+          await sim.sleep(longMs + 100_000).finally(stop)
+          expect(calls.map(({ number }) => number)).toEqual([1, 2, 3, 4])
+          expect(calls[2].atMs - calls[1].atMs).toBeCloseTo(60_000, -3)
+          expect(calls[3].atMs - calls[2].atMs).toBeCloseTo(longMs, -3)
+          for (const call of calls)
+            expect(call).toMatchObject({ message: calls[0].message, origin: calls[0].origin })
+          expect(events).toEqual(['retry', 'delay', 'delay', 'dead-letter', 'dead-letter'])
+          expect(await letters()).toMatchObject([
+            {
+              key: Buffer.from('a'),
+              value: Buffer.from('bad'),
+              headers: [{ key: 'trace', value: Buffer.from([0, 255]) }],
+              failure: {
+                origin: { topic: 'orders', offset: 0 },
+                deliveryCount: 4,
+                exception: 'RangeError',
+                message: 'no such card',
+              },
             },
-          },
-        ])
-        expect(run.status()).toMatchObject({ failed: 4, delayed: 2, deadLettered: 1, waiting: 0 })
-        expect((await committed(`retry.billing.${longMs}`)).offset).toBe(1)
-      },
-      // An idle hour is mostly heartbeats.
-      {
-        timeLimitMs: 4_000_000,
-        config: {
-          'offsets.topic.num.partitions': 1,
-          'broker.heartbeat.interval.ms': 20_000,
-          'broker.session.timeout.ms': 80_000,
+          ])
+          expect(run.status()).toMatchObject({ failed: 4, delayed: 2, deadLettered: 1, waiting: 0 })
+          expect((await committed(`retry.billing.${longMs}`)).offset).toBe(1)
         },
-      },
-    ))
+        // An idle hour is mostly heartbeats.
+        {
+          timeLimitMs: 4_000_000,
+          config: {
+            'offsets.topic.num.partitions': 1,
+            'broker.heartbeat.interval.ms': 20_000,
+            'broker.session.timeout.ms': 80_000,
+          },
+        },
+      ),
+  )
 
   it('a value that cannot be decoded, and an error that `when` refuses, are not retried', () =>
     inSimulation(async ({ sim, consumer, producer, letters }) => {
@@ -399,7 +403,7 @@ describe('handovers', () => {
 })
 
 describe('a message that kills the process', () => {
-  it.each(['run', 'runBatches'])('%s finds it, puts it aside, and blames no other', (method) =>
+  sampledTests(1, ['run', 'runBatches'])('%s finds it, puts it aside, and blames no other', (method) =>
     inSimulation(
       async ({ sim, consumer, send, letters }) => {
         await send(300, { keys: 20 })
@@ -430,7 +434,7 @@ describe('a message that kills the process', () => {
     ),
   )
 
-  it('is found right behind the messages that an earlier owner has chosen to run alone', () =>
+  volumeTest('is found right behind the messages that an earlier owner has chosen to run alone', () =>
     inSimulation(async ({ sim, consumer, send, letters }) => {
       await send(1)
       const handler = async ({ offset }) => {
@@ -445,9 +449,10 @@ describe('a message that kills the process', () => {
       await send(1, { from: 1 })
       await sim.sleep(120_000)
       expect((await letters()).map(({ value }) => String(value))).toEqual(['1'])
-    }))
+    }),
+  )
 
-  it('kills of an idle member, or after progress, raise no suspicion', () =>
+  volumeTest('kills of an idle member, or after progress, raise no suspicion', () =>
     inSimulation(async ({ sim, consumer, send, warnings }) => {
       sim.start('app', () => consumer().run(orders, () => {}).done)
       for (let round = 0; round < 8; round++) {
@@ -456,7 +461,8 @@ describe('a message that kills the process', () => {
         await sim.restart('app')
       }
       expect(warnings.filter((text) => text.includes('keep dying'))).toEqual([])
-    }))
+    }),
+  )
 })
 
 describe('runBatches', () => {

@@ -1,8 +1,8 @@
-import { expect, it } from 'vitest'
-import { volumeTest } from '../../../../test/rig/volume.ts'
+import { expect } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from '../run/run-rig.ts'
 
-it.each(['orders', '__consumer_offsets'])(
+sampledTests(1, ['orders', '__consumer_offsets'])(
   'workers resume within seconds when the leader of %s is killed',
   (name) =>
     inSimulation(

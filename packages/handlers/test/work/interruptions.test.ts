@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, range, sorted } from '../run/run-rig.ts'
 import { MINUTE, never, startMachine, startWorker } from './work-rig.ts'
 
@@ -7,16 +8,17 @@ const sum = (counts) => counts.reduce((one, other) => one + other, 0)
 const suspectWarnings = ({ warnings }) => warnings.filter((text) => text.includes('crashes'))
 
 describe('a long job', () => {
-  it('has no time limit, and gets one warning', () =>
+  volumeTest('has no time limit, and gets one warning', () =>
     inSimulation(async (rig) => {
       await rig.send(1)
       const { done, run } = startWorker(rig, () => rig.sim.sleep(7 * MINUTE))
       await rig.sim.waitFor(() => done.length === 1, { timeoutMs: 8 * MINUTE })
       expect(run.status().failed).toBe(0)
       expect(rig.warnings).toEqual([expect.stringContaining('has been running for 5 minutes')])
-    }))
+    }),
+  )
 
-  it.each([
+  sampledTests(1, [
     [{ timeoutMs: 20_000 }, { maxPollIntervalMs: 10_000 }, 20],
     [{}, { maxPollIntervalMs: 10_000 }, 9],
   ])('is aborted by the limit of %j and %j', (options, consumerOptions, seconds) =>
@@ -93,7 +95,7 @@ describe('suspects', () => {
       expect(suspectWarnings(rig)).toHaveLength(2)
     }))
 
-  it('that only ran beside a poison job go on side by side', () =>
+  volumeTest('that only ran beside a poison job go on side by side', () =>
     inSimulation(async (rig) => {
       await rig.send(10)
       const done = new Set()
@@ -113,7 +115,8 @@ describe('suspects', () => {
       }
       await rig.sim.sleep(2000)
       expect(await rig.letters()).toMatchObject([{ failure: { origin: { offset: 5 } } }])
-    }))
+    }),
+  )
 
   it("of another queue in the same process don't share the fate of a poison job", () =>
     inSimulation(async (rig) => {

@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { sampledSuites } from '../../../../test/rig/volume.ts'
 import { inSimulation, range } from '../run/run-rig.ts'
 import { startWorker } from './work-rig.ts'
 
@@ -9,7 +10,7 @@ const send = ({ producer }, name, count) =>
     range(count).map((value) => ({ value: String(value), partition: value % 3 })),
   )
 
-describe.each([
+sampledSuites(1, [
   [1, 1, 'native'],
   [3, 1, 'native'],
   [3, 4, 'kafka'],

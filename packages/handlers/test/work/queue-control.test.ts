@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from '../run/run-rig.ts'
 import { startWorker } from './work-rig.ts'
 
@@ -52,7 +53,7 @@ it('a pause ends when the control topic is deleted', () =>
     expect(rig.warnings).toContainEqual(expect.stringContaining('ends the pause of orders'))
   }))
 
-it('a worker whose group was deleted during an outage prepares it again, and skips no job', () =>
+volumeTest('a worker whose group was deleted during an outage prepares it again, and skips no job', () =>
   inSimulation(async (rig) => {
     const done = []
     rig.sim.start(
@@ -67,7 +68,8 @@ it('a worker whose group was deleted during an outage prepares it again, and ski
     await rig.send(3)
     rig.sim.heal('worker')
     await rig.sim.waitFor(() => done.length === 3)
-  }))
+  }),
+)
 
 it('an idle worker gets a job at once, and closes at once', () =>
   inSimulation(async (rig) => {

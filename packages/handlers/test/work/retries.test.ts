@@ -1,5 +1,6 @@
 import { string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { failureHeaders } from '../../src/failures/failure-headers.ts'
 import { inSimulation, orders, range, sorted } from '../run/run-rig.ts'
 import { MINUTE, never, startWorker } from './work-rig.ts'
@@ -17,7 +18,7 @@ function failing() {
 }
 
 describe('a stored retry', () => {
-  it('keeps its attempt number and its doubling backoff across deploys, and counts as lag', () =>
+  volumeTest('keeps its attempt number and its doubling backoff across deploys, and counts as lag', () =>
     inSimulation(async (rig) => {
       const { calls, handler, gaps } = failing()
       const options = { retry: { attempts: 3, backoffMs: 30_000, delaysMs: [10_000] } }
@@ -38,7 +39,8 @@ describe('a stored retry', () => {
         expect(gaps()[index]).toBeLessThan(1.2 * seconds + 2)
       }
       expect(await rig.letters()).toMatchObject([{ failure: { deliveryCount: 4 }, headers: [] }])
-    }))
+    }),
+  )
 
   it('is the same message, with the headers that it had as a scheduled one', () =>
     inSimulation(async (rig) => {
@@ -137,17 +139,18 @@ describe('a short backoff', () => {
       expect(gaps()[0]).toBeGreaterThan(1.9)
     }))
 
-  it('is stored once so many jobs keep failing that they would shut others out', () =>
+  volumeTest('is stored once so many jobs keep failing that they would shut others out', () =>
     inSimulation(async (rig) => {
       await rig.send(1101)
       const options = { concurrency: 20, retry: { attempts: Infinity, backoffMs: 1500, backoffMaxMs: 1500 } }
       const { done } = startWorker(rig, ({ offset }) => offset < 1100 && fail(), options)
       await rig.sim.waitFor(() => done.length === 1, { timeoutMs: 10_000 })
-    }))
+    }),
+  )
 })
 
 describe("a job's own retry options", () => {
-  it.each([
+  sampledTests(2, [
     [{ attempts: 1 }, []],
     [{ attempts: 3, backoffMs: 10_000, backoffMaxMs: 10_000 }, [9, 9]],
     [{ delaysMs: [7000] }, [0, 7]],
@@ -196,7 +199,7 @@ describe('postpone', () => {
     }),
   )
 
-  it.each([
+  sampledTests(1, [
     ['work', -1, 'the delay of postpone'],
     ['run', 1, 'postpone needs consumer.work'],
   ])('fails the attempt in %s with the delay %i', (method, delayMs, text) =>
@@ -354,24 +357,27 @@ it('a foreign record in a job retry topic becomes a dead letter without being ru
     expect(done).toEqual([])
   }))
 
-it("a worker's topics get the cluster's replication factor, and outlast their source's retention", () =>
-  inSimulation(
-    async (rig) => {
-      const later = topic('later', { key: string(), value: string() })
-      const { run } = startWorker(rig, fail, { topics: later, retry: { attempts: 1, delaysMs: [1] } })
-      await run.ready
-      await rig.admin.createTopics([
-        { name: 'later', replicationFactor: 2, configs: { 'retention.ms': '-1' } },
-      ])
-      await rig.producer.send(later, { key: 'k', value: '1' })
-      await rig.sim.waitFor(() => run.status().deadLettered === 1)
-      const names = ['dlq.billing', 'retry.billing.jobs.later']
-      const described = await rig.admin.describeTopics(names)
-      expect(described.map(({ partitions }) => partitions[0].replicas.length)).toEqual([3, 2])
-      const [{ configs }] = await rig.admin.describeConfigs([{ type: 'topic', name: names[1] }], {
-        names: ['retention.ms'],
-      })
-      expect(configs[0].value).toBe('-1')
-    },
-    { brokers: 3, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } },
-  ))
+volumeTest(
+  "a worker's topics get the cluster's replication factor, and outlast their source's retention",
+  () =>
+    inSimulation(
+      async (rig) => {
+        const later = topic('later', { key: string(), value: string() })
+        const { run } = startWorker(rig, fail, { topics: later, retry: { attempts: 1, delaysMs: [1] } })
+        await run.ready
+        await rig.admin.createTopics([
+          { name: 'later', replicationFactor: 2, configs: { 'retention.ms': '-1' } },
+        ])
+        await rig.producer.send(later, { key: 'k', value: '1' })
+        await rig.sim.waitFor(() => run.status().deadLettered === 1)
+        const names = ['dlq.billing', 'retry.billing.jobs.later']
+        const described = await rig.admin.describeTopics(names)
+        expect(described.map(({ partitions }) => partitions[0].replicas.length)).toEqual([3, 2])
+        const [{ configs }] = await rig.admin.describeConfigs([{ type: 'topic', name: names[1] }], {
+          names: ['retention.ms'],
+        })
+        expect(configs[0].value).toBe('-1')
+      },
+      { brokers: 3, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } },
+    ),
+)

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from '../run/run-rig.ts'
 
 const deleteBefore = ({ admin }, before) => admin.deleteRecords([{ topic: 'orders', partition: 0, before }])
@@ -13,7 +14,7 @@ describe('jobs that are deleted before they are handled', () => {
     await rig.send(8, { from: 2 })
   }
 
-  it.each([6, 10])('are reported as in a run, and the worker goes on at offset %i', (before) =>
+  sampledTests(1, [6, 10])('are reported as in a run, and the worker goes on at offset %i', (before) =>
     inSimulation(async (rig) => {
       await withBacklog(rig)
       await deleteBefore(rig, before)

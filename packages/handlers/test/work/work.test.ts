@@ -1,6 +1,7 @@
 import { Consumer, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders, range, sorted } from '../run/run-rig.ts'
 import { never, startWorker } from './work-rig.ts'
 
@@ -8,27 +9,29 @@ const lagOf = async ({ admin }) =>
   (await admin.listGroupOffsets('billing', { type: 'share' })).reduce((sum, { share }) => sum + share.lag, 0)
 
 describe('workers', () => {
-  it.each(['native', 'kafka'])('share one partition, and handle each job once (%s protocol)', (wire) =>
-    inSimulation(async (rig) => {
-      await rig.send(200)
-      const workers = range(3).map(() =>
-        startWorker(rig, () => rig.sim.sleep(20), { concurrency: 4 }, { wire }),
-      )
-      await rig.sim.waitFor(() => workers.flatMap(({ named }) => named('acknowledged')).length === 200)
-      expect(sorted(workers.flatMap(({ done }) => done))).toEqual(range(200))
-      expect(Math.min(...workers.map(({ done }) => done.length))).toBeGreaterThan(20)
-      await rig.sim.waitFor(() => workers[0].run.status().lag === 0)
-      expect(workers[0].run.status()).toMatchObject({
-        running: 0,
-        waiting: 0,
-        member: { joined: true, waiting: [] },
-      })
-      await Promise.all(workers.map(({ run }) => run.close()))
-      expect((await rig.admin.describeGroups(['billing']))[0].members).toEqual([])
-    }),
+  sampledTests(1, ['native', 'kafka'])(
+    'share one partition, and handle each job once (%s protocol)',
+    (wire) =>
+      inSimulation(async (rig) => {
+        await rig.send(200)
+        const workers = range(3).map(() =>
+          startWorker(rig, () => rig.sim.sleep(20), { concurrency: 4 }, { wire }),
+        )
+        await rig.sim.waitFor(() => workers.flatMap(({ named }) => named('acknowledged')).length === 200)
+        expect(sorted(workers.flatMap(({ done }) => done))).toEqual(range(200))
+        expect(Math.min(...workers.map(({ done }) => done.length))).toBeGreaterThan(20)
+        await rig.sim.waitFor(() => workers[0].run.status().lag === 0)
+        expect(workers[0].run.status()).toMatchObject({
+          running: 0,
+          waiting: 0,
+          member: { joined: true, waiting: [] },
+        })
+        await Promise.all(workers.map(({ run }) => run.close()))
+        expect((await rig.admin.describeGroups(['billing']))[0].members).toEqual([])
+      }),
   )
 
-  it('leave no job behind a slow one, on any broker, and keep its lock', () =>
+  volumeTest('leave no job behind a slow one, on any broker, and keep its lock', () =>
     inSimulation(
       async (rig) => {
         const handler = ({ value }) => value === '0' && rig.sim.sleep(40_000)
@@ -43,7 +46,8 @@ describe('workers', () => {
         expect(workers.flatMap(({ named }) => named('lock-lost'))).toEqual([])
       },
       { brokers: 3, partitions: 3 },
-    ))
+    ),
+  )
 
   it('let any number of jobs overtake a slow one', () =>
     inSimulation(async (rig) => {
@@ -170,7 +174,7 @@ describe('a failing job', () => {
 })
 
 describe('a lost lock', () => {
-  it.each([
+  sampledTests(1, [
     ['the broker is killed', async (sim) => (await sim.kill(1), await sim.restart(1))],
     ['the network is down', async (sim) => (sim.cutOff(1), await sim.sleep(31_000), sim.heal(1))],
   ])('aborts the attempt when %s, and the job is delivered again', (_, fault) =>
@@ -190,7 +194,7 @@ describe('a lost lock', () => {
 })
 
 describe('no healthy job is dead-lettered or hoarded', () => {
-  it('by restarts that interrupt it again and again', () =>
+  volumeTest('by restarts that interrupt it again and again', () =>
     inSimulation(async (rig) => {
       await rig.send(2)
       for (let restart = 0; restart < 8; restart++) {
@@ -201,7 +205,8 @@ describe('no healthy job is dead-lettered or hoarded', () => {
       const { done } = startWorker(rig)
       await rig.sim.waitFor(() => done.length === 2)
       expect([await rig.letters(), await lagOf(rig)]).toEqual([[], 0])
-    }))
+    }),
+  )
 
   it('by a close, which waits for running jobs and passes on those that wait for a retry', () =>
     inSimulation(async (rig) => {
@@ -241,7 +246,7 @@ describe('no healthy job is dead-lettered or hoarded', () => {
       await rig.sim.waitFor(() => other.done.length === 46)
     }))
 
-  it.each(['check', 'outageMaxMs'])('by an outage that opens a circuit breaker with %s', (kind) =>
+  sampledTests(1, ['check', 'outageMaxMs'])('by an outage that opens a circuit breaker with %s', (kind) =>
     inSimulation(async (rig) => {
       await rig.send(200)
       let isUp = false
@@ -259,7 +264,7 @@ describe('no healthy job is dead-lettered or hoarded', () => {
     }),
   )
 
-  it('by a worker whose only place a slow retry has taken', () =>
+  volumeTest('by a worker whose only place a slow retry has taken', () =>
     inSimulation(async (rig) => {
       await rig.send(1)
       const handler = ({ offset }, attempt) =>
@@ -269,7 +274,8 @@ describe('no healthy job is dead-lettered or hoarded', () => {
       await rig.send(1, { from: 1 })
       const other = startWorker(rig)
       await rig.sim.waitFor(() => other.done.length === 1)
-    }))
+    }),
+  )
 })
 
 describe('work fails with the remedy', () => {

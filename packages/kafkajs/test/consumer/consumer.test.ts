@@ -3,7 +3,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { AssignerProtocol, PartitionAssigners } from '@millrace/kafkajs'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, test } from 'vitest'
-import { volumeTest } from '../../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, numberOf, range, sorted } from './consumer-rig.ts'
 
 const collect = (seen) => ({ eachMessage: async ({ message }) => void seen.push(numberOf(message)) })
@@ -102,7 +102,7 @@ describe('a rebalance during a handler', () => {
 })
 
 describe('inside a handler', () => {
-  test.each(['eachMessage', 'eachBatch'])('a seek in %s wins over the rest of the batch', (kind) =>
+  sampledTests(1, ['eachMessage', 'eachBatch'])('a seek in %s wins over the rest of the batch', (kind) =>
     inSimulation(async ({ sim, send, consumer, committed }) => {
       await send(6)
       const seen = []
@@ -223,7 +223,7 @@ describe('inside a handler', () => {
       expect(await committed()).toBe(4)
     }))
 
-  test('a member keeps its place for many sessions, and for longer with heartbeat()', () =>
+  volumeTest('a member keeps its place for many sessions, and for longer with heartbeat()', () =>
     inSimulation(async ({ sim, send, consumer, committed, logged }) => {
       await send(2)
       const seen = []
@@ -241,7 +241,8 @@ describe('inside a handler', () => {
       await sim.sleep(335_000)
       const slow = expect.stringContaining('If the work is just slow')
       expect([seen, await committed(), logged]).toEqual([[0, 1], 2, [slow, slow, slow]])
-    }))
+    }),
+  )
 
   test('a member that a rebalance has left behind takes no partitions until its handler returns', () =>
     inSimulation(
@@ -310,20 +311,22 @@ describe('failures', () => {
       expect(seen).toEqual([2, 3])
     }))
 
-  test.each(['restartOnFailure', 'the pause'])('a disconnect during %s prevents the restart', (moment) =>
-    inSimulation(async ({ sim, send, consumer }) => {
-      await send(1)
-      let calls = 0
-      const restartOnFailure = async () => {
-        if (moment === 'restartOnFailure') await member.disconnect()
-        else void sim.sleep(100).then(member.disconnect)
-        return true
-      }
-      const member = await consumer({ retry: { retries: 0, restartOnFailure } })
-      await member.run({ eachMessage: () => Promise.reject(new Error(`call ${++calls}`)) })
-      await sim.sleep(10_000)
-      expect(calls).toBe(1)
-    }),
+  sampledTests(1, ['restartOnFailure', 'the pause'])(
+    'a disconnect during %s prevents the restart',
+    (moment) =>
+      inSimulation(async ({ sim, send, consumer }) => {
+        await send(1)
+        let calls = 0
+        const restartOnFailure = async () => {
+          if (moment === 'restartOnFailure') await member.disconnect()
+          else void sim.sleep(100).then(member.disconnect)
+          return true
+        }
+        const member = await consumer({ retry: { retries: 0, restartOnFailure } })
+        await member.run({ eachMessage: () => Promise.reject(new Error(`call ${++calls}`)) })
+        await sim.sleep(10_000)
+        expect(calls).toBe(1)
+      }),
   )
 
   test('calls between a crash and its restart settle', () =>
@@ -423,7 +426,7 @@ describe('failures', () => {
       }
     }))
 
-  test.each(['protocol', 'assign'])("an assigner's %s that throws is a crash", (method) =>
+  sampledTests(1, ['protocol', 'assign'])("an assigner's %s that throws is a crash", (method) =>
     inSimulation(async ({ consumer }) => {
       const fail = () => {
         throw new Error('no deal')
@@ -491,7 +494,7 @@ describe('offsets', () => {
       expect(sizes).toEqual([1, 9])
     }))
 
-  test('a backlog comes in few large answers, and in batches of at most maxBytesPerPartition', () =>
+  volumeTest('a backlog comes in few large answers, and in batches of at most maxBytesPerPartition', () =>
     inSimulation(
       async ({ sim, send, consumer }) => {
         await send(3000, 0, ' '.repeat(10_000))
@@ -511,7 +514,8 @@ describe('offsets', () => {
         expect(Math.max(...sizes)).toBeLessThanOrEqual(104)
       },
       { partitions: 3 },
-    ))
+    ),
+  )
 
   test('a slow partition with a long backlog does not hold up another', () =>
     inSimulation(

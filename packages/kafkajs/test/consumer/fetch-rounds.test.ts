@@ -1,8 +1,9 @@
 /** Programs read a topic to its end by waiting for two `FETCH_START` events with no batch between them. */
 import { expect, test } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { inSimulation } from './consumer-rig.ts'
 
-test.each([
+sampledTests(1, [
   ['START_BATCH_PROCESS', 1],
   ['END_BATCH_PROCESS', 1],
   ['START_BATCH_PROCESS', 3],

@@ -1,6 +1,7 @@
 import { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test, vi } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { tapRequests } from '../../../producer-client/test/transaction/request-tap.ts'
 import { inSimulation, numberOf } from './consumer-rig.ts'
 
@@ -27,7 +28,7 @@ test('stop keeps the connections, and disconnect closes them unless a new run ne
     expect(events).toEqual(['GROUP_JOIN', 'STOP', 'GROUP_JOIN', 'STOP', 'GROUP_JOIN'])
   }))
 
-test.each([
+sampledTests(1, [
   ['stop', []],
   ['run', ['CONNECT', 'GROUP_JOIN']],
 ])('%s during the pause after a crash takes the place of the restart', (method, expected) =>

@@ -1,8 +1,9 @@
 /** Without `fromBeginning`, a restarted group reads what was created while it was stopped, or warns that it doesn't. */
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { inSimulation } from './consumer-rig.ts'
 
-describe.each([
+sampledSuites(1, [
   ['automatically', true, undefined],
   ['with commitOffsets', false, undefined],
   ['with its own metadata', false, 'mine'],
@@ -59,7 +60,7 @@ test('a group that adds a topic with fromBeginning is not warned', () =>
     expect(logged).toEqual([])
   }))
 
-test.each([1, 2])(
+sampledTests(1, [1, 2])(
   'a handler that outlives its topic commits nothing for the next one (concurrency %i)',
   (limit) =>
     inSimulation(async ({ sim, admin, consumer, send, committed }) => {

@@ -1,6 +1,7 @@
 /** An offset that was read from a deleted topic never counts for the next topic of its name, and causes no error. */
 import { Kafka, logLevel } from '@millrace/kafkajs'
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { tapRequests } from '../../../producer-client/test/transaction/request-tap.ts'
 import { inSimulation, numberOf, range } from './consumer-rig.ts'
 
@@ -43,7 +44,7 @@ async function recreate({ admin }) {
   await admin.createTopics([{ name: 'orders', partitions: 1 }])
 }
 
-describe.each(Object.entries(WAYS))('with %s', (way, commit) => {
+sampledSuites(1, Object.entries(WAYS))('with %s', (way, commit) => {
   test.each([0, NOTICED_MS])('an old offset is dropped %i ms after the recreation', (waitMs) =>
     inSimulation(async (rig) => {
       const one = await readFirstTopic(rig)
@@ -153,7 +154,7 @@ test('fetchOffsets does not commit the end of a deleted topic for the next one',
     await admin.disconnect()
   }))
 
-test.each(['classic', 'share'])(
+sampledTests(1, ['classic', 'share'])(
   "Admin rejects an offset of a %s group with a deleted topic's id, except 0",
   (type) =>
     inSimulation(async (rig) => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { inSimulation } from './consumer-rig.ts'
 
 test('a commit before the join waits for it, and no message comes before run has resolved', () =>
@@ -15,7 +16,7 @@ test('a commit before the join waits for it, and no message comes before run has
     expect([seen, await committed()]).toEqual([['running', 'message'], 0])
   }))
 
-test.each([
+sampledTests(1, [
   ['a heartbeat, while nothing is fetched', 500, true],
   ['a fetch, between two heartbeats', 5000, false],
 ])('a seek that no message follows is committed with %s', (_, heartbeatInterval, isPaused) =>

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { describe, expect, test } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { inSimulation, numberOf, range } from './consumer-rig.ts'
 
 describe.each([
@@ -42,7 +43,7 @@ describe.each([
     }))
 })
 
-test.each([
+sampledTests(1, [
   ['a rebalance', ({ heartbeat }) => heartbeat().catch(() => {}), () => {}],
   ['a stop', ({ isRunning }) => isRunning(), (first) => first.stop()],
 ])('a batch that has learned of %s after its work is not repeated, and is warned of', (_, look, interrupt) =>
@@ -78,7 +79,7 @@ test.each([
   }),
 )
 
-test.each([
+sampledTests(1, [
   ['without a look at it', (payload) => payload.isRunning()],
   [
     'in its loop',
@@ -122,7 +123,7 @@ test('a handler that resolves its offsets may leave a later batch before its fir
     expect(await committed()).toBe(1)
   }))
 
-test.each([
+sampledTests(0, [
   ['is silent', 'eachMessage', () => {}],
   ['ignores what heartbeat() says', 'eachBatch', ({ heartbeat }) => heartbeat().catch(() => {})],
 ])('members with a handler that outlasts rebalanceTimeout and %s make progress', (_, kind, beat) =>

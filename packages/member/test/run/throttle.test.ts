@@ -1,3 +1,4 @@
+// @module-tag volume
 /** A scheduler with a brake, driven through random traffic, bad messages and an outage. */
 import assert from 'node:assert'
 import { seededRng } from '@millrace/base'

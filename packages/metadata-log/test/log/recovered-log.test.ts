@@ -1,3 +1,4 @@
+// @module-tag volume
 /** An observer with lost or damaged files still starts, and ends up with its leader's metadata. */
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'

@@ -1,3 +1,4 @@
+// @module-tag volume
 import assert from 'node:assert'
 import { seededRng } from '@millrace/base'
 import { Cron, CronPattern } from 'croner'

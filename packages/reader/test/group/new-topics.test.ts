@@ -1,5 +1,6 @@
 /** With `from: 'end'`, old records are skipped, but none of a topic or partition that was created after the consumer started. */
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { sampledSuites, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 
@@ -37,8 +38,8 @@ function scenario(test) {
   })
 }
 
-describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) => {
-  it.each([['late'], [/^lat/], [/^(lat|ord)/]])(
+sampledSuites(1, ['classic', 'consumer'])('a group of the %s protocol', (protocol) => {
+  sampledTests(1, [['late'], [/^lat/], [/^(lat|ord)/]])(
     'that waits for %s skips nothing if a member joins as it appears',
     (topics) =>
       scenario(async ({ start, create, expectSeen }) => {
@@ -59,7 +60,7 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       await expectSeen(ALL)
     }))
 
-  it.each([[['orders', 'late']], [/^(lat|ord)/]])(
+  sampledTests(1, [[['orders', 'late']], [/^(lat|ord)/]])(
     'with %s skips nothing of a topic created while it was stopped',
     (topics) =>
       scenario(async ({ start, create, expectSeen }) => {
@@ -70,7 +71,7 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       }),
   )
 
-  it.each([[['orders', 'late']], [/^(lat|ord)/]])(
+  sampledTests(1, [[['orders', 'late']], [/^(lat|ord)/]])(
     'with %s skips nothing of a topic that was deleted and created again while it was stopped',
     (topics) =>
       scenario(async ({ admin, start, create, expectSeen }) => {
@@ -103,7 +104,7 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       expect(warnings.join()).toMatch(/no offsets for topic la3 .* reset their offsets/)
     }))
 
-  it('skips the old records of a matching topic whose offsets were deleted', () =>
+  volumeTest('skips the old records of a matching topic whose offsets were deleted', () =>
     scenario(async ({ sim, admin, producer, start, create, expectSeen }) => {
       await admin.createTopics([{ name: 'last' }])
       await producer.send('last', { value: 'older', timestamp: 1 })
@@ -114,7 +115,8 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       await admin.deleteGroupOffsets('billing', [{ topic: 'last', partition: 0 }])
       await start(/^(la|ord)/, protocol)
       await expectSeen(ALL)
-    }))
+    }),
+  )
 
   it('skips nothing of a topic created while it was stopped, if it commits in transactions', () =>
     scenario(async ({ sim, consumer, send, start, create, expectSeen }) => {
@@ -152,14 +154,15 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
       await expectSeen(ALL)
     }))
 
-  it('still skips the old records of a topic that it adds to its subscription', () =>
+  volumeTest('still skips the old records of a topic that it adds to its subscription', () =>
     scenario(async ({ sim, admin, start, expectSeen }) => {
       await admin.createTopics([{ name: 'late' }])
       await start(['late', /^nothing/], protocol)
       await sim.sleep(70_000)
       await Promise.all([start(['late', 'orders'], protocol), start(['late', /^ord/], protocol)])
       await expectSeen([])
-    }))
+    }),
+  )
 
   it('warns if it closes while it still waits', () =>
     scenario(async ({ start, warnings }) => {
@@ -168,24 +171,26 @@ describe.each(['classic', 'consumer'])('a group of the %s protocol', (protocol) 
     }))
 })
 
-it.each([0, 8000])('a reader without a group skips nothing of topics that appear after %i ms', (afterMs) =>
-  scenario(async ({ sim, consumer, create }) => {
-    const readers = [
-      consumer().read(['late', 'later'], { from: 'end' }),
-      consumer().read('late', { from: 'end', partitions: [1] }),
-      consumer().assign([{ topic: 'later', partition: 2, from: 'end' }]),
-    ]
-    const seen = readers.map((reader) => {
-      const values = []
-      void (async () => {
-        for await (const { value } of reader) values.push(String(value))
-      })()
-      return values
-    })
-    await sim.sleep(afterMs + 100)
-    await create('later')
-    await create('late')
-    await sim.sleep(5000)
-    expect(seen.map((values) => sorted(values))).toEqual([sorted([...ALL, ...ALL]), ['1'], ['2']])
-  }),
+sampledTests(1, [0, 8000])(
+  'a reader without a group skips nothing of topics that appear after %i ms',
+  (afterMs) =>
+    scenario(async ({ sim, consumer, create }) => {
+      const readers = [
+        consumer().read(['late', 'later'], { from: 'end' }),
+        consumer().read('late', { from: 'end', partitions: [1] }),
+        consumer().assign([{ topic: 'later', partition: 2, from: 'end' }]),
+      ]
+      const seen = readers.map((reader) => {
+        const values = []
+        void (async () => {
+          for await (const { value } of reader) values.push(String(value))
+        })()
+        return values
+      })
+      await sim.sleep(afterMs + 100)
+      await create('later')
+      await create('late')
+      await sim.sleep(5000)
+      expect(seen.map((values) => sorted(values))).toEqual([sorted([...ALL, ...ALL]), ['1'], ['2']])
+    }),
 )

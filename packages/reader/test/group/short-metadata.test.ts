@@ -1,5 +1,6 @@
 /** Brokers whose limit for commit metadata has room only for the topic's tag. */
 import { expect, it } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { inSimulation, orders } from '../../../handlers/test/run/run-rig.ts'
 import { Kafka, logLevel } from '../../../kafkajs/src/index.ts'
 
@@ -31,16 +32,19 @@ it('a commit of explicit offsets leaves the summary out too', () =>
     await consumer.disconnect()
   }, OPTIONS))
 
-it('the progress of single messages goes before the summary, because its loss only repeats messages', () =>
-  inSimulation(
-    async ({ sim, send, consumer, committed, warnings }) => {
-      const handler = ({ offset }) => (offset % 2 === 1 ? sim.sleep(600_000) : undefined)
-      consumer().run(orders, handler, { from: 'end', concurrency: 500, order: 'none' })
-      await sim.sleep(5000)
-      await send(800)
-      await sim.sleep(20_000)
-      expect(warnings).toEqual([expect.stringContaining("can't store its finished messages")])
-      expect((await committed()).metadata).toContain(';known:')
-    },
-    { config: { 'offset.metadata.max.bytes': 100 } },
-  ))
+volumeTest(
+  'the progress of single messages goes before the summary, because its loss only repeats messages',
+  () =>
+    inSimulation(
+      async ({ sim, send, consumer, committed, warnings }) => {
+        const handler = ({ offset }) => (offset % 2 === 1 ? sim.sleep(600_000) : undefined)
+        consumer().run(orders, handler, { from: 'end', concurrency: 500, order: 'none' })
+        await sim.sleep(5000)
+        await send(800)
+        await sim.sleep(20_000)
+        expect(warnings).toEqual([expect.stringContaining("can't store its finished messages")])
+        expect((await committed()).metadata).toContain(';known:')
+      },
+      { config: { 'offset.metadata.max.bytes': 100 } },
+    ),
+)

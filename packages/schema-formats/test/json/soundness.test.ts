@@ -1,3 +1,4 @@
+// @module-tag volume
 import { expect, test } from 'vitest'
 import { runs } from '../../../../test/rig/volume.ts'
 import { judgePairs } from './generated-pairs.ts'

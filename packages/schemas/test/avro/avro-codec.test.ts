@@ -1,3 +1,4 @@
+// @module-tag volume
 import { ConfigError } from '@millrace/client'
 import avsc from 'avsc'
 import fc from 'fast-check'

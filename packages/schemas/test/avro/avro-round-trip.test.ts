@@ -1,3 +1,4 @@
+// @module-tag volume
 import assert from 'node:assert'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

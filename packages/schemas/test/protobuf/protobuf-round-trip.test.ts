@@ -1,3 +1,4 @@
+// @module-tag volume
 import assert from 'node:assert'
 import type { DescMessage } from '@bufbuild/protobuf'
 import { getOrInsert } from '@millrace/base'

@@ -1,10 +1,11 @@
+// @module-tag volume
 /** Every file that a node writes, with each of the damages that disks, tools and people do to files, and then a start. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
-import { stride } from '../../../../test/rig/volume.ts'
+import { sampledTests, stride } from '../../../../test/rig/volume.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import {
   Complaints,
@@ -82,7 +83,7 @@ describe('any file of a data folder that is empty, cut, full of NULs or gone lea
     await server.close()
   })
 
-  test.each(['stopped', 'killed'])('of one node that was %s', async (end) => {
+  sampledTests(1, ['stopped', 'killed'])('of one node that was %s', async (end) => {
     const files = filesIn(original(end))
     expect(files.length).toBeGreaterThan(20)
     const wrong = await wrongOutcomes(files, async ({ file, damage }, data) => {

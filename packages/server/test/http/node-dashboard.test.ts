@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { createDashboard, type DashboardOptions } from '@millrace/dashboard'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { AUDIENCE, ISSUER, TokenIssuer } from '../../../../test/rig/token-issuer.ts'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { Admin, type NewAcl } from '../../../client/src/index.ts'
 import { actionPath } from '../../../dashboard/src/shared/action-view.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
@@ -179,7 +180,7 @@ describe('the dashboard of a secured cluster', () => {
     ])
   })
 
-  test('limits the sessions of a user, and leaves those of others', async () => {
+  volumeTest('limits the sessions of a user, and leaves those of others', async () => {
     const [boss, first] = [await loggedIn('admin'), await newUser('gus')]
     for (let more = 0; more < 8; more++) await loggedIn('gus')
     expect(await probe(first)).toEqual([401, expect.stringContaining('make room')])

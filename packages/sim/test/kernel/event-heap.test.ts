@@ -1,3 +1,4 @@
+// @module-tag volume
 import { seededRng } from '@millrace/base'
 import { expect, it } from 'vitest'
 import { runs } from '../../../../test/rig/volume.ts'

@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Random work on a compacted log, against a plain map: appends, deletes, transactions, compactions, restarts, changes of policy,
  * and power cuts at any change of the disk while segments are replaced.

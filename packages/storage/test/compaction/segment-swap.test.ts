@@ -1,3 +1,4 @@
+// @module-tag volume
 import { type CrashMode, type SimDisk, SimulatedStop } from '@millrace/sim'
 import { expect, test } from 'vitest'
 import { runs, stride } from '../../../../test/rig/volume.ts'

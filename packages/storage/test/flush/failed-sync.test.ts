@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * A failed sync, then another process, then a power cut: the second process sees what the kernel has given up, and must
  * not build on it.

@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Random appends, flushes, truncations and faults on logs that share a journal, with a crash at any disk call, also in a
  * replay. Every acknowledged batch must survive, and nothing that a flushed truncation removed may come back.

@@ -1,6 +1,7 @@
 /** A journal is replayed or kept, and whatever is missing or damaged around it is reported. */
 import { describe, expect, test, vi } from 'vitest'
 import type { Uuid } from '@millrace/base'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { readFile, writeFile } from '../../src/files/transfer.ts'
 import type { Log } from '../../src/index.ts'
 import { planReplay } from '../../src/journal/replay-plan.ts'
@@ -204,7 +205,7 @@ describe('the journal is kept, also over a stop and a start', () => {
   })
 })
 
-test.each([
+sampledTests(1, [
   ['a flipped bit', (bytes: Buffer, at: number) => bytes.with(at, bytes[at]! ^ (1 << (at % 8)))],
   ['zeros', (bytes: Buffer, at: number) => bytes.fill(0, at, Math.min(bytes.length, at + BLOCK_BYTES))],
   ['a truncation', (bytes: Buffer, at: number) => bytes.subarray(0, at)],

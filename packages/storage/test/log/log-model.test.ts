@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Random work on a log in a data folder, with power cuts, and with syncs that fail before the process is started anew,
  * against a model that is a list of batches. What was flushed survives; what comes back is a prefix of what was once written;

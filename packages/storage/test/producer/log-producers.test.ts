@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * What a log remembers of producers is what its batches say (trap 45), after any appends, rolls, truncations, failed
  * writes, retention, clean and unclean stops.

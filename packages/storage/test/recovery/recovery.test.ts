@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Torn tails, damage below the recovery point, lying and missing indexes, leftover files. */
 import { deepEqual } from 'node:assert/strict'
 import { seededRng } from '@millrace/base'

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Every flipped bit, truncation and older version of each small file, and zeros and EIO, and then a start. */
 import assert from 'node:assert'
 import type { NodeId, Uuid } from '@millrace/base'

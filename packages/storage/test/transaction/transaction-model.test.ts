@@ -1,3 +1,4 @@
+// @module-tag volume
 /**
  * Random transactions on a leader and a follower, against a plain list of batches: failovers, truncations, power cuts, lost and
  * damaged indexes and snapshots, deleted records, and compactions that a power cut may interrupt at any change of the disk.

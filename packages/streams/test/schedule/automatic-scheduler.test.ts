@@ -2,6 +2,7 @@
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { DAY, HOUR, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
 
@@ -37,7 +38,7 @@ it('creates no topic until a message is due within a minute, sends it on time, a
     expect(await schedulerTopics(admin)).toHaveLength(5)
   }))
 
-it.each([
+sampledTests(2, [
   ['a call that is due', ({ schedule }) => schedule('b', { delayMs: 0 })],
   ['a cron schedule', ({ schedule }) => schedule('b', { id: 'b', cron: '@yearly' })],
   ['a malformed record', ({ producer }) => producer.send(SCHEDULE_TOPIC, { value: 'b' })],
@@ -93,7 +94,7 @@ it('fastForward does not jump over the start of a scheduler', () =>
     expect(await values()).toEqual(['a'])
   }))
 
-it.each(['work', 'runScheduler'])('a run schedules only while no %s does', (method) =>
+sampledTests(1, ['work', 'runScheduler'])('a run schedules only while no %s does', (method) =>
   withSchedules(async ({ sim, admin, schedule, values }) => {
     await schedule('a', { delayMs: 0 })
     start(sim, 'analytics', 'run')
@@ -118,18 +119,20 @@ it.each(['work', 'runScheduler'])('a run schedules only while no %s does', (meth
   }),
 )
 
-it.each(['work', 'runScheduler'])('the scheduler of %s goes on when all its topics are replaced', (method) =>
-  withSchedules(async ({ sim, admin, schedule, values }) => {
-    await schedule('a', { delayMs: 0 })
-    start(sim, 'mailer', method)
-    await sim.sleep(2000)
-    await admin.deleteTopics(await schedulerTopics(admin))
-    await new Producer({ bootstrap: sim.bootstrap }).schedule(
-      orders,
-      { key: 'k', value: 'b' },
-      { delayMs: 0 },
-    )
-    await sim.sleep(8000)
-    expect(await values()).toEqual(['a', 'b'])
-  }),
+sampledTests(1, ['work', 'runScheduler'])(
+  'the scheduler of %s goes on when all its topics are replaced',
+  (method) =>
+    withSchedules(async ({ sim, admin, schedule, values }) => {
+      await schedule('a', { delayMs: 0 })
+      start(sim, 'mailer', method)
+      await sim.sleep(2000)
+      await admin.deleteTopics(await schedulerTopics(admin))
+      await new Producer({ bootstrap: sim.bootstrap }).schedule(
+        orders,
+        { key: 'k', value: 'b' },
+        { delayMs: 0 },
+      )
+      await sim.sleep(8000)
+      expect(await values()).toEqual(['a', 'b'])
+    }),
 )

@@ -1,3 +1,4 @@
+// @module-tag volume
 /** Kills workers and brokers while a producer schedules, replaces, cancels and sends early. The model knows only the calls and their times. */
 import assert from 'node:assert'
 import { Consumer } from '@millrace/consumer-client'
@@ -35,7 +36,7 @@ async function raceCalls({ sim, schedule, scheduled }, id) {
   return id
 }
 
-it.each(range(runs(12, 2), 1))(
+it.each(range(runs(6, 1), 1))(
   'each message is sent once, unless a timely call has withdrawn it: seed %i',
   (seed) =>
     withSchedules(

@@ -3,6 +3,7 @@ import { Admin, Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { simulate } from '../../../testkit/src/index.ts'
 import { formatEntry, parseTimer } from '../../src/schedule/stored-entries.ts'
 
@@ -141,36 +142,39 @@ it('a schedule that alone exceeds the quota causes a warning at the call, and a 
     expect(warnings).toEqual(Array(2).fill(expect.stringContaining('millrace quota set')))
   }))
 
-it("a later quota bounds the schedules of all topics and client ids together, and leaves another owner's on time", () =>
-  withOwners(async ({ as, blog, consumer, scheduled, read, wait, setQuota, dueTimes, warnings }) => {
-    for (let index = 0; index < 8; index++) {
-      await using producer = new Producer({ ...as('shop'), clientId: `app-${index}` })
-      const timing = { everyMs: 1000, id: `${index}`, missed: ['all', 'latest', 'skip'][index % 3] }
-      await producer.schedule(index < 4 ? 'mails' : 'mails2', { value: 'x'.repeat(10_000) }, timing)
-    }
-    await blog.schedule('mails', { value: 'b' }, { everyMs: 5000, id: 'blog' })
-    await setQuota(1000)
-    const startedAt = Date.now()
-    for (const topic of ['mails', 'mails2']) await consumer.runScheduler(topic).ready
-    await wait(200_000)
-    const sent = [...(await read('mails')), ...(await read('mails2'))]
-    const [large, small] = [10_000, 1].map((bytes) => sent.filter(({ value }) => value.length === bytes))
-    expect(large.length / ((Date.now() - startedAt) / 10_000 + 1)).toBeCloseTo(1, 0.7)
-    expect(new Set(large.map((message) => message.header('millrace.schedule.id'))).size).toBe(8)
-    for (const message of small.slice(1))
-      expect(message.timestamp - Number(message.header('millrace.schedule.due'))).toBeLessThan(1000)
-    expect((await scheduled.list({ owner: 'shop' })).map(({ heldBy }) => heldBy)).toEqual(
-      Array(4).fill('quota'),
-    )
-    expect(warnings).toContainEqual(expect.stringContaining('exceed its produce quota'))
+volumeTest(
+  "a later quota bounds the schedules of all topics and client ids together, and leaves another owner's on time",
+  () =>
+    withOwners(async ({ as, blog, consumer, scheduled, read, wait, setQuota, dueTimes, warnings }) => {
+      for (let index = 0; index < 8; index++) {
+        await using producer = new Producer({ ...as('shop'), clientId: `app-${index}` })
+        const timing = { everyMs: 1000, id: `${index}`, missed: ['all', 'latest', 'skip'][index % 3] }
+        await producer.schedule(index < 4 ? 'mails' : 'mails2', { value: 'x'.repeat(10_000) }, timing)
+      }
+      await blog.schedule('mails', { value: 'b' }, { everyMs: 5000, id: 'blog' })
+      await setQuota(1000)
+      const startedAt = Date.now()
+      for (const topic of ['mails', 'mails2']) await consumer.runScheduler(topic).ready
+      await wait(200_000)
+      const sent = [...(await read('mails')), ...(await read('mails2'))]
+      const [large, small] = [10_000, 1].map((bytes) => sent.filter(({ value }) => value.length === bytes))
+      expect(large.length / ((Date.now() - startedAt) / 10_000 + 1)).toBeCloseTo(1, 0.7)
+      expect(new Set(large.map((message) => message.header('millrace.schedule.id'))).size).toBe(8)
+      for (const message of small.slice(1))
+        expect(message.timestamp - Number(message.header('millrace.schedule.due'))).toBeLessThan(1000)
+      expect((await scheduled.list({ owner: 'shop' })).map(({ heldBy }) => heldBy)).toEqual(
+        Array(4).fill('quota'),
+      )
+      expect(warnings).toContainEqual(expect.stringContaining('exceed its produce quota'))
 
-    await setQuota(null)
-    await wait(65_000)
-    const all = await dueTimes('0')
-    expect([...new Set(gapsOf(all))]).toEqual([1000])
-    expect(Date.now() - all.at(-1)).toBeLessThan(3000)
-    expect(gapsOf(await dueTimes('1')).some((gap) => gap > 60_000)).toBe(true)
-  }))
+      await setQuota(null)
+      await wait(65_000)
+      const all = await dueTimes('0')
+      expect([...new Set(gapsOf(all))]).toEqual([1000])
+      expect(Date.now() - all.at(-1)).toBeLessThan(3000)
+      expect(gapsOf(await dueTimes('1')).some((gap) => gap > 60_000)).toBe(true)
+    }),
+)
 
 it("sendNow counts against the caller's quota, and beyond it becomes a dead letter", () =>
   withOwners(async ({ shop, blog, consumer, read, wait, setQuota }) => {
@@ -184,14 +188,14 @@ it("sendNow counts against the caller's quota, and beyond it becomes a dead lett
     expect([(await read('mails')).length, (await read(`dlq.${SCHEDULE_TOPIC}`)).length]).toEqual([2, 8])
   }))
 
-it.for([
+sampledTests(1, [
   ['user-deleted', ({ admin }) => admin.deleteScramUsers(['shop']), ({ addUser }) => addUser('shop')],
   [
     'not-authorized',
     ({ admin }) => admin.deleteAcls([{ principal: 'User:shop', resourceName: 'mails' }]),
     ({ blog }) => blog.schedule('mails', { value: 'x' }, { everyMs: 2000, id: 'tick' }),
   ],
-])('a schedule is paused with %s, and resumes as after an outage', ([heldBy, revoke, restore]) =>
+])('a schedule is paused with %s, and resumes as after an outage', (heldBy, revoke, restore) =>
   withOwners(async (rig) => {
     const { shop, consumer, scheduled, wait, dueTimes, warnings } = rig
     await shop.schedule('mails', { value: 'x' }, { everyMs: 2000, id: 'tick' })

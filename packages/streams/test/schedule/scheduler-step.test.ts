@@ -3,6 +3,7 @@ import { Consumer, json, string, topic } from '@millrace/consumer-client'
 import { hashPartition, Producer } from '@millrace/producer-client'
 import { firstDueMs } from '@millrace/producer-client/scheduling'
 import { expect, it, vi } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { SchedulerStep } from '../../src/schedule/scheduler-step.ts'
 import { formatEntry, formatMessage, messageKeyOf } from '../../src/schedule/stored-entries.ts'
@@ -127,20 +128,23 @@ it('with deduplicateBy id the first call wins, while its message is unsent and f
     expect(warnings).toEqual([])
   }))
 
-it('a cancellation before the due time wins, although no worker ran and it lies behind a backlog', () =>
-  withSchedules(async ({ sim, producer, schedule, startScheduler, values }) => {
-    const first = await startScheduler()
-    for (const id of ['stored', 'kept']) await schedule(id, { id, delayMs: 3000 })
-    await sim.sleep(500)
-    await first.close()
-    await schedule('unread', { id: 'unread', delayMs: 2000 })
-    await Promise.all(range(400).map(() => schedule('x'.repeat(20_000), { delayMs: HOUR })))
-    for (const id of ['stored', 'unread']) await producer.cancelScheduled('orders', id)
-    await sim.sleep(4000)
-    await startScheduler()
-    await sim.sleep(3000)
-    expect(await values()).toEqual(['kept'])
-  }))
+volumeTest(
+  'a cancellation before the due time wins, although no worker ran and it lies behind a backlog',
+  () =>
+    withSchedules(async ({ sim, producer, schedule, startScheduler, values }) => {
+      const first = await startScheduler()
+      for (const id of ['stored', 'kept']) await schedule(id, { id, delayMs: 3000 })
+      await sim.sleep(500)
+      await first.close()
+      await schedule('unread', { id: 'unread', delayMs: 2000 })
+      await Promise.all(range(400).map(() => schedule('x'.repeat(20_000), { delayMs: HOUR })))
+      for (const id of ['stored', 'unread']) await producer.cancelScheduled('orders', id)
+      await sim.sleep(4000)
+      await startScheduler()
+      await sim.sleep(3000)
+      expect(await values()).toEqual(['kept'])
+    }),
+)
 
 it('calls in a transaction count only if it commits, and an open one does not hide a cancellation', () =>
   withSchedules(async ({ sim, producer, schedule, startScheduler, values }) => {
@@ -162,7 +166,7 @@ it('calls in a transaction count only if it commits, and an open one does not hi
     expect(await values()).toEqual(['committed', 'kept'])
   }))
 
-it.each([
+sampledTests(1, [
   ['worker', HOUR],
   ['broker', HOUR],
   ['shop', -HOUR],
@@ -187,7 +191,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   [{ cron: '*/2 * * * * *' }, 2000],
   [{ everyMs: 1700 }, 1700],
 ])('registering %j at every start neither skips, repeats nor shifts an occurrence', (timing, periodMs) =>
@@ -238,7 +242,7 @@ it('an interval goes on as registered, after a 0.5.0 scheduler has stored its ca
     )
   }))
 
-it.each([{ cron: '*/5 * * * *' }, { everyMs: 5 * MINUTE }])(
+sampledTests(1, [{ cron: '*/5 * * * *' }, { everyMs: 5 * MINUTE }])(
   'after an outage, %j sends the latest, all or none of its missed occurrences',
   (timing) =>
     withSchedules(async ({ sim, schedule, startScheduler, warnings }) => {

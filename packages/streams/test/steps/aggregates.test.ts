@@ -1,6 +1,7 @@
 /** Large aggregates stay decoded between records. Results and failures must be the same as for small ones. */
 import { json } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { failingAt, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -19,7 +20,7 @@ const large = (data, change) => ({
 const listing = large(Array, (list, { at }) => list.push(at))
 const dataOf = ({ value }) => (value.value ?? value).data
 
-it.each([
+sampledTests(1, [
   ['a tumbling window', TUMBLING],
   ['a session', { gapMs: 1000, graceMs: 0 }],
 ])('encodes the large aggregate of %s for each commit, and not for each record', (_name, window) =>
@@ -39,7 +40,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   ['once', 1, (input, slowly, count) => count(slowly(input))],
   ['at most twice, if its attempt is running then', 2, (input, slowly, count) => slowly(count(input))],
 ])('adds each record %s, while records keep coming during commits', (_name, callsMax, connect) =>
@@ -103,7 +104,7 @@ it("lets add keep and change a record's value, in several windows and despite a 
     expect(warnings.join()).not.toContain('structuredClone')
   }))
 
-it.each([
+sampledTests(1, [
   ['always', 0],
   ['rarely', 10],
 ])('gives add an instance back as plain data, if the aggregate has one %s', (_name, from) =>
@@ -124,7 +125,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   ["can't be stored", NaN, 'NaN', 5000],
   ["can't be stored, in a window that closes before the next commit", NaN, 'NaN', 0],
   ['is too large', 'x'.repeat(1_100_000), 'max.message.bytes', 5000],
@@ -199,7 +200,7 @@ it('warns of a constant that add first uses while the aggregate stays decoded', 
 
 const PAID = { name: 'paid' }
 
-it.each([
+sampledTests(2, [
   ['a match with groups', () => /(?<digit>\d)/.exec('n1'), (match) => match.groups.digit === '1'],
   ['a match with an index', () => /\d/.exec('n1'), (match) => match.index === 1],
   ['a hidden property', () => Object.defineProperty({}, 'id', { value: 1 }), ({ id }) => id === 1],

@@ -1,5 +1,6 @@
 import { json, stream, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
@@ -46,7 +47,7 @@ it('repartitions each branch by its own key', () =>
     { partitions: 3 },
   ))
 
-it.each([
+sampledTests(1, [
   ['no keyBy', (input) => [input, input]],
   ['a keyBy on each side', (input) => [input.keyBy('l', sameKey), input.keyBy('r', sameKey)]],
 ])('branches meet again after %s', (_name, split) =>
@@ -68,7 +69,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   ['first', (input) => [input.keyBy('k', sameKey), input]],
   ['second', (input) => [input, input.keyBy('k', sameKey)]],
 ])('joins a stream with itself if only the %s side has a keyBy', (_name, split) =>
@@ -123,7 +124,7 @@ it('lets two lookups share a table', () =>
     expect((await values(2)).map(([value, { key }]) => key + value).sort()).toEqual(['x1', 'y1'])
   }))
 
-it.each([
+sampledTests(1, [
   ['decoded', (input) => input],
   ['mapped', (input) => input.map(({ value }) => value)],
 ])('a branch that changes a %s value changes it for no other', (_name, prepare) =>

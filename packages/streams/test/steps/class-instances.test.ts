@@ -1,6 +1,7 @@
 /** Programs that keep instances of their own classes in state, as 0.4.0 allowed. */
 import { json, nullable, store } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { at, source, withPipeline } from '../pipeline-rig.ts'
 import { events, results, withState } from '../state-rig.ts'
 
@@ -30,7 +31,7 @@ class Decimal {
   }
 }
 
-it.each([
+sampledTests(1, [
   ['json()', json()],
   ['nullable(json())', nullable(json())],
 ])('a store with %s keeps their fields or their toJSON, and warns once for each type', (_, serde) =>
@@ -55,7 +56,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   ['Account', () => new Account(), (sum, { value }) => new Account(sum.cents).plus(value), { cents: 12 }],
   ['Decimal', () => '0', (sum, { value }) => new Decimal(sum).plus(value), '12'],
 ])('an aggregate may return the class %s', (name, initial, add, value) =>
@@ -82,7 +83,7 @@ it('a pipeline sends them through a repartition topic as plain data', () =>
 const dayOf = (previous) => ({ at: new Date(0), day: previous?.at.slice(0, 10) ?? null })
 const visits = store('visits', json())
 
-it.each([
+sampledTests(1, [
   [
     'transform',
     (member, options) =>

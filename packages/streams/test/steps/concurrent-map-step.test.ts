@@ -1,5 +1,6 @@
 import { json, stream, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -16,7 +17,7 @@ function slowCalls(sim, result = ({ value }) => value) {
   return { seen, call }
 }
 
-it.each([
+sampledTests(1, [
   ['a source', (input) => input],
   ['a keyBy', (input) => input.keyBy('k', () => 'a')],
   ['a flatMap', (input) => input.flatMap(({ value }) => (value % 40 === 0 ? range(40, value) : []))],
@@ -64,7 +65,7 @@ it('closes no later window before its records have their results', () =>
     expect(await late()).toEqual([])
   }))
 
-it('lets later windows close while calls keep running', () =>
+volumeTest('lets later windows close while calls keep running', () =>
   withPipeline(async ({ sim, put, start }) => {
     const { seen, call } = slowCalls(sim)
     await put(at(...range(1000)))
@@ -77,7 +78,8 @@ it('lets later windows close while calls keep running', () =>
     )
     await sim.waitForRecords(results, 10)
     expect(seen.count).toBeLessThan(500)
-  }))
+  }),
+)
 
 it('retries only the call that has failed, and reports a record that keeps failing', () =>
   withPipeline(async ({ sim, put, start, values, late }) => {
@@ -133,7 +135,7 @@ it('writes each result once and in order across kills, also without a key', () =
     expect(written.map(({ key, value }) => [key, value])).toEqual(range(300).map((value) => [null, value]))
   }))
 
-it.each([
+sampledTests(1, [
   ['removes a buffer before it', (call) => source().map('m', call, { concurrency: 4 })],
   ['removes its concurrency', (call) => source().process('p', passOn).map(call)],
 ])('keeps the order of waiting records if a deploy %s', (_name, after) =>
@@ -152,18 +154,20 @@ it.each([
   }),
 )
 
-it.each([40, 10])('calls %i at once for the records that an earlier owner has buffered', (concurrency) =>
-  withPipeline(async ({ sim, put, start, values }) => {
-    const steps = (call, options) => source().map('m', call, options).to(results)
-    const { seen, call } = slowCalls(sim)
-    await put(at(...range(30)))
-    sim.start('worker', () => start(steps(() => new Promise(() => {}), { concurrency: 40 })).done)
-    await sim.sleep(5000)
-    await sim.kill('worker')
-    start(steps(call, { concurrency }))
-    expect(await values(30)).toEqual(range(30))
-    expect(seen).toEqual({ count: 30, running: 0, runningMax: Math.min(30, concurrency) })
-  }),
+sampledTests(1, [40, 10])(
+  'calls %i at once for the records that an earlier owner has buffered',
+  (concurrency) =>
+    withPipeline(async ({ sim, put, start, values }) => {
+      const steps = (call, options) => source().map('m', call, options).to(results)
+      const { seen, call } = slowCalls(sim)
+      await put(at(...range(30)))
+      sim.start('worker', () => start(steps(() => new Promise(() => {}), { concurrency: 40 })).done)
+      await sim.sleep(5000)
+      await sim.kill('worker')
+      start(steps(call, { concurrency }))
+      expect(await values(30)).toEqual(range(30))
+      expect(seen).toEqual({ count: 30, running: 0, runningMax: Math.min(30, concurrency) })
+    }),
 )
 
 it('goes on when its input gains partitions', () =>

@@ -1,6 +1,7 @@
 import { int32, int64, json, raw, store, stream, string, topic, uuid } from '@millrace/consumer-client'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { SchemaRegistry } from '../../../schemas/src/index.ts'
 import { messageOf, proto3 } from '../../../schemas/test/protobuf/sample-messages.ts'
@@ -111,7 +112,7 @@ const CONFLICTS = [
   ['whitespace', 'warning', [json(), withId], [json(), withId, spaced]],
 ]
 
-describe.each(CONFLICTS)('keys that differ by %s', (_name, kind, ...sides) => {
+sampledSuites(2, CONFLICTS)('keys that differ by %s', (_name, kind, ...sides) => {
   const expectReport = (outcome) => {
     expect(outcome[kind]).toMatch(/equal keys of left and right .* in the step j,/)
     if (kind === 'error') expect(outcome.values).toEqual([])
@@ -149,7 +150,7 @@ describe.each(CONFLICTS)('keys that differ by %s', (_name, kind, ...sides) => {
     }))
 })
 
-it.each([
+sampledTests(2, [
   ['raw bytes and strings', [raw(), text], [string(), text]],
   ['raw bytes and Avro', [raw(), withId, [avroKey('a')]], [avroKey('a'), withId]],
   ['a custom serde with the same bytes', [{ encode: String, decode: String }, text], [string(), text]],
@@ -200,7 +201,7 @@ it('joins a keyBy that writes JSON itself, and stops one that does not', () =>
     },
   ))
 
-it.each([
+sampledTests(1, [
   ['a table join', (left, right) => joinTable(left, right)],
   ['a join', (left, right) => left.join('j', stream(right), { withinMs: 3_600_000, combine })],
 ])('stops %s again after a restart, when only its state has the other side', (_name, joined) =>
@@ -241,7 +242,7 @@ it('only warns if one stream of a merge meets the table', () =>
 
 const counting = (steps) => steps.aggregate('n', { initial: () => 0, add: (count) => count + 1 })
 
-it.each([
+sampledTests(1, [
   [
     'a merge',
     [

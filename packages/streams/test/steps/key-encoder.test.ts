@@ -1,7 +1,8 @@
 import { registrationOf } from '@millrace/client'
 import { int32, json, store, stream, topic } from '@millrace/consumer-client'
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
 import { z } from 'zod'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { SchemaRegistry } from '../../../schemas/src/index.ts'
 import { messageOf, proto3 } from '../../../schemas/test/protobuf/sample-messages.ts'
@@ -13,7 +14,7 @@ const AVRO_KEY = { type: 'record', name: 'Key', fields: [{ name: 'id', type: 'in
 const withId = (id) => ({ id })
 const options = { partitions: 3, schemaRegistry: true }
 
-it.each([
+sampledTests(2, [
   ['int32', int32(), (id) => id],
   ['JSON with unsorted properties', json(), (id) => ({ zone: 'é', id })],
   ['an asynchronous validator', json(z.number().refine(() => Promise.resolve(true))), (id) => id],
@@ -54,7 +55,7 @@ it.each([
   }, options),
 )
 
-it.each([
+sampledTests(1, [
   ['JSON', json()],
   ['Avro', registry.avro({ type: 'map', values: 'int' })],
 ])('gives timers, queries and sinks one %s key, whatever the order of its properties', (_name, serde) =>
@@ -83,7 +84,7 @@ it.each([
   }, options),
 )
 
-it.each([
+sampledTests(1, [
   [null, 'keyBy has returned null'],
   ['7', 'key of keyBy k'],
 ])('fails a record whose key is %j', (key, text) =>

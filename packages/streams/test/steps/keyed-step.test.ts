@@ -1,6 +1,6 @@
 import { bytes, json, store, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../test/rig/volume.ts'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { addUp, events, results, sums, withState } from '../state-rig.ts'
 
@@ -53,30 +53,32 @@ describe('state', () => {
       expect(await letters()).toHaveLength(1)
     }))
 
-  it.each(['skip', 'stop'])('undoes the state of a message whose output a topic refuses: %s', (onFailure) =>
-    withState(async ({ sim, put, consumer, written, committed }) => {
-      await sim.createTopic('small', { config: { 'max.message.bytes': '500' } })
-      await put([
-        ['a', 1],
-        ['a', 1000],
-        ['a', 2],
-      ])
-      const handler = (message, output, attempt) => {
-        addUp(message, output, attempt)
-        output.send('small', { value: 'x'.repeat(message.value) })
-      }
-      const { done } = consumer().transform(events, handler, { stores, onFailure })
-      if (onFailure === 'skip')
-        return expect(await written(2)).toEqual([
+  sampledTests(1, ['skip', 'stop'])(
+    'undoes the state of a message whose output a topic refuses: %s',
+    (onFailure) =>
+      withState(async ({ sim, put, consumer, written, committed }) => {
+        await sim.createTopic('small', { config: { 'max.message.bytes': '500' } })
+        await put([
           ['a', 1],
-          ['a', 3],
+          ['a', 1000],
+          ['a', 2],
         ])
-      await expect(done).rejects.toMatchObject({
-        offset: 1,
-        message: expect.stringContaining('max.message.bytes'),
-      })
-      expect([await written(), (await committed()).offset]).toEqual([[['a', 1]], 1])
-    }),
+        const handler = (message, output, attempt) => {
+          addUp(message, output, attempt)
+          output.send('small', { value: 'x'.repeat(message.value) })
+        }
+        const { done } = consumer().transform(events, handler, { stores, onFailure })
+        if (onFailure === 'skip')
+          return expect(await written(2)).toEqual([
+            ['a', 1],
+            ['a', 3],
+          ])
+        await expect(done).rejects.toMatchObject({
+          offset: 1,
+          message: expect.stringContaining('max.message.bytes'),
+        })
+        expect([await written(), (await committed()).offset]).toEqual([[['a', 1]], 1])
+      }),
   )
 
   it('writes several changes of a key in one commit as one record, which a table can read', () =>
@@ -140,7 +142,7 @@ describe('state', () => {
       { partitions: 2 },
     ))
 
-  it.each([
+  sampledTests(2, [
     ['NaN', (state) => state.set(sums, { sum: NaN }), /holds NaN/],
     [
       'too large',
@@ -180,7 +182,7 @@ describe('timers', () => {
     value === 'paid' ? timers.cancel('unpaid') : timers.set('unpaid', { eventTime: time + 15 * MINUTE })
   const onTimer = ({ key, name }, output, { time }) => output.send(results, { key, value: [name, time] })
 
-  it.each([1, 64])(
+  sampledTests(1, [1, 64])(
     'fire in order of time among the messages of a backlog, with concurrency %i',
     (concurrency) =>
       withState(async ({ sim, put, consumer, written }) => {
@@ -248,9 +250,9 @@ describe('timers', () => {
       expect(run.status()).toMatchObject({ handled: 0, lag: 0 })
     }))
 
-  it.each(['clockTime', 'eventTime'])('of hours fire in a simulation, through a crash: %s', (kind) =>
+  sampledTests(0, ['clockTime', 'eventTime'])('of hours fire in a simulation, through a crash: %s', (kind) =>
     withState(async ({ sim, put, consumer, written }) => {
-      const hours = runs(24, 2)
+      const hours = 24
       const hourly = (_item, _output, { timers, time }) => timers.set('hour', { [kind]: time + 60 * MINUTE })
       const onHour = (timer, output, attempt) => (
         onTimer(timer, output, attempt),
@@ -272,7 +274,7 @@ describe('timers', () => {
     }),
   )
 
-  it.each([
+  sampledTests(2, [
     [
       'in order',
       [

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { at, listing, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
@@ -52,7 +53,7 @@ const RUNS = {
     ),
 }
 
-it.each([
+sampledTests(1, [
   ['transform', 13],
   ['pipeline', 18],
 ])('each call in a %s has its own id, which stays through retries and a crash', (kind, callCount) =>

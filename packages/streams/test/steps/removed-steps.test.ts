@@ -1,5 +1,6 @@
 import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -26,7 +27,7 @@ describe('the records of a removed buffer continue from its place, in order and 
   const joined = source().joinTable('t', prices, { time, kind: 'left', combine: (value) => value })
   const [tens, ones] = [[10, 20, 30, 40, 50], range(5, 1)]
 
-  it.each([
+  sampledTests(3, [
     ['its step is removed', sorting(source()), source(), ones],
     ['it is listed in removedSteps', sorting(keyed()), keyed(), ones, { removedSteps: ['p'] }],
     [
@@ -67,7 +68,7 @@ describe('the records of a removed buffer continue from its place, in order and 
     )
   })
 
-  it.each([Infinity, 0])('from two buffers, and with stateBytesMax %d', (stateBytesMax) =>
+  sampledTests(1, [Infinity, 0])('from two buffers, and with stateBytesMax %d', (stateBytesMax) =>
     withPipeline(async ({ put, drain, values, withDisk, folder }) => {
       const deploy = (more) =>
         drain(
@@ -117,7 +118,7 @@ it('a task that has drained a buffer goes on advancing the watermark of its read
     expect(windows).toMatchObject([{ value: { value: [1, 2] } }])
   }))
 
-it.each([
+sampledTests(1, [
   ['the step before it is gone too', sorting(tenfold(source())).to(results), [4, 5]],
   ['it was the end', sorting(source().to(results)), [2, 3, 1, 4, 5]],
   ['the step after it is gone too', tenfold(sorting(source())).to(results), [4, 5]],
@@ -131,7 +132,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(2, [
   ['2 entries', source().aggregate('p', listing({ sizeMs: 100 }))],
   ['2 entries', source().aggregate('p', listing({ gapMs: 100 }))],
   ['4 entries', source().join('p', source(prices), { withinMs: 100, kind: 'left', combine: (left) => left })],

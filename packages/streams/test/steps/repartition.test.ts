@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import {
   at,
@@ -61,7 +62,7 @@ it("stops at another producer's record in a repartition topic", () =>
     await expect(run.done).rejects.toThrow('offset 0 of store.billing._by-k-0 is not from this run')
   }))
 
-it.each([
+sampledTests(1, [
   [1, 3],
   [3, 2],
 ])('joins %i partitions with %i only after keyBy', (partitions, pricePartitions) =>

@@ -1,5 +1,6 @@
 import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, failingAt, listing, passOn, source, withPipeline } from '../pipeline-rig.ts'
 import { events, results, sums } from '../state-rig.ts'
@@ -60,23 +61,25 @@ describe('a buffered record that keeps failing', () => {
       await test(rig)
     })
 
-  it.each(['skip', 'dead-letter'])('is kept in the late topic, and changes no state: %s', (onFailure) =>
-    withInput(async ({ start, values, late, warnings }) => {
-      start(failing, { onFailure, retry: { attempts: 2 } })
-      expect(await values(2)).toEqual([1, 5])
-      expect(await late()).toEqual([
-        {
-          key: 'a',
-          value: '2',
-          time: 2,
-          id: 'orders/0/1',
-          step: 'p',
-          reason: 'failed',
-          error: 'no tariff for 2',
-        },
-      ])
-      expect(warnings).toContainEqual(expect.stringContaining('has failed (no tariff for 2) in the step p'))
-    }),
+  sampledTests(1, ['skip', 'dead-letter'])(
+    'is kept in the late topic, and changes no state: %s',
+    (onFailure) =>
+      withInput(async ({ start, values, late, warnings }) => {
+        start(failing, { onFailure, retry: { attempts: 2 } })
+        expect(await values(2)).toEqual([1, 5])
+        expect(await late()).toEqual([
+          {
+            key: 'a',
+            value: '2',
+            time: 2,
+            id: 'orders/0/1',
+            step: 'p',
+            reason: 'failed',
+            error: 'no tariff for 2',
+          },
+        ])
+        expect(warnings).toContainEqual(expect.stringContaining('has failed (no tariff for 2) in the step p'))
+      }),
   )
 
   it.each([

@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { at, describeRecord, listing, passOn, prices, source, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
@@ -95,7 +96,7 @@ it('a record is logged and serialized with its public fields', () =>
     expect(await values(1)).toEqual([[fields, inspect(fields)]])
   }))
 
-it.each([
+sampledTests(3, [
   ['map has returned nothing', source().map(() => undefined)],
   ['flatMap must return an array', source().flatMap(() => 'ab')],
   ['no tariff', source().filter(() => Promise.reject(new Error('no tariff')))],

@@ -1,5 +1,6 @@
 import { json, nullable, store, stream, string, topic } from '@millrace/consumer-client'
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { SchemaRegistry } from '../../../schemas/src/index.ts'
 import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -70,7 +71,7 @@ it('null and empty values stay different, through a buffer and an empty key', ()
     ])
   }))
 
-describe.each([
+sampledSuites(1, [
   ['a registry', avro(), avro({ name: 'unit', type: 'string', default: 'kWh' })],
   ['an asynchronous Standard Schema', validated({}), validated({ unit: 'kWh' })],
 ])('with %s', (name, older, newer) => {
@@ -79,7 +80,7 @@ describe.each([
   const withSchemas = (test) => withPipeline(test, { schemaRegistry: name === 'a registry' })
   const joining = { withinMs: 10, combine }
 
-  it.each([
+  sampledTests(1, [
     [
       'consumer.join',
       ({ consumer }, left, right) => consumer().join(left, right, { ...joining, time, to: results }),

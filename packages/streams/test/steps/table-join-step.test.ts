@@ -1,5 +1,6 @@
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { at, describeRecord, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
@@ -37,7 +38,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   [50, 50],
   [undefined, 35 * DAY_MS],
 ])('with historyMs %s, keeps a replaced row for %i ms', (historyMs, keptMs) =>
@@ -111,7 +112,7 @@ it('reads a quiet table from its beginning, and puts an invalid row aside', () =
     expect(await failures()).toMatchObject([{ origin: { topic: 'prices', offset: 2 } }])
   }))
 
-it.each([
+sampledTests(1, [
   [undefined, 10_000, 13_000],
   [200, 0, 2500],
 ])('waits for a quiet table as long as its idleMs of %s says', (idleMs, fromMs, toMs) =>

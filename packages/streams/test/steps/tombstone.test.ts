@@ -1,6 +1,7 @@
 import { int32, json, nullable, stream, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { SchemaRegistry } from '../../../schemas/src/index.ts'
 import { at, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -9,7 +10,7 @@ const registry = new SchemaRegistry()
 const REJECTED = 'wrap the serde in nullable'
 const nulls = source().map(() => null)
 
-it.each([
+sampledTests(2, [
   ['flatMap', source().flatMap(() => [null])],
   ['emit', source().process('p', { onRecord: (_record, { emit }) => emit(null) })],
   ['a table join', source().joinTable('t', prices, { time, kind: 'left', combine: (_value, row) => row })],
@@ -27,7 +28,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(3, [
   ['json()', json(), null],
   ['json() and read as text', json(), 'null', string()],
   ['a schema with null', json(z.null()), null],

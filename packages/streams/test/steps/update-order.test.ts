@@ -1,6 +1,7 @@
 /** The results of one aggregate replace each other, so every later step must get them in the order in which they were computed. */
 import { json, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -43,7 +44,7 @@ const LATER_STEPS = {
     ),
 }
 
-it.each(Object.entries(AGGREGATES))('%s keep their order through later steps', (_name, aggregate) =>
+sampledTests(1, Object.entries(AGGREGATES))('%s keep their order through later steps', (_name, aggregate) =>
   withPipeline(
     async ({ sim, producer, put, start, advance, values }) => {
       await sim.createTopic('rows', { partitions: 2 })
@@ -73,7 +74,7 @@ it.each(Object.entries(AGGREGATES))('%s keep their order through later steps', (
   ),
 )
 
-it.each([
+sampledTests(1, [
   ['a tumbling window', { sizeMs: 100 }],
   ['a session', { gapMs: 30 }],
 ])('corrections of %s keep their order through a sort', (_name, window) =>

@@ -1,5 +1,6 @@
 import { json, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { events, results, withState } from '../state-rig.ts'
 
@@ -100,7 +101,7 @@ it('counts late records, hands them over, and keeps the count through a restart 
     expect(warnings).toEqual([expect.stringContaining('offset 5 of orders-0 is late')])
   }))
 
-it.each([undefined, ({ key }) => key])(
+sampledTests(1, [undefined, ({ key }) => key])(
   'closes the last window on a quiet topic with empty partitions: by %s',
   (by) =>
     withState(
@@ -117,7 +118,7 @@ it.each([undefined, ({ key }) => key])(
     ),
 )
 
-it('lets no time pass while the broker is away, and gives producers idleMs afterwards', () =>
+volumeTest('lets no time pass while the broker is away, and gives producers idleMs afterwards', () =>
   withState(async ({ sim, put, consumer, written, finished }) => {
     await sim.sleep(10_000 - (Date.now() % 10_000))
     const start = Date.now()
@@ -132,9 +133,10 @@ it('lets no time pass while the broker is away, and gives producers idleMs after
     await put([['a', 2, start + 5000]])
     expect(rowsOf(await written(1))).toEqual([['a', start, start + 10_000, 2]])
     expect(run.status().keyedState.late).toBe(0)
-  }))
+  }),
+)
 
-it.each(['classic', 'consumer'])(
+sampledTests(0, ['classic', 'consumer'])(
   'groups by another key, and a source that is far ahead makes nothing late: %s',
   (groupProtocol) =>
     withState(
@@ -173,7 +175,7 @@ it.each(['classic', 'consumer'])(
     ),
 )
 
-it.each([
+sampledTests(2, [
   [{ time: () => undefined }, /has no event time. The option time has returned undefined/],
   [{ time: () => '2001-01-01' }, /has returned the text "2001-01-01"/],
   [{ time: () => new Date('2099-01-01'), futureMaxMs: 1000 }, /2099-01-01.*raise futureMaxMs/],

@@ -2,6 +2,7 @@
 import { nodeClientEnv } from '@millrace/base/node'
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { nodeStateFiles } from '../../src/sqlite/state-files.ts'
 import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
@@ -79,16 +80,18 @@ const RUNS = [
   ['a scheduler', (member, { signal }) => member.runScheduler(results, { signal })],
 ]
 
-it.each(RUNS)('%s closes cleanly while it creates its topics, restores, runs and commits', (_name, begin) =>
-  withPipeline(async (rig) => {
-    for (const point of POINTS) {
-      await rig.put(at(point))
-      await closeAt(point, rig, begin)
-    }
-  }),
+sampledTests(1, RUNS)(
+  '%s closes cleanly while it creates its topics, restores, runs and commits',
+  (_name, begin) =>
+    withPipeline(async (rig) => {
+      for (const point of POINTS) {
+        await rig.put(at(point))
+        await closeAt(point, rig, begin)
+      }
+    }),
 )
 
-it.each([
+sampledTests(1, [
   ['waits for its input', null, pipeline(stream('absent').to(results))],
   [
     'pauses for a missing step',

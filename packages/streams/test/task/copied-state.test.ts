@@ -1,6 +1,7 @@
 /** A group whose topics are replaced by copies, as MirrorMaker makes them in another cluster. */
 import { formatCommitMetadata, parseCommitMetadata, topicTag } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { DAY, orders, SCHEDULE_TOPIC, withSchedules } from '../schedule/schedule-rig.ts'
 import { source, withPipeline } from '../pipeline-rig.ts'
 import { addUp, events, results, sums, withState } from '../state-rig.ts'
@@ -76,7 +77,7 @@ const withSum = (test) =>
 const COPIED = { code: 'STATE_MISMATCH', message: expect.stringContaining('millrace group migrate') }
 
 describe('a run stops, also at its second start, if a copy has', () => {
-  it.each([
+  sampledTests(3, [
     ['offsets with their metadata', {}, mirrored],
     ['offsets without metadata', {}, () => undefined],
     ['no offsets', {}, null],

@@ -1,5 +1,6 @@
 import { Admin, BrokerError } from '@millrace/client'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -9,7 +10,7 @@ const plain = source().to(results)
 const topicsOf = (run) => [...new Set(run.partitions.map(({ topic }) => topic))]
 
 describe('after a keyBy is removed', () => {
-  it.each([
+  sampledTests(1, [
     ['first', (input) => input],
     ['second', (input) => source(prices).merge(input)],
   ])('its unread records are reported once, if it was the %s input of its stage', (_name, merged) =>
@@ -28,7 +29,7 @@ describe('after a keyBy is removed', () => {
     }),
   )
 
-  it.each(['classic', 'consumer'])(
+  sampledTests(1, ['classic', 'consumer'])(
     'a rolling rollback under traffic leaves each record in the output or the late topic (%s protocol)',
     (groupProtocol) =>
       withPipeline(

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, source, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -21,7 +22,7 @@ it('calls a step once for each record, whichever others in its batch wait or fai
     expect(run.status().handled).toBe(9)
   }))
 
-it.each(['close', 'pause'])('ends a batch when a step calls %s', (method) =>
+sampledTests(1, ['close', 'pause'])('ends a batch when a step calls %s', (method) =>
   withPipeline(async ({ sim, put, start, drain, values }) => {
     const calls = []
     const steps = (onCall) =>

@@ -1,5 +1,6 @@
 import { Admin, BrokerError } from '@millrace/client'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -17,8 +18,8 @@ const sendTo = (producer, partitions, valueOf, input = events, key = 'a') =>
   )
 const partitionsOf = async (admin, name) => (await admin.describeTopics([name]))[0].partitions.length
 
-describe.each(['live', 'in an outage'])('if partitions are added %s', (when) => {
-  it.each([
+sampledSuites(1, ['live', 'in an outage'])('if partitions are added %s', (when) => {
+  sampledTests(1, [
     ['keyBy', '_by-k', ({ start }) => start(counting, { from: 'end' })],
     [
       'by',

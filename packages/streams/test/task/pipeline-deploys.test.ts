@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
+import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -12,34 +13,36 @@ const rowsFrom = (first) => range(6, first).map((i) => [`k${i % 6}`, i])
 const countedIn = (windows) => sorted(windows.flatMap(({ value }) => value))
 const mismatch = (text) => ({ code: 'STATE_MISMATCH', message: expect.stringMatching(text) })
 
-it.each(['memory', 'disk'])('restores each stage from the shared changelog, with state in %s', (place) =>
-  withPipeline(async ({ put, drain, advance, values, withDisk, folder, warnings }) => {
-    const pipeline = windowed(
-      source()
-        .deduplicate('w2', distinct)
-        .keyBy('k', () => 'a/b:c')
-        .process('p', { ...passOn, graceMs: 3 }),
-    ).to(results)
-    const deploy = (stateBytesMax) =>
-      drain(
-        pipeline,
-        { stateDirectory: folder, stateBytesMax: place === 'disk' ? stateBytesMax : Infinity },
-        withDisk(),
-      )
-    await put(rowsFrom(0))
-    await deploy(Infinity)
-    await put(rowsFrom(3))
-    await deploy(0)
-    await put(rowsFrom(6))
-    await advance()
-    await deploy(0)
-    expect(await values()).toEqual([{ start: 0, end: 100, value: range(12) }])
-    expect(readdirSync(folder)).toHaveLength(place === 'disk' ? 2 : 0)
-    expect(warnings).toEqual([])
-  }),
+sampledTests(1, ['memory', 'disk'])(
+  'restores each stage from the shared changelog, with state in %s',
+  (place) =>
+    withPipeline(async ({ put, drain, advance, values, withDisk, folder, warnings }) => {
+      const pipeline = windowed(
+        source()
+          .deduplicate('w2', distinct)
+          .keyBy('k', () => 'a/b:c')
+          .process('p', { ...passOn, graceMs: 3 }),
+      ).to(results)
+      const deploy = (stateBytesMax) =>
+        drain(
+          pipeline,
+          { stateDirectory: folder, stateBytesMax: place === 'disk' ? stateBytesMax : Infinity },
+          withDisk(),
+        )
+      await put(rowsFrom(0))
+      await deploy(Infinity)
+      await put(rowsFrom(3))
+      await deploy(0)
+      await put(rowsFrom(6))
+      await advance()
+      await deploy(0)
+      expect(await values()).toEqual([{ start: 0, end: 100, value: range(12) }])
+      expect(readdirSync(folder)).toHaveLength(place === 'disk' ? 2 : 0)
+      expect(warnings).toEqual([])
+    }),
 )
 
-describe.each([
+sampledSuites(1, [
   ['a stateless step', windowed(source().map(time))],
   ['a stateful step', windowed(source().deduplicate('seen', distinct))],
   ['a join', windowed(source()).joinTable('t', prices, { time, kind: 'left', combine: (value) => value })],
@@ -69,7 +72,7 @@ describe.each([
   )
 })
 
-it.each([
+sampledTests(1, [
   ['keyBy', source().keyBy('k', sameKey)],
   ['input', source().merge(source(prices))],
 ])('a removed %s does not hold back the next run of a chain', (_name, before) =>
@@ -93,7 +96,7 @@ describe('a pipeline stops', () => {
   const weekly = (more) => windowed(source(), { calendar: 'week', ...more })
   const joined = (withinMs) => source().join('j', source(prices), { withinMs, combine: Math.max })
 
-  it.each([
+  sampledTests(2, [
     [
       'the size of a window',
       plain,

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -29,7 +30,7 @@ const sorting = (check) =>
     .process('p', { onRecord: async ({ value }, { emit }) => emit(await check(value)) })
     .to(results)
 
-it.each([
+sampledTests(1, [
   ['a sorting step', () => sorting],
   [
     'a sorting step behind a keyBy',
@@ -61,7 +62,7 @@ it.each([
   }),
 )
 
-it('finds a record that only idleness releases, although clock timers fire before it', () =>
+volumeTest('finds a record that only idleness releases, although clock timers fire before it', () =>
   withPipeline(async (rig) => {
     const tick = ({ timers }) => timers.set('tick', { clockTime: Date.now() + 500 })
     const build = (check) =>
@@ -78,9 +79,10 @@ it('finds a record that only idleness releases, although clock timers fire befor
     await rig.sim.sleep(60_000)
     expect(await rig.values(19)).toEqual(healthy)
     expect(await rig.late(1)).toMatchObject([{ value: '7', reason: 'failed' }])
-  }))
+  }),
+)
 
-it.each([
+sampledTests(1, [
   ['a buffered record of the key "a" in the step p', sorting, {}],
   [
     'the end of a window of the key "a" in the step w',
@@ -103,7 +105,7 @@ it.each([
   }),
 )
 
-it.each([
+sampledTests(1, [
   ['an event-time timer that fires by itself', 'b', () => ({ eventTime: 100 })],
   ['an event-time timer that fires before a record of its key', 'a', () => ({ eventTime: 100 })],
   ['a clock timer', 'a', () => ({ clockTime: Date.now() + 1500 })],

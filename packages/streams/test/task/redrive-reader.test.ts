@@ -1,6 +1,7 @@
 import { stream } from '@millrace/consumer-client'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, LATE_TOPIC, listing, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -90,7 +91,7 @@ it("prefers the row of the record's time, reports a record again that still has 
     expect(await values(2)).toEqual(['50 at 40', '60 at 200000'])
   }))
 
-it.each([
+sampledTests(1, [
   ['in its stage', (records) => records],
   ['after a keyBy', (records) => records.keyBy('again', ({ key }) => key)],
 ])(

@@ -4,7 +4,7 @@ import { nodeClientEnv } from '@millrace/base/node'
 import { json, store, string, topic } from '@millrace/consumer-client'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../test/rig/volume.ts'
+import { runs, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { nodeStateFiles } from '../../src/sqlite/state-files.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { addUp, events, results, sums, withState } from '../state-rig.ts'
@@ -24,7 +24,7 @@ const withSum = (test) =>
   })
 
 describe('a run refuses to go on', () => {
-  it.each([
+  sampledTests(3, [
     [
       'a deleted store',
       ({ admin }) => admin.deleteTopics([STORE]),
@@ -73,7 +73,7 @@ describe('a run refuses to go on', () => {
     }),
   )
 
-  it.each([
+  sampledTests(1, [
     [
       'partitions are added',
       ({ admin }) => admin.createPartitions([{ name: 'orders', totalPartitions: 3 }]),
@@ -186,7 +186,7 @@ describe('a key outside the partition of the default partitioner', () => {
     return found
   }
 
-  it.each([
+  sampledTests(1, [
     ['transform', (consumer) => consumer.transform(events, addUp, { stores, onFailure: 'skip' })],
     ['aggregate', (consumer) => consumer.aggregate(events, { ...counting, onFailure: 'skip' })],
   ])('causes one warning in %s', async (_name, start) => {
@@ -201,7 +201,7 @@ describe('a key outside the partition of the default partitioner', () => {
   })
 })
 
-describe('state on disk', () => {
+describe('state on disk', { tags: 'volume' }, () => {
   const KEYS = runs(3000, 1300)
   const MARKER_BYTES = 100
   const rows = range(KEYS).map((i) => [`k${(i * 7919) % KEYS}`, 1])
@@ -235,7 +235,7 @@ describe('state on disk', () => {
       expect(await addRound()).toBeLessThan(MARKER_BYTES)
     }))
 
-  it.each([
+  sampledTests(1, [
     ['its header', (bytes) => bytes.fill(7, 0, 100)],
     ['a page', (bytes) => bytes.fill(0, 4096 * 6, 4096 * 7)],
     ['a value', (bytes) => Buffer.from(bytes.toString('latin1').replaceAll('k12341', 'k12349'), 'latin1')],
@@ -247,7 +247,7 @@ describe('state on disk', () => {
     }),
   )
 
-  it('takes half of its memory when it is far larger', () =>
+  volumeTest('takes half of its memory when it is far larger', () =>
     withState(async ({ put, withDisk, folder, finished }) => {
       const options = { stores, stateBytesMax: 50_000, stateDirectory: folder }
       const keep = ({ value }, _output, { state }) => state.set(sums, value)
@@ -260,7 +260,8 @@ describe('state on disk', () => {
       expect(Math.max(...memory.slice(0, 12))).toBeGreaterThan(25_000)
       expect(Math.max(...memory.slice(15))).toBeLessThanOrEqual(25_000)
       await run.close()
-    }))
+    }),
+  )
 
   it('stops with the remedy if its folder is unusable', () =>
     onDisk(async ({ withDisk, file }) => {
@@ -275,7 +276,7 @@ describe('state on disk', () => {
       })
     }))
 
-  it('stops with the remedy if its disk damages every file', () =>
+  volumeTest('stops with the remedy if its disk damages every file', () =>
     withState(async ({ put, consumer, folder }) => {
       const garbling = (file) => ({
         metadata: file.metadata,
@@ -295,7 +296,8 @@ describe('state on disk', () => {
         code: 'STATE_DISK',
         message: expect.stringMatching(/damaged 3 times.*another stateDirectory/),
       })
-    }))
+    }),
+  )
 
   it('closes windows from the file in order of time', () =>
     withState(async ({ put, withDisk, folder, finished, written }) => {

@@ -1,6 +1,7 @@
 /** Brokers whose `offset.metadata.max.bytes` has room for a checkpoint's number, but not for a watermark. */
 import { json, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { events, results, sums, withState } from '../state-rig.ts'
 
 const options = { config: { 'offset.metadata.max.bytes': 100 } }
@@ -40,7 +41,7 @@ it('a run with a repartition topic stops and names the remedy, because its stage
 
 const copy = ({ key, value }, output) => void output.send('copies', { key, value: String(value) })
 
-it.each([
+sampledTests(1, [
   ['stateless', {}],
   ['stateful', { stores: [sums] }],
 ])('windows downstream of a busy %s transform without its watermark still close', (_, settings) =>

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { loseRequest } from '../../../producer-client/test/transaction/request-tap.ts'
 import { orders, range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { copy, withInvoices } from '../../../handlers/test/transform/transform-rig.ts'
@@ -35,7 +36,7 @@ const refusing = (kind, isBad) => (message, output) => {
   output.send(...REFUSED[kind](isBad(message)))
 }
 
-it.each([
+sampledTests(1, [
   ['too large', 'dead-letter'],
   ['without a key', 'dead-letter'],
   ['for a missing partition', 'skip'],
@@ -86,7 +87,7 @@ it('skips nothing for a missing permission', () =>
     { isOldProtocol: true },
   ))
 
-it('shows failing commits in its status, and closes in time', () =>
+volumeTest('shows failing commits in its status, and closes in time', () =>
   withInvoices(async ({ sim, send, consumer, tap, warnings, expectExact }) => {
     await send(3)
     tap.rules.set('Produce', loseRequest)
@@ -99,9 +100,10 @@ it('shows failing commits in its status, and closes in time', () =>
     tap.rules.clear()
     consumer().transform(orders, copy)
     await expectExact(3)
-  }))
+  }),
+)
 
-it.each([
+sampledTests(1, [
   ['many messages', 8, 1],
   ['one message', 1, 8],
 ])('commits the output of %s that takes longer than the timeout', (_, count, each) =>
@@ -139,7 +141,7 @@ it('shows a long transaction that holds it back, but not a series of short ones'
     expect(run.status().member.waiting).toEqual([])
   }))
 
-it('does not blame a member for a rebalance that waited for its coordinator', () =>
+volumeTest('does not blame a member for a rebalance that waited for its coordinator', () =>
   withInvoices(async ({ sim, consumer, tap, warnings }) => {
     tap.rules.set('JoinGroup', loseRequest)
     const run = consumer().run(orders, () => {})
@@ -147,9 +149,10 @@ it('does not blame a member for a rebalance that waited for its coordinator', ()
     tap.rules.clear()
     await run.ready
     expect(warnings.join()).not.toContain('slow or gone')
-  }))
+  }),
+)
 
-it.each([
+sampledTests(1, [
   ['sync', ({ value }) => ({ value })],
   ['async', async ({ value }) => [{ value }]],
 ])('warns once of returned records (%s), and of read_uncommitted', (_, handler) =>

@@ -1,3 +1,4 @@
+// @module-tag volume
 import { it } from 'vitest'
 import { runs, sample } from '../../../../test/rig/volume.ts'
 import { orders } from '../../../handlers/test/run/run-rig.ts'

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { json, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { loseAnswer, loseRequest } from '../../../producer-client/test/transaction/request-tap.ts'
 import { orders } from '../../../handlers/test/run/run-rig.ts'
 import { copy, withInvoices } from '../../../handlers/test/transform/transform-rig.ts'
@@ -115,7 +116,7 @@ it('repeats no handler when members join and leave', () =>
     { partitions: 4, isOldProtocol: true },
   ))
 
-it('limits its output while commits fail, says so, and goes on afterwards', () =>
+volumeTest('limits its output while commits fail, says so, and goes on afterwards', () =>
   withInvoices(async ({ sim, send, consumer, tap, invoices, warnings }) => {
     await send(200, { keys: 2 })
     const handler = async (_, output) => {
@@ -138,7 +139,8 @@ it('limits its output while commits fail, says so, and goes on afterwards', () =
     isBroken = false
     tap.rules.clear()
     expect(await invoices(200)).toHaveLength(200)
-  }))
+  }),
+)
 
 it('finishes the message that a full buffer waits for', () =>
   withInvoices(async ({ send, consumer, expectExact }) => {

@@ -1,5 +1,6 @@
 import { stream, topic, json } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { at, failingAt, LATE_TOPIC, listing, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
 
@@ -81,7 +82,7 @@ it('another pipeline reads late records with their headers and event time', () =
     expect(await values(1)).toEqual([[2, 'x']])
   }))
 
-it.each(['skip', 'dead-letter'])(
+sampledTests(1, ['skip', 'dead-letter'])(
   'a rejected record moves no watermark, also after a restart: %s',
   (onFailure) =>
     withPipeline(async ({ put, drain, values, late }) => {

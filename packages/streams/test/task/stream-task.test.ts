@@ -1,6 +1,7 @@
 import { Producer } from '@millrace/producer-client'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results, sums } from '../state-rig.ts'
@@ -8,7 +9,7 @@ import { events, results, sums } from '../state-rig.ts'
 const LARGE = 'x'.repeat(5000)
 const windowed = (input) => input.aggregate('w', listing())
 
-it.each([
+sampledTests(1, [
   ['state changes', (_output, state) => state.set(sums, LARGE)],
   ['output records', (output) => output.send('results', { value: LARGE })],
 ])('limits the %s that wait for a slow message', (_name, write) =>

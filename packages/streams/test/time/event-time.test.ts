@@ -1,9 +1,10 @@
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { events } from '../state-rig.ts'
 import { counting, HOUR_MS, withChain } from './time-rig.ts'
 
-it.each([
+sampledTests(1, [
   [2 * HOUR_MS, '7200 s ahead of'],
   [-2 * HOUR_MS, '7200 s behind'],
 ])("a worker's clock that jumps by %i ms changes no result", (deltaMs, text) =>

@@ -1,5 +1,6 @@
 import { stream } from '@millrace/consumer-client'
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { events } from '../state-rig.ts'
 import { clean, counting, HOUR_MS, withChain } from './time-rig.ts'
 
@@ -9,7 +10,7 @@ const merged = (options) =>
   stream(events).merge(stream(clean, options)).aggregate('all', { window, initial, add }).to('results')
 const slow = { maxWaitMs: 5000 }
 
-it.each([
+sampledTests(1, [
   [
     'an unlimited idleMs',
     () => merged(),
@@ -29,24 +30,27 @@ it.each([
   }),
 )
 
-it('names a partition that holds back the records of another member, but only before a change of key', () =>
-  withChain(
-    async ({ sim, producer, consumer, warnings }) => {
-      const options = { ...counting(1000), idleMs: Infinity }
-      consumer({ ...slow, group: 'independent' }).aggregate(events, options)
-      for (const member of [consumer(slow), consumer(slow)])
-        member.aggregate(events, { ...options, by: () => 'all' })
-      await sim.sleep(10_000)
-      await producer.send(events, { key: 'a', value: 1, partition: 0 })
-      await sim.sleep(75_000)
-      expect(warnings).toEqual([
-        expect.stringMatching(/^orders-1 has held back the event time of group billing/),
-      ])
-    },
-    { partitions: 2 },
-  ))
+volumeTest(
+  'names a partition that holds back the records of another member, but only before a change of key',
+  () =>
+    withChain(
+      async ({ sim, producer, consumer, warnings }) => {
+        const options = { ...counting(1000), idleMs: Infinity }
+        consumer({ ...slow, group: 'independent' }).aggregate(events, options)
+        for (const member of [consumer(slow), consumer(slow)])
+          member.aggregate(events, { ...options, by: () => 'all' })
+        await sim.sleep(10_000)
+        await producer.send(events, { key: 'a', value: 1, partition: 0 })
+        await sim.sleep(75_000)
+        expect(warnings).toEqual([
+          expect.stringMatching(/^orders-1 has held back the event time of group billing/),
+        ])
+      },
+      { partitions: 2 },
+    ),
+)
 
-it('names the writer of a table that holds a lookup back', () =>
+volumeTest('names the writer of a table that holds a lookup back', () =>
   withChain(async ({ sim, put, consumer, cleaner, warnings }) => {
     await sim.createTopic('visits')
     await put([['a', 5]])
@@ -61,4 +65,5 @@ it('names the writer of a table that holds a lookup back', () =>
     expect(warnings).toEqual([
       expect.stringMatching(/^clean-0 has held back.*group cleaner, which is behind in orders-0/),
     ])
-  }))
+  }),
+)

@@ -1,12 +1,13 @@
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { events } from '../state-rig.ts'
 import { clean, counting, HOUR_MS, QUICK, withChain } from './time-rig.ts'
 
 const hoursAgo = (count) => (Math.floor(Date.now() / HOUR_MS) - count) * HOUR_MS
 
-it.each([
+sampledTests(1, [
   [1, 2, [1, 1], 2],
   [1, 3, [4, 1], 0],
   [900, 3, [4, 900], 0],
@@ -141,26 +142,28 @@ it('finds the rows of a table that is not ordered by time', () =>
     ])
   }))
 
-it.each([false, true])('is not held back by a late record on a quiet input; with keyBy: %s', (hasKeyBy) =>
-  withChain(async ({ put, consumer, counts }) => {
-    const { window, initial, add } = counting(1000)
-    const refunds = stream(clean, { time: ({ value }) => value })
-    const merged = stream(events).merge(refunds)
-    consumer().pipeline(
-      (hasKeyBy ? merged.keyBy('key', () => 'a') : merged)
-        .aggregate('all', { window, initial, add })
-        .to('results'),
-      QUICK,
-    )
-    await put([['a', 1]])
-    await counts(1)
-    await put([['a', hoursAgo(24)]], clean)
-    await put([['a', 1]])
-    expect(await counts(2)).toEqual([1, 1])
-  }),
+sampledTests(1, [false, true])(
+  'is not held back by a late record on a quiet input; with keyBy: %s',
+  (hasKeyBy) =>
+    withChain(async ({ put, consumer, counts }) => {
+      const { window, initial, add } = counting(1000)
+      const refunds = stream(clean, { time: ({ value }) => value })
+      const merged = stream(events).merge(refunds)
+      consumer().pipeline(
+        (hasKeyBy ? merged.keyBy('key', () => 'a') : merged)
+          .aggregate('all', { window, initial, add })
+          .to('results'),
+        QUICK,
+      )
+      await put([['a', 1]])
+      await counts(1)
+      await put([['a', hoursAgo(24)]], clean)
+      await put([['a', 1]])
+      expect(await counts(2)).toEqual([1, 1])
+    }),
 )
 
-it.each([
+sampledTests(1, [
   [
     'a few records come from a slow clock',
     (index) => ['a', index % 4 === 3 ? hoursAgo(24) : Date.now()],

@@ -1,6 +1,7 @@
 import { stream } from '@millrace/consumer-client'
 import { topicHash } from '@millrace/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { WatchedLink } from '../../../client/src/cluster/watched-link.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { WriterReader } from '../../src/time/writer-reader.ts'
@@ -30,7 +31,7 @@ async function importOne({ sim, put, consumer }, start, options = {}) {
   await member.close()
 }
 
-it.each([
+sampledTests(2, [
   ['transform', (member) => member.transform(events, copy, QUICK)],
   [
     'transform of the classic protocol',
@@ -106,20 +107,22 @@ it('goes on after a finished pipeline whose source topic is deleted', () =>
     expect(await rig.counts(1)).toEqual([1])
   }))
 
-it.each(['Millrace', 'Apache Kafka'])('does not take aborted records for unread ones on %s', (broker) =>
-  withChain(async (rig) => {
-    const { sim, consumer, producer, counts } = rig
-    await importOne(rig, (member) => member.transform(events, copy, QUICK))
-    const aborting = new producer.constructor({ bootstrap: sim.bootstrap, transactionalId: 'aborting' })
-    const send = async (transaction) => {
-      await transaction.send(events, { key: 'a', value: 2 })
-      throw new Error('never mind')
-    }
-    if (broker === 'Apache Kafka') ignoreSkippedFrom()
-    await expect(aborting.transaction(send)).rejects.toThrow('never mind')
-    consumer().aggregate(clean, counting(1000))
-    expect(await counts(1)).toEqual([1])
-  }),
+sampledTests(1, ['Millrace', 'Apache Kafka'])(
+  'does not take aborted records for unread ones on %s',
+  (broker) =>
+    withChain(async (rig) => {
+      const { sim, consumer, producer, counts } = rig
+      await importOne(rig, (member) => member.transform(events, copy, QUICK))
+      const aborting = new producer.constructor({ bootstrap: sim.bootstrap, transactionalId: 'aborting' })
+      const send = async (transaction) => {
+        await transaction.send(events, { key: 'a', value: 2 })
+        throw new Error('never mind')
+      }
+      if (broker === 'Apache Kafka') ignoreSkippedFrom()
+      await expect(aborting.transaction(send)).rejects.toThrow('never mind')
+      consumer().aggregate(clean, counting(1000))
+      expect(await counts(1)).toEqual([1])
+    }),
 )
 
 it('goes on when the session of a crashed writer has expired', () =>
@@ -141,7 +144,7 @@ it("keeps a finished writer's own idleMs while no other record is newer", () =>
     expect([await rig.counts(), run.status().watermark.reason]).toEqual([[], 'writer'])
   }))
 
-it.each([HOUR_MS, Infinity])('follows a writer that sorts, although idleMs is %d', (idleMs) =>
+sampledTests(1, [HOUR_MS, Infinity])('follows a writer that sorts, although idleMs is %d', (idleMs) =>
   withChain(async ({ sim, put, consumer, counts }) => {
     const sorted = stream(events).process('p', { onRecord: ({ value }, { emit }) => emit(value) })
     consumer({ group: 'cleaner' }).pipeline(sorted.to(clean))
@@ -165,24 +168,27 @@ it('waits for a stopped writer that has an open window', () =>
     expect([await counts(1), run.status().keyedState.late]).toEqual([[2], 0])
   }))
 
-it('warns and goes on when a writer with an open window has been stopped for two minutes, and newer records wait', () =>
-  withChain(async ({ sim, put, consumer, counts, finished, warnings }) => {
-    await put([1, 2].map((hours) => ['a', 1, Date.now() - (3 - hours) * HOUR_MS]))
-    const options = { ...counting(1000), idleMs: Infinity, to: clean }
-    const writer = consumer({ group: 'cleaner' }).aggregate(events, options)
-    await sim.waitForRecords(clean, 1)
-    await (await finished(writer)).close()
-    consumer().aggregate(clean, counting(1000))
-    await put([['a', 2]], clean)
-    await sim.sleep(110_000)
-    expect(await counts()).toEqual([1])
-    expect([await counts(2), warnings.at(-1)]).toEqual([
-      [1, 1],
-      expect.stringContaining('no longer waits for group cleaner, which has stopped'),
-    ])
-  }))
+volumeTest(
+  'warns and goes on when a writer with an open window has been stopped for two minutes, and newer records wait',
+  () =>
+    withChain(async ({ sim, put, consumer, counts, finished, warnings }) => {
+      await put([1, 2].map((hours) => ['a', 1, Date.now() - (3 - hours) * HOUR_MS]))
+      const options = { ...counting(1000), idleMs: Infinity, to: clean }
+      const writer = consumer({ group: 'cleaner' }).aggregate(events, options)
+      await sim.waitForRecords(clean, 1)
+      await (await finished(writer)).close()
+      consumer().aggregate(clean, counting(1000))
+      await put([['a', 2]], clean)
+      await sim.sleep(110_000)
+      expect(await counts()).toEqual([1])
+      expect([await counts(2), warnings.at(-1)]).toEqual([
+        [1, 1],
+        expect.stringContaining('no longer waits for group cleaner, which has stopped'),
+      ])
+    }),
+)
 
-it.each(['has unread records', 'may not be described'])(
+sampledTests(1, ['has unread records', 'may not be described'])(
   'waits for a finished writer while a stopped writer before it %s',
   (how) =>
     withChain(async ({ sim, put, consumer, counts }) => {
@@ -222,24 +228,27 @@ it.each(['has unread records', 'may not be described'])(
     }),
 )
 
-it('stops waiting for a running group that only names the topic as its output, also after a restart', () =>
-  withChain(async ({ sim, put, consumer, cleaner, counts, warnings }) => {
-    await put([['a', 1]])
-    await cleaner({ outputs: [clean], time: () => Date.now() - HOUR_MS }, () => {}).ready
-    await put([['a', 1]], clean)
-    const run = consumer().aggregate(clean, counting(1000))
-    await sim.sleep(25_000)
-    expect(await counts()).toEqual([])
-    expect([await counts(1), warnings]).toEqual([
-      [1],
-      [expect.stringContaining('no longer waits for group cleaner')],
-    ])
-    await run.close()
-    consumer().aggregate(clean, counting(1000))
-    await put([['a', 2]], clean)
-    await sim.sleep(8000)
-    expect(await counts()).toEqual([1, 1])
-  }))
+volumeTest(
+  'stops waiting for a running group that only names the topic as its output, also after a restart',
+  () =>
+    withChain(async ({ sim, put, consumer, cleaner, counts, warnings }) => {
+      await put([['a', 1]])
+      await cleaner({ outputs: [clean], time: () => Date.now() - HOUR_MS }, () => {}).ready
+      await put([['a', 1]], clean)
+      const run = consumer().aggregate(clean, counting(1000))
+      await sim.sleep(25_000)
+      expect(await counts()).toEqual([])
+      expect([await counts(1), warnings]).toEqual([
+        [1],
+        [expect.stringContaining('no longer waits for group cleaner')],
+      ])
+      await run.close()
+      consumer().aggregate(clean, counting(1000))
+      await put([['a', 2]], clean)
+      await sim.sleep(8000)
+      expect(await counts()).toEqual([1, 1])
+    }),
+)
 
 it('closes no window early for a group that claims the topic with a watermark from the future', () =>
   withChain(async ({ sim, admin, put, consumer, counts }) => {

@@ -1,6 +1,7 @@
 import { stream } from '@millrace/consumer-client'
 import { topicHash } from '@millrace/protocol'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { events } from '../state-rig.ts'
 import { clean, copy, counting, HOUR_MS, QUICK, withChain } from './time-rig.ts'
@@ -43,7 +44,7 @@ it('waits for a writer that is down, also through its own restart, and names it'
     expect([(await sim.records(clean)).length, warnings]).toEqual([2, []])
   }))
 
-it('warns of a writer that stands still, and goes on when its group is deleted', () =>
+volumeTest('warns of a writer that stands still, and goes on when its group is deleted', () =>
   withChain(async ({ sim, admin, put, consumer, cleaner, counts, finished, warnings }) => {
     await put([['a', 1]])
     await (await finished(cleaner({ idleMs: Infinity }))).close()
@@ -60,7 +61,8 @@ it('warns of a writer that stands still, and goes on when its group is deleted',
     expect(warnings.slice(1)).toEqual([
       expect.stringContaining('sees no committed watermark of group cleaner'),
     ])
-  }))
+  }),
+)
 
 it('knows a writer before its first record', () =>
   withChain(async ({ sim, consumer }) => {
@@ -85,7 +87,7 @@ it('replays the output of two writers, although all of one comes before the othe
     expect(await counts(4)).toEqual([2, 2, 2, 2])
   }))
 
-it.each([
+sampledTests(1, [
   ['a retry topic', { retry: { attempts: 1, delaysMs: [3000, 4000] } }],
   ['a retry in place', { retry: { backoffMs: 4000 }, order: 'none', concurrency: 4 }],
 ])('holds the watermark for a message that waits in %s', (_name, options) =>
@@ -116,7 +118,7 @@ it('does not wait for itself in a cycle of runs', () =>
     expect([await counts(1), warnings]).toEqual([[3], []])
   }))
 
-it.each([
+sampledTests(1, [
   ['a pattern', /^ord/],
   ['a topic that does not exist', ['orders', 'missing']],
 ])('follows a writer that reads %s', (_name, topics) =>
@@ -139,7 +141,7 @@ it("counts history whose time is in the value, although the writer's watermark i
     { partitions: 3 },
   ))
 
-it.each([
+sampledTests(1, [
   [
     'retry delays',
     (member, isOld) =>
@@ -178,7 +180,7 @@ it('knows a transform that declares its outputs', () =>
     expect(reader.status().watermark).toMatchObject({ reason: 'writer', writer: { group: 'cleaner' } })
   }))
 
-it('gives a transform that has not written yet a minute to fill an empty topic', () =>
+volumeTest('gives a transform that has not written yet a minute to fill an empty topic', () =>
   withChain(async ({ sim, consumer, cleaner }) => {
     cleaner()
     const reader = consumer().aggregate(clean, { ...counting(1000), idleMs: undefined })
@@ -186,4 +188,5 @@ it('gives a transform that has not written yet a minute to fill an empty topic',
     expect(reader.status().watermark).toMatchObject({ reason: 'producers', time: null })
     await sim.sleep(20_000)
     expect(reader.status().watermark.reason).toBe('idle')
-  }))
+  }),
+)

@@ -1,6 +1,7 @@
 import { Consumer, json, stream, string, topic } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { simulate, startCluster } from '../../src/index.ts'
 
 const [orders, sorted, totals] = ['orders', 'sorted', 'totals'].map((name) =>
@@ -56,7 +57,7 @@ it('releases what a process step has buffered, in the runs of its own cluster on
   expect(values).toEqual([[1], [1], []])
 })
 
-it('sorts each batch of records behind a keyBy', () =>
+volumeTest('sorts each batch of records behind a keyBy', () =>
   inSimulation(async ({ sim, send, source, consumer }) => {
     consumer('shop').pipeline(source.process('pass', passOn).to(sorted), { idleMs: Infinity })
     await send(3, 1, 2)
@@ -65,9 +66,10 @@ it('sorts each batch of records behind a keyBy', () =>
     await send(5003, 5001, 5002)
     await sim.advanceEventTime()
     expect(await valuesOf(sim, sorted)).toEqual([1, 2, 3, 5001, 5002, 5003])
-  }))
+  }),
+)
 
-it.each([
+sampledTests(1, [
   ['to', (source) => source.process('pass', passOn).to(sorted)],
   [
     'output.send',

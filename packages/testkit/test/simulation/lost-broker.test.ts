@@ -1,12 +1,13 @@
+// @module-tag volume
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
-import { expect, it } from 'vitest'
-import { runs } from '../../../../test/rig/volume.ts'
+import { expect } from 'vitest'
+import { runs, sampledTests } from '../../../../test/rig/volume.ts'
 import { simulate } from '../../src/index.ts'
 
 const GROUPS = ['a', 'b', 'c', 'd', 'e', 'f']
 
-it.each(['kill', 'cutOff'] as const)(
+sampledTests(1, ['kill', 'cutOff'] as const)(
   'all groups can be described while one of three brokers is lost: %s',
   (lose) =>
     simulate({ seed: 1, brokers: 3, config: { 'offsets.topic.num.partitions': 3 } }, async (sim) => {

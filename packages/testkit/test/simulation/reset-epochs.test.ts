@@ -3,6 +3,7 @@ import { Admin, Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { simulate, type Simulation } from '../../src/index.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
@@ -68,7 +69,7 @@ function withRig(body: (rig: Awaited<ReturnType<typeof rigOf>>) => Promise<void>
   })
 }
 
-it.each([
+sampledTests(1, [
   [5, 'latest', 'vwxyz'],
   [2, 'error', 'vwxyz'],
   [1, 'error', 'bvwxyz'],

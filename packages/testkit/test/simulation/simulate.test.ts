@@ -1,3 +1,4 @@
+// @module-tag volume
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { Consumer } from '@millrace/consumer-client'

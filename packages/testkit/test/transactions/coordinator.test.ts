@@ -1,6 +1,7 @@
 /** The transaction coordinator in whole clusters, in virtual time. */
 import { Cluster } from '@millrace/client'
 import { expect, it } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { simulate, type Simulation } from '../../src/index.ts'
 import { RawProducer } from './raw-producer.ts'
 
@@ -33,7 +34,7 @@ function onCluster(brokers: number, test: (rig: Rig) => Promise<void>): Promise<
 const reaches = (sim: Simulation, producer: RawProducer, state: string) =>
   sim.waitFor(async () => (await producer.state()) === state, { timeoutMs: 20_000 })
 
-it.each([1, 3])(
+sampledTests(1, [1, 3])(
   'with an epoch for each transaction, only committed records are read (%i brokers)',
   (brokers) =>
     onCluster(brokers, async ({ sim, cluster, producer, committed }) => {

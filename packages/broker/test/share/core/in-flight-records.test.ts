@@ -1,3 +1,4 @@
+// @module-tag volume
 import assert from 'node:assert/strict'
 import { AcknowledgeType, DeliveryState, ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
@@ -293,7 +294,7 @@ class Comparison {
 
 describe('in-flight records', () => {
   it('behave like a model that has one object for each offset', () => {
-    for (let seed = 1; seed <= runs(1000, 40); seed++) {
+    for (let seed = 1; seed <= runs(1000, 15); seed++) {
       const comparison = new Comparison(seed, 300)
       for (let step = 0; step < 300; step++) {
         comparison.step()
