@@ -5,4 +5,7 @@ import { runScripted } from '../scripted/scripted-cluster.ts'
 
 beforeAll(preloadInlineShard)
 
-it.each(fullBucketScenarios)('$title', (scenario) => expect(runScripted(scenario)).resolves.toBeUndefined())
+// The long tier runs all scripted scenarios, with `pnpm sim --known`.
+it.each(fullBucketScenarios.slice(0, 1))('$title', (scenario) =>
+  expect(runScripted(scenario)).resolves.toBeUndefined(),
+)

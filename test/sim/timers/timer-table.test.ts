@@ -5,4 +5,7 @@ import { timerScenarios } from '../scripted/timer-scenarios.ts'
 
 beforeAll(preloadInlineShard)
 
-it.each(timerScenarios)('$title', (scenario) => expect(runScripted(scenario)).resolves.toBeUndefined())
+// The long tier runs all scripted scenarios, with `pnpm sim --known`.
+it.each(timerScenarios.slice(0, 1))('$title', (scenario) =>
+  expect(runScripted(scenario)).resolves.toBeUndefined(),
+)
