@@ -9,8 +9,8 @@ import { TEST_MS, WAIT_MS } from './test/rig/time-limits.ts'
 // Tests start hundreds of processes and threads from the sources: each would strip and compile them anew.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, '.cache/compiled')
 
-/** One more than the cores, because tests with real servers also wait. Each worker can grow to over 1 GiB. */
-const WORKERS = Math.min(availableParallelism() + 1, Math.ceil(totalmem() / 2 ** 31))
+/** No more than the cores, because each worker loads and optimizes the same code again. Each can grow to over 1 GiB. */
+const WORKERS = Math.min(availableParallelism(), Math.ceil(totalmem() / 2 ** 31))
 
 const conditions = ['source']
 

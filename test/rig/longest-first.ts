@@ -5,16 +5,16 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 /** Longest first, by wall time in .cache/check/costs.tsv. The other files follow in Vitest's own order. */
 const ORDER: Readonly<Record<string, readonly string[]>> = {
   unit: [
-    'stateless-sink-faults',
-    'schedule-model',
-    'damaged-files',
-    'log-repair',
-    'supervisor',
-    'cluster-rebalance',
+    'outbox',
+    'queues',
     'outage',
-    'restore',
-    'tls-listener',
+    'webhook',
+    'secured-cluster',
     'examples',
+    'application-topics',
+    'log-repair',
+    'cluster-rebalance',
+    'supervisor',
   ],
   integration: [
     'oracle',
