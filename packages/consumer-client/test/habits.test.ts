@@ -5,6 +5,7 @@ import { promisify } from 'node:util'
 import { Consumer, json, stream, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { recordSpans } from '../../../test/rig/recorded-spans.ts'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { inSimulation, orders } from '../../handlers/test/run/run-rig.ts'
 import { startCluster } from '../../testkit/src/index.ts'
 
@@ -71,7 +72,7 @@ describe('a call of another library', () => {
       expect(warnings).toEqual(only(/reads orders twice/))
     }))
 
-  it.each(['disconnect', 'stop'])('%s closes the consumer', (method) =>
+  sampledTests(1, ['disconnect', 'stop'])('%s closes the consumer', (method) =>
     inSimulation(async ({ consumer, warnings }) => {
       const client = consumer()
       const run = client.run('orders', nothing)
@@ -82,7 +83,7 @@ describe('a call of another library', () => {
     }),
   )
 
-  it.each([
+  sampledTests(2, [
     ['run', ({ message }) => message, /no field message: a handler gets the message itself/],
     ['run', ({ heartbeat }) => heartbeat, /heartbeats are automatic/],
     ['run', ({ headers }) => headers.tenant, /use message\.header\("tenant"\)/],
@@ -133,7 +134,7 @@ describe('a call of another library', () => {
 
 describe('a run or reader that never starts', () => {
   const to = topic('results', { value: json() })
-  it.each([
+  sampledTests(2, [
     ['run', (c) => c.run(orders, nothing)],
     ['runBatches', (c) => c.runBatches(orders, nothing)],
     ['work', (c) => c.work(orders, nothing)],
@@ -149,7 +150,7 @@ describe('a run or reader that never starts', () => {
     }),
   )
 
-  it.each([(c) => c.subscribe(orders), (c) => c.read(orders, ALL)])('%s names the loop', (open) =>
+  sampledTests(1, [(c) => c.subscribe(orders), (c) => c.read(orders, ALL)])('%s names the loop', (open) =>
     inSimulation(async ({ consumer, warnings }) => {
       const client = consumer()
       await open(client)
@@ -196,7 +197,7 @@ describe('a second handler for a topic', () => {
     subscribe: (c) => c.subscribe(orders).connect(),
   }
 
-  it.each([
+  sampledTests(3, [
     'run run',
     'run pattern',
     'pattern pattern',
@@ -214,7 +215,7 @@ describe('a second handler for a topic', () => {
     }),
   )
 
-  it.each(['run', 'work'])('warns on two consumers with %s only if their code differs', (method) =>
+  sampledTests(1, ['run', 'work'])('warns on two consumers with %s only if their code differs', (method) =>
     inSimulation(async ({ consumer, warnings }) => {
       for (const name of ['a', 'b']) await starts[method](consumer(), () => name)
       await starts[method](consumer({ group: 'shipping' }), ship)
@@ -271,16 +272,18 @@ describe('capacity that is never used', () => {
     }),
   )
 
-  it.each(['classic', 'consumer'])('a %s member warns after a minute without a partition', (groupProtocol) =>
-    inSimulation(async ({ sim, consumer, warnings }) => {
-      const join = () => consumer({ groupProtocol, sessionTimeoutMs: undefined }).run(orders, nothing).ready
-      await join()
-      await join()
-      await sim.sleep(50_000)
-      expect(warnings).toEqual([])
-      await sim.sleep(80_000)
-      expect(warnings).toEqual(only(/no partition for a minute.*the only partition of orders/))
-    }),
+  sampledTests(1, ['classic', 'consumer'])(
+    'a %s member warns after a minute without a partition',
+    (groupProtocol) =>
+      inSimulation(async ({ sim, consumer, warnings }) => {
+        const join = () => consumer({ groupProtocol, sessionTimeoutMs: undefined }).run(orders, nothing).ready
+        await join()
+        await join()
+        await sim.sleep(50_000)
+        expect(warnings).toEqual([])
+        await sim.sleep(80_000)
+        expect(warnings).toEqual(only(/no partition for a minute.*the only partition of orders/))
+      }),
   )
 })
 
@@ -305,7 +308,7 @@ describe('a copy of a message', () => {
     )
 
   describe.each([undefined, api])('with tracing %#', (tracing) => {
-    it.each([
+    sampledTests(2, [
       [(p, m) => p.send('audit', { ...m, value: 'new' }), 'new'],
       [(p, m) => p.send(audit, Object.assign({}, m, { value: 'new' })), 'new'],
       [(p, { value, ...rest }) => p.send(audit, { ...rest, value: `${value}!` }), 'tea!'],
@@ -319,7 +322,7 @@ describe('a copy of a message', () => {
     )
   })
 
-  it.each([
+  sampledTests(1, [
     (c) => c.transform(orders, (message, output) => output.send(audit, { ...message, value: 'new' })),
     (c) =>
       c.pipeline(
