@@ -735,14 +735,10 @@ interface MessageTypes<Request extends Fields, Response extends Fields> {
 }
 type Bodies<A extends Api> = NonNullable<A[typeof bodies]>;
 type Body<A extends Api, K extends string> = Bodies<A> extends { readonly [P in K]: infer T; } ? T : never;
-/** A decoded request: every field is there. */
-type RequestBody<A extends Api> = Body<A, 'request'>;
 /** A decoded response: every field is there. */
 type ResponseBody<A extends Api> = Body<A, 'response'>;
 /** A request to encode: fields with a default may be left out. */
 type RequestInput<A extends Api> = Body<A, 'requestInput'>;
-/** A response to encode: fields with a default may be left out. */
-type ResponseInput<A extends Api> = Body<A, 'responseInput'>;
 declare const apis: {
   readonly Produce: Api<"Produce", MessageTypes<{
     transactionalId: Field$1<string | null, string | null, true>;
@@ -5199,14 +5195,10 @@ declare const apis: {
 };
 type Apis = typeof apis;
 type ApiName = keyof Apis;
-/** A decoded request, in which every field is present. */
-type RequestOf<N extends ApiName> = RequestBody<Apis[N]>;
 /** A decoded response, in which every field is present. */
 type ResponseOf<N extends ApiName> = ResponseBody<Apis[N]>;
 /** A request to encode. Fields with a default may be omitted, and a decoded request is also accepted. */
 type RequestInputOf<N extends ApiName> = RequestInput<Apis[N]>;
-/** A response to encode. Fields with a default may be omitted, and a decoded response is also accepted. */
-type ResponseInputOf<N extends ApiName> = ResponseInput<Apis[N]>;
 /** Kafka's error codes. Numbers and retry behaviour match the Java client; the messages are ours. */
 declare const ErrorCode: {
   readonly UNKNOWN_SERVER_ERROR: -1;
@@ -5342,612 +5334,6 @@ interface ErrorInfo {
   /** A clause that completes a message; no full stop. */
   readonly text: string;
 }
-declare class DeferredResponse<T> {
-  #private;
-  complete(value: T): void;
-  /** Runs `callback` with the response, immediately if the response is already available. */
-  whenComplete(callback: (value: T) => void): void;
-}
-/** Returned instead of a response to a Produce request with `acks: 0`: nothing is sent. */
-declare const NO_RESPONSE: unique symbol;
-type NoResponse = typeof NO_RESPONSE;
-type HandlerResult<N extends ApiName> = ResponseInputOf<N> | NoResponse;
-type Handler$1<N extends ApiName, Context> = (request: RequestOf<N>, context: Context) => HandlerResult<N> | DeferredResponse<HandlerResult<N>> | Promise<HandlerResult<N>>;
-declare const recordTypes: unique symbol;
-interface RecordSchema<Name extends string = string, Value = unknown, Input = unknown, KeyFields = unknown> {
-  /** The record's type id, which Kafka calls the API key for metadata records. */
-  readonly key: number;
-  readonly name: Name;
-  readonly versions: VersionRange;
-  /** Versions in the compact encoding with tagged fields (KIP-482). The record's key is never flexible. */
-  readonly flexible: VersionRange;
-  /** The compaction key of a coordinator's record; empty for other logs. */
-  readonly keyFields: readonly FieldSpec[];
-  readonly fields: readonly FieldSpec[];
-  readonly [recordTypes]?: {
-    readonly value: Value;
-    readonly input: Input;
-    readonly key: KeyFields;
-  };
-}
-/** A decoded record: every field is there. */
-type RecordValue<S extends RecordSchema> = NonNullable<S[typeof recordTypes]>['value'];
-/** A record with all its fields and a `type` discriminator. */
-type TaggedRecord<S> = S extends RecordSchema<infer Name> ? {
-  readonly type: Name;
-} & Readonly<RecordValue<S>> : never;
-declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecord", {
-  brokerId: NodeId;
-  isMigratingZkBroker: boolean;
-  incarnationId: Uuid;
-  brokerEpoch: number;
-  endPoints: {
-    name: string;
-    host: string;
-    port: number;
-    securityProtocol: number;
-  }[];
-  features: {
-    name: string;
-    minSupportedVersion: number;
-    maxSupportedVersion: number;
-  }[];
-  rack: string | null;
-  fenced: boolean;
-  inControlledShutdown: boolean;
-  logDirs: Uuid[];
-  acknowledgesUnflushed: boolean;
-  isDiskFull: boolean;
-  replicasMax: number;
-}, {
-  readonly acknowledgesUnflushed?: boolean | undefined;
-  readonly brokerEpoch: number;
-  readonly brokerId: NodeId;
-  readonly endPoints: readonly {
-    readonly host: string;
-    readonly name: string;
-    readonly port: number;
-    readonly securityProtocol: number;
-  }[];
-  readonly features: readonly {
-    readonly maxSupportedVersion: number;
-    readonly minSupportedVersion: number;
-    readonly name: string;
-  }[];
-  readonly fenced?: boolean | undefined;
-  readonly inControlledShutdown?: boolean | undefined;
-  readonly incarnationId: Uuid;
-  readonly isDiskFull?: boolean | undefined;
-  readonly isMigratingZkBroker?: boolean | undefined;
-  readonly logDirs?: readonly Uuid[] | undefined;
-  readonly rack: string | null;
-  readonly replicasMax?: number | undefined;
-}, {}>, RecordSchema<"UnregisterBrokerRecord", {
-  brokerId: NodeId;
-  brokerEpoch: number;
-}, {
-  readonly brokerEpoch: number;
-  readonly brokerId: NodeId;
-}, {}>, RecordSchema<"TopicRecord", {
-  name: string;
-  topicId: Uuid;
-}, {
-  readonly name: string;
-  readonly topicId: Uuid;
-}, {}>, RecordSchema<"PartitionRecord", {
-  partitionId: number;
-  topicId: Uuid;
-  replicas: NodeId[];
-  isr: NodeId[];
-  removingReplicas: NodeId[];
-  addingReplicas: NodeId[];
-  leader: NodeId;
-  leaderRecoveryState: number;
-  leaderEpoch: LeaderEpoch;
-  partitionEpoch: number;
-  directories: Uuid[];
-  eligibleLeaderReplicas: NodeId[] | null;
-  lastKnownElr: NodeId[] | null;
-  committed: {
-    epoch: LeaderEpoch;
-    endOffset: Offset;
-  } | null;
-}, {
-  readonly addingReplicas: readonly NodeId[];
-  readonly committed?: {
-    readonly endOffset: Offset;
-    readonly epoch: LeaderEpoch;
-  } | null | undefined;
-  readonly directories: readonly Uuid[];
-  readonly eligibleLeaderReplicas?: readonly NodeId[] | null | undefined;
-  readonly isr: readonly NodeId[];
-  readonly lastKnownElr?: readonly NodeId[] | null | undefined;
-  readonly leader?: NodeId | undefined;
-  readonly leaderEpoch?: LeaderEpoch | undefined;
-  readonly leaderRecoveryState?: number | undefined;
-  readonly partitionEpoch?: number | undefined;
-  readonly partitionId?: number | undefined;
-  readonly removingReplicas: readonly NodeId[];
-  readonly replicas: readonly NodeId[];
-  readonly topicId: Uuid;
-}, {}>, RecordSchema<"ConfigRecord", {
-  resourceType: number;
-  resourceName: string;
-  name: string;
-  value: string | null;
-}, {
-  readonly name: string;
-  readonly resourceName: string;
-  readonly resourceType: number;
-  readonly value: string | null;
-}, {}>, RecordSchema<"PartitionChangeRecord", {
-  partitionId: number;
-  topicId: Uuid;
-  isr: NodeId[] | null;
-  leader: NodeId;
-  replicas: NodeId[] | null;
-  removingReplicas: NodeId[] | null;
-  addingReplicas: NodeId[] | null;
-  leaderRecoveryState: number;
-  eligibleLeaderReplicas: NodeId[] | null;
-  lastKnownElr: NodeId[] | null;
-  directories: Uuid[] | null;
-  committed: {
-    epoch: LeaderEpoch;
-    endOffset: Offset;
-  } | null;
-}, {
-  readonly addingReplicas?: readonly NodeId[] | null | undefined;
-  readonly committed?: {
-    readonly endOffset: Offset;
-    readonly epoch: LeaderEpoch;
-  } | null | undefined;
-  readonly directories?: readonly Uuid[] | null | undefined;
-  readonly eligibleLeaderReplicas?: readonly NodeId[] | null | undefined;
-  readonly isr?: readonly NodeId[] | null | undefined;
-  readonly lastKnownElr?: readonly NodeId[] | null | undefined;
-  readonly leader?: NodeId | undefined;
-  readonly leaderRecoveryState?: number | undefined;
-  readonly partitionId?: number | undefined;
-  readonly removingReplicas?: readonly NodeId[] | null | undefined;
-  readonly replicas?: readonly NodeId[] | null | undefined;
-  readonly topicId: Uuid;
-}, {}>, RecordSchema<"RemoveTopicRecord", {
-  topicId: Uuid;
-}, {
-  readonly topicId: Uuid;
-}, {}>, RecordSchema<"FeatureLevelRecord", {
-  name: string;
-  featureLevel: number;
-}, {
-  readonly featureLevel: number;
-  readonly name: string;
-}, {}>, RecordSchema<"ProducerIdsRecord", {
-  brokerId: NodeId;
-  brokerEpoch: number;
-  nextProducerId: number;
-}, {
-  readonly brokerEpoch: number;
-  readonly brokerId: NodeId;
-  readonly nextProducerId: number;
-}, {}>, RecordSchema<"BrokerRegistrationChangeRecord", {
-  brokerId: NodeId;
-  brokerEpoch: number;
-  fenced: number;
-  inControlledShutdown: number;
-  logDirs: Uuid[];
-  diskFull: number;
-}, {
-  readonly brokerEpoch: number;
-  readonly brokerId: NodeId;
-  readonly diskFull?: number | undefined;
-  readonly fenced?: number | undefined;
-  readonly inControlledShutdown?: number | undefined;
-  readonly logDirs?: readonly Uuid[] | undefined;
-}, {}>, RecordSchema<"NoOpRecord", {}, {}, {}>, RecordSchema<"AccessControlEntryRecord", {
-  id: Uuid;
-  resourceType: number;
-  resourceName: string;
-  patternType: number;
-  principal: string;
-  host: string;
-  operation: number;
-  permissionType: number;
-}, {
-  readonly host: string;
-  readonly id: Uuid;
-  readonly operation: number;
-  readonly patternType: number;
-  readonly permissionType: number;
-  readonly principal: string;
-  readonly resourceName: string;
-  readonly resourceType: number;
-}, {}>, RecordSchema<"RemoveAccessControlEntryRecord", {
-  id: Uuid;
-}, {
-  readonly id: Uuid;
-}, {}>, RecordSchema<"UserScramCredentialRecord", {
-  name: string;
-  mechanism: number;
-  salt: Buffer<ArrayBufferLike>;
-  storedKey: Buffer<ArrayBufferLike>;
-  serverKey: Buffer<ArrayBufferLike>;
-  iterations: number;
-}, {
-  readonly iterations: number;
-  readonly mechanism: number;
-  readonly name: string;
-  readonly salt: Uint8Array<ArrayBufferLike>;
-  readonly serverKey: Uint8Array<ArrayBufferLike>;
-  readonly storedKey: Uint8Array<ArrayBufferLike>;
-}, {}>, RecordSchema<"RemoveUserScramCredentialRecord", {
-  name: string;
-  mechanism: number;
-}, {
-  readonly mechanism: number;
-  readonly name: string;
-}, {}>, RecordSchema<"ClientQuotaRecord", {
-  entity: {
-    entityType: string;
-    entityName: string | null;
-  }[];
-  key: string;
-  value: number;
-  remove: boolean;
-}, {
-  readonly entity: readonly {
-    readonly entityName: string | null;
-    readonly entityType: string;
-  }[];
-  readonly key: string;
-  readonly remove: boolean;
-  readonly value: number;
-}, {}>, RecordSchema<"RemoteLogRecord", {
-  topicId: Uuid;
-  partitionId: number;
-  head: {
-    number: number;
-    manifestKey: string;
-    startOffset: Offset;
-    endOffset: Offset;
-    bytes: number;
-    maxTimestamp: TimestampMs;
-    leaderEpoch: LeaderEpoch;
-    isTiered: boolean;
-    isRestored: boolean;
-    aborted: {
-      producerId: ProducerId;
-      producerEpoch: ProducerEpoch;
-      firstOffset: Offset;
-      markerOffset: Offset;
-    }[];
-    staleEndOffset: Offset;
-    origin: {
-      backupId: string;
-      topicIds: Uuid[];
-      replacedId: Uuid;
-      nextOffset: Offset;
-    } | null;
-  };
-}, {
-  readonly head: {
-    readonly aborted: readonly {
-      readonly firstOffset: Offset;
-      readonly markerOffset: Offset;
-      readonly producerEpoch: number;
-      readonly producerId: number;
-    }[];
-    readonly bytes: number;
-    readonly endOffset: Offset;
-    readonly isRestored: boolean;
-    readonly isTiered: boolean;
-    readonly leaderEpoch: LeaderEpoch;
-    readonly manifestKey: string;
-    readonly maxTimestamp: TimestampMs;
-    readonly number: number;
-    readonly origin?: {
-      readonly backupId: string;
-      readonly nextOffset: Offset;
-      readonly replacedId: Uuid;
-      readonly topicIds: readonly Uuid[];
-    } | null | undefined;
-    readonly staleEndOffset?: Offset | undefined;
-    readonly startOffset: Offset;
-  };
-  readonly partitionId: number;
-  readonly topicId: Uuid;
-}, {}>, RecordSchema<"RemoteStoreRecord", {
-  store: {
-    revision: number;
-    storeId: Uuid;
-    allowsTiering: boolean;
-    backedUpSinceMs: number;
-    ancestors: Uuid[];
-    takenOver: Uuid[];
-    checkpointNumber: number;
-    backupKey: string;
-    problem: string | null;
-    taskProblems: {
-      task: string;
-      message: string;
-    }[];
-    verifiedKey: string;
-    partial: {
-      key: string;
-      staleCount: number;
-      stale: {
-        topic: string;
-        partition: number;
-        atMs: number;
-        reason: string;
-      }[];
-    } | null;
-    verification: {
-      sinceMs: number;
-      checkedKey: string;
-      checkingKey: string;
-      partitions: number;
-      offset: Offset;
-      lost: {
-        topicId: Uuid;
-        partition: number;
-        offset: Offset;
-      }[];
-      loss: string;
-    } | null;
-    pendingStoreIds: Uuid[];
-    topicRestores: {
-      name: string;
-      topicId: Uuid;
-      fencedId: Uuid;
-      removesMembers: boolean;
-      groups: {
-        groupId: string;
-        offsets: {
-          partition: number;
-          offset: Offset;
-          metadata: string;
-        }[];
-        isShare: boolean;
-      }[];
-    }[];
-    deletionNumber: number;
-  };
-}, {
-  readonly store: {
-    readonly allowsTiering: boolean;
-    readonly ancestors: readonly Uuid[];
-    readonly backedUpSinceMs: number;
-    readonly backupKey: string;
-    readonly checkpointNumber: number;
-    readonly deletionNumber?: number | undefined;
-    readonly partial?: {
-      readonly key: string;
-      readonly stale: readonly {
-        readonly atMs: number;
-        readonly partition: number;
-        readonly reason: string;
-        readonly topic: string;
-      }[];
-      readonly staleCount: number;
-    } | null | undefined;
-    readonly pendingStoreIds?: readonly Uuid[] | undefined;
-    readonly problem: string | null;
-    readonly revision: number;
-    readonly storeId: Uuid;
-    readonly takenOver: readonly Uuid[];
-    readonly taskProblems?: readonly {
-      readonly message: string;
-      readonly task: string;
-    }[] | undefined;
-    readonly topicRestores?: readonly {
-      readonly fencedId: Uuid;
-      readonly groups: readonly {
-        readonly groupId: string;
-        readonly isShare?: boolean | undefined;
-        readonly offsets: readonly {
-          readonly metadata: string;
-          readonly offset: Offset;
-          readonly partition: number;
-        }[];
-      }[];
-      readonly name: string;
-      readonly removesMembers: boolean;
-      readonly topicId: Uuid;
-    }[] | undefined;
-    readonly verification?: {
-      readonly checkedKey: string;
-      readonly checkingKey: string;
-      readonly loss: string;
-      readonly lost: readonly {
-        readonly offset: Offset;
-        readonly partition: number;
-        readonly topicId: Uuid;
-      }[];
-      readonly offset: Offset;
-      readonly partitions: number;
-      readonly sinceMs: number;
-    } | null | undefined;
-    readonly verifiedKey?: string | undefined;
-  };
-}, {}>];
-type Schema = (typeof metadataRecordSchemas)[number];
-/** A record of the metadata log, every field present. */
-type MetadataRecord = TaggedRecord<Schema>;
-type MetadataRecordType = Schema['name'];
-type MetadataRecordOf<Type extends MetadataRecordType> = Extract<MetadataRecord, {
-  readonly type: Type;
-}>;
-/** A position in a log. Two logs that contain the same position have the same records below it. */
-declare const logPositionFields: {
-  /** The leader epoch of the record before `endOffset`; −1 if that record is deleted, or there is none. */
-  epoch: Field$1<LeaderEpoch, LeaderEpoch, false>;
-  endOffset: Field$1<Offset, Offset, false>;
-};
-type LogPosition = Readonly<ValueOf$1<typeof logPositionFields>>;
-/** A partition's remote log head: the summary of its records in object storage. */
-declare const remoteHeadFields: {
-  /**
-   * The manifest's sequence number, which rises by one with each new manifest. The number is also part of the keys of the objects
-   * that were written for that manifest.
-   */
-  number: Field$1<number, number, false>;
-  /** The object key of the manifest; empty if no manifest is needed. */
-  manifestKey: Field$1<string, string, false>;
-  /** The records below this offset are deleted. */
-  startOffset: Field$1<Offset, Offset, false>;
-  endOffset: Field$1<Offset, Offset, false>;
-  /** The total size, excluding trailers, of the remote objects that end after `startOffset`. */
-  bytes: Field$1<number, number, false>;
-  maxTimestamp: Field$1<TimestampMs, TimestampMs, false>;
-  /** The epoch of the last batch. */
-  leaderEpoch: Field$1<LeaderEpoch, LeaderEpoch, false>;
-  /** Whether brokers may delete local copies of uploaded records. If false, the remote log is only a backup. */
-  isTiered: Field$1<boolean, boolean, false>;
-  /** Whether this remote log was restored from a backup, and no leader has changed it since. */
-  isRestored: Field$1<boolean, boolean, false>;
-  /** Transactions aborted by a restore. Kept here, because the remote objects don't list them as aborted. */
-  aborted: Field$1<{
-    producerId: ProducerId;
-    producerEpoch: ProducerEpoch;
-    firstOffset: Offset;
-    markerOffset: Offset;
-  }[], readonly {
-    readonly firstOffset: Offset;
-    readonly markerOffset: Offset;
-    readonly producerEpoch: number;
-    readonly producerId: number;
-  }[], false>;
-  /**
-   * If this log comes from a partial backup that had it in an earlier state: its end offset in that backup. Otherwise −1.
-   * The backup's groups may have committed higher offsets.
-   */
-  staleEndOffset: Field$1<Offset, Offset, true>;
-  /** Set if a topic restore has created the partition. It never changes. */
-  origin: Field$1<{
-    backupId: string;
-    topicIds: Uuid[];
-    replacedId: Uuid;
-    nextOffset: Offset;
-  } | null, {
-    readonly backupId: string;
-    readonly nextOffset: Offset;
-    readonly replacedId: Uuid;
-    readonly topicIds: readonly Uuid[];
-  } | null, true>;
-};
-type RemoteHead = Readonly<ValueOf$1<typeof remoteHeadFields>>;
-/** The state of the cluster's remote store, which is the key prefix that the cluster owns in object storage. */
-declare const remoteStoreFields: {
-  /** Increases by one with each change, so that a change made from an old image is rejected. */
-  revision: Field$1<number, number, false>;
-  /** A random id. The cluster id is not unique enough: clusters started from one Compose file share it. */
-  storeId: Field$1<Uuid, Uuid, false>;
-  allowsTiering: Field$1<boolean, boolean, false>;
-  /** The wall-clock time since which backup has covered all topics; −1 if it does not cover them all. */
-  backedUpSinceMs: Field$1<number, number, false>;
-  /** The stores that this cluster was restored from, directly or not. */
-  ancestors: Field$1<Uuid[], readonly Uuid[], false>;
-  /** The ancestor stores in which this cluster may delete objects that it no longer needs. */
-  takenOver: Field$1<Uuid[], readonly Uuid[], false>;
-  /** The highest number that a checkpoint may have. It is committed before the checkpoint is written. */
-  checkpointNumber: Field$1<number, number, false>;
-  /** The key of the newest complete backup that is known to be stored; empty if there is none. */
-  backupKey: Field$1<string, string, false>;
-  /** Why the last backup failed; null if it didn't. */
-  problem: Field$1<string | null, string | null, false>;
-  /** The lasting failures of the other background tasks, such as `cleanup`. At most one for each task. */
-  taskProblems: Field$1<{
-    task: string;
-    message: string;
-  }[], readonly {
-    readonly message: string;
-    readonly task: string;
-  }[], true>;
-  /** The key of the newest backup that was read back without a fault. Garbage collection keeps it. */
-  verifiedKey: Field$1<string, string, true>;
-  /** The newest backup, if that is partial. `stale` has only the first of its `staleCount` stale partitions. */
-  partial: Field$1<{
-    key: string;
-    staleCount: number;
-    stale: {
-      topic: string;
-      partition: number;
-      atMs: number;
-      reason: string;
-    }[];
-  } | null, {
-    readonly key: string;
-    readonly stale: readonly {
-      readonly atMs: number;
-      readonly partition: number;
-      readonly reason: string;
-      readonly topic: string;
-    }[];
-    readonly staleCount: number;
-  } | null, true>;
-  /** Null while verification is off. */
-  verification: Field$1<{
-    sinceMs: number;
-    checkedKey: string;
-    checkingKey: string;
-    partitions: number;
-    offset: Offset;
-    lost: {
-      topicId: Uuid;
-      partition: number;
-      offset: Offset;
-    }[];
-    loss: string;
-  } | null, {
-    readonly checkedKey: string;
-    readonly checkingKey: string;
-    readonly loss: string;
-    readonly lost: readonly {
-      readonly offset: Offset;
-      readonly partition: number;
-      readonly topicId: Uuid;
-    }[];
-    readonly offset: Offset;
-    readonly partitions: number;
-    readonly sinceMs: number;
-  } | null, true>;
-  /** The store ids under which unfinished restores may have written pins. Only the last of these restores may commit. */
-  pendingStoreIds: Field$1<Uuid[], readonly Uuid[], true>;
-  /** The unfinished restores of single topics. At most one for each name. */
-  topicRestores: Field$1<{
-    name: string;
-    topicId: Uuid;
-    fencedId: Uuid;
-    removesMembers: boolean;
-    groups: {
-      groupId: string;
-      offsets: {
-        partition: number;
-        offset: Offset;
-        metadata: string;
-      }[];
-      isShare: boolean;
-    }[];
-  }[], readonly {
-    readonly fencedId: Uuid;
-    readonly groups: readonly {
-      readonly groupId: string;
-      readonly isShare?: boolean | undefined;
-      readonly offsets: readonly {
-        readonly metadata: string;
-        readonly offset: Offset;
-        readonly partition: number;
-      }[];
-    }[];
-    readonly name: string;
-    readonly removesMembers: boolean;
-    readonly topicId: Uuid;
-  }[], true>;
-  /** The checkpoint number that the last `backup delete` has reserved. No backup with a lower number is recorded after that. */
-  deletionNumber: Field$1<number, number, true>;
-};
-type RemoteStore = Readonly<ValueOf$1<typeof remoteStoreFields>>;
 /** In each of these lists, a name's index is its number in the protocol. */
 declare const RESOURCE_TYPES: readonly ['unknown', 'any', 'topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'];
 declare const PERMISSIONS: readonly ['unknown', 'any', 'deny', 'allow'];
@@ -6539,9 +5925,9 @@ type IsolationLevel = 'read_committed' | 'read_uncommitted';
 /**
  * `earliest`: the first record in the log. `latest`: just after the last record that may be read. `maxTimestamp`: the
  * record with the greatest timestamp (KIP-734). A timestamp: the first record that is not older than that time, given
- * in ms since 1970 or a Date. `beginning` and `end` mean the same as `earliest` and `latest`.
+ * in ms since 1970 or a Date.
  */
-type OffsetSpec = 'earliest' | 'latest' | 'beginning' | 'end' | 'maxTimestamp' | {
+type OffsetSpec = 'earliest' | 'latest' | 'maxTimestamp' | {
   readonly timestamp: number | Date;
 };
 interface OffsetQuery extends TopicPartition {
@@ -6672,31 +6058,6 @@ export declare function topic<Key = Buffer | null, Value = Buffer | null, NameLe
 export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
 /** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
 export declare function rawTopic(name: string): RawTopic;
-/** Assignable to every typed topic. */
-type EveryTopic = Topic<never, never, unknown, unknown, never>;
-/**
- * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
- * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
- */
-type TopicName<Probe> = [Probe] extends [{}] ? string | (EveryTopic & {
-  readonly charAt: Probe;
-}) : never;
-/** Like `TopicName`, for a pattern. */
-type TopicPattern<Probe> = RegExp | {
-  readonly lastIndex: Probe;
-};
-/**
- * `Raw` if the call has a `TopicName` or `TopicPattern`, and otherwise `Typed`. A default for `Typed` is not enough, because the
- * compiler ignores defaults while it checks a generic call among the arguments, as in `run('orders', webhook(options))`.
- * `Probe` is `unknown` in utility types such as `Parameters`.
- */
-type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown extends Probe ? Typed : Raw;
-/**
- * A name or a typed topic in a call, where `Use` has its default, `'call'`. In a mock or a utility type, the compiler takes its
- * constraint instead. The type is then `string`, so that a mock which was written for names compiles.
- * The distribution over `Use` is what makes the compiler apply the constraint in a mock.
- */
-type TopicArgument<Use extends string> = string | (Use extends unknown ? ('mock' extends Use ? string : TopicRef) : never);
 interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
   readonly validateOnly?: boolean | undefined;
@@ -7041,7 +6402,7 @@ interface OngoingReassignment extends TopicPartition {
   readonly removingReplicas: readonly NodeId[];
 }
 /** `Item`, with a topic's name or a typed topic in the field `Field`. */
-type WithTopicRef<Item, Field extends string = 'topic', Ref = TopicRef> = { readonly [Key in keyof Item]: Key extends Field ? Ref : Item[Key]; };
+type WithTopicRef<Item, Field extends string = 'topic'> = { readonly [Key in keyof Item]: Key extends Field ? TopicRef : Item[Key]; };
 /** Offsets of one replica that are corrupt, and not repaired yet. */
 interface CorruptRange extends TopicPartition {
   readonly startOffset: number;
@@ -7103,7 +6464,7 @@ interface NodeScrub {
 /** The result of `startScrub` and `describeScrub`. Nodes are sorted by id. */
 interface ScrubDescription {
   readonly nodes: readonly NodeScrub[];
-  /** Nodes that are down, or run a release without a scrubber. */
+  /** Nodes that are down. */
   readonly unreachable: readonly {
     readonly nodeId: NodeId;
     readonly reason: string;
@@ -7256,13 +6617,13 @@ export declare class Admin {
    * Creates topics, and resolves once the brokers know them.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics<Use extends string = 'call'>(topics: readonly WithTopicRef<NewTopic, 'name', TopicArgument<Use>>[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
+  createTopics(topics: readonly WithTopicRef<NewTopic, 'name'>[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
   /** Deletes topics. @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
-  deleteTopics<Use extends string = 'call'>(names: readonly TopicArgument<Use>[], options?: CallOptions): Promise<void>;
+  deleteTopics(names: readonly TopicRef[], options?: CallOptions): Promise<void>;
   /** All topics, sorted by name. */
   listTopics(options?: CallOptions): Promise<TopicListing[]>;
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
-  describeTopics<Use extends string = 'call'>(names: readonly TopicArgument<Use>[], options?: CallOptions): Promise<TopicDescription[]>;
+  describeTopics(names: readonly TopicRef[], options?: CallOptions): Promise<TopicDescription[]>;
   /** Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions. */
   createPartitions(topics: readonly WithTopicRef<NewPartitions, 'name'>[], options?: ValidateOptions): Promise<void>;
   /**
@@ -7778,6 +7139,25 @@ interface SchemaWait {
   /** Called for each failure that will be retried. */
   readonly onFailure: (error: Error) => void;
 }
+/** Assignable to every typed topic. */
+type EveryTopic = Topic<never, never, unknown, unknown, never>;
+/**
+ * A topic's name. The compiler infers `Probe` only if the argument is a name; otherwise it stays `never`. The probe is a topic, so
+ * that a mock which takes names and typed topics covers it. Utility types, where `Probe` is `unknown`, see only typed topics.
+ */
+type TopicName<Probe> = [Probe] extends [{}] ? string | (EveryTopic & {
+  readonly charAt: Probe;
+}) : never;
+/** Like `TopicName`, for a pattern. */
+type TopicPattern<Probe> = RegExp | {
+  readonly lastIndex: Probe;
+};
+/**
+ * `Raw` if the call has a `TopicName` or `TopicPattern`, and otherwise `Typed`. A default for `Typed` is not enough, because the
+ * compiler ignores defaults while it checks a generic call among the arguments, as in `run('orders', webhook(options))`.
+ * `Probe` is `unknown` in utility types such as `Parameters`.
+ */
+type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown extends Probe ? Typed : Raw;
 /** Kafka's names of the strategies. `RoundRobinAssigner` is kafkajs's name for `roundrobin`. */
 type AssignorName = 'cooperative-sticky' | 'range' | 'roundrobin' | 'RoundRobinAssigner';
 /** Marks a change of leader epoch: commits of `offset` or higher are sent with `leaderEpoch`. */
@@ -7788,13 +7168,11 @@ interface EpochStart {
 /** What happens to a loop's current message when the loop exits by `break` or by an error. */
 type Unfinished = 'done' | 'again';
 /** A position in a partition: an offset, the first record at or after a timestamp, or the start or end of the log. */
-type Position = 'beginning' | 'end' | {
+type Position = 'earliest' | 'latest' | {
   readonly offset: number;
 } | {
   readonly timestamp: number | Date;
 };
-/** A position as options and `seek` take it. `earliest` and `latest` mean the same as `beginning` and `end`. */
-type PositionInput = 'earliest' | 'latest' | Position;
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 interface GroupOptions {
   /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
@@ -7843,7 +7221,7 @@ interface SubscribeOptions {
    * Where a partition starts if the group has no offset for it. Default `earliest`, so that a new group skips nothing.
    * With `latest`, topics and partitions that appear while the member runs start at their beginning.
    */
-  readonly from?: PositionInput | undefined;
+  readonly from?: Position | undefined;
   /**
    * `processed`, the default: a message counts as processed when the loop asks for the next one. `manual`: only `commit()`
    * commits.
@@ -7895,7 +7273,7 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
    * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
    * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'latest'`, else `earliest`.
    */
-  readonly offsetReset?: OffsetReset | 'beginning' | 'end' | undefined;
+  readonly offsetReset?: OffsetReset | undefined;
   /**
    * `read_committed`, the default, skips records of aborted transactions. It holds back an open transaction's records,
    * and everything after them. `read_uncommitted` delivers everything as soon as it is replicated.
@@ -7930,14 +7308,14 @@ interface ReadOptions {
    * Where each partition starts. A time after the last record means the end. Also takes an offset per partition, as
    * `reader.positions` returns them; partitions without one start at their beginning.
    */
-  readonly from: PositionInput | PartitionOffsets;
+  readonly from: Position | PartitionOffsets;
   /**
    * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
    * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, reading stops at
    * its new end. That can happen to an unreplicated partition with `log.flush.policy=os`. If `until` is an explicit
    * offset, the reader still waits for that offset.
    */
-  readonly until?: PositionInput | undefined;
+  readonly until?: Position | 'end' | undefined;
   /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
   readonly partitions?: readonly number[] | undefined;
   /**
@@ -7959,8 +7337,8 @@ type MissingTopic = 'wait' | 'error';
 interface Assignment {
   readonly topic: string;
   readonly partition: number;
-  readonly from: PositionInput;
-  readonly until?: PositionInput | undefined;
+  readonly from: Position;
+  readonly until?: Position | 'end' | undefined;
 }
 type TimestampType = 'CreateTime' | 'LogAppendTime';
 declare class RecordBatchView {
@@ -8337,9 +7715,9 @@ declare class PartitionCursor {
   seekCount: number;
   /** The leader epochs of recently delivered records, oldest first. */
   epochs: readonly EpochStart[];
-  /** The offset at which reading began if the start was `end`; −1 for any other start. */
+  /** The offset at which reading began if the start was `latest`; −1 for any other start. */
   startOffset: number;
-  /** Whether the application asked to start at `end`. For a new partition, the group member chooses an earlier offset. */
+  /** Whether the application asked to start at `latest`. For a new partition, the group member chooses an earlier offset. */
   startsNearEnd: boolean;
   /** Whether any record of the partition has been delivered or skipped. */
   hasDelivered: boolean;
@@ -8439,7 +7817,7 @@ declare class PartitionCursor {
   /** Discards what was fetched after a truncation to `offset`. @param epoch leader epoch of the last surviving record */
   onLogTruncated(offset: number, epoch: LeaderEpoch): void;
   /**
-   * The requested start position, if it is `beginning`, `end` or a time. Null if it is an offset, or once records have been
+   * The requested start position, if it is `earliest`, `latest` or a time. Null if it is an offset, or once records have been
    * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
    */
   get symbolicStart(): Position | null;
@@ -8673,7 +8051,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
    */
   pipeTo(sink: Sink | SinkFactory, options?: PipeOptions<Item>): Promise<void>;
   /** Continues from another position, and drops the partition's prefetched records. */
-  seek(partition: PartitionRef, to: PositionInput): void;
+  seek(partition: PartitionRef, to: Position): void;
   /** Stops delivering these partitions (default: all) until `resume`. */
   pause(partitions?: readonly PartitionRef[]): void;
   /** Undoes `pause` for these partitions, or for all. */
@@ -8755,7 +8133,7 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   /** Undoes `pause` for these partitions, or for all. */
   resume(partitions?: readonly TopicPartition[]): void;
   /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
-  seek(partition: TopicPartition, to: PositionInput): void;
+  seek(partition: TopicPartition, to: Position): void;
   /** Offset of the next message of a partition; null until it was looked up, and for a partition that this member does not have. */
   position(partition: TopicPartition): number | null;
   /**
@@ -9611,7 +8989,7 @@ interface WorkOptions extends HandlerOptions {
    * Where the group starts in a topic that it has never read. Default `earliest`. With `latest`, partitions that are added
    * later start at their beginning, and so do topics that are created while a worker runs.
    */
-  readonly from?: 'earliest' | 'latest' | 'beginning' | 'end' | undefined;
+  readonly from?: 'earliest' | 'latest' | undefined;
   /** Whether the topics are listed from the highest priority to the lowest. A free slot then goes to the first that has a job. Default false. */
   readonly prioritized?: boolean | undefined;
   /** Aborting closes the run. */
@@ -9765,7 +9143,7 @@ export declare class Run implements AsyncDisposable {
    * and was not skipped or dead-lettered, or with the error that would end a loop of `subscribe`. If nothing handles this
    * rejection, Node ends the process.
    */
-  readonly done: Promise<void>;
+  get done(): Promise<void>;
   /**
    * Resolves when the run has started: the retry and dead-letter topics exist, and the member has its first partitions and has
    * restored their state. With `from: 'latest'`, every message written to those partitions afterwards is delivered. Also resolves if
@@ -10023,11 +9401,6 @@ interface PipelineOptions extends Omit<WindowedOptions<unknown>, 'time' | 'onLat
   readonly concurrency?: number | undefined;
   /** The names of former steps whose open windows, timers and unmatched join records are deleted, with a warning. Default: none. */
   readonly removedSteps?: readonly string[] | undefined;
-  /**
-   * Whether several records share one record of a repartition or changelog topic, which is much faster. Workers of 0.5.0 can't read
-   * that. Default: true, unless 0.5.0 has created the pipeline's topics.
-   */
-  readonly packRecords?: boolean | undefined;
   /** Called for each record that can't be counted. Default: write the record to `store.GROUP._late`. */
   readonly onLate?: ((record: LateRecord, output: Output, attempt: Attempt) => unknown) | undefined;
 }
@@ -10357,7 +9730,7 @@ export declare class Jobs<Key = Buffer | null, Value = Buffer | null> {
    * Lists waiting and active jobs in the order in which they, or their retries, entered the queue. That reads about `limit`
    * records of each partition. Lists delayed jobs by due time, which reads all of them.
    *
-   * Apache Kafka and Millrace 0.5.0 tell only where a partition's first unfinished job is. There, `waiting` lists the jobs from
+   * Apache Kafka tells only where a partition's first unfinished job is. There, `waiting` lists the jobs from
    * that one on, with the state `unknown`.
    *
    * @throws MillraceError `UNSUPPORTED_VERSION` if those brokers may have active jobs to list
@@ -10373,7 +9746,7 @@ export declare class Jobs<Key = Buffer | null, Value = Buffer | null> {
   get(id: string, options?: CallOptions): Promise<Job<Key, Value> | null>;
   /**
    * Stops all workers of the group from taking this topic's jobs and retries, until `resume`. Active jobs finish, and producers
-   * can still add jobs. The pause is stored in the cluster, so it outlasts restarts. Workers of 0.5.0 ignore it.
+   * can still add jobs. The pause is stored in the cluster, so it outlasts restarts.
    */
   pause(options?: CallOptions): Promise<void>;
   /** Ends a pause. It does nothing if the queue is not paused. */
@@ -10641,589 +10014,6 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-type Bucket<V> = ReadonlyMap<string, V>;
-declare class PersistentMap<V> {
-  #private;
-  readonly size: number;
-  private constructor();
-  static empty<V>(): PersistentMap<V>;
-  get(key: string): V | undefined;
-  has(key: string): boolean;
-  entries(): IterableIterator<[string, V]>;
-  keys(): IterableIterator<string>;
-  values(): IterableIterator<V>;
-  /** The values that this map has and `other` lacks. It skips shared buckets, so it is fast if the maps are related. */
-  valuesNotIn(other: PersistentMap<V>): IterableIterator<V>;
-  /** Returns an editor that builds a changed copy of this map. */
-  edit(): PersistentMapEditor<V>;
-}
-declare class PersistentMapEditor<V> {
-  #private;
-  constructor(buckets: readonly Bucket<V>[], size: number, seal: (buckets: readonly Bucket<V>[], size: number) => PersistentMap<V>);
-  get(key: string): V | undefined;
-  has(key: string): boolean;
-  set(key: string, value: V): void;
-  delete(key: string): void;
-  /** Returns the changed map. The editor can't be used afterwards, because its buckets now belong to that map. */
-  done(): PersistentMap<V>;
-}
-type AclImage = MetadataRecordOf<'AccessControlEntryRecord'>;
-type ScramCredentialImage = MetadataRecordOf<'UserScramCredentialRecord'>;
-type ClientQuotaImage = MetadataRecordOf<'ClientQuotaRecord'>;
-interface SecurityImage {
-  /** By id. */
-  readonly acls: PersistentMap<AclImage>;
-  /** By `credentialKey`. */
-  readonly credentials: PersistentMap<ScramCredentialImage>;
-  /** By `quotaKey`. */
-  readonly quotas: PersistentMap<ClientQuotaImage>;
-}
-interface BrokerEndpoint {
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-  /** 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL */
-  readonly securityProtocol: number;
-}
-/** The range of a feature's levels that a broker supports. */
-interface BrokerFeature {
-  readonly name: string;
-  readonly minSupportedVersion: number;
-  readonly maxSupportedVersion: number;
-}
-interface BrokerImage {
-  readonly id: NodeId;
-  /** The broker epoch: the offset of the registration record. Requests with an older epoch come from an earlier process. */
-  readonly epoch: number;
-  readonly incarnationId: Uuid;
-  readonly endpoints: readonly BrokerEndpoint[];
-  readonly features: readonly BrokerFeature[];
-  readonly rack: string | null;
-  /** A fenced broker leads nothing, joins no ISR, and is not shown to clients. */
-  readonly fenced: boolean;
-  readonly inControlledShutdown: boolean;
-  readonly logDirs: readonly Uuid[];
-  /** Whether this broker acknowledges records before flushing them, for topics that don't set `flush.policy`. */
-  readonly acknowledgesUnflushed: boolean;
-  /** How many replicas fit into the broker's memory; −1 if unknown. */
-  readonly replicasMax: number;
-  /** The broker's last heartbeat said that it has no room for records. */
-  readonly isDiskFull: boolean;
-}
-type BrokersImage = ReadonlyMap<NodeId, BrokerImage>;
-/** Unparsed config values by key. */
-type ConfigEntries = ReadonlyMap<string, string>;
-declare class ConfigsImage {
-  #private;
-  static readonly EMPTY: ConfigsImage;
-  constructor(byResource: PersistentMap<ConfigEntries>);
-  forTopic(name: string): ConfigEntries;
-  forBroker(id: NodeId): ConfigEntries;
-  forAllBrokers(): ConfigEntries;
-  forResource(type: number, name: string): ConfigEntries;
-  resources(): IterableIterator<{
-    type: number;
-    name: string;
-    entries: ConfigEntries;
-  }>;
-  /** The underlying map, from which a delta builds the next image. */
-  map(): PersistentMap<ConfigEntries>;
-}
-interface PartitionImage {
-  /** In order of preference for the leadership. */
-  readonly replicas: readonly NodeId[];
-  readonly isr: readonly NodeId[];
-  readonly removingReplicas: readonly NodeId[];
-  readonly addingReplicas: readonly NodeId[];
-  /** Replicas that are outside the ISR, but known to hold every record below the high watermark (KIP-966). */
-  readonly eligibleLeaderReplicas: readonly NodeId[];
-  /** Replicas that left the ISR or ELR after the ISR fell below its minimum size. An unclean election tries them first. */
-  readonly lastKnownElr: readonly NodeId[];
-  /** In which log directory each replica was last in sync, in the order of `replicas`. */
-  readonly directories: readonly Uuid[];
-  /** `NO_NODE` while the partition has no leader. */
-  readonly leader: NodeId;
-  /** Rises with every election, also when the same broker is elected again. Never falls for the same topic id. */
-  readonly leaderEpoch: LeaderEpoch;
-  /** Rises with every change of this partition. */
-  readonly partitionEpoch: number;
-  /** 1 while the leader recovers from an unclean election. */
-  readonly leaderRecoveryState: number;
-  /** A recent high watermark, if one is known. A replica whose log doesn't reach this position lacks committed records. */
-  readonly committed?: LogPosition;
-  /** The state of the partition's log in remote storage, if any. Updating it does not raise `partitionEpoch`. */
-  readonly head?: RemoteHead;
-}
-interface TopicImage {
-  readonly name: string;
-  readonly id: Uuid;
-  readonly partitions: readonly PartitionImage[];
-}
-/** One partition before and after a change; undefined if it does not exist on that side. */
-interface PartitionDifference {
-  readonly topicId: Uuid;
-  readonly partitionId: number;
-  readonly before: PartitionImage | undefined;
-  readonly after: PartitionImage | undefined;
-}
-declare class LeadershipIndex {
-  #private;
-  private constructor();
-  static of(topics: Iterable<TopicImage>): LeadershipIndex;
-  /** The partitions that the broker may lead, by topic id and unordered. For `NO_NODE`: the leaderless partitions. */
-  entries(broker: NodeId): IterableIterator<[Uuid, ReadonlySet<number>]>;
-  /** Returns an index with the changes applied, in time proportional to the size of the changes. */
-  changed(changes: Iterable<PartitionDifference>): LeadershipIndex;
-}
-interface LocatedPartition {
-  readonly topic: TopicImage;
-  readonly partitionId: number;
-  readonly partition: PartitionImage;
-}
-declare class TopicsImage {
-  #private;
-  static readonly EMPTY: TopicsImage;
-  constructor(byName: PersistentMap<TopicImage>, byId: PersistentMap<TopicImage>, collisions: PersistentMap<readonly string[]>, leadershipIndex?: LeadershipIndex | null);
-  get size(): number;
-  byName(name: string): TopicImage | undefined;
-  byId(id: Uuid): TopicImage | undefined;
-  /** In no particular order. */
-  values(): IterableIterator<TopicImage>;
-  partition(topicName: string, index: number): PartitionImage | undefined;
-  /** Lists the existing topic names that have this `collisionKey`, and so differ only in `.` versus `_`. */
-  collidingNames(key: string): readonly string[];
-  /**
-   * The partitions whose ISR or ELR contains the broker, in no particular order. They include all partitions that it leads. The
-   * cost is proportional to the size of the result, except for the first call, which builds the index.
-   */
-  candidatePartitions(broker: NodeId): IterableIterator<LocatedPartition>;
-  /** Yields the partitions in no particular order. Uses an index, so the cost is proportional to the size of the result. */
-  leaderlessPartitions(): IterableIterator<LocatedPartition>;
-  /** The underlying maps, from which a delta builds the next image. */
-  maps(): {
-    readonly byName: PersistentMap<TopicImage>;
-    readonly byId: PersistentMap<TopicImage>;
-    readonly collisions: PersistentMap<readonly string[]>;
-    /** Null until the index is first used. */
-    readonly leadershipIndex: LeadershipIndex | null;
-  };
-}
-/** The position of the last metadata record that an image includes. */
-interface ImagePosition {
-  /** Offset of the last record applied; −1 before the first. */
-  readonly lastOffset: Offset;
-  /** Epoch of the controller that wrote the last record; −1 before the first record. */
-  readonly epoch: number;
-  readonly timestampMs: TimestampMs;
-}
-interface MetadataImageParts {
-  readonly clusterId: string;
-  readonly controllerId: NodeId;
-  readonly position: ImagePosition;
-  readonly features: ReadonlyMap<string, number>;
-  readonly brokers: BrokersImage;
-  readonly topics: TopicsImage;
-  readonly configs: ConfigsImage;
-  readonly security: SecurityImage;
-  readonly nextProducerId: number;
-  readonly remoteStore?: RemoteStore | null;
-  readonly deletedTopicIds?: ReadonlySet<Uuid>;
-}
-declare class MetadataImage implements MetadataImageParts {
-  readonly clusterId: string;
-  /** The active controller, `NO_NODE` while none is known. Comes from the quorum, not from records. */
-  readonly controllerId: NodeId;
-  readonly position: ImagePosition;
-  /** Level by feature name. */
-  readonly features: ReadonlyMap<string, number>;
-  readonly brokers: BrokersImage;
-  readonly topics: TopicsImage;
-  readonly configs: ConfigsImage;
-  readonly security: SecurityImage;
-  /** The first producer id that has not been given to a broker. */
-  readonly nextProducerId: number;
-  /** Null if the cluster has never used remote storage. */
-  readonly remoteStore: RemoteStore | null;
-  /** The ids of the latest deleted topics, oldest first. */
-  readonly deletedTopicIds: ReadonlySet<Uuid>;
-  constructor(parts: MetadataImageParts);
-  static empty(clusterId: string): MetadataImage;
-  partition(topicName: string, index: number): PartitionImage | undefined;
-  with(changed: Partial<MetadataImageParts>): MetadataImage;
-}
-declare class BrokersDelta {
-  #private;
-  constructor(base: BrokersImage);
-  get isEmpty(): boolean;
-  /** The new registration of each changed broker; null if the broker was unregistered. */
-  get changed(): ReadonlyMap<NodeId, BrokerImage | null>;
-  replayRegister(record: MetadataRecordOf<'RegisterBrokerRecord'>): void;
-  replayUnregister(record: MetadataRecordOf<'UnregisterBrokerRecord'>): void;
-  replayChange(record: MetadataRecordOf<'BrokerRegistrationChangeRecord'>): void;
-  apply(): BrokersImage;
-}
-declare class ConfigsDelta {
-  #private;
-  constructor(base: ConfigsImage);
-  get isEmpty(): boolean;
-  /** Names of topics with a change in their own configuration, including deleted topics. */
-  get changedTopics(): ReadonlySet<string>;
-  /** The ids of the brokers whose configuration changed, as strings. An empty string means the cluster-wide default. */
-  get changedBrokers(): ReadonlySet<string>;
-  replayConfig(record: MetadataRecordOf<'ConfigRecord'>): void;
-  replayTopicRemoved(name: string): void;
-  apply(): ConfigsImage;
-}
-type SecurityRecord = AclImage | ScramCredentialImage | ClientQuotaImage | MetadataRecordOf<'RemoveAccessControlEntryRecord' | 'RemoveUserScramCredentialRecord'>;
-declare class SecurityDelta {
-  #private;
-  /** Changed entries by their keys in the image; null for a removed one. */
-  readonly acls: Map<string, ({
-    readonly type: "AccessControlEntryRecord";
-  } & Readonly<{
-    id: Uuid;
-    resourceType: number;
-    resourceName: string;
-    patternType: number;
-    principal: string;
-    host: string;
-    operation: number;
-    permissionType: number;
-  }>) | null>;
-  readonly credentials: Map<string, ({
-    readonly type: "UserScramCredentialRecord";
-  } & Readonly<{
-    name: string;
-    mechanism: number;
-    salt: Buffer<ArrayBufferLike>;
-    storedKey: Buffer<ArrayBufferLike>;
-    serverKey: Buffer<ArrayBufferLike>;
-    iterations: number;
-  }>) | null>;
-  readonly quotas: Map<string, ({
-    readonly type: "ClientQuotaRecord";
-  } & Readonly<{
-    entity: {
-      entityType: string;
-      entityName: string | null;
-    }[];
-    key: string;
-    value: number;
-    remove: boolean;
-  }>) | null>;
-  constructor(base: SecurityImage);
-  get isEmpty(): boolean;
-  replay(record: SecurityRecord): void;
-  apply(): SecurityImage;
-}
-/** The changes to one topic that exists after the delta. */
-interface TopicDelta {
-  readonly name: string;
-  readonly id: Uuid;
-  /** Null when the delta created the topic. */
-  readonly before: TopicImage | null;
-  /** New and changed partitions, as they stand after the delta, by index. */
-  readonly partitions: ReadonlyMap<number, PartitionImage>;
-}
-declare class TopicsDelta {
-  #private;
-  constructor(base: TopicsImage);
-  get isEmpty(): boolean;
-  /** Created and changed topics by id. */
-  get changed(): ReadonlyMap<Uuid, TopicDelta>;
-  /** The deleted topics, as they were in the base image. */
-  get deleted(): ReadonlyMap<Uuid, TopicImage>;
-  /** @returns the topic's name; undefined if the topic doesn't exist after the records replayed so far */
-  nameOf(id: Uuid): string | undefined;
-  replayTopic(record: MetadataRecordOf<'TopicRecord'>): void;
-  replayPartition(record: MetadataRecordOf<'PartitionRecord'>): void;
-  replayRemoteLog({ topicId, partitionId: index, head }: MetadataRecordOf<'RemoteLogRecord'>): void;
-  replayPartitionChange(record: MetadataRecordOf<'PartitionChangeRecord'>): void;
-  /** @returns the name of the removed topic */
-  replayRemove(record: MetadataRecordOf<'RemoveTopicRecord'>): string;
-  apply(): TopicsImage;
-}
-declare class MetadataDelta {
-  #private;
-  readonly base: MetadataImage;
-  readonly topics: TopicsDelta;
-  readonly configs: ConfigsDelta;
-  readonly brokers: BrokersDelta;
-  readonly security: SecurityDelta;
-  constructor(base: MetadataImage);
-  get isEmpty(): boolean;
-  /** The new level of each changed feature. Level 0 removes the feature (KIP-584). */
-  get features(): ReadonlyMap<string, number>;
-  replayAll(records: Iterable<MetadataRecord>): this;
-  replay(record: MetadataRecord): void;
-  /** The image after the records replayed so far. */
-  apply(position: ImagePosition): MetadataImage;
-}
-interface ReplicaKey {
-  readonly id: NodeId;
-  /** Generated when the data directory is created, so a node with a replaced disk is a different replica. */
-  readonly directoryId: Uuid;
-}
-interface VoterEndpoint {
-  readonly host: string;
-  readonly port: number;
-}
-interface Voter extends ReplicaKey {
-  readonly endpoint: VoterEndpoint;
-}
-declare class VoterSet {
-  #private;
-  constructor(voters: Iterable<Voter>, foundedAtMs?: number);
-  get size(): number;
-  /** The voters, sorted by node id. */
-  get voters(): readonly Voter[];
-  get majority(): number;
-  /** Whether every voter's directory id is known: false for a set that comes from configuration. */
-  get isResolved(): boolean;
-  get(id: NodeId): Voter | undefined;
-  /** Whether a voter matches both the node id and the directory id of `replica`. */
-  has(replica: ReplicaKey): boolean;
-  /** Returns a new set that includes `voter`. It replaces any voter with the same id. */
-  with(voter: Voter): VoterSet;
-  without(id: NodeId): VoterSet;
-}
-interface MetadataUpdate {
-  readonly image: MetadataImage;
-  readonly delta: MetadataDelta;
-  readonly records: readonly MetadataRecord[];
-  /** The offset after the update's last record. */
-  readonly endOffset: Offset;
-}
-type UpdateListener = (update: MetadataUpdate) => void | Promise<void>;
-type WireName = 'kafka' | 'native';
-/** A listener's SASL settings. Plain values, because they are sent to worker threads. */
-declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
-type SaslMechanism = (typeof SASL_MECHANISMS)[number];
-interface NodeCredentials {
-  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
-  readonly username: string;
-  readonly password: string;
-}
-interface SaslSettings {
-  readonly mechanisms: readonly SaslMechanism[];
-  /** Passwords by user name, from `sasl.jaas.config`. */
-  readonly plainUsers: ReadonlyMap<string, string>;
-  /** Whether PLAIN accepts only listed users, and rejects those with stored credentials. Default: false. */
-  readonly hasOnlyListedUsers?: boolean;
-  /** The inter-broker credentials, if they are configured for this listener too. */
-  readonly sharedNodeLogin?: NodeCredentials | undefined;
-  /** The value of `initial.user.name`. */
-  readonly firstUser: string | null;
-  /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
-  readonly sessionMsMax: ReadonlyMap<SaslMechanism, number>;
-  readonly failureDelayMs: number;
-  /** Limit on the time from the connection's start to the end of its authentication. */
-  readonly timeoutMs: number;
-  /** How long a connection lasts after its user's password has changed. */
-  readonly graceMs: number;
-  /** Set if OAUTHBEARER is offered. */
-  readonly bearer: BearerSettings | null;
-}
-interface BearerSettings {
-  /** An `https:` or `file:` URL, or `http:` on loopback. */
-  readonly keySetUrl: string;
-  readonly refreshMs: number;
-  readonly retryMs: number;
-  readonly retryMsMax: number;
-  readonly issuer: string;
-  readonly audiences: readonly string[];
-  readonly skewMs: number;
-  /** The claim that holds the user's name. */
-  readonly userClaim: string;
-}
-/** Each protocol's index is its numeric id in a broker registration. */
-declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
-type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
-interface ListenerSecurity {
-  readonly protocol: SecurityProtocol;
-  /** Set for SSL and SASL_SSL. */
-  readonly tls?: TlsSettings | undefined;
-  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
-  readonly principalRules?: string | undefined;
-  /** Set for SASL_PLAINTEXT and SASL_SSL. */
-  readonly sasl?: SaslSettings | undefined;
-  /**
-   * The SASL credentials that nodes use with each other. Set only on a listener for nodes, which accepts them in
-   * addition to the stored users.
-   */
-  readonly nodeLogin?: NodeCredentials | undefined;
-  /** `security.transition` is set: the listener also accepts connections without TLS and without SASL. */
-  readonly isInTransition?: boolean | undefined;
-}
-declare const CLOSE_LOG_LEVELS: {
-  /** The peer has sent nothing for `connections.max.idle.ms`, and has read all its responses. */
-  readonly idle: 'debug';
-  /** The peer's SASL session has ended. A client that can't reauthenticate (KIP-368) reconnects instead. */
-  readonly 'session-expired': 'debug';
-  /** The peer must look its partitions up again, because their leader or shard has changed. */
-  readonly rerouted: 'info';
-  /** The peer or this node misbehaves, or a limit was reached. */
-  readonly fault: 'warn';
-};
-type CloseCause = keyof typeof CLOSE_LOG_LEVELS;
-/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
-interface Requester {
-  /** From the request header; null if it has none. */
-  readonly clientId: string | null;
-  readonly apiVersion: number;
-  /** Name of the listener that accepted the connection. */
-  readonly listener: string;
-  readonly wire: WireName;
-  readonly local: Endpoint;
-  readonly remote: Endpoint;
-  /** The principal in the form that ACLs use, such as `User:billing`. */
-  readonly principal: string;
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
-  readonly clientSoftwareName?: string;
-  /** The client library's version, from the same request. */
-  readonly clientSoftwareVersion?: string;
-  /** The API version of that request. Missing if the client sent none. */
-  readonly apiVersionsVersion?: number;
-  /** Set if the connection was accepted only because `security.transition` is set. Such a requester has all permissions. */
-  readonly isTransitional?: true;
-  /** Set if the client has authenticated with a password that the cluster stores. */
-  readonly isStoredUser?: true;
-  /** Set if this process makes the request for itself. It has all rights. */
-  readonly isOwn?: true;
-  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
-  readonly isForwarded?: true;
-}
-interface RequestContext {
-  readonly requester: Requester;
-  /** Null if the connection is on another thread, or there is none. */
-  readonly connection: Connection | null;
-  /** Monotonic time at which the request was complete. */
-  readonly receivedAtMs: number;
-  /**
-   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
-   * response is returned or resolved.
-   */
-  afterWritten(callback: () => void): void;
-  /** Runs `callback` if the connection closes before the response is ready. */
-  onClosed(callback: () => void): void;
-}
-/** The connection that a request arrived on. */
-interface Connection {
-  readonly id: number;
-  /** Response bytes that the operating system has not taken yet. */
-  readonly unsentBytes: number;
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing if the client sent none. */
-  readonly clientSoftwareName?: string;
-  /** Whether the peer has authenticated, or doesn't need to. Until then, a lower request size limit applies. */
-  authenticated: boolean;
-  /** The principal of the connection's next requests. */
-  principal: string;
-  /** Whether the peer has authenticated with a password that the cluster stores. Set it before `principal`. */
-  isStoredUser?: boolean;
-  readonly security: ListenerSecurity;
-  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
-  readonly isEncrypted: boolean;
-  /** Whether a response may hold a `FileRange`. */
-  readonly sendsFiles?: boolean;
-  /**
-   * Whether the peer is accepted only because `security.transition` is set. Such a connection counts as `authenticated` until the
-   * peer starts a SASL exchange.
-   */
-  isTransitional: boolean;
-  /** Called with the time that this thread spends on decoding, handling and answering the connection's requests. */
-  onBusy: ((busyMs: number) => void) | null;
-  /** A muted connection is not read, and does not count as idle (KIP-219). Its responses are still sent. */
-  setMuted(isMuted: boolean): void;
-  /** If the connection is gone already, the callback runs soon after this call. */
-  whenClosed(callback: () => void): void;
-  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). Default cause: `fault`. */
-  close(reason: string, cause?: CloseCause): void;
-}
-/** The quorum's leader, as far as this replica knows. */
-interface QuorumLeader {
-  /** NO_NODE while unknown. */
-  readonly id: NodeId;
-  readonly epoch: number;
-  readonly endpoint: Endpoint | null;
-}
-/** Maps each kind of `RaftRequest` to its Kafka API. */
-declare const raftApis: {
-  readonly vote: 'Vote';
-  readonly 'begin-quorum-epoch': 'BeginQuorumEpoch';
-  readonly 'end-quorum-epoch': 'EndQuorumEpoch';
-  readonly fetch: 'Fetch';
-  readonly 'fetch-snapshot': 'FetchSnapshot';
-  readonly 'add-voter': 'AddRaftVoter';
-  readonly 'remove-voter': 'RemoveRaftVoter';
-  readonly 'update-voter': 'UpdateRaftVoter';
-};
-type RaftApi = (typeof raftApis)[keyof typeof raftApis];
-type QuorumApi = RaftApi | 'DescribeQuorum';
-type QuorumHandlers = { readonly [N in QuorumApi]: Handler$1<N, RequestContext>; };
-declare class MetadataQuorum {
-  #private;
-  /** Request handlers for the controller listener. */
-  readonly handlers: QuorumHandlers;
-  private constructor();
-  /** Starts taking part in the quorum. */
-  start(): void;
-  /** The committed image, as applied here. Its `controllerId` is the last known leader. */
-  get image(): MetadataImage;
-  /** The committed image, and the offset after its last record. */
-  current(): {
-    readonly image: MetadataImage;
-    readonly endOffset: Offset;
-  };
-  /**
-   * How long this replica has been unable to confirm that `image` is up to date. The age is 0 until the replica
-   * first hears from a leader.
-   */
-  get imageAgeMs(): number;
-  get leader(): QuorumLeader;
-  /** The newest voter set in the log, or the configured voters if the log has none. */
-  get voters(): VoterSet;
-  /** Whether this replica is the active controller: it leads, and has applied a voter set and all records of earlier leaders. */
-  get isActive(): boolean;
-  /**
-   * The image that includes uncommitted appends. The controller computes its next records from it. Only the
-   * active controller has one.
-   */
-  get latestImage(): MetadataImage;
-  /**
-   * Calls the listener for every later commit, in order, exactly once. If the listener returns a promise, the commit
-   * counts as applied when it resolves; it must not reject. @returns a function that unsubscribes
-   */
-  subscribe(listener: UpdateListener): () => void;
-  /** Calls the listener when leader, epoch or `isActive` changes. @returns a function that unsubscribes */
-  onLeaderChange(listener: () => void): () => void;
-  /**
-   * Atomically appends records that the caller computed from `latestImage`. The resulting image is published before the promise
-   * resolves.
-   * @returns the offset of the last record, once all are committed
-   * @throws NotControllerError if this replica is not the active controller, or stopped leading before the outcome was known. In
-   *   the second case, the next leader may still commit the records.
-   * @throws DiskError if the disk is full. Nothing was changed.
-   * @throws MetadataLogError if the disk has failed. Every later call throws it too.
-   */
-  append(records: readonly MetadataRecord[]): Promise<Offset>;
-  /**
-   * Waits until all appends so far are committed. Call it before sending a response that is based on `latestImage`.
-   * @throws like `append`, if they will never be committed
-   */
-  settled(): Promise<void>;
-  /**
-   * On the leader: waits until all of these replicas have applied the record at `offset`.
-   * @returns false after `timeoutMs`, or if this replica is not the leader or stops leading
-   */
-  whenApplied(offset: Offset, nodes: readonly NodeId[], timeoutMs: number): Promise<boolean>;
-  /** Hands over leadership and stops running in elections. Resolves when the voters were notified or timed out. */
-  resign(): Promise<void>;
-  /**
-   * Waits for the pending flush, then releases everything. Appends with an unknown outcome are rejected.
-   * @throws DiskError if something could not be made durable
-   */
-  close(): Promise<void>;
-}
 /** Declares why a node may refuse to start. docs/reference/errors.md is generated from the table. */
 declare const STARTUP_ERROR_CODES: {
   ADDRESS_IN_USE: [string, string];
@@ -11273,7 +10063,6 @@ interface RunningNode extends AsyncDisposable {
   readonly schemaRegistryUrl: string | null;
   /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number;
-  readonly quorum: MetadataQuorum;
   /**
    * Resolves with an error if the configured voters turn out to belong to another cluster. The caller should then close the node
    * and report the error. Otherwise the promise stays pending.
@@ -11378,4 +10167,4 @@ export declare function startEmbeddedServer<HasRegistry extends boolean | undefi
 }): Promise<[HasRegistry] extends [true] ? RunningServer & {
   readonly schemaRegistryUrl: string;
 } : RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, PositionInput, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordFor, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, AggregateOptions, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrakeStatus, BreakerOptions, BrokerDescription, BulkRecords, CallOptions, CancelByOwnerOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CorruptRange, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, DiscardOptions, DiscardPlan, Disposal, ElectionOutcome, ElectionType, EnableDeadLettersOptions, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsetOptions, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, Job, JobAttempt, JobCounts, JobHandler, JobRetryOptions, JobState, JobsOptions, JoinOptions, KeyState, KeyTimers, LateRecord, LetterCount, LetterEdit, LetterPlace, LetterSelection, ListJobsOptions, ListLettersOptions, ListScheduledOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MillraceErrorCode, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, NodeScrub, OffsetQuery, OffsetReset, OffsetSpec, OffsetTarget, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PipeOptions, PipelineOptions, PlannedError, Position, ProcessContext, ProducerDescription, ProducerOptions, ProducerRecord, QueryOptions, QueryResult, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RateLimitOptions, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordFor, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunSchedulerOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, ScheduleOptions, ScheduleResult, ScheduleStatus, ScheduledMessage, SchedulerOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, ScrubDescription, SendManyResult, Serde, ServerOptions, Sink, SinkFactory, StandardSchema, StartupErrorCode, StateAttempt, StateHandler, StateStatus, Store, StoredRange, Stream, StreamRecord, SubscribeOptions, TableChange, TableOptions, Timer, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicRef, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, TypedPattern, Unfinished, ValidateOptions, VoterKey, WatermarkStatus, WindowQueryOptions, WindowResult, WorkOptions };
