@@ -3,9 +3,10 @@
  * its last line `N passed, N failed`. Each step's whole output is in .cache/check.
  *
  *   pnpm test                  every package's behaviour, once: unit
- *   pnpm test --long           types, format, lint, tidy; all cases and seeds: volume, simulation, hunt, mutant-sample; simulated disks: windows-disk,
- *                              windows-sim, macos-disk, macos-sim; processes: integration, compose, chaos, browser
- *   pnpm test --systems        other people's servers: systems (such as Apache Kafka), kubernetes; all planted bugs: mutants
+ *   pnpm test --long           types, format, lint, tidy; all cases: volume; the simulator: simulation, hunt; simulated disks: windows-disk,
+ *                              macos-disk; processes: integration, compose, chaos, browser
+ *   pnpm test --systems        the simulator: more-seeds, windows-sim, macos-sim; other people's servers and further rigs: systems,
+ *                              kubernetes; planted bugs: mutant-sample, mutants
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF (by default, HEAD) can reach in the first two tiers
  *   pnpm test --verbose        with the output of the steps, which then run one after another

@@ -4,7 +4,7 @@
  *   pnpm sim:mutants [--only ID,ID]    runs all of the first `--counted` seeds, and searches on if none finds the bug
  *   pnpm sim:mutants --pinned          tries only each bug's `foundBy` run; part of the check's third tier
  *   pnpm sim:mutants --quick           tries that run first. If it passes, searches on, and prints the new `foundBy`
- *   pnpm sim:mutants --sample          a few bugs that their pinned seed or the first seeds must find; part of the second tier
+ *   pnpm sim:mutants --sample          a few bugs that their pinned seed or the first seeds must find; part of the third tier
  *   with FILE…                         only the bugs that patch these files, or are listed in them
  *
  * A run finds a bug if it fails with the bug and passes without it. The bugs are in test/sim/mutants; mutant.ts explains

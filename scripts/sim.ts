@@ -7,7 +7,8 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scripted scenarios
  *   pnpm sim --known                   for the check: saved and scripted scenarios, and each workload's known seeds
- *   pnpm sim --check --seeds 1..500    for the check: each workload's checked and pinned seeds, then these seeds, some of them twice
+ *   pnpm sim --check --seeds 1..500    for the check: the seeds that find planted bugs, then these seeds, some of them twice
+ *   pnpm sim --more                    for the check's third tier: more seeds of each workload
  *   pnpm sim --workloads               lists the workloads
  *   with --transactions, --state, …    that workload instead of the default one (with --seed, --seeds or --minutes)
  *   with --all                         every workload in turn (with --seeds or --minutes)
@@ -26,7 +27,7 @@ import { PROTOCOL_SEEDS_FROM } from '../test/sim/run/seed-ranges.ts'
 import { WORKLOAD_NAMES, type WorkloadName, WORKLOADS } from '../test/sim/workloads.ts'
 import { countOf, durationOf, seedOf, type SeedRange, seedRangeOf, usageError } from './sim/arguments.ts'
 import { runBatch } from './sim/batch.ts'
-import { checkedRuns, knownRuns, scriptedIds } from './sim/checked-runs.ts'
+import { checkedRuns, knownRuns, moreRuns, scriptedIds } from './sim/checked-runs.ts'
 import { execute, findingsOf } from './sim/execute.ts'
 import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/report.ts'
 import { argumentsOf, type Outcome, type Run, type SeedRun } from './sim/run.ts'
@@ -50,6 +51,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     replay: { type: 'string' },
     known: FLAG,
     check: FLAG,
+    more: FLAG,
     chart: FLAG,
     scripted: FLAG,
     workloads: FLAG,
@@ -66,13 +68,14 @@ const shards = values.shards === undefined ? undefined : countOf('--shards', val
 process.exitCode = (await main()) ? 0 : 1
 
 async function main(): Promise<boolean> {
-  requireOneOf(['seed', 'seeds', 'known', 'minutes', 'replay', 'scripted', 'workloads'])
+  requireOneOf(['seed', 'seeds', 'known', 'more', 'minutes', 'replay', 'scripted', 'workloads'])
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const workloads = chosenWorkloads()
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.workloads) return listWorkloads()
   if (values.known) return await batch(await knownRuns(shards))
+  if (values.more) return await batch(moreRuns(shards))
   if (values.scripted) return await batch(await scriptedRuns(positionals))
   if (values.replay !== undefined)
     return await runScenarioHere(readScenario(values.replay), { type: 'replay', path: values.replay })
@@ -96,7 +99,10 @@ function requireOneOf<Name extends keyof typeof values>(names: readonly Name[]):
 
 function chosenWorkloads(): readonly WorkloadName[] {
   const name = requireOneOf([...WORKLOAD_NAMES, 'all'])
-  if (name !== undefined && (values.check || values.known || values.scripted || values.replay !== undefined))
+  if (
+    name !== undefined &&
+    (values.check || values.known || values.more || values.scripted || values.replay !== undefined)
+  )
     usageError(`--${name} goes with --seed, --seeds or --minutes`)
   if (
     values['consumer-protocol'] &&

@@ -21,16 +21,13 @@ const ALWAYS = ['types', 'lint', 'format', 'tidy']
 const WHOLE_PRODUCT = [
   'volume',
   'windows-disk',
-  'windows-sim',
   'macos-disk',
-  'macos-sim',
   'simulation',
   'integration',
   'browser',
   'compose',
   'chaos',
   'hunt',
-  'mutant-sample',
 ]
 const PAGE = /\.(md|svg|png)$/
 /** Most packages' tests import these. The rest of the rig would tie them to the whole product. */

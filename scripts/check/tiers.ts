@@ -19,6 +19,8 @@ const simulator = (...args: string[]): string[] => [
 ]
 const mutants = (mode: string): string[] => ['--conditions=source', 'scripts/sim-mutants.ts', mode]
 const FIRST_TIER = ['unit', 'isolated']
+/** The simulated disk can follow the rules of these operating systems. */
+const DISK_PLATFORMS = ['windows', 'macos']
 const STORAGE_TESTS = [
   'packages/storage/',
   'packages/metadata-log/',
@@ -63,15 +65,14 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
             tag: 'volume',
             environment: { FULL_VOLUME: '1' },
           }),
-          ...['windows', 'macos'].flatMap(underDiskRules),
-          command('mutant-sample', mutants('--sample')),
-          command('simulation', simulator('--known')),
+          ...DISK_PLATFORMS.map(storageTestsOn),
+          command('hunt', simulator('--check', '--seeds', '9000..9015')),
         ],
         [
           command('format', ['node_modules/oxfmt/bin/oxfmt', '--check', '.']),
           command('lint', ['node_modules/oxlint/bin/oxlint', '--type-aware', '--deny-warnings']),
           vitest('tidy'),
-          command('hunt', simulator('--check', '--seeds', '9000..9099')),
+          command('simulation', simulator('--known')),
         ],
       ],
     },
@@ -84,20 +85,27 @@ export const TIERS: Readonly<Record<'test' | 'long' | 'systems', readonly Stage[
       ],
     },
   ],
-  // The chart is tested with its default timeouts, so it gets the machine to itself.
   systems: [
     TYPES,
+    {
+      lanes: [
+        [command('more-seeds', simulator('--more'))],
+        [...DISK_PLATFORMS.map(seedsOn), command('mutant-sample', mutants('--sample'))],
+      ],
+    },
+    // The chart is tested with its default timeouts, so it gets the machine to itself.
     { lanes: [[vitest('systems'), vitest('kubernetes'), command('mutants', mutants('--pinned'))]] },
   ],
 }
 
-/** Runs the storage tests and some seeds on a simulated disk that follows the rules of another operating system. */
-function underDiskRules(platform: string): Step[] {
+function storageTestsOn(platform: string): Step {
   const environment = { SIM_DISK_PLATFORM: platform }
-  return [
-    vitest(`${platform}-disk`, { projects: ['unit'], paths: () => STORAGE_TESTS, environment }),
-    command(`${platform}-sim`, simulator('--seeds', '1..16'), { environment }),
-  ]
+  return vitest(`${platform}-disk`, { projects: ['unit'], paths: () => STORAGE_TESTS, environment })
+}
+
+function seedsOn(platform: string): Step {
+  const environment = { SIM_DISK_PLATFORM: platform }
+  return command(`${platform}-sim`, simulator('--seeds', '1..16'), { environment })
 }
 
 export function stepsOf(stages: readonly Stage[]): Step[] {

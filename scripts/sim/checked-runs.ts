@@ -22,9 +22,14 @@ export async function knownRuns(shards?: number): Promise<Run[]> {
 export function checkedRuns(shards?: number): Run[] {
   const pins = catalogue.map(pinnedRun)
   return WORKLOAD_NAMES.flatMap((name) => {
-    const { known, checked, checkedWithShards = [] } = WORKLOADS[name]
+    const { known, checkedWithShards = [] } = WORKLOADS[name]
     const pinned = pins.flatMap((run) => (run.type === 'seed' && run.workload === name ? [run.seed] : []))
-    const others = new Set([...checked, ...pinned]).difference(new Set(known))
+    const others = new Set(pinned).difference(new Set(known))
     return [...seedRuns(name, [...others], shards), ...seedRuns(name, checkedWithShards, 7)]
   })
+}
+
+/** What `--more` runs. */
+export function moreRuns(shards?: number): Run[] {
+  return WORKLOAD_NAMES.flatMap((name) => seedRuns(name, WORKLOADS[name].more, shards))
 }

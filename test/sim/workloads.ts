@@ -11,9 +11,9 @@ export interface Workload {
   readonly about: string
   /** Seeds that have found a bug, or that reach a rare state. `--known` runs them. */
   readonly known: readonly number[]
-  /** `--check` runs these, and the seeds that planted bugs are pinned to. */
-  readonly checked: readonly number[]
-  /** `--check` also runs these with seven shards. */
+  /** `--more` runs these, in the third tier. */
+  readonly more: readonly number[]
+  /** `--check` runs these with seven shards. */
   readonly checkedWithShards?: readonly number[]
   load(): Promise<ScenarioRunner | PlanRunner>
 }
@@ -52,15 +52,14 @@ const TABLE = {
     about: 'producers, consumer groups and administrators on clusters with faults; the default',
     // The last three have a rolling change of protocol, a group of only new members, and a mixed one with patterns.
     known: [...seeds(1, 16), ...protocolSeeds(1, 3)],
-    // `--check --seeds` names the others.
-    checked: [],
+    more: seeds(9016, 9099),
     checkedWithShards: seeds(1, 3),
     load: () => import('./run/draw-scenario.ts'),
   },
   transactions: {
     about: 'clusters with transactional clients',
     known: [...seeds(1, 3), ...protocolSeeds(1, 1)],
-    checked: [...seeds(4, 24), ...protocolSeeds(4, 6)],
+    more: [...seeds(4, 24), ...protocolSeeds(4, 6)],
     checkedWithShards: seeds(1, 2),
     load: async () => ({
       drawScenario: (await import('./transactions/transaction-load.ts')).drawTransactionScenario,
@@ -69,19 +68,19 @@ const TABLE = {
   security: {
     about: 'clusters with authentication, and ACLs that keep changing',
     known: seeds(1, 3),
-    checked: [...seeds(4, 20), ...protocolSeeds(4, 6)],
+    more: [...seeds(4, 20), ...protocolSeeds(4, 6)],
     load: async () => ({ drawScenario: (await import('./security/security-load.ts')).drawSecurityScenario }),
   },
   schemas: {
     about: 'clusters with clients of the schema registry',
     known: seeds(1, 2),
-    checked: seeds(3, 16),
+    more: seeds(3, 16),
     load: async () => ({ drawScenario: (await import('./run/draw-scenario.ts')).drawSchemaScenario }),
   },
   queues: {
     about: 'clusters with share groups, workers and scheduled messages',
     known: seeds(1, 2),
-    checked: seeds(3, 6),
+    more: seeds(3, 6),
     checkedWithShards: [3],
     load: async () => ({ drawScenario: (await import('./queues/queue-load.ts')).drawQueueScenario }),
   },
@@ -90,7 +89,7 @@ const TABLE = {
     // A worker is killed while it has a job of a partition that it no longer fetches from.
     known: [180868502],
     // 12 has a long job, hours and cron, 26 a crash, and 37 a poison job and a broker's restart. All have deploys.
-    checked: [12, 26, 37],
+    more: [12, 26, 37],
     load: async () => ({
       drawPlan: (await import('./jobs/jobs-plan.ts')).drawJobsPlan,
       run: (await import('./jobs/jobs-run.ts')).runJobsSeed,
@@ -100,14 +99,14 @@ const TABLE = {
     about: 'clusters with object storage, which are lost and restored',
     // Both restore twice, and take a store over.
     known: seeds(7, 8),
-    checked: seeds(9, 16),
+    more: seeds(9, 16),
     checkedWithShards: seeds(1, 2),
     load: async () => ({ drawScenario: (await import('./tiering/tiering-load.ts')).drawTieringScenario }),
   },
   restores: {
     about: 'clusters that share a bucket, whose operator restores, takes over and moves them',
     known: [],
-    checked: seeds(1, 12),
+    more: seeds(1, 12),
     load: async () => ({
       drawPlan: (await import('./restores/restores-plan.ts')).drawRestoresPlan,
       run: (await import('./restores/restores-run.ts')).runRestoresSeed,
@@ -116,7 +115,7 @@ const TABLE = {
   corruption: {
     about: 'corrupt segments on up to all replicas',
     known: [1158448299],
-    checked: seeds(1, 20),
+    more: seeds(1, 20),
     load: async () => {
       const { drawCorruptionPlan, runCorruptionSeed } = await import('./corruption/corruption-run.ts')
       return { drawPlan: drawCorruptionPlan, run: runCorruptionSeed }
@@ -125,7 +124,7 @@ const TABLE = {
   rude: {
     about: 'applications that misuse the consumer',
     known: [1, 3, 8, 10, 19, 24, 67, 421, ...protocolSeeds(1, 2)],
-    checked: [],
+    more: [],
     checkedWithShards: seeds(1, 2),
     load: async () => ({
       drawPlan: (await import('./rude/plan.ts')).drawRudePlan,
@@ -136,7 +135,7 @@ const TABLE = {
     about: 'applications that misuse run and runBatches',
     // In 139, 333 and 449, messages kill the process. 11 and 30 have a canary, and 17 and 30 are throttled.
     known: [1, 4, 5, 11, 17, 30, 139, 333, 449, 1917141201, ...protocolSeeds(3, 3)],
-    checked: [...seeds(100, 119), ...protocolSeeds(4, 6)],
+    more: [...seeds(100, 119), ...protocolSeeds(4, 6)],
     load: async () => ({
       drawPlan: (await import('./rude/handlers/handler-plan.ts')).drawHandlerPlan,
       run: (await import('./rude/simulated-stage.ts')).runHandlerSeed,
@@ -146,7 +145,7 @@ const TABLE = {
     about: 'kafkajs programs that misbehave',
     // 5 grows the topic, 16 creates it again, and 21 has an outage and a crash.
     known: [1, 5, 16, 21, 23, ...protocolSeeds(1, 1)],
-    checked: [],
+    more: [],
     load: async () => ({
       drawPlan: (await import('./rude/plan.ts')).drawKafkajsPlan,
       run: (await import('./rude/simulated-stage.ts')).runKafkajsSeed,
@@ -156,7 +155,7 @@ const TABLE = {
     about: 'applications with stores, timers, windows and joins',
     // 4, 15 and 50 have timers, 20 has windows with `by`, and 35 a join and a reset.
     known: [4, 15, 20, 35, 50],
-    checked: seeds(100, 114),
+    more: seeds(100, 114),
     load: async () => ({
       drawPlan: (await import('./state/state-plan.ts')).drawStatePlan,
       run: (await import('./state/state-run.ts')).runStateSeed,
@@ -167,7 +166,7 @@ const TABLE = {
     // Blocked shard ports delay a replay until its newest record no longer proves the worker's clock slow.
     known: [1048408511],
     // A backfill with objects as keys and a replay, added partitions, and deploys with branches and a slow worker clock.
-    checked: [57868, 35058, 56032],
+    more: [57868, 35058, 56032],
     load: async () => ({
       drawPlan: (await import('./pipelines/pipeline-plan.ts')).drawPipelinePlan,
       run: (await import('./pipelines/pipeline-run.ts')).runPipelineSeed,
@@ -176,7 +175,7 @@ const TABLE = {
   outbox: {
     about: "an outbox's relays, with concurrent writers and a database that fails",
     known: [],
-    checked: seeds(1, 6),
+    more: seeds(1, 6),
     load: async () => ({
       drawPlan: (await import('./outbox/outbox-plan.ts')).drawOutboxPlan,
       run: (await import('./outbox/outbox-run.ts')).runOutboxSeed,
