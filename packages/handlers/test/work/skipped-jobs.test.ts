@@ -102,7 +102,7 @@ it('a new group waits for a listed broker that may lack its configs, and would s
       await rig.sim.waitFor(() => done.length === 9)
       expect(sorted(done)).toEqual(range(9))
     },
-    { brokers: 3, partitions: 3, config: { 'broker.session.timeout.ms': 30_000 } },
+    { seed: 2, brokers: 3, partitions: 3, config: { 'broker.session.timeout.ms': 30_000 } },
   ))
 
 it('a redrive to the source trusts only the topics from which the share group has fetched', () =>

@@ -71,8 +71,8 @@ describe('an append that waits for all in-sync replicas', () => {
     const wait = leader.append('a')
     leader.answer(follower, waiting)
     expect(follower.log.logEndOffset).toBe(1)
-    // Not on the follower's disk: it must not acknowledge it by fetching what comes next.
-    expect(follower.fetches).toHaveLength(1)
+    // Not on the follower's disk: the fetch of what comes next must not acknowledge it.
+    expect(follower.fetches.at(-1)).toMatchObject({ fetchOffset: 0, writtenEndOffset: 1 })
     leader.flushed()
     expect(leader.released).toEqual([])
     follower.flushed()

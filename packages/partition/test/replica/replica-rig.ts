@@ -5,6 +5,7 @@ import { silentLog } from '@millrace/base/node'
 import {
   type AckWait,
   type FetchReply,
+  type FlushReport,
   type FollowerFetch,
   type ReplicaRole,
   replicationArea,
@@ -52,6 +53,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
   readonly pool = new BufferPool({ maxPooledBytes: 1 << 20 })
   /** What it wants of its leader. */
   readonly fetches: FollowerFetch[] = []
+  readonly flushReports: FlushReport[] = []
   /** What followers were told, by fetch id. */
   readonly replies = new Map<number, FetchReply>()
   readonly proposals: ProposedIsr[] = []
@@ -136,6 +138,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
   serve(follower: ReplicaRig): number {
     const fetch = follower.fetches.at(-1)!
     this.driver.onReplicaFetch(fetch, this)
+    for (const report of follower.flushReports.splice(0)) this.driver.onFlushReport(report)
     return fetch.fetchId
   }
 
@@ -176,7 +179,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
       logger: silentLog,
       fetches: {
         fetch: (_replica, _leaderId, fetch) => void this.fetches.push(fetch),
-        reportFlush: () => {},
+        reportFlush: (_replica, _leaderId, report) => void this.flushReports.push(report),
         cancel: () => {},
         onImage: () => {},
         close: () => {},

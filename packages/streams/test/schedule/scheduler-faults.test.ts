@@ -64,10 +64,10 @@ it('names every limit to raise for a message that only the topic itself has room
     )
   }))
 
-it('says that the group must be deleted too when lost state is restored', () =>
+it("names the command that restores lost state together with the group's offsets", () =>
   withSchedules(async ({ admin, schedule, startScheduler }) => {
     const run = await startScheduler()
-    const failed = expect(run.done).rejects.toThrow(/delete the group.* from one backup/)
+    const failed = expect(run.done).rejects.toThrow(`millrace group restore ${SCHEDULE_TOPIC} --at TIME`)
     await admin.deleteTopics([`store.${SCHEDULE_TOPIC}._sent`])
     await schedule('a', { delayMs: HOUR })
     await failed
