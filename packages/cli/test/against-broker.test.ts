@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { volumeTest } from '../../../test/rig/volume.ts'
 import { callCli, type CliResult, jsonLines, runCli, wordsOf } from './run-cli.ts'
 import { hasProcessStatistics } from '../../../test/rig/machine-features.ts'
 
@@ -232,7 +233,7 @@ describe('millrace perf', () => {
     brokerCpu: hasProcessStatistics ? { user: expect.any(Number), system: expect.any(Number) } : null,
   }
 
-  test('measures producing, consuming and latency', async () => {
+  volumeTest('measures producing, consuming and latency', async () => {
     const produced = await json(
       `perf produce bench --create-partitions 2 --records 20000 --size 50 --broker-pid ${process.pid}`,
     )

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '@millrace/client'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../test/rig/time-limits.ts'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { RawProducer } from '../../testkit/test/transactions/raw-producer.ts'
 import { Admin, Consumer, startServer } from '../src/index.ts'
 import { callCli } from './run-cli.ts'
@@ -136,7 +137,7 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(root, { recursive: true }))
 
-test.each([
+sampledTests(1, [
   ['a done', 'd done', 'payments would be reset', 4, 'abcdz'],
   ['before', 'b open', 'No coordinator knows producer', 1, 'az'],
   ['b done', 'b open', '__consumer_offsets-0 from offset 3 would be committed', 2, 'abz'],

@@ -227,7 +227,7 @@ test('a repaired replica does not lead, so the records on another broker stay', 
   expect(await readOrders(cluster.bootstrap)).toEqual(['0a', '1b', '2c'])
 })
 
-sampledTests(1, [
+sampledTests(0, [
   ['is the last in the ISR', 1],
   ['has left the ISR', 2],
 ])(
@@ -287,7 +287,7 @@ test('a controller that is one of several keeps its damaged metadata log', async
   expect(contentsOf(join(data, '__cluster_metadata-0'))).toEqual(before)
 })
 
-sampledTests(1, [
+sampledTests(0, [
   ['', []],
   ['', ['orders-0', '__cluster_metadata-0']],
   ['orders-0', []],

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { Consumer, json, stream, string, topic } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
 import { recordSpans } from '../../../test/rig/recorded-spans.ts'
-import { sampledTests } from '../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../test/rig/volume.ts'
 import { inSimulation, orders } from '../../handlers/test/run/run-rig.ts'
 import { startCluster } from '../../testkit/src/index.ts'
 
@@ -174,7 +174,7 @@ describe('a run or reader that never starts', () => {
       expect(warnings).toEqual([])
     }))
 
-  it('a program that exits is told so', async () => {
+  volumeTest('a program that exits is told so', async () => {
     await using cluster = await startCluster()
     const program = `import { Consumer } from '${new URL('../src/index.ts', import.meta.url)}'
       await new Consumer({ bootstrap: '${cluster.bootstrap}', group: 'billing' }).run('orders', () => {})

@@ -1,5 +1,6 @@
 /** Each example does what its last lines say. */
 import { describe, expect, it } from 'vitest'
+import { volumeTest } from '../../../test/rig/volume.ts'
 import { billing } from '../src/billing.ts'
 import { broadcast } from '../src/broadcast.ts'
 import { decoupling } from '../src/decoupling.ts'
@@ -23,7 +24,7 @@ describe('examples', () => {
     expect(text).toContain('12 of 12 orders are charged, 0 twice.')
   })
 
-  it("the shop's page shows an order, and then its one receipt", async () => {
+  volumeTest("the shop's page shows an order, and then its one receipt", async () => {
     const text = await printed(shop)
     expect(text.match(/(?<=shows ").*(?=")/g)).toEqual(['placed', 'receipt sent'])
     expect(text.match(/sends the receipt/g)).toHaveLength(1)
@@ -49,7 +50,7 @@ describe('examples', () => {
     expect(await printed(sharing)).toContain('900 of 900 images have one, 0 were made twice.')
   })
 
-  it('unpaid orders cancels only the order without a payment, after a restart', async () => {
+  volumeTest('unpaid orders cancels only the order without a payment, after a restart', async () => {
     const text = await printed(unpaidOrders)
     expect(
       text

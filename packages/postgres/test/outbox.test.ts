@@ -237,7 +237,7 @@ describe('relay', () => {
     expect(await values(4)).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  it('a relay that has lost its database lets another one publish', async () => {
+  volumeTest('a relay that has lost its database lets another one publish', async () => {
     const { start, values, send, warnings } = await setUp()
     let isDown = false
     start({ pool: intercepted((_, run) => (isDown ? Promise.reject(new Error('no route')) : run())) })

@@ -5,8 +5,8 @@ import type { Rng } from '@millrace/base'
 import { SendManyError } from '@millrace/producer-client'
 import type { Producer } from '@millrace/producer-client'
 import { NATIVE_WIRE_VERSION } from '@millrace/protocol'
-import { expect, it } from 'vitest'
-import { runs } from '../../../test/rig/volume.ts'
+import { expect } from 'vitest'
+import { runs, sampledTests } from '../../../test/rig/volume.ts'
 import { forSeeds } from '../../base/test/for-seeds.ts'
 import type { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { IdempotentLeaders } from './idempotent-leaders.ts'
@@ -214,7 +214,7 @@ async function runWithHiddenTopics(seed: number): Promise<void> {
   await cluster.until(producer.close())
 }
 
-it.each([
+sampledTests(1, [
   ['short of memory', SEEDS, run],
   ['for topics that are out of sight for a while', runs(8, 1), runWithHiddenTopics],
 ] as const)('stores each record once and in order, and says where: %s', (_when, count, check) =>

@@ -16,6 +16,7 @@ import type { RequestOf } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { answerRequest } from '../../client/test/fake/fake-broker.ts'
 import { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { all, batchOf, fill, numbers, readerRig, take } from './reader-rig.ts'
@@ -1236,7 +1237,7 @@ describe('failures', () => {
     await cluster.until(consumer.close())
   })
 
-  it.each([
+  sampledTests(1, [
     ['read', (consumer: Consumer) => consumer.read('new', { from: 'latest' }), 0],
     ['read from an offset', (consumer: Consumer) => consumer.read('new', { from: { offset: 4 } }), 4],
     [

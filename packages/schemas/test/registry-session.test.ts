@@ -72,7 +72,7 @@ it('a loop stays in its group, and reads its other topics meanwhile', () =>
     await Promise.all([reader.close(), loop])
   }))
 
-sampledTests(1, ['a transform', 'a send', 'a send past timeoutMs', 'a transaction'])(
+sampledTests(0, ['a transform', 'a send', 'a send past timeoutMs', 'a transaction'])(
   '%s fails no message for want of a registry',
   (kind) =>
     withRig(async (rig) => {

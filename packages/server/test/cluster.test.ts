@@ -7,6 +7,7 @@ import { silentLog } from '@millrace/base/node'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { PATIENT, PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { WAIT_MS } from '../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../test/rig/volume.ts'
 import { Admin } from '../../client/src/index.ts'
 import { type ClusterNode, type RunningCluster, startCluster } from '../src/cluster.ts'
 import { deletesOpenFiles } from '../../../test/rig/machine-features.ts'
@@ -150,29 +151,32 @@ describe('a cluster in one process', () => {
     for (const broker of brokersOf(cluster)) expect(await topicsAt(broker)).toEqual(['kept'])
   })
 
-  test('makes a controller whose disk was lost a voter again, which counts when another one goes', async () => {
-    await using cluster = await startCluster({ brokers: 1, settings: PATIENT_WITH_BROKERS })
-    const [broker] = brokersOf(cluster) as [ClusterNode]
-    await create(broker, 'before')
-    const active = await activeOf(cluster)
-    const victim = controllersOf(cluster).find(({ id }) => id !== active.id)!
-    await cluster.stop(victim.id)
-    rmSync(victim.data, { recursive: true })
-    await cluster.restart(victim.id)
-    await using admin = new Admin({ bootstrap: cluster.bootstrap })
-    const directoryId = directoryIdOf(victim)
-    while (!(await admin.describeQuorum()).voters.some((voter) => voter.directoryId === directoryId)) {
-      // Each answer takes a round trip; that it becomes a voter is not committed as a record of the metadata.
-    }
-    // The leader lists the new voter before the others have that record, and without it they could not elect.
-    await expect
-      .poll(async () => (await admin.describeQuorum()).voters.map(({ lag }) => lag))
-      .toEqual([0, 0, 0])
-    await until(cluster, () => knows(victim, 'before'))
-    await cluster.stop(active.id)
-    await create(broker, 'after')
-    expect(await topicsAt(broker)).toEqual(['after', 'before'])
-  })
+  volumeTest(
+    'makes a controller whose disk was lost a voter again, which counts when another one goes',
+    async () => {
+      await using cluster = await startCluster({ brokers: 1, settings: PATIENT_WITH_BROKERS })
+      const [broker] = brokersOf(cluster) as [ClusterNode]
+      await create(broker, 'before')
+      const active = await activeOf(cluster)
+      const victim = controllersOf(cluster).find(({ id }) => id !== active.id)!
+      await cluster.stop(victim.id)
+      rmSync(victim.data, { recursive: true })
+      await cluster.restart(victim.id)
+      await using admin = new Admin({ bootstrap: cluster.bootstrap })
+      const directoryId = directoryIdOf(victim)
+      while (!(await admin.describeQuorum()).voters.some((voter) => voter.directoryId === directoryId)) {
+        // Each answer takes a round trip; that it becomes a voter is not committed as a record of the metadata.
+      }
+      // The leader lists the new voter before the others have that record, and without it they could not elect.
+      await expect
+        .poll(async () => (await admin.describeQuorum()).voters.map(({ lag }) => lag))
+        .toEqual([0, 0, 0])
+      await until(cluster, () => knows(victim, 'before'))
+      await cluster.stop(active.id)
+      await create(broker, 'after')
+      expect(await topicsAt(broker)).toEqual(['after', 'before'])
+    },
+  )
 
   test('has each node once, and none after it was closed, whatever restarts are under way', async () => {
     const cluster = await startCluster({ controllers: 1, brokers: 1 })

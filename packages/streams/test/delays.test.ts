@@ -93,7 +93,7 @@ function expectResultsAt(expected) {
   })
 }
 
-sampledTests(2, STEPS)(
+sampledTests(1, STEPS)(
   '%s: the result, and the wait of a later sorting step',
   (_name, step, ownMs, sortedMs) =>
     expectResultsAt([

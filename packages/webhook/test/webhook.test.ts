@@ -8,6 +8,7 @@ import { Producer } from '@millrace/producer-client'
 import { startCluster } from '@millrace/testkit'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { PATIENT_CLIENT } from '../../../test/rig/patient-settings.ts'
+import { sampledTests } from '../../../test/rig/volume.ts'
 import { completeRunOptions } from '../src/run-options.ts'
 import { webhook, WebhookError, type WebhookOptions } from '../src/index.ts'
 import { NEXT_SECRET, SECRET, startReceiver, verify } from './receiver.ts'
@@ -167,7 +168,7 @@ describe('by default', () => {
 describe('an outage', () => {
   const RECORDS = Array.from({ length: 8 }, (_, at) => `${'abcd'[at % 4]}=${at}`)
 
-  it.each([
+  sampledTests(3, [
     301,
     302,
     307,

@@ -1,5 +1,6 @@
 import { preloadInlineShard } from '@millrace/server'
-import { beforeAll, expect, it } from 'vitest'
+import { beforeAll, expect } from 'vitest'
+import { sampledTests } from '../../rig/volume.ts'
 import { runScripted } from '../scripted/scripted-cluster.ts'
 import { shardScenarios } from '../scripted/shard-scenarios.ts'
 import { drawScenario } from './draw-scenario.ts'
@@ -7,7 +8,7 @@ import { runScenario } from './run-scenario.ts'
 
 beforeAll(preloadInlineShard)
 
-it.each([1_002_783, 1_002_991])(
+sampledTests(0, [1_002_783, 1_002_991])(
   'brokers with seven shards lose nothing when shards die: seed %i',
   async (seed) => {
     const scenario = drawScenario(seed)
@@ -18,4 +19,6 @@ it.each([1_002_783, 1_002_991])(
   },
 )
 
-it.each(shardScenarios)('$title', (scenario) => expect(runScripted(scenario)).resolves.toBeUndefined())
+sampledTests(1, shardScenarios)('$title', (scenario) =>
+  expect(runScripted(scenario)).resolves.toBeUndefined(),
+)

@@ -3,6 +3,7 @@ import { offset, timestampMs } from '@millrace/base'
 import { ErrorCode, type RequestInputOf } from '@millrace/protocol'
 import { preloadInlineShard } from '@millrace/server'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { sampledSuites } from '../../rig/volume.ts'
 import { type ClientConnection, ConnectionError } from '../../../packages/net/src/index.ts'
 import { batchOf } from '../../../packages/partition/test/support/batches.ts'
 import { sleep } from '../rude/stage.ts'
@@ -452,7 +453,10 @@ describe.each(CASES)('$limit', (limit) => {
   )
 })
 
-describe.each(throttleScenarios.filter(({ id }) => id.startsWith('throttled-move')))('$id', (scenario) => {
+sampledSuites(
+  1,
+  throttleScenarios.filter(({ id }) => id.startsWith('throttled-move')),
+)('$id', (scenario) => {
   it('holds with seven shards', () =>
     expect(runScripted({ ...scenario, shape: { ...scenario.shape, shards: [7] } })).resolves.toBeUndefined())
 })

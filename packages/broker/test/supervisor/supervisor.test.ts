@@ -541,7 +541,7 @@ describe('two shards', () => {
     },
   )
 
-  it('wake a fetch that waits on both for what arrives at one of them', async () => {
+  volumeTest('wake a fetch that waits on both for what arrives at one of them', async () => {
     const broker = await start({ shards: 2 })
     broker.metadata.createTopic('flights', 2)
     const [consumer, producer] = [await broker.connect(), await broker.connect('kafka')]

@@ -4,6 +4,7 @@ import { ErrorCode } from '@millrace/protocol'
 import { type RunningCluster, startCluster } from '@millrace/server'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { callCli } from '../run-cli.ts'
 
 let cluster: RunningCluster
@@ -43,11 +44,11 @@ async function expectHolders(name: string, ids: number[]): Promise<void> {
   await expect.poll(holders).toEqual(new Set(ids))
 }
 
-test.for([
+sampledTests(1, [
   ['resize prepare', 'resize forget', true],
   ['resize prepare', 'resize finish', false],
   ['rebalance', 'rebalance', true],
-] as const)('after %s a broker stays empty, until %s lists it', async ([shrink, keep, hasReplicas]) => {
+] as const)('after %s a broker stays empty, until %s lists it', async (shrink, keep, hasReplicas) => {
   if (hasReplicas) await create('early')
   await cli(`cluster ${shrink} --brokers 1,2`)
   await create('late')

@@ -7,7 +7,7 @@ import { type RunningCluster, startCluster, startEmbeddedServer } from '@millrac
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
-import { volumeTest } from '../../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { callCli } from '../run-cli.ts'
 import rebalance from '../../src/commands/cluster-rebalance.ts'
 
@@ -101,7 +101,7 @@ volumeTest('a broker that is down is waited for, or emptied if --brokers leaves 
   await expect.poll(counts).toEqual({ 1: '2/1', 4: '2/1' })
 })
 
-test('a stall, Ctrl-C and --cancel each leave no move and no throttle', async () => {
+volumeTest('a stall, Ctrl-C and --cancel each leave no move and no throttle', async () => {
   await fill('slow', [[1]], 30)
   expect(await cli('cluster rebalance --brokers 2 --throttle 1 --wait-timeout 1s')).toMatchObject({
     code: 1,
@@ -180,7 +180,7 @@ test('decommission warns a user who sees only some topics', async () => {
   expect(stderr).toContain('warning: this user may not describe all topics')
 })
 
-test.for(['cluster rebalance --brokers 1,2,3', 'broker decommission 4'])(
+sampledTests(1, ['cluster rebalance --brokers 1,2,3', 'broker decommission 4'])(
   '%s does not believe a broker that has yet to learn the end of a move',
   async (args) => {
     await fill('late', [[1, 2, 4]], 0)

@@ -5,6 +5,7 @@ import { type ClusterNode, startCluster, startEmbeddedServer } from '@millrace/s
 import { expect, test, vi } from 'vitest'
 import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { callCli } from '../run-cli.ts'
 
 test('group describe tells members apart that have the same client id', async () => {
@@ -101,42 +102,45 @@ test('group describe names the brake of a run, but not one that a dead member ha
   await expect.poll(() => describe('billing')).toContain('\nits circuit breaker is open')
 })
 
-test('groups and topics are described while partitions have no leader, or one that knows no end', async () => {
-  await using cluster = await startCluster({ controllers: 1, brokers: 3, settings: PATIENT_WITH_BROKERS })
-  const { bootstrap } = cluster
-  const call = (command: string) =>
-    callCli([...command.split(' '), '--bootstrap', bootstrap, '--timeout', '3000'])
-  await using admin = new Admin({ bootstrap })
-  await admin.createTopics([
-    { name: 'thin', partitions: 3, replicationFactor: 1 },
-    { name: 'safe', partitions: 1, replicationFactor: 2, configs: { 'min.insync.replicas': '2' } },
-  ])
-  await admin.alterGroupOffsets('readers', [
-    ...[0, 1, 2].map((partition) => ({ topic: 'thin', partition, offset: 0 })),
-    { topic: 'safe', partition: 0, offset: 0 },
-  ])
-  const [safe] = await admin.describeTopics(['safe'])
-  const [leader, follower] = safe!.partitions[0]!.replicas
-  await cluster.stop(follower!)
-  // This record stays above the high watermark, so the leader of the next epoch can't tell where the log ends.
-  await using producer = new Producer({ bootstrap, acks: 1 })
-  await producer.send('safe', { value: 'late' })
-  await cluster.restart(leader!)
-  // The commands may ask the third broker, which learns of the restart in its own time.
-  const fencedAt = ({ server }: ClusterNode) =>
-    [...(server?.quorum.image.brokers.values() ?? [])].filter(({ fenced }) => fenced).map(({ id }) => id)
-  await expect.poll(() => new Set(cluster.nodes.flatMap(fencedAt))).toEqual(new Set([follower]))
-  await vi.waitFor(() => admin.describeGroups(['readers']), WAIT_MS)
+volumeTest(
+  'groups and topics are described while partitions have no leader, or one that knows no end',
+  async () => {
+    await using cluster = await startCluster({ controllers: 1, brokers: 3, settings: PATIENT_WITH_BROKERS })
+    const { bootstrap } = cluster
+    const call = (command: string) =>
+      callCli([...command.split(' '), '--bootstrap', bootstrap, '--timeout', '3000'])
+    await using admin = new Admin({ bootstrap })
+    await admin.createTopics([
+      { name: 'thin', partitions: 3, replicationFactor: 1 },
+      { name: 'safe', partitions: 1, replicationFactor: 2, configs: { 'min.insync.replicas': '2' } },
+    ])
+    await admin.alterGroupOffsets('readers', [
+      ...[0, 1, 2].map((partition) => ({ topic: 'thin', partition, offset: 0 })),
+      { topic: 'safe', partition: 0, offset: 0 },
+    ])
+    const [safe] = await admin.describeTopics(['safe'])
+    const [leader, follower] = safe!.partitions[0]!.replicas
+    await cluster.stop(follower!)
+    // This record stays above the high watermark, so the leader of the next epoch can't tell where the log ends.
+    await using producer = new Producer({ bootstrap, acks: 1 })
+    await producer.send('safe', { value: 'late' })
+    await cluster.restart(leader!)
+    // The commands may ask the third broker, which learns of the restart in its own time.
+    const fencedAt = ({ server }: ClusterNode) =>
+      [...(server?.quorum.image.brokers.values() ?? [])].filter(({ fenced }) => fenced).map(({ id }) => id)
+    await expect.poll(() => new Set(cluster.nodes.flatMap(fencedAt))).toEqual(new Set([follower]))
+    await vi.waitFor(() => admin.describeGroups(['readers']), WAIT_MS)
 
-  const group = await call('group describe readers')
-  const topic = await call('topic describe safe')
-  expect(group).toMatchObject({
-    stderr: '',
-    code: 0,
-    stdout: expect.stringContaining('its lag is not known in 2 partitions, 0 records behind in the others'),
-  })
-  expect(topic).toMatchObject({ code: 0, stdout: expect.stringMatching(/ 0 +\d .*\? +\? /) })
-})
+    const group = await call('group describe readers')
+    const topic = await call('topic describe safe')
+    expect(group).toMatchObject({
+      stderr: '',
+      code: 0,
+      stdout: expect.stringContaining('its lag is not known in 2 partitions, 0 records behind in the others'),
+    })
+    expect(topic).toMatchObject({ code: 0, stdout: expect.stringMatching(/ 0 +\d .*\? +\? /) })
+  },
+)
 
 test('group describe shows the protocol of each member in a mixed group', async () => {
   await using server = await startEmbeddedServer()

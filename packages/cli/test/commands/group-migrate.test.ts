@@ -5,6 +5,7 @@ import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, test, vi } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { callCli } from '../run-cli.ts'
 
 const settings = {
@@ -133,7 +134,7 @@ const migrate = (group, more = ' --execute') =>
   cli(`group migrate ${group} --from ${source.bootstrap}${more}`)
 const SUCCESS = { code: 0 }
 
-test.each(['transform', 'by', 'pipeline'])(
+sampledTests(1, ['transform', 'by', 'pipeline'])(
   '%s stops at translated offsets, and is exact after group migrate',
   async (kind) => {
     const { runUntil, expectStop, input } = await prepare(kind)
@@ -155,7 +156,7 @@ test('a stateless transform writes no result twice after group migrate', async (
   expect(await runUntil(target, 10)).toBe(9)
 })
 
-test('an incomplete copy is rejected until MirrorMaker has caught up', async () => {
+volumeTest('an incomplete copy is rejected until MirrorMaker has caught up', async () => {
   const { runUntil, expectStop, input } = await prepare('transform', 'lag')
   const [changelog, checkpoints] = ['store.lag.sums', 'store.lag._checkpoint']
   await copyTopics('lag', { [input]: -1, [changelog]: null, [checkpoints]: 0 })

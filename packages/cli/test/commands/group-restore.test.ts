@@ -6,6 +6,7 @@ import { Admin, ConnectionError } from '@millrace/client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { ApplicationRig } from '../application-rig.ts'
 import { awaitFirstBackup } from '../first-backup.ts'
 import { inTerminal } from '../run-cli.ts'
@@ -53,7 +54,7 @@ function interceptChanges(before: () => unknown): () => void {
   return stop
 }
 
-test.each([
+sampledTests(1, [
   ['transform', 'counts'],
   ['aggregate', '_windows'],
   ['pipeline', '_state'],
@@ -82,26 +83,29 @@ test.each([
   },
 )
 
-test('a backup of a running pipeline undoes a later reset, and a restore can be undone and repeated', async () => {
-  await rig.send('busy', 'a')
-  let [backup, sent] = ['', 1]
-  {
-    await using run = rig.startCounter('pipeline', 'busy')
-    await rig.awaitCounts('busy', { a: 1 })
-    const taken = backUp().then((option) => (backup = option))
-    for (; backup === ''; sent++) await rig.producer.send('busy-in', { key: 'a', value: '1' })
-    await Promise.race([run.done, taken.then(() => rig.awaitCounts('busy', { a: sent }))])
-    expect((await rig.cli(`group restore busy ${backup}`)).stderr).toContain('has 1 member')
-  }
-  await rig.succeeds('group reset busy --execute')
-  await rig.succeeds(`group restore busy ${backup}`)
-  await rig.count('pipeline', 'busy', 'ab', { a: sent + 1, b: 1 })
-  const [, undo] = /To undo it: millrace (.*)/.exec(
-    (await rig.succeeds(`group restore busy ${backup}`)).stdout,
-  )!
-  await rig.succeeds(undo!)
-  await rig.count('pipeline', 'busy', 'ab', { a: sent + 2, b: 2 })
-})
+volumeTest(
+  'a backup of a running pipeline undoes a later reset, and a restore can be undone and repeated',
+  async () => {
+    await rig.send('busy', 'a')
+    let [backup, sent] = ['', 1]
+    {
+      await using run = rig.startCounter('pipeline', 'busy')
+      await rig.awaitCounts('busy', { a: 1 })
+      const taken = backUp().then((option) => (backup = option))
+      for (; backup === ''; sent++) await rig.producer.send('busy-in', { key: 'a', value: '1' })
+      await Promise.race([run.done, taken.then(() => rig.awaitCounts('busy', { a: sent }))])
+      expect((await rig.cli(`group restore busy ${backup}`)).stderr).toContain('has 1 member')
+    }
+    await rig.succeeds('group reset busy --execute')
+    await rig.succeeds(`group restore busy ${backup}`)
+    await rig.count('pipeline', 'busy', 'ab', { a: sent + 1, b: 1 })
+    const [, undo] = /To undo it: millrace (.*)/.exec(
+      (await rig.succeeds(`group restore busy ${backup}`)).stdout,
+    )!
+    await rig.succeeds(undo!)
+    await rig.count('pipeline', 'busy', 'ab', { a: sent + 2, b: 2 })
+  },
+)
 
 test('a deleted changelog topic comes back alone if the backup has all of it', async () => {
   await rig.count('transform', 'quiet', 'aba', { a: 2, b: 1 })
@@ -114,7 +118,7 @@ test('a deleted changelog topic comes back alone if the backup has all of it', a
   await rig.count('transform', 'quiet', 'ab', { a: 3, b: 2 })
 })
 
-test('nothing is restored while an input lacks records that the state needs', async () => {
+volumeTest('nothing is restored while an input lacks records that the state needs', async () => {
   await rig.count('transform', 'short', 'a', { a: 1 })
   const backup = await backUp()
   await rig.count('transform', 'short', 'a', { a: 2 })
@@ -139,7 +143,7 @@ test('a backup is rejected if a repartition topic starts above its offsets', asy
   expect([code, stderr]).toEqual([1, expect.stringContaining(`lacks records of ${topic}-${partition}`)])
 })
 
-test('input that expires during a restore stops the application, and is not skipped', async () => {
+volumeTest('input that expires during a restore stops the application, and is not skipped', async () => {
   await rig.count('transform', 'late', 'a', { a: 1 })
   const backup = await backUp()
   await rig.count('transform', 'late', 'a', { a: 2 })
@@ -151,60 +155,69 @@ test('input that expires during a restore stops the application, and is not skip
   await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
 })
 
-test('wherever a restore is interrupted, the application does not start until the restore is repeated', async () => {
-  await rig.count('aggregate', 'cut', 'abda', { a: 2, b: 1, d: 1 })
-  const backup = await backUp()
-  await rig.count('aggregate', 'cut', 'abc', { a: 3, b: 2, c: 1, d: 1 })
-  let allowed = 1
-  for (; ; allowed++) {
-    let changes = 0
-    const stop = interceptChanges(() => {
-      if (changes++ === allowed) throw new ConnectionError('the connection is lost')
-    })
-    const { code, stderr } = await rig.cli(`group restore cut ${backup}`).finally(stop)
-    if (code === 0) break
-    expect(stderr).toContain(`To finish it, run \`millrace group restore cut ${backup}\``)
-    expect(await rig.admin.listGroupOffsets('cut')).not.toEqual([])
-    await using run = rig.startCounter('aggregate', 'cut')
-    await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
-  }
-  expect(allowed).toBeGreaterThan(4)
-  await rig.count('aggregate', 'cut', 'abcd', { a: 4, b: 3, c: 2, d: 2 })
-})
+volumeTest(
+  'wherever a restore is interrupted, the application does not start until the restore is repeated',
+  async () => {
+    await rig.count('aggregate', 'cut', 'abda', { a: 2, b: 1, d: 1 })
+    const backup = await backUp()
+    await rig.count('aggregate', 'cut', 'abc', { a: 3, b: 2, c: 1, d: 1 })
+    let allowed = 1
+    for (; ; allowed++) {
+      let changes = 0
+      const stop = interceptChanges(() => {
+        if (changes++ === allowed) throw new ConnectionError('the connection is lost')
+      })
+      const { code, stderr } = await rig.cli(`group restore cut ${backup}`).finally(stop)
+      if (code === 0) break
+      expect(stderr).toContain(`To finish it, run \`millrace group restore cut ${backup}\``)
+      expect(await rig.admin.listGroupOffsets('cut')).not.toEqual([])
+      await using run = rig.startCounter('aggregate', 'cut')
+      await expect(run.done).rejects.toMatchObject({ code: 'STATE_MISMATCH' })
+    }
+    expect(allowed).toBeGreaterThan(4)
+    await rig.count('aggregate', 'cut', 'abcd', { a: 4, b: 3, c: 2, d: 2 })
+  },
+)
 
-test("a script can restore a scheduler's topics in turn, before or after it has deleted the group", async () => {
-  const group = 'millrace-schedule.texts'
-  await rig.schedule('texts', 'stored')
-  const backup = await backUp()
-  await rig.schedule('texts', 'later')
-  const stores = await rig.topics(`store.${group}.`)
-  await rig.succeeds(`topic delete store.${group}._messages`)
-  expect((await rig.succeeds(`topic restore ${stores[0]} ${backup}`)).stderr).toContain('group restore')
-  await rig.succeeds(`group delete ${group}`)
-  for (const topic of stores.slice(1)) await rig.succeeds(`topic restore ${topic} ${backup}`)
-  await rig.schedule('texts', 'last')
-  const messages = await rig.consumer.scheduled('texts').list()
-  expect(messages.map(({ value }) => String(value))).toEqual(expect.arrayContaining(['stored', 'last']))
-})
+volumeTest(
+  "a script can restore a scheduler's topics in turn, before or after it has deleted the group",
+  async () => {
+    const group = 'millrace-schedule.texts'
+    await rig.schedule('texts', 'stored')
+    const backup = await backUp()
+    await rig.schedule('texts', 'later')
+    const stores = await rig.topics(`store.${group}.`)
+    await rig.succeeds(`topic delete store.${group}._messages`)
+    expect((await rig.succeeds(`topic restore ${stores[0]} ${backup}`)).stderr).toContain('group restore')
+    await rig.succeeds(`group delete ${group}`)
+    for (const topic of stores.slice(1)) await rig.succeeds(`topic restore ${topic} ${backup}`)
+    await rig.schedule('texts', 'last')
+    const messages = await rig.consumer.scheduled('texts').list()
+    expect(messages.map(({ value }) => String(value))).toEqual(expect.arrayContaining(['stored', 'last']))
+  },
+)
 
-test('a scheduler gets its messages back, with the calls that it had not read and those that it has not deleted', async () => {
-  const group = 'millrace-schedule.mails'
-  const call = (id: string) => rig.producer.schedule('mails', { value: id }, { id, delayMs: 3_600_000 })
-  await rig.schedule('mails', 'stored')
-  await call('unread')
-  const backup = await backUp()
-  await rig.schedule('mails')
-  const commits = await rig.admin.listGroupOffsets(group)
-  await rig.admin.deleteRecords(
-    commits.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
-  )
-  await rig.admin.deleteTopics([`store.${group}._messages`])
-  await call('later')
-  await rig.follow(
-    (await inTerminal(() => rig.cli(`topic restore store.${group}._messages ${backup}`))).stderr,
-    'group restore',
-  )
-  await rig.schedule('mails', 'last')
-  const messages = await rig.consumer.scheduled('mails').list()
-  expect(messages.map(({ value }) => String(value))).toEqual(['stored', 'unread', 'later', 'last'])
-})
+volumeTest(
+  'a scheduler gets its messages back, with the calls that it had not read and those that it has not deleted',
+  async () => {
+    const group = 'millrace-schedule.mails'
+    const call = (id: string) => rig.producer.schedule('mails', { value: id }, { id, delayMs: 3_600_000 })
+    await rig.schedule('mails', 'stored')
+    await call('unread')
+    const backup = await backUp()
+    await rig.schedule('mails')
+    const commits = await rig.admin.listGroupOffsets(group)
+    await rig.admin.deleteRecords(
+      commits.map(({ topic, partition, offset }) => ({ topic, partition, before: offset })),
+    )
+    await rig.admin.deleteTopics([`store.${group}._messages`])
+    await call('later')
+    await rig.follow(
+      (await inTerminal(() => rig.cli(`topic restore store.${group}._messages ${backup}`))).stderr,
+      'group restore',
+    )
+    await rig.schedule('mails', 'last')
+    const messages = await rig.consumer.scheduled('mails').list()
+    expect(messages.map(({ value }) => String(value))).toEqual(['stored', 'unread', 'later', 'last'])
+  },
+)

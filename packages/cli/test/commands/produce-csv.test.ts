@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { runCli } from '../run-cli.ts'
 import { schemaRig } from '../schema-rig.ts'
 
@@ -162,13 +163,13 @@ test("an export shows Protobuf's default values, and other commands reject --out
   expect(await fails(2, 'topic list --output csv')).toContain("can't print CSV")
 })
 
-test('an error in standard input says how many records were stored', async () => {
+volumeTest('an error in standard input says how many records were stored', async () => {
   const args = ['produce', await createTopic('avsc'), '--csv', '--bootstrap', bootstrap]
   const { code, stderr } = await runCli(args, { input: `${HEADER}\n1,a,1,2024-01-01\nx,a,1,2024-01-01\n` })
   expect([code, stderr]).toEqual([1, expect.stringMatching(/line 3 has "x".*1 record was stored/)])
 })
 
-test.each([
+sampledTests(1, [
   [
     'avsc',
     [

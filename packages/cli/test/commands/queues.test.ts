@@ -3,6 +3,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { Clients } from '../../../dashboard/src/clients.ts'
 import type { ClusterView, SubscriptionView } from '../../../dashboard/src/shared/cluster-view.ts'
 import { ClusterWatch } from '../../../dashboard/src/watch/cluster-watch.ts'
@@ -286,7 +287,7 @@ test('a cancellation for a misspelled topic fails, and deleting stored messages 
   )
 })
 
-test('overdue messages cause a warning everywhere, even if no worker has ever run', async () => {
+volumeTest('overdue messages cause a warning everywhere, even if no worker has ever run', async () => {
   await createTopic('invoices', [])
   await producer.schedule('invoices', { value: 'x' }, { delayMs: HOUR_MS })
   const realNow = Date.now
@@ -351,39 +352,42 @@ test("dead-letters enables, counts, shows and redrives the broker's dead letters
   })
 })
 
-test('the commands warn of records whose dead letters the broker cannot write, until it can', async () => {
-  await createTopic('parcels', ['one', 'two'])
-  await cli('dead-letters', 'enable', 'courier')
-  await admin.deleteTopics(['dlq.courier'])
-  await using consumer = new Consumer({ bootstrap, group: 'courier' })
-  consumer.work('parcels', () => Promise.reject(new Error('busy')), {
-    onFailure: 'skip',
-    retry: { attempts: 1 },
-  })
-  await expect
-    .poll(() => admin.listGroupOffsets('courier'))
-    .toContainEqual(expect.objectContaining({ share: expect.objectContaining({ archivingCount: 2 }) }))
-  const lines = [
-    'group describe courier',
-    'queue list',
-    'queue jobs courier parcels',
-    'dead-letters list',
-    'dead-letters list courier',
-  ]
-  const run = () => Array.fromAsync(lines, (line) => cli(...line.split(' ')))
-  const results = await run()
-  for (const { stderr } of results)
-    expect(stderr).toMatch(
-      /group courier has 2 records .* parcels-0.*`millrace dead-letters enable courier`/s,
-    )
-  expect(results.map(({ code }) => code)).toEqual([0, 0, 0, 0, 1])
+volumeTest(
+  'the commands warn of records whose dead letters the broker cannot write, until it can',
+  async () => {
+    await createTopic('parcels', ['one', 'two'])
+    await cli('dead-letters', 'enable', 'courier')
+    await admin.deleteTopics(['dlq.courier'])
+    await using consumer = new Consumer({ bootstrap, group: 'courier' })
+    consumer.work('parcels', () => Promise.reject(new Error('busy')), {
+      onFailure: 'skip',
+      retry: { attempts: 1 },
+    })
+    await expect
+      .poll(() => admin.listGroupOffsets('courier'))
+      .toContainEqual(expect.objectContaining({ share: expect.objectContaining({ archivingCount: 2 }) }))
+    const lines = [
+      'group describe courier',
+      'queue list',
+      'queue jobs courier parcels',
+      'dead-letters list',
+      'dead-letters list courier',
+    ]
+    const run = () => Array.fromAsync(lines, (line) => cli(...line.split(' ')))
+    const results = await run()
+    for (const { stderr } of results)
+      expect(stderr).toMatch(
+        /group courier has 2 records .* parcels-0.*`millrace dead-letters enable courier`/s,
+      )
+    expect(results.map(({ code }) => code)).toEqual([0, 0, 0, 0, 1])
 
-  await cli('dead-letters', 'enable', 'courier')
-  await expect
-    .poll(() => json('queue', 'list', 'courier'))
-    .toMatchObject({ queues: [{ deadLetters: 2, topics: [{ waiting: 0 }] }] })
-  for (const { stderr } of await run()) expect(stderr).not.toContain('dead-letters enable')
-})
+    await cli('dead-letters', 'enable', 'courier')
+    await expect
+      .poll(() => json('queue', 'list', 'courier'))
+      .toMatchObject({ queues: [{ deadLetters: 2, topics: [{ waiting: 0 }] }] })
+    for (const { stderr } of await run()) expect(stderr).not.toContain('dead-letters enable')
+  },
+)
 
 test.each([
   ['cleanup.policy', 'compact', 'delete'],

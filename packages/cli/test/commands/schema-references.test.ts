@@ -6,6 +6,7 @@ import { Producer } from '@millrace/producer-client'
 import { SchemaRegistry, type SchemaType, type SubjectOptions } from '@millrace/schemas'
 import { RegistryApi } from '@millrace/schemas/tools'
 import { afterAll, describe, expect, test } from 'vitest'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
 const { bootstrap, url, cli, succeeds, fails, file } = await schemaRig()
@@ -141,18 +142,21 @@ describe('a $ref resolves by its path', () => {
     expect(await everything()).toBe(before)
   }
 
-  test.each(['id.json', './id.json', '../customer/id.json#'])('among files of one name: %s', async (ref) => {
-    const name = `paths${ref.length}`
-    file(`${name}/id.json`, JSON.stringify({ type: 'integer', title: name }))
-    file(`${name}/customer/id.json`, JSON.stringify({ type: 'string', title: name }))
-    file(`${name}/customer/customer.json`, refs({ id: ref }))
-    const root = file(`${name}/order.json`, refs({ customer: 'customer/customer.json', id: 'id.json' }))
-    await succeeds(`schema register ${root} --topic ${name}`)
-    await expectOwnIds(name)
-    expect(await succeeds(`schema register ${root} --topic ${name}`)).toContain('unchanged')
-    file(`${name}/customer/id.json`, '{"type":"boolean"}')
-    expect(await fails(1, `schema check ${root} --topic ${name}`)).toContain('customer.id')
-  })
+  sampledTests(1, ['id.json', './id.json', '../customer/id.json#'])(
+    'among files of one name: %s',
+    async (ref) => {
+      const name = `paths${ref.length}`
+      file(`${name}/id.json`, JSON.stringify({ type: 'integer', title: name }))
+      file(`${name}/customer/id.json`, JSON.stringify({ type: 'string', title: name }))
+      file(`${name}/customer/customer.json`, refs({ id: ref }))
+      const root = file(`${name}/order.json`, refs({ customer: 'customer/customer.json', id: 'id.json' }))
+      await succeeds(`schema register ${root} --topic ${name}`)
+      await expectOwnIds(name)
+      expect(await succeeds(`schema register ${root} --topic ${name}`)).toContain('unchanged')
+      file(`${name}/customer/id.json`, '{"type":"boolean"}')
+      expect(await fails(1, `schema check ${root} --topic ${name}`)).toContain('customer.id')
+    },
+  )
 
   test('in references that another tool has registered', async () => {
     await register('JSON', 'number', '{"type":"integer"}')

@@ -8,6 +8,7 @@ import { RegistryApi, RegistryError } from '@millrace/schemas/tools'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
 import { hasPosixShell } from '../../../../test/rig/machine-features.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { callCli, MAIN, runCli } from '../run-cli.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
@@ -19,7 +20,7 @@ const jsonObject = (properties: object): string => JSON.stringify({ type: 'objec
 const proto = (text: string): string => `syntax = "proto3"; package shop; ${text}`
 
 describe('check and register', () => {
-  test.each([
+  sampledTests(1, [
     {
       root: file('avro/a-value.avsc', avroRecord('Order', { price: 'Money' })),
       save: (type: string) => file('avro/cash.avsc', avroRecord('Money', { cents: type })),
@@ -90,7 +91,7 @@ describe('check and register', () => {
     expect(await fails(1, line)).toContain('are circular')
   })
 
-  test("a module's topics are checked, although it keeps a timer", async () => {
+  volumeTest("a module's topics are checked, although it keeps a timer", async () => {
     await succeeds(`schema register ${file('typed-value.avsc', avroRecord('Typed', { id: 'int' }))}`)
     const entry = (name: string): string => new URL(`../../../${name}/src/index.ts`, import.meta.url).href
     file('package.json', '{"type":"module"}')

@@ -156,30 +156,33 @@ volumeTest(
   },
 )
 
-test('user delete handles the schedules of users that are gone, even if it fails for a name', async () => {
-  await succeeds('topic create cron.c')
-  for (const name of ['first', 'second', 'third']) {
-    await using producer = new Producer(await newUser(name))
-    await succeeds(`acl add ${name} --producer --schedule --topic cron.c`)
-    await producer.schedule('cron.c', { value: 'x' }, { cron: '0 9 1 1 *', id: `of-${name}` })
-  }
-  const fails = async (line: string): Promise<string> => {
-    const { code, stdout, stderr } = await cli(`user delete ${line}`)
-    expect([code, stdout]).toEqual([1, ''])
-    return stderr
-  }
-  expect(await fails('first nobody --cancel-schedules')).toMatch(
-    /^deleted user first\ncancelled of-first for cron.c, of User:first\n.*1 of 2 failed/s,
-  )
-  expect(await fails('second nobody')).toContain('millrace schedule cancel --owner User:second')
-  expect(await fails('second --cancel-schedules')).toMatch(/^cancelled of-second .*no such user/s)
-  expect(JSON.parse(await fails('third nobody --cancel-schedules --output json'))).toEqual({
-    error: { code: 'PARTIAL_FAILURE', message: expect.stringContaining('1 of 2 failed'), hint: null },
-  })
-  expect(await succeeds('schedule list cron.c --output json')).toBe('')
-  for (const name of ['first', 'second', 'third']) await succeeds(`acl delete ${name} --execute`)
-  await succeeds('topic delete cron.c millrace-schedule.cron.c --yes')
-})
+volumeTest(
+  'user delete handles the schedules of users that are gone, even if it fails for a name',
+  async () => {
+    await succeeds('topic create cron.c')
+    for (const name of ['first', 'second', 'third']) {
+      await using producer = new Producer(await newUser(name))
+      await succeeds(`acl add ${name} --producer --schedule --topic cron.c`)
+      await producer.schedule('cron.c', { value: 'x' }, { cron: '0 9 1 1 *', id: `of-${name}` })
+    }
+    const fails = async (line: string): Promise<string> => {
+      const { code, stdout, stderr } = await cli(`user delete ${line}`)
+      expect([code, stdout]).toEqual([1, ''])
+      return stderr
+    }
+    expect(await fails('first nobody --cancel-schedules')).toMatch(
+      /^deleted user first\ncancelled of-first for cron.c, of User:first\n.*1 of 2 failed/s,
+    )
+    expect(await fails('second nobody')).toContain('millrace schedule cancel --owner User:second')
+    expect(await fails('second --cancel-schedules')).toMatch(/^cancelled of-second .*no such user/s)
+    expect(JSON.parse(await fails('third nobody --cancel-schedules --output json'))).toEqual({
+      error: { code: 'PARTIAL_FAILURE', message: expect.stringContaining('1 of 2 failed'), hint: null },
+    })
+    expect(await succeeds('schedule list cron.c --output json')).toBe('')
+    for (const name of ['first', 'second', 'third']) await succeeds(`acl delete ${name} --execute`)
+    await succeeds('topic delete cron.c millrace-schedule.cron.c --yes')
+  },
+)
 
 describe('user', () => {
   test('is added, gets a new password for all mechanisms, and is deleted', async () => {
@@ -308,7 +311,7 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
   })
 })
 
-test('every command that calls a cluster takes a file with the login', async () => {
+volumeTest('every command that calls a cluster takes a file with the login', async () => {
   const local = ['dev', 'broker', 'controller', 'config', 'log', 'completion']
   const names = commandTable.flatMap((entry) => [
     ...('load' in entry && !local.includes(entry.name) ? [[entry.name]] : []),

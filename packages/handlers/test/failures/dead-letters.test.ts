@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { numbers } from '../../../reader/test/reader-rig.ts'
 import { FAILURE, LetterRig } from './letter-rig.ts'
 
@@ -30,7 +31,7 @@ test('a list continues after a letter, across partitions', async () => {
   expect(places(await rig.list({ after: { partition: 1, offset: 0 } }))).toEqual(['1:1', '2:0', '2:1'])
 })
 
-test('one letter is read and redriven without a fetch of distant ones', async () => {
+volumeTest('one letter is read and redriven without a fetch of distant ones', async () => {
   const rig = await LetterRig.start()
   rig.add(numbers(0, 21_000))
   const at = { partition: 0, offset: 20_950 }

@@ -1,5 +1,6 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { numbers } from '../../../reader/test/reader-rig.ts'
 import { LetterRig } from './letter-rig.ts'
 
@@ -58,15 +59,18 @@ test("other groups' letters stay theirs, and only a discard without a filter clo
   expect(await rig.until(audit.plan())).toMatchObject({ letters: 1 })
 })
 
-test('a note has every field that earlier releases read, and covers a bounded number of records', async () => {
-  const { rig, letters } = await start(numbers(0, 10_002))
-  expect(await rig.until(letters.discard())).toEqual({ discarded: 10_002 })
-  const shared = { topic: 'dlq.billing', topicId: expect.any(String), partition: 0, discarded: true }
-  expect(rig.values(NOTES).map((text) => JSON.parse(text))).toEqual([
-    { ...shared, ranges: [[0, 10_000]], last: { offset: 9999, timestamp: 10_000 } },
-    { ...shared, ranges: [[10_000, 10_002]], last: { offset: 10_001, timestamp: 10_002 } },
-  ])
-})
+volumeTest(
+  'a note has every field that earlier releases read, and covers a bounded number of records',
+  async () => {
+    const { rig, letters } = await start(numbers(0, 10_002))
+    expect(await rig.until(letters.discard())).toEqual({ discarded: 10_002 })
+    const shared = { topic: 'dlq.billing', topicId: expect.any(String), partition: 0, discarded: true }
+    expect(rig.values(NOTES).map((text) => JSON.parse(text))).toEqual([
+      { ...shared, ranges: [[0, 10_000]], last: { offset: 9999, timestamp: 10_000 } },
+      { ...shared, ranges: [[10_000, 10_002]], last: { offset: 10_001, timestamp: 10_002 } },
+    ])
+  },
+)
 
 test('a client that may not write notes is told so, and the letters go on waiting', async () => {
   const { rig, letters } = await start(['a'])

@@ -30,18 +30,21 @@ sampledSuites(1, ['run', 'runBatches', 'transform'])('%s', (method) => {
       expect(old.partitions.map(({ topic }) => topic)).not.toContain('retry.billing.2.1000')
     }))
 
-  it("adopts the retries of a canary with the group's first delays once it is gone, and gives them all attempts", () =>
-    inSimulation(async ({ sim, consumer, send }) => {
-      await send(1)
-      const canary = consumer()[method]('orders', fail, delayed(200_000))
-      await sim.waitFor(() => canary.status().delayed === 1)
-      let calls = 0
-      const old = consumer()[method]('orders', () => (++calls < 3 ? fail() : undefined))
-      await sim.sleep(40_000)
-      expect(topicsOf(old).filter((topic) => topic !== 'orders')).toEqual([])
-      await canary.close()
-      await Promise.race([old.done, sim.waitFor(() => old.status().handled === 1, { timeoutMs: 200_000 })])
-    }))
+  volumeTest(
+    "adopts the retries of a canary with the group's first delays once it is gone, and gives them all attempts",
+    () =>
+      inSimulation(async ({ sim, consumer, send }) => {
+        await send(1)
+        const canary = consumer()[method]('orders', fail, delayed(200_000))
+        await sim.waitFor(() => canary.status().delayed === 1)
+        let calls = 0
+        const old = consumer()[method]('orders', () => (++calls < 3 ? fail() : undefined))
+        await sim.sleep(40_000)
+        expect(topicsOf(old).filter((topic) => topic !== 'orders')).toEqual([])
+        await canary.close()
+        await Promise.race([old.done, sim.waitFor(() => old.status().handled === 1, { timeoutMs: 200_000 })])
+      }),
+  )
 
   volumeTest(
     'passes on the retry of an unknown topic until a member reads that topic, and handles those behind it',

@@ -118,7 +118,7 @@ describe('suspects', () => {
     }),
   )
 
-  it("of another queue in the same process don't share the fate of a poison job", () =>
+  volumeTest("of another queue in the same process don't share the fate of a poison job", () =>
     inSimulation(async (rig) => {
       await rig.sim.createTopic('exports')
       await rig.producer.send('exports', { value: '1' })
@@ -139,9 +139,10 @@ describe('suspects', () => {
       }
       await rig.sim.sleep(2000)
       expect([(await rig.letters()).length, await rig.letters('dlq.exporter')]).toEqual([1, []])
-    }))
+    }),
+  )
 
-  it('that have no worker yet hold up no other job, and all run in the end', () =>
+  volumeTest('that have no worker yet hold up no other job, and all run in the end', () =>
     inSimulation(async (rig) => {
       await crashTwice(rig, 8)
       const { done } = startWorker(rig, ({ offset }) => offset < 8 && rig.sim.sleep(15_000), {
@@ -152,7 +153,8 @@ describe('suspects', () => {
       await rig.sim.waitFor(() => done.length === 20, { timeoutMs: 1000 })
       await rig.sim.waitFor(() => done.length === 28, { timeoutMs: 2 * MINUTE })
       expect(sorted(done)).toEqual(range(28))
-    }))
+    }),
+  )
 })
 
 describe('a job that blocks the event loop beyond its lock', () => {

@@ -90,7 +90,7 @@ volumeTest('answers that nobody reads are dropped, the oldest first', async () =
   expect(JSON.parse((await unread[1]!.toArray()).join(''))).toHaveLength(16)
 })
 
-test('it works with shards and jobs on threads, and on both wires', async () => {
+volumeTest('it works with shards and jobs on threads, and on both wires', async () => {
   await using server = await startEmbeddedServer({ settings: { ...LISTENER, shards: 2 } })
   await using admin = new Admin({ bootstrap: server.bootstrap })
   // This takes the first shard.
@@ -209,7 +209,7 @@ test('a secured cluster asks for a login, and applies its ACLs over HTTP and the
   expect(log.text()).not.toContain('canary')
 })
 
-test("one user's unfinished bodies leave room for another's", async () => {
+volumeTest("one user's unfinished bodies leave room for another's", async () => {
   const settings = {
     ...LISTENER,
     listeners: 'SASL_PLAINTEXT://127.0.0.1:0',

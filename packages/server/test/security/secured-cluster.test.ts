@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
-import { volumeTest } from '../../../../test/rig/volume.ts'
+import { expect } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { Authority } from '../../../../test/rig/certificates.ts'
 import { freePort } from '../../../../test/rig/free-port.ts'
 import { Admin, type ClientOptions } from '../../../client/src/index.ts'
@@ -70,7 +70,7 @@ async function readAll(options: ClientOptions): Promise<string[]> {
   return values
 }
 
-test.each<[string, Settings, Omit<ClientOptions, 'bootstrap'>]>([
+sampledTests(1, [
   [
     'mutual TLS',
     { ...protocols('SSL'), ...STORES, 'ssl.client.auth': 'required' },
@@ -108,7 +108,7 @@ test.each<[string, Settings, Omit<ClientOptions, 'bootstrap'>]>([
     expect(text.includes(CANARY)).toBe(false)
 })
 
-test.each<[string, (authority: Authority) => Promise<Settings>]>([
+sampledTests(1, [
   ['check sasl.node.username and sasl.node.password', async () => ({ 'sasl.node.password': 'other' })],
   [
     "that authority's certificate in ssl.truststore.location",

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { expect, it, vi } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { StateTable, StateWrite } from '../../src/core/state-table.ts'
 import { forEachSeed } from './core-rig.ts'
 
@@ -135,7 +136,7 @@ it('reads a key from the file once, and never from an empty file', () => {
   expect([table.memoryBytes, table.takeDirtyRows()]).toEqual([407, []])
 })
 
-it('finds every key of a file that it has written, and looks up few others', () => {
+volumeTest('finds every key of a file that it has written, and looks up few others', () => {
   const { table, file, spill } = withFile({ isInherited: false })
   const keys = Array.from({ length: 150_000 }, (_, at) => `id-${at}`)
   for (const key of keys) table.replay(key, 'seen', Infinity)

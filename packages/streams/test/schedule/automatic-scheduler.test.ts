@@ -94,7 +94,7 @@ it('fastForward does not jump over the start of a scheduler', () =>
     expect(await values()).toEqual(['a'])
   }))
 
-sampledTests(1, ['work', 'runScheduler'])('a run schedules only while no %s does', (method) =>
+sampledTests(0, ['work', 'runScheduler'])('a run schedules only while no %s does', (method) =>
   withSchedules(async ({ sim, admin, schedule, values }) => {
     await schedule('a', { delayMs: 0 })
     start(sim, 'analytics', 'run')

@@ -103,7 +103,7 @@ it('the broker names the owner, whatever the call claims, and schedules are list
     expect(headers.map(({ key }) => key)).toEqual(['millrace.schedule.id', 'millrace.schedule.due'])
   }))
 
-it("a revoked user's single messages are still sent, unless they are cancelled by owner", () =>
+volumeTest("a revoked user's single messages are still sent, unless they are cancelled by owner", () =>
   withOwners(async ({ as, admin, shop, blog, consumer, scheduled, read, wait }) => {
     await shop.schedule('mails', { value: 'soon' }, { delayMs: 20_000, id: 'soon' })
     await shop.schedule('mails', { value: 'x' }, { cron: YEARLY, id: 'yearly' })
@@ -127,7 +127,8 @@ it("a revoked user's single messages are still sent, unless they are cancelled b
       ['soon', 2],
       ['other', 2],
     ])
-  }))
+  }),
+)
 
 it('a schedule that alone exceeds the quota causes a warning at the call, and a short burst each day does not', () =>
   withOwners(async ({ shop, blog, setQuota, warnings }) => {
@@ -188,7 +189,7 @@ it("sendNow counts against the caller's quota, and beyond it becomes a dead lett
     expect([(await read('mails')).length, (await read(`dlq.${SCHEDULE_TOPIC}`)).length]).toEqual([2, 8])
   }))
 
-sampledTests(1, [
+sampledTests(0, [
   ['user-deleted', ({ admin }) => admin.deleteScramUsers(['shop']), ({ addUser }) => addUser('shop')],
   [
     'not-authorized',

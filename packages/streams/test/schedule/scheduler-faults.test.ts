@@ -3,6 +3,8 @@ import { nodeClientEnv } from '@millrace/base/node'
 import { ConfigError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import { volumeTest } from '../../../../test/rig/volume.ts'
+import { range } from '../../../handlers/test/run/run-rig.ts'
 import { CronSchedule } from '../../../producer-client/src/schedule/cron-schedule.ts'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { DAY, HOUR, orders, SCHEDULE_TOPIC, withSchedules } from './schedule-rig.ts'
@@ -44,16 +46,19 @@ it('a cron schedule that was sent while all clocks were a year ahead resumes whe
     expect(await values()).toEqual(['before', 'after'])
   }))
 
-it('stored messages are sent although their schedule topic is deleted and no further call comes', () =>
-  withSchedules(async ({ sim, admin, consumer, schedule, values, warnings }) => {
-    await schedule('a', { delayMs: 7000 })
-    consumer().run(orders, () => undefined)
-    await sim.sleep(2000)
-    await admin.deleteTopics([SCHEDULE_TOPIC])
-    await sim.sleep(8000)
-    expect(await values()).toEqual(['a'])
-    expect(warnings).toContainEqual(expect.stringContaining(`${SCHEDULE_TOPIC} was deleted`))
-  }))
+volumeTest(
+  'stored messages are sent although their schedule topic is deleted and no further call comes',
+  () =>
+    withSchedules(async ({ sim, admin, consumer, schedule, values, warnings }) => {
+      await schedule('a', { delayMs: 7000 })
+      consumer().run(orders, () => undefined)
+      await sim.sleep(2000)
+      await admin.deleteTopics([SCHEDULE_TOPIC])
+      await sim.sleep(8000)
+      expect(await values()).toEqual(['a'])
+      expect(warnings).toContainEqual(expect.stringContaining(`${SCHEDULE_TOPIC} was deleted`))
+    }),
+)
 
 it('names every limit to raise for a message that only the topic itself has room for', () =>
   withSchedules(async ({ admin, producer, schedule }) => {
@@ -131,3 +136,30 @@ it('creates its dead-letter topic for a stored schedule that this runtime cannot
       { failure: { message: 'unknown time zone' } },
     ])
   }))
+
+volumeTest('schedules that it falls behind with delay no other message by much, and lose no occurrence', () =>
+  withSchedules(async ({ sim, admin, schedule, scheduled, startScheduler, warnings }) => {
+    const setRate = (rate) =>
+      admin.alterClientQuotas([{ entity: { clientId: 'slow' }, quotas: { producer_byte_rate: rate } }])
+    for (const id of range(4))
+      await schedule('x'.repeat(200_000), { everyMs: 100, id: `${id}`, missed: 'all' })
+    const { dueAt } = await schedule('single', { delayMs: 30_000, id: 'single' })
+    await setRate(1_000_000)
+    await startScheduler({ clientId: 'slow' })
+    await sim.sleep(80_000)
+    expect((await scheduled.list()).map(({ heldBy }) => heldBy)).toEqual(Array(4).fill('backlog'))
+    expect((await scheduled.status()).overdueMs).toBeGreaterThan(60_000)
+    expect(warnings).toEqual([expect.stringContaining('other messages go first')])
+    // Catching up with large messages would only take time.
+    for (const id of range(4)) await schedule('x', { everyMs: 100, id: `${id}`, missed: 'all' })
+    await setRate(null)
+    await sim.sleep(5000)
+    const byId = Map.groupBy(await sim.records(orders), ({ headers }) => headers['millrace.schedule.id'])
+    expect(byId.get('single')[0].timestamp - dueAt).toBeLessThan(5000)
+    for (const id of range(4)) {
+      const times = byId.get(`${id}`).map(({ headers }) => Number(headers['millrace.schedule.due']))
+      expect(times).toEqual(times.map((_, index) => times[0] + 100 * index))
+      expect(Date.now() - times.at(-1)).toBeLessThan(1000)
+    }
+  }),
+)

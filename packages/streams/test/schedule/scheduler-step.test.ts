@@ -191,7 +191,7 @@ sampledTests(1, [
   }),
 )
 
-sampledTests(1, [
+sampledTests(0, [
   [{ cron: '*/2 * * * * *' }, 2000],
   [{ everyMs: 1700 }, 1700],
 ])('registering %j at every start neither skips, repeats nor shifts an occurrence', (timing, periodMs) =>
@@ -298,30 +298,33 @@ it('bad records and rejected messages become dead letters that can be redriven, 
     await run.done
   }))
 
-it('messages survive expired offsets and added partitions, and the calls that were read are deleted', () =>
-  withSchedules(async ({ sim, admin, producer, schedule, startScheduler, scheduled, values }) => {
-    using trims = vi.spyOn(Admin.prototype, 'deleteRecords')
-    const first = await startScheduler()
-    await schedule('sent', { delayMs: 0 })
-    await sim.sleep(1000)
-    // These calls stay in the topic, because it is trimmed only every ten seconds.
-    await Promise.all(range(8).map((index) => schedule(`sent ${index}`, { delayMs: 0 })))
-    for (const id of 'abcd') await schedule(id, { id, delayMs: 5000 })
-    await sim.sleep(1000)
-    await first.close()
-    await admin.deleteGroups([SCHEDULE_TOPIC])
-    await admin.createPartitions([{ name: SCHEDULE_TOPIC, totalPartitions: 7 }])
-    expect(await scheduled.status()).toMatchObject({ count: 4, unread: 0 })
-    for (const id of 'abc') await producer.cancelScheduled(orders, id)
-    await startScheduler()
-    await sim.sleep(12_000)
-    expect((await values()).slice(9)).toEqual(['d'])
-    expect(await sim.records(SCHEDULE_TOPIC)).toEqual([])
-    const yields = trims.mock.calls.flatMap(([targets]) => targets.map((target) => target.yieldsToBackups))
-    expect(new Set(yields)).toEqual(new Set([true]))
-  }))
+volumeTest(
+  'messages survive expired offsets and added partitions, and the calls that were read are deleted',
+  () =>
+    withSchedules(async ({ sim, admin, producer, schedule, startScheduler, scheduled, values }) => {
+      using trims = vi.spyOn(Admin.prototype, 'deleteRecords')
+      const first = await startScheduler()
+      await schedule('sent', { delayMs: 0 })
+      await sim.sleep(1000)
+      // These calls stay in the topic, because it is trimmed only every ten seconds.
+      await Promise.all(range(8).map((index) => schedule(`sent ${index}`, { delayMs: 0 })))
+      for (const id of 'abcd') await schedule(id, { id, delayMs: 5000 })
+      await sim.sleep(1000)
+      await first.close()
+      await admin.deleteGroups([SCHEDULE_TOPIC])
+      await admin.createPartitions([{ name: SCHEDULE_TOPIC, totalPartitions: 7 }])
+      expect(await scheduled.status()).toMatchObject({ count: 4, unread: 0 })
+      for (const id of 'abc') await producer.cancelScheduled(orders, id)
+      await startScheduler()
+      await sim.sleep(12_000)
+      expect((await values()).slice(9)).toEqual(['d'])
+      expect(await sim.records(SCHEDULE_TOPIC)).toEqual([])
+      const yields = trims.mock.calls.flatMap(([targets]) => targets.map((target) => target.yieldsToBackups))
+      expect(new Set(yields)).toEqual(new Set([true]))
+    }),
+)
 
-it('stored messages are sent after their schedule topic was deleted and created again', () =>
+volumeTest('stored messages are sent after their schedule topic was deleted and created again', () =>
   withSchedules(async ({ sim, admin, consumer, schedule, values }) => {
     consumer().run(orders, () => undefined)
     for (const id of 'abc') await schedule(id, { id, delayMs: 9000 })
@@ -332,7 +335,8 @@ it('stored messages are sent after their schedule topic was deleted and created 
     await producer.schedule(orders, { key: 'k', value: 'd' }, { delayMs: 0 })
     await sim.sleep(10_000)
     expect((await values()).toSorted()).toEqual(['b', 'c', 'd'])
-  }))
+  }),
+)
 
 it('rejects at the call what the topic would reject later, and a schedule topic that could lose calls', () =>
   withSchedules(async ({ sim, producer }) => {

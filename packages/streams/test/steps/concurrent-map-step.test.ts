@@ -116,7 +116,7 @@ it('times a hanging call out during a backlog that brings no further calls', () 
     expect((await values(1))[0]).toBeLessThan(100)
   }))
 
-it('writes each result once and in order across kills, also without a key', () =>
+volumeTest('writes each result once and in order across kills, also without a key', () =>
   withPipeline(async ({ sim, producer, consumer }) => {
     const [input, output] = ['orders', 'results'].map((name) => topic(name, { value: json() }))
     await producer.sendMany(
@@ -133,7 +133,8 @@ it('writes each result once and in order across kills, also without a key', () =
     await sim.sleep(2000)
     const written = await sim.records(output)
     expect(written.map(({ key, value }) => [key, value])).toEqual(range(300).map((value) => [null, value]))
-  }))
+  }),
+)
 
 sampledTests(1, [
   ['removes a buffer before it', (call) => source().map('m', call, { concurrency: 4 })],

@@ -1,7 +1,7 @@
 import { int32, int64, json, raw, store, stream, string, topic, uuid } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
+import { sampledSuites, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { SchemaRegistry } from '../../../schemas/src/index.ts'
 import { messageOf, proto3 } from '../../../schemas/test/protobuf/sample-messages.ts'
@@ -129,7 +129,7 @@ sampledSuites(2, CONFLICTS)('keys that differ by %s', (_name, kind, ...sides) =>
       expectMatches(await run(join(one, other), 'second'))
     }))
 
-  it('are reported by a table join, with a remedy that makes them meet', () =>
+  volumeTest('are reported by a table join, with a remedy that makes them meet', () =>
     withSides(sides, async ({ sim, consumer, run, left, right }) => {
       const message = expectReport(await run(joinTable(stream(left), right)))
       const [, copying, serde] =
@@ -147,7 +147,8 @@ sampledSuites(2, CONFLICTS)('keys that differ by %s', (_name, kind, ...sides) =>
           'second',
         ),
       )
-    }))
+    }),
+  )
 })
 
 sampledTests(2, [
@@ -242,7 +243,7 @@ it('only warns if one stream of a merge meets the table', () =>
 
 const counting = (steps) => steps.aggregate('n', { initial: () => 0, add: (count) => count + 1 })
 
-sampledTests(1, [
+sampledTests(0, [
   [
     'a merge',
     [
@@ -297,7 +298,7 @@ it("stops consumer.join, and warns a transform, whose topics' keys differ", () =
     },
   ))
 
-it("stops if a deploy changes the serde of a keyBy, and not for any step's own keys", () =>
+volumeTest("stops if a deploy changes the serde of a keyBy, and not for any step's own keys", () =>
   withSides([[string(), text]], async ({ run, left }) => {
     const seen = store('seen', json())
     const steps = [
@@ -312,7 +313,8 @@ it("stops if a deploy changes the serde of a keyBy, and not for any step's own k
       expect([await deploy(json()), await deploy(json())]).toEqual([null, null])
       expect(await deploy(registry.avro('string'))).toContain("which the serde of keyBy k can't have written")
     }
-  }))
+  }),
+)
 
 it('names the keyBy at the first record of a merge whose key serdes are incompatible', () =>
   withPipeline(async ({ sim, producer, start, warnings }) => {

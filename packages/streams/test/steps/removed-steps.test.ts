@@ -1,6 +1,6 @@
 import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
-import { sampledTests } from '../../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { results } from '../state-rig.ts'
@@ -101,7 +101,7 @@ describe('the records of a removed buffer continue from its place, in order and 
     }))
 })
 
-it('a task that has drained a buffer goes on advancing the watermark of its readers', () =>
+volumeTest('a task that has drained a buffer goes on advancing the watermark of its readers', () =>
   withPipeline(async ({ sim, put, drain, advance, start, consumer }) => {
     await put(at(1, 2))
     await drain(sorting(source()).to(results))
@@ -116,7 +116,8 @@ it('a task that has drained a buffer goes on advancing the watermark of its read
     await sim.sleep(8000)
     const windows = (await sim.records(prices)).filter(({ key }) => key === 'a')
     expect(windows).toMatchObject([{ value: { value: [1, 2] } }])
-  }))
+  }),
+)
 
 sampledTests(1, [
   ['the step before it is gone too', sorting(tenfold(source())).to(results), [4, 5]],
@@ -132,7 +133,7 @@ sampledTests(1, [
   }),
 )
 
-sampledTests(2, [
+sampledTests(0, [
   ['2 entries', source().aggregate('p', listing({ sizeMs: 100 }))],
   ['2 entries', source().aggregate('p', listing({ gapMs: 100 }))],
   ['4 entries', source().join('p', source(prices), { withinMs: 100, kind: 'left', combine: (left) => left })],

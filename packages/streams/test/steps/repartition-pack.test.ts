@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { at, failingAt, passOn, source, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -11,7 +12,7 @@ async function endOffsetOf(admin, topic) {
   return (await admin.listOffsets([{ topic, partition: 0, at: 'latest' }]))[0].offset
 }
 
-it.each([
+sampledTests(1, [
   ['a new pipeline', [], true],
   ['topics that accept only small records', ['8191'], false],
   ['such topics, once their limit is raised', ['8191', '8192'], true],
@@ -110,13 +111,14 @@ it.each([
   }),
 )
 
-it('stops at a pack that is cut off', () =>
+volumeTest('stops at a pack that is cut off', () =>
   withPipeline(async ({ producer, start }) => {
     const run = start(keyed.to(results))
     await run.ready
     await producer.send(REPARTITION, { value: 'short', headers: { 'millrace.pack': '0' } })
     await expect(run.done).rejects.toThrow('a packed record is cut off')
-  }))
+  }),
+)
 
 it("does not take a producer's record for a pack because of its header", () =>
   withPipeline(async ({ producer, drain, values }) => {

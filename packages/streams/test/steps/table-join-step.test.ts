@@ -112,7 +112,7 @@ it('reads a quiet table from its beginning, and puts an invalid row aside', () =
     expect(await failures()).toMatchObject([{ origin: { topic: 'prices', offset: 2 } }])
   }))
 
-sampledTests(1, [
+sampledTests(0, [
   [undefined, 10_000, 13_000],
   [200, 0, 2500],
 ])('waits for a quiet table as long as its idleMs of %s says', (idleMs, fromMs, toMs) =>

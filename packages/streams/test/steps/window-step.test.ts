@@ -101,7 +101,7 @@ it('counts late records, hands them over, and keeps the count through a restart 
     expect(warnings).toEqual([expect.stringContaining('offset 5 of orders-0 is late')])
   }))
 
-sampledTests(1, [undefined, ({ key }) => key])(
+sampledTests(0, [undefined, ({ key }) => key])(
   'closes the last window on a quiet topic with empty partitions: by %s',
   (by) =>
     withState(

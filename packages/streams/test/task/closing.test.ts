@@ -1,8 +1,8 @@
 /** Closes runs at many points of their lives. A point is the run's nth use of a timer, which every request and every wait has. */
 import { nodeClientEnv } from '@millrace/base/node'
 import { stream } from '@millrace/consumer-client'
-import { expect, it } from 'vitest'
-import { sampledTests } from '../../../../test/rig/volume.ts'
+import { expect } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { nodeStateFiles } from '../../src/sqlite/state-files.ts'
 import { at, failingAt, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
@@ -111,7 +111,7 @@ sampledTests(1, [
   }),
 )
 
-it('a pipeline closes cleanly while it drains a buffer, and the next run continues', () =>
+volumeTest('a pipeline closes cleanly while it drains a buffer, and the next run continues', () =>
   withPipeline(async (rig) => {
     await rig.put(at(...range(300)))
     await rig.drain(sorting)
@@ -122,4 +122,5 @@ it('a pipeline closes cleanly while it drains a buffer, and the next run continu
     expect((await rig.values()).length).toBeGreaterThan(0)
     rig.start(slow.to(results))
     expect(await rig.values(300)).toEqual(range(300))
-  }))
+  }),
+)

@@ -29,7 +29,7 @@ describe('after a keyBy is removed', () => {
     }),
   )
 
-  sampledTests(1, ['classic', 'consumer'])(
+  sampledTests(0, ['classic', 'consumer'])(
     'a rolling rollback under traffic leaves each record in the output or the late topic (%s protocol)',
     (groupProtocol) =>
       withPipeline(

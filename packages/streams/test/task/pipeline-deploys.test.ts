@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { stream } from '@millrace/consumer-client'
 import { describe, expect, it } from 'vitest'
-import { sampledSuites, sampledTests } from '../../../../test/rig/volume.ts'
+import { sampledSuites, sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range, sorted } from '../../../handlers/test/run/run-rig.ts'
 import { at, listing, passOn, prices, source, time, withPipeline } from '../pipeline-rig.ts'
 import { events, results } from '../state-rig.ts'
@@ -48,7 +48,7 @@ sampledSuites(1, [
   ['a join', windowed(source()).joinTable('t', prices, { time, kind: 'left', combine: (value) => value })],
   ['a keyBy', windowed(source()).keyBy('k', sameKey)],
 ])('a rolling deploy counts each record once, if %s', (_name, longer) => {
-  it.each([
+  sampledTests(1, [
     ['is added', windowed(source()), longer],
     ['is removed', longer, windowed(source())],
   ])('%s', (_change, before, after) =>
@@ -135,7 +135,7 @@ describe('a pipeline stops', () => {
       await expect(start(keyed.to(results)).done).rejects.toMatchObject(mismatch(/is gone/))
     }))
 
-  it('if its input has gained partitions, even after its own topics have too', () =>
+  volumeTest('if its input has gained partitions, even after its own topics have too', () =>
     withPipeline(async ({ admin, put, start, drain }) => {
       const grow = (...names) => admin.createPartitions(names.map((name) => ({ name, totalPartitions: 2 })))
       await put(at(1))
@@ -148,7 +148,8 @@ describe('a pipeline stops', () => {
       await expect(start(plain.to(results)).done).rejects.toMatchObject(
         mismatch(/orders has 2 partitions, but its state has 1/),
       )
-    }))
+    }),
+  )
 
   it('if input was deleted unread, unless offsetReset allows that', () =>
     withPipeline(async ({ admin, consumer, put, start, drain, values }) => {

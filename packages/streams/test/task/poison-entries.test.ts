@@ -105,7 +105,7 @@ sampledTests(1, [
   }),
 )
 
-sampledTests(1, [
+sampledTests(0, [
   ['an event-time timer that fires by itself', 'b', () => ({ eventTime: 100 })],
   ['an event-time timer that fires before a record of its key', 'a', () => ({ eventTime: 100 })],
   ['a clock timer', 'a', () => ({ clockTime: Date.now() + 1500 })],
@@ -184,7 +184,7 @@ it('blames no later record of the same pack, although a timer fires before it', 
     expect(await rig.values(3)).toEqual([0, 'fired', 9])
   }))
 
-it('handles a healthy record behind thousands of timers in time, although it was in a crash', () =>
+volumeTest('handles a healthy record behind thousands of timers in time, although it was in a crash', () =>
   withPipeline(async (rig) => {
     await rig.put(at(0, 3_600_000))
     let killCount = 3
@@ -199,9 +199,10 @@ it('handles a healthy record behind thousands of timers in time, although it was
       return rig.consumer({ groupInstanceId: 'one' }).transform(events, handler, options)
     })
     expect(await rig.values(2)).toEqual([0, 3_600_000])
-  }))
+  }),
+)
 
-it('suspects nothing if kills come while buffered records advance', () =>
+volumeTest('suspects nothing if kills come while buffered records advance', () =>
   withPipeline(async ({ sim, put, start, consumer, values }) => {
     let run
     sim.start('worker', () => {
@@ -221,4 +222,5 @@ it('suspects nothing if kills come while buffered records advance', () =>
       await sim.restart('worker')
     }
     expect(await values(11)).toEqual(range(11).map((value) => value * 2000))
-  }))
+  }),
+)

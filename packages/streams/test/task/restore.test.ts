@@ -235,7 +235,7 @@ describe('state on disk', { tags: 'volume' }, () => {
       expect(await addRound()).toBeLessThan(MARKER_BYTES)
     }))
 
-  sampledTests(1, [
+  sampledTests(0, [
     ['its header', (bytes) => bytes.fill(7, 0, 100)],
     ['a page', (bytes) => bytes.fill(0, 4096 * 6, 4096 * 7)],
     ['a value', (bytes) => Buffer.from(bytes.toString('latin1').replaceAll('k12341', 'k12349'), 'latin1')],

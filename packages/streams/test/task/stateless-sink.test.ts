@@ -93,7 +93,7 @@ it('commits nothing for a partition that another member has taken over during a 
     await expectExact(5)
   }))
 
-it('repeats no handler when members join and leave', () =>
+volumeTest('repeats no handler when members join and leave', () =>
   withInvoices(
     async ({ sim, send, consumer, expectExact }) => {
       await send(300, { keys: 12 })
@@ -114,7 +114,8 @@ it('repeats no handler when members join and leave', () =>
       expect(calls).toBe(300)
     },
     { partitions: 4, isOldProtocol: true },
-  ))
+  ),
+)
 
 volumeTest('limits its output while commits fail, says so, and goes on afterwards', () =>
   withInvoices(async ({ sim, send, consumer, tap, invoices, warnings }) => {

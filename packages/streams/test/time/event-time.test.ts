@@ -1,6 +1,6 @@
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
-import { sampledTests } from '../../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { events } from '../state-rig.ts'
 import { counting, HOUR_MS, withChain } from './time-rig.ts'
 
@@ -54,7 +54,7 @@ it('names the source partition that holds a repartitioned step back', () =>
     { partitions: 2 },
   ))
 
-it('an idle pipeline writes nothing to its topics, and commits less often after a while', () =>
+volumeTest('an idle pipeline writes nothing to its topics, and commits less often after a while', () =>
   withChain(async ({ sim, admin, put, consumer, written, watermarks }) => {
     await put([['a', 1]])
     consumer().pipeline(
@@ -83,4 +83,5 @@ it('an idle pipeline writes nothing to its topics, and commits less often after 
     await sim.sleep(40_000)
     expect(await distinctIn40Seconds()).toBeOneOf([2, 3])
     expect(await ends()).toEqual(before)
-  }))
+  }),
+)

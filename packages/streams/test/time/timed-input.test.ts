@@ -1,6 +1,6 @@
 import { stream } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
-import { sampledTests } from '../../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { range } from '../../../handlers/test/run/run-rig.ts'
 import { events } from '../state-rig.ts'
 import { clean, counting, HOUR_MS, QUICK, withChain } from './time-rig.ts'
@@ -163,7 +163,7 @@ sampledTests(1, [false, true])(
     }),
 )
 
-sampledTests(1, [
+sampledTests(0, [
   [
     'a few records come from a slow clock',
     (index) => ['a', index % 4 === 3 ? hoursAgo(24) : Date.now()],
@@ -186,7 +186,7 @@ sampledTests(1, [
   }),
 )
 
-it('creates a deleted late topic again, with unlimited retention', () =>
+volumeTest('creates a deleted late topic again, with unlimited retention', () =>
   withChain(async ({ sim, admin, put, consumer, counts }) => {
     const name = 'store.billing._late'
     await put([['a', 1, hoursAgo(2)]])
@@ -197,28 +197,32 @@ it('creates a deleted late topic again, with unlimited retention', () =>
     await sim.waitForRecords(name, 1)
     const described = await admin.describeConfigs([{ type: 'topic', name }], { names: ['retention.ms'] })
     expect(described).toMatchObject([{ configs: [{ value: '-1' }] }])
-  }))
+  }),
+)
 
-it('holds a backfill that begins before its partition is idle, while the writer of another input claims the present', () =>
-  withChain(async ({ sim, put, consumer, cleaner, counts }) => {
-    await sim.createTopic('refunds')
-    const refunds = { ...events, name: 'refunds' }
-    const { window, initial, add } = counting(1000)
-    cleaner({ outputs: [clean] })
-    await sim.sleep(2000)
-    consumer().pipeline(
-      stream(refunds).merge(stream(clean)).aggregate('all', { window, initial, add }).to('results'),
-    )
-    await sim.sleep(4000)
-    const start = hoursAgo(5)
-    await put(
-      [
-        ['a', 1, start],
-        ['a', 1, start + 5000],
-      ],
-      refunds,
-    )
-    await sim.sleep(500)
-    await put([['a', 1, start]])
-    expect(await counts(2)).toEqual([2, 1])
-  }))
+volumeTest(
+  'holds a backfill that begins before its partition is idle, while the writer of another input claims the present',
+  () =>
+    withChain(async ({ sim, put, consumer, cleaner, counts }) => {
+      await sim.createTopic('refunds')
+      const refunds = { ...events, name: 'refunds' }
+      const { window, initial, add } = counting(1000)
+      cleaner({ outputs: [clean] })
+      await sim.sleep(2000)
+      consumer().pipeline(
+        stream(refunds).merge(stream(clean)).aggregate('all', { window, initial, add }).to('results'),
+      )
+      await sim.sleep(4000)
+      const start = hoursAgo(5)
+      await put(
+        [
+          ['a', 1, start],
+          ['a', 1, start + 5000],
+        ],
+        refunds,
+      )
+      await sim.sleep(500)
+      await put([['a', 1, start]])
+      expect(await counts(2)).toEqual([2, 1])
+    }),
+)

@@ -130,7 +130,7 @@ sampledTests(1, [
   }),
 )
 
-it("counts history whose time is in the value, although the writer's watermark is the present", () =>
+volumeTest("counts history whose time is in the value, although the writer's watermark is the present", () =>
   withChain(
     async ({ put, consumer, cleaner, counts }) => {
       cleaner({}, ({ value }, output) => output.send(clean, { key: 'all', value }))
@@ -139,9 +139,10 @@ it("counts history whose time is in the value, although the writer's watermark i
       expect([await counts(3), run.status().keyedState.late]).toEqual([[10, 10, 10], 0])
     },
     { partitions: 3 },
-  ))
+  ),
+)
 
-sampledTests(1, [
+sampledTests(0, [
   [
     'retry delays',
     (member, isOld) =>

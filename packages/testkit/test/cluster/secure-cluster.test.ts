@@ -3,6 +3,7 @@ import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { expect, test } from 'vitest'
 import { WAIT_MS } from '../../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { simulate, startCluster } from '../../src/index.ts'
 
@@ -46,7 +47,7 @@ test('a user of a secured cluster has the rights that the test gave it, and no o
   await expect(cluster.addUser('ann', { produce: 'cards' } as never)).rejects.toThrow('must be an array')
 })
 
-test('the nodes of a secured cluster can be killed, cut off and restarted', async () => {
+volumeTest('the nodes of a secured cluster can be killed, cut off and restarted', async () => {
   await using cluster = await startCluster({ secure: true, brokers: 3 })
   await cluster.createTopic('orders', { partitions: 3 })
   await using producer = new Producer(await cluster.addUser('shop', { produce: ['orders'] }))

@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net'
 import { promisify } from 'node:util'
 import { gzip, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
+import { volumeTest } from '../../../../test/rig/volume.ts'
 import { simulate } from '../../src/index.ts'
 
 const realSetTimeout = setTimeout
@@ -50,7 +51,7 @@ it.each<[string, () => Promise<unknown>]>([
   ])
 })
 
-it('a default pino logger writes to standard output', () => {
+volumeTest('a default pino logger writes to standard output', () => {
   const program = `
     import pino from 'pino'
     import { simulate } from '${new URL('../../src/index.ts', import.meta.url).href}'

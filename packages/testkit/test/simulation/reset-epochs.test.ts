@@ -69,7 +69,7 @@ function withRig(body: (rig: Awaited<ReturnType<typeof rigOf>>) => Promise<void>
   })
 }
 
-sampledTests(1, [
+sampledTests(0, [
   [5, 'latest', 'vwxyz'],
   [2, 'error', 'vwxyz'],
   [1, 'error', 'bvwxyz'],

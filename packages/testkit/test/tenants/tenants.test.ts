@@ -4,6 +4,7 @@ import type { Logger } from '@millrace/base'
 import { Admin, Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { aclsOf, type UserRights } from '../../src/cluster/test-user.ts'
 import { type Simulation, simulate } from '../../src/index.ts'
@@ -119,9 +120,11 @@ function fillAndStartOthers(tables: readonly SharedTable[]): Promise<void> {
   })
 }
 
-it.for(TABLES)('a tenant that fills $name locks out nobody else', (table) => fillAndStartOthers([table]))
+sampledTests(3, TABLES)('a tenant that fills $name locks out nobody else', (table) =>
+  fillAndStartOthers([table]),
+)
 
-it('a tenant that fills all tables locks out nobody else', () => fillAndStartOthers(TABLES))
+volumeTest('a tenant that fills all tables locks out nobody else', () => fillAndStartOthers(TABLES))
 
 /** `change` sends changes of the registry to a broker that forwards them to `writer`. */
 function withRegistry(

@@ -10,6 +10,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { Authority } from '../../../../test/rig/certificates.ts'
 import { FROM_SOURCES } from '../../../../test/rig/from-sources.ts'
 import { failureOf } from '../../../../test/rig/object-store-contract.ts'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import {
   awsCredentials,
   type CredentialSource,
@@ -428,7 +429,7 @@ test('a long object is hashed with a turn of the event loop after every 256 KiB'
   expect(turns).toBeGreaterThanOrEqual(15)
 })
 
-test.each(['http', 'https'])(
+sampledTests(1, ['http', 'https'])(
   'requests of a busy thread share a connection, which does not keep the process alive: %s',
   async (scheme) => {
     const authority = await Authority.create()

@@ -4,6 +4,7 @@ import { PATIENT_WITH_BROKERS } from '../../../../../test/rig/patient-settings.t
 import { stallGroup } from '../../../../../test/rig/stalled-group.ts'
 import { watermarkMetadata } from '../../../../../test/rig/committed-watermark.ts'
 import { WAIT_MS } from '../../../../../test/rig/time-limits.ts'
+import { volumeTest } from '../../../../../test/rig/volume.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
 import { Admin } from '../../../../client/src/index.ts'
 import { Consumer } from '../../../../consumer-client/src/index.ts'
@@ -37,7 +38,7 @@ function sum(nodes: readonly Map<string, number>[], name: string): number {
   return nodes.reduce((total, samples) => total + (samples.get(name) ?? 0), 0)
 }
 
-test('the scrubber finds corruption on every shard by itself, and the metrics count it', async () => {
+volumeTest('the scrubber finds corruption on every shard by itself, and the metrics count it', async () => {
   const settings = { 'http.listeners': '127.0.0.1:0', shards: '2', 'log.scrub.interval.ms': '100' }
   await using cluster = await startCluster({
     controllers: 1,
