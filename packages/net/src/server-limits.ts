@@ -7,7 +7,7 @@ export const serverLimitsArea = configArea(
       default: 10_000,
       min: 1,
       max: INT_MAX,
-      text: 'The maximum number of client connections of a node. Unless it is set, a broker accepts the default for each shard, or for each 512 MiB of heap if that is more. A connection beyond the limit is closed at its first request. Other brokers are not counted, and principals with few connections have a reserve beyond the limit.',
+      text: 'The maximum number of client connections of a node. Unless it is set, a broker accepts the default for each shard. With larger heaps, it accepts the default for each 512 MiB of heap, up to half of its limit on open files. A connection beyond the limit is closed at its first request. Other brokers are not counted, and principals with few connections have a reserve beyond the limit.',
     }),
     'max.connections.per.ip': intKey({
       default: 10_000,

@@ -72,11 +72,11 @@ function scaleDefaultsToMemory(
   heapBytes: number,
 ): LoadedConfig['values'] {
   const { values, explicit } = loaded
-  const { limits } = getMachineInfo(loaded)
+  const { limits, openFilesMax } = getMachineInfo(loaded)
   const fitted = { ...values }
   for (const key of BUFFER_KEYS)
     if (!explicit.has(key)) fitted[key] = scaleBufferBytes(values[key], shards, limits)
   for (const key of CONNECTION_KEYS)
-    if (!explicit.has(key)) fitted[key] = scaleConnections(values[key], shards, heapBytes)
+    if (!explicit.has(key)) fitted[key] = scaleConnections(values[key], shards, heapBytes, openFilesMax)
   return fitted
 }

@@ -1,5 +1,6 @@
 /** The properties of the machine that a node's configuration depends on. */
 import { posix, resolve } from 'node:path'
+import { openFilesMax } from '@millrace/base/node/platform'
 import type { LoadedConfig } from './load-config.ts'
 import { type ProcessLimits, processLimits } from './process-limits.ts'
 import { oldGenerationBytes, mainHeapBytes } from './shard-sizes.ts'
@@ -8,6 +9,7 @@ interface MachineInfo {
   readonly limits: ProcessLimits
   readonly mainHeapBytes: number
   readonly oldGenerationBytes: number
+  readonly openFilesMax: number
   absolutePath(path: string): string
 }
 
@@ -19,6 +21,7 @@ const SIMULATED_MACHINE: MachineInfo = {
   limits: { cores: 2, memoryBytes: 16 * 2 ** 30 },
   mainHeapBytes: SIMULATED_HEAP_BYTES,
   oldGenerationBytes: SIMULATED_HEAP_BYTES,
+  openFilesMax: Infinity,
   absolutePath: (path) => posix.resolve('/', path),
 }
 
@@ -28,6 +31,7 @@ export function getMachineInfo({ isSimulated }: LoadedConfig): MachineInfo {
     limits: processLimits(),
     mainHeapBytes: mainHeapBytes(),
     oldGenerationBytes: oldGenerationBytes(),
+    openFilesMax: openFilesMax(),
     absolutePath: resolve,
   }
 }

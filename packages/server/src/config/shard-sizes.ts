@@ -57,9 +57,19 @@ export function scaleBufferBytes(defaultBytes: number, shards: number, limits = 
   return Math.floor(defaultBytes * share)
 }
 
-/** A broker's default for a connection limit: `perShard` for each shard, or in proportion to its heap if that is large. */
-export function scaleConnections(perShard: number, shards: number, heapBytes: number): number {
-  return Math.floor(perShard * Math.max(1, shards) * Math.max(1, heapBytes / BASE_CONNECTIONS_HEAP_BYTES))
+/**
+ * A broker's default for a connection limit: `perShard` for each shard. A large heap raises it in proportion, but only to half of
+ * the process's file descriptors, because the logs can't be written without the other half.
+ */
+export function scaleConnections(
+  perShard: number,
+  shards: number,
+  heapBytes: number,
+  openFilesMax: number,
+): number {
+  const base = perShard * Math.max(1, shards)
+  const scaled = Math.min((base * heapBytes) / BASE_CONNECTIONS_HEAP_BYTES, openFilesMax / 2)
+  return Math.floor(Math.max(base, scaled))
 }
 
 function bytesPerShard(shards: number, limits: ProcessLimits): number {

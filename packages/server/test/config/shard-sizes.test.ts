@@ -32,10 +32,16 @@ test('shards.max lowers the default number of shards, but never raises it', () =
 })
 
 test('by default, a broker accepts 10,000 connections for each GiB of memory, or each shard', () => {
-  const counts = [0.25, 2, 16].map((gib) =>
-    scaleConnections(10_000, 2, defaultShardHeapBytes(2, { cores: 4, memoryBytes: gib * 1024 * MIB })),
-  )
+  const counts = [0.25, 2, 16].map((gib) => {
+    const heapBytes = defaultShardHeapBytes(2, { cores: 4, memoryBytes: gib * 1024 * MIB })
+    return scaleConnections(10_000, 2, heapBytes, Infinity)
+  })
   expect(counts).toEqual([20_000, 20_000, 160_000])
+})
+
+test('a large heap does not let connections take the file descriptors of the logs', () => {
+  const counts = [20_000, 131_072].map((filesMax) => scaleConnections(10_000, 1, 8192 * MIB, filesMax))
+  expect(counts).toEqual([10_000, 65_536])
 })
 
 test('a configured connection limit does not grow with the shards', async () => {
