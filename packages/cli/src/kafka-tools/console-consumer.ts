@@ -88,11 +88,9 @@ function parseSource(args: ToolArguments, { properties }: ToolConnection): Consu
     topic: option === 'topic' ? args.requireValue(option) : parseTopicPattern(args.requireValue(option)),
     partition,
     from:
-      start === 'earliest'
-        ? 'earliest'
-        : start === 'latest'
-          ? 'latest'
-          : { offset: parseWholeNumber(start, 'a start other than earliest and latest') },
+      start === 'earliest' || start === 'latest'
+        ? start
+        : { offset: parseWholeNumber(start, 'a start other than earliest and latest') },
     // Subscribing to a topic pattern requires a group, so generate a group id if none is given.
     group: named ?? (option === 'topic' ? undefined : `console-consumer-${randomInt(1e9)}`),
     commits: named !== undefined && properties.value('enable.auto.commit') !== 'false',
