@@ -39,6 +39,8 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
   readonly shardHeapBytes?: number
   /** The heap at which a shard's thread is ended. Default: `shardHeapBytes`, or else 512 MiB. */
   readonly shardHeapLimitBytes?: number
+  /** The client connections that fit one shard's heap. Default: a shard may have all of the broker's. */
+  readonly shardConnectionsMax?: number
   /** Whether requests are measured for the metrics. Default: false. */
   readonly measuresRequests?: boolean
   /** The raw config entries from this broker's file, flags and environment. Topics inherit them as defaults. */

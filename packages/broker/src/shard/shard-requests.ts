@@ -115,7 +115,11 @@ export class ShardRequests {
       pool,
       logins: this.logins,
       isNode: (requester) => permissions.isNode(requester),
-      limits: { ...config.limits, heapBytes: config.shardHeapBytes ?? Infinity },
+      limits: {
+        ...config.limits,
+        ...(config.shardConnectionsMax !== undefined && { connectionsMax: config.shardConnectionsMax }),
+        heapBytes: config.shardHeapBytes ?? Infinity,
+      },
       clientCounter: config.shards > 1 ? brokerClientCounter(context) : undefined,
       dispatch: this.dispatch,
       beforeReuse: () => storage.stagedWrites.writeAll(),

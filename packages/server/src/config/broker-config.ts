@@ -24,7 +24,7 @@ export function brokerConfig(
   { listener, clientListeners }: BrokerListeners,
 ): BrokerConfig {
   const { values } = loaded
-  const { limits, oldGenerationBytes } = getMachineInfo(loaded)
+  const { limits, oldGenerationBytes, openFilesMax } = getMachineInfo(loaded)
   const shards = shardCount(values.shards, values['shards.max'], limits)
   const heapBytes = shardHeapBytes(loaded, shards)
   return {
@@ -38,6 +38,10 @@ export function brokerConfig(
     shards,
     shardHeapBytes: heapBytes,
     shardHeapLimitBytes: shardHeapLimitBytes(shards, heapBytes, limits),
+    // Clients can choose a shard's own port, so the default must also hold for each heap.
+    ...(!loaded.explicit.has('max.connections') && {
+      shardConnectionsMax: scaleConnections(values['max.connections'], 1, heapBytes, openFilesMax),
+    }),
     mainHeapBytes: loaded.isSimulated && shards === 0 ? heapBytes : oldGenerationBytes,
     measuresRequests: values['http.listeners'].length > 0,
     staticEntries: loaded.explicit,

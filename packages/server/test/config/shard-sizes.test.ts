@@ -50,6 +50,14 @@ test('a configured connection limit does not grow with the shards', async () => 
   expect(broker.limits).toMatchObject({ connectionsMax: 30_000, connectionsPerIpMax: 5 })
 })
 
+test.each([
+  [{}, 10_000],
+  [{ 'max.connections': 50_000 }, undefined],
+])('with %j, the connections of one small heap are limited to %s', async (limit, shardConnectionsMax) => {
+  const settings = { shards: 3, 'shard.heap.max.bytes': 64 * MIB, ...limit }
+  expect(nodeConfig(await loadSettings({ settings })).broker.shardConnectionsMax).toBe(shardConnectionsMax)
+})
+
 test.for([
   [16_384, 64, 160],
   [16_384, undefined, 6144],
