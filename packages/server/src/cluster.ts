@@ -23,7 +23,7 @@ import type { ClusterAddresses } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
 import { loadSettings, PROCESS_WARNINGS, TEST_SETTINGS } from './embedded-server.ts'
 import type { RunningNode } from './node/node.ts'
-import { AddressInUseError } from './startup/startup-error.ts'
+import { AddressInUseError, StartupError } from './startup/startup-error.ts'
 
 /** The size and settings of a cluster to start. */
 export interface ClusterOptions {
@@ -98,6 +98,12 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     log: true,
   })
   const { controllers = 3, brokers = 3, data, log = silentLog } = options
+  for (const [name, count] of Object.entries({ brokers, controllers }))
+    if (!Number.isInteger(count) || count < 0)
+      throw new StartupError(
+        'CONFIG_INVALID',
+        `${name} must be a whole number from 0 on, not ${String(count)}`,
+      )
   const roles = planRoles({ brokers, controllers })
   const ids = roles.map(({ id }) => id)
   const withRegistry = roles.flatMap(({ id, role }) =>

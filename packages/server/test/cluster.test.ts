@@ -143,7 +143,7 @@ describe('a cluster in one process', () => {
     }
   })
 
-  test('restarts all nodes at once', async () => {
+  volumeTest('restarts all nodes at once', async () => {
     await using cluster = await startCluster({ brokers: 2, settings: PATIENT_WITH_BROKERS })
     await create(brokersOf(cluster)[0]!, 'kept')
     await Promise.all(cluster.nodes.map(({ id }) => cluster.stop(id)))
@@ -228,3 +228,10 @@ describe('a cluster in one process', () => {
     expect((await admin.describeTopics(['t']))[0]!.partitions.length).toBe(5)
   })
 })
+
+test.each([{ brokers: -1 }, { controllers: 1.5 }, { brokers: Number.NaN }])('%o starts no node', (size) =>
+  expect(startCluster(size)).rejects.toMatchObject({
+    code: 'CONFIG_INVALID',
+    message: expect.stringContaining(Object.keys(size)[0]),
+  }),
+)
