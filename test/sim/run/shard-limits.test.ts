@@ -454,7 +454,7 @@ describe.each(CASES)('$limit', (limit) => {
 })
 
 sampledSuites(
-  1,
+  0,
   throttleScenarios.filter(({ id }) => id.startsWith('throttled-move')),
 )('$id', (scenario) => {
   it('holds with seven shards', () =>

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { sampledTests } from '../../../../test/rig/volume.ts'
+import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { CsvReader } from '../../src/csv/csv-reader.ts'
 import { NO_ENCODERS } from '../../src/records/record-encoding.ts'
 import { readTextBlocks } from '../../src/records/text-blocks.ts'
@@ -243,7 +243,7 @@ describe('a row with too many cells', () => {
     }
   })
 
-  test('is one with more than 16,384, not counting a delimiter at its end', async () => {
+  volumeTest('is one with more than 16,384, not counting a delimiter at its end', async () => {
     const names = Array.from({ length: 16_384 }, (_, index) => `c${index}`)
     expect((await readCsv(`${names.join()}\n${'1,'.repeat(16_384)}\n`)).values).toHaveLength(1)
   })

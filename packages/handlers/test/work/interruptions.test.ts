@@ -37,7 +37,7 @@ describe('healthy jobs do not become suspects', () => {
   const OPTIONS = { concurrency: 6 }
   const hang = (_, attempt) => never(attempt)
 
-  it('through lost connections, whichever worker gets them next', () =>
+  volumeTest('through lost connections, whichever worker gets them next', () =>
     inSimulation(async (rig) => {
       await rig.send(6)
       const machines = ['a', 'b'].map((name) => startMachine(rig, name, hang, OPTIONS))
@@ -48,7 +48,8 @@ describe('healthy jobs do not become suspects', () => {
         await rig.sim.loseMessages(counts[0] >= counts[1] ? 'a' : 'b', 200)
       }
       expect([await rig.letters(), suspectWarnings(rig)]).toEqual([[], []])
-    }))
+    }),
+  )
 
   it('through deploys that kill a closing worker before drainMs', () =>
     inSimulation(async (rig) => {

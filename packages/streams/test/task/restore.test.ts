@@ -227,13 +227,14 @@ describe('state on disk', { tags: 'volume' }, () => {
       await test({ ...rig, addRound, file: join(rig.folder, readdirSync(rig.folder)[0]) })
     })
 
-  it('is not read from the topic again, unless the file is gone', () =>
+  volumeTest('is not read from the topic again, unless the file is gone', () =>
     onDisk(async ({ addRound, file }) => {
       expect(await addRound()).toBeLessThan(MARKER_BYTES)
       writeFileSync(file, '')
       expect(await addRound()).toBeGreaterThan(KEYS)
       expect(await addRound()).toBeLessThan(MARKER_BYTES)
-    }))
+    }),
+  )
 
   sampledTests(0, [
     ['its header', (bytes) => bytes.fill(7, 0, 100)],

@@ -8,7 +8,7 @@ const HOUR = 3_600_000
 const DAY = 24 * HOUR
 const jobs = topic('jobs', { value: string() })
 
-sampledTests(1, [2, 30])(
+sampledTests(1, [1, 30])(
   'fastForward runs %i days of schedules, from the moment that the application starts',
   (days) =>
     simulate({ seed: 1 }, async (sim) => {

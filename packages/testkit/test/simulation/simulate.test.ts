@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { Consumer } from '@millrace/consumer-client'
-import { runs } from '../../../../test/rig/volume.ts'
+import { runs, volumeTest } from '../../../../test/rig/volume.ts'
 import { COMPRESSIONS, Producer } from '../../../producer-client/src/index.ts'
 import { simulate, type Simulation, SimulationError } from '../../src/index.ts'
 
@@ -44,7 +44,7 @@ const valuesOf = async (sim: Simulation): Promise<unknown[]> =>
   (await sim.records('orders')).map(({ value }) => value)
 
 describe('a seed', () => {
-  it('decides the whole run, also beside other simulations', async () => {
+  volumeTest('decides the whole run, also beside other simulations', async () => {
     const observe = async (seed: number): Promise<unknown[]> => {
       const seen: unknown[] = []
       await simulate({ seed, brokers: 3, controllers: 3 }, async (sim) => {
