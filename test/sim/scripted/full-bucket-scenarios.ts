@@ -74,7 +74,7 @@ const overtakenBackup: ScriptedScenario = {
     const junk = rig.keysOf('junk')
     const number = storeOf(rig).checkpointNumber + 1
     const slow = new RegExp(`/backups/0*${number}-`)
-    world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: slow, delayMs: 40_000 })
+    world.bucket.injectFault({ kind: 'slow', operation: 'put', keys: slow, delayMs: 80_000 })
     let hasArrived = false
     world.bucket.listeners.push(({ key }) => void (hasArrived ||= slow.test(key)))
     rig.backUpSoon()
