@@ -1,11 +1,8 @@
-/** The cases that run against each S3 server. They share the server, and each cluster has its own prefix. */
+/** Runs cases against an S3 server. They share the server, and each cluster has its own prefix. */
 import { afterAll, beforeAll, vi } from 'vitest'
 import { type S3Kind, type S3Server, startS3Server } from '../../rig/s3-server.ts'
-import { faults } from './faults.ts'
-import { lostDisks } from './lost-disks.ts'
-import { sameRecords } from './same-records.ts'
 
-export function testBucket(kind: S3Kind): void {
+export function testBucket(kind: S3Kind, ...cases: readonly ((server: () => S3Server) => void)[]): void {
   let server: S3Server
   beforeAll(async () => {
     server = await startS3Server(kind)
@@ -15,7 +12,5 @@ export function testBucket(kind: S3Kind): void {
   })
   afterAll(() => server.stop())
 
-  sameRecords(() => server)
-  faults(() => server)
-  lostDisks(() => server)
+  for (const declare of cases) declare(() => server)
 }
