@@ -37,7 +37,11 @@ export function probeWriteOrder(cluster: SimCluster): void {
     const { partitions } = cluster.active!.running!.quorum.image.topics.byName(TOPIC)!
     // A partition's first write raises its epoch to 1.
     return JSON.stringify(
-      partitions.map(({ leaderEpoch, partitionEpoch }) => [leaderEpoch, Math.max(1, partitionEpoch)]),
+      partitions.map(({ leaderEpoch, partitionEpoch, isr }) => [
+        leaderEpoch,
+        Math.max(1, partitionEpoch),
+        isr,
+      ]),
     )
   }
   const before = states()
@@ -64,7 +68,7 @@ export function probeWriteOrder(cluster: SimCluster): void {
     Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(env, writer)))
   world.perform(machine, writeAll, WRITE_MS + TIMEOUT_MS)
   if (states() !== before)
-    cluster.checks.violate('write-order', `the epochs went from ${before} to ${states()}`)
+    cluster.checks.violate('write-order', `the epochs and ISRs went from ${before} to ${states()}`)
   machine.kill()
 }
 

@@ -129,7 +129,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'unclean-by-default',
     trap: 24,
-    foundBy: 'seed 6',
+    foundBy: 'seed 13',
     title: 'A replica that may lack acknowledged records is elected, although unclean elections are off',
     edits: [
       {

@@ -105,7 +105,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'txnindex-not-cut',
     trap: 0,
-    foundBy: 'transactions seed 36',
+    foundBy: 'transactions seed 14',
     title: 'A truncation leaves its aborted transactions in the `.txnindex`',
     edits: [
       {

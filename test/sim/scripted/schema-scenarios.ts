@@ -392,11 +392,14 @@ export const schemaScenarios: readonly ScriptedScenario[] = [
     unseenCreation,
   ),
   scenario('registry-new-leader', 'a new leader with an old high watermark denies no schema', newLeader),
-  scenario(
-    'registry-fenced',
-    'a leader without a lease denies no schema, although it has just had followers',
-    fencedLeader,
-  ),
+  {
+    ...scenario(
+      'registry-fenced',
+      'a leader without a lease denies no schema, although it has just had followers',
+      fencedLeader,
+    ),
+    seed: 3,
+  },
   scenario(
     'registry-no-controller',
     'without a controller, a broker serves ids that it had not read',

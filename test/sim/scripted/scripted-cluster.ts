@@ -36,12 +36,14 @@ export interface ScriptedScenario {
   /** The guarantee. */
   readonly title: string
   readonly shape: Partial<ClusterShape>
+  /** For a script that the default seed's timing keeps from the state that it is about. */
+  readonly seed?: number
   /** @param cluster a cluster that has a leader, with all nodes serving. @throws Violation, Error */
   script(cluster: SimCluster): void
 }
 
 /** @throws Violation or Error if the guarantee does not hold */
-export async function runScripted(scenario: ScriptedScenario, seed = SEED): Promise<void> {
+export async function runScripted(scenario: ScriptedScenario, seed = scenario.seed ?? SEED): Promise<void> {
   try {
     await run(scenario, seed, false)
   } catch (error) {

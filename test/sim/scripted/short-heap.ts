@@ -48,6 +48,7 @@ export const shortHeap: ScriptedScenario = {
   title:
     'dropping idle ids and ended producers harms no open transaction, lets no old producer in, and starves nobody',
   shape: { controllers: 1, brokers: 3, shardHeapBytes: 120_000 },
+  seed: 2,
   script(cluster) {
     const { world, bootstrap, brokers } = cluster
     using stack = new DisposableStack()
