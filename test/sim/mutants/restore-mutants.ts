@@ -8,7 +8,7 @@ export const restoreMutants: readonly Mutant[] = [
   {
     id: 'restore-unpinned',
     trap: 0,
-    foundBy: 'restores seed 45',
+    foundBy: 'restores seed 132',
     title: 'A restore does not pin its backup',
     edits: [{ file: COMMIT, find: 'await pin(dependencies, backup, storeId)', replace: '' }],
   },

@@ -47,7 +47,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'restore-before-marker',
     trap: 67,
-    foundBy: 'state seed 84',
+    foundBy: 'state seed 8',
     title:
       "A new owner restores when the offsets are committed, before the stores' topics have their markers",
     edits: [{ file: RESTORE, find: "'read_uncommitted'", replace: "'read_committed'" }],
