@@ -6,7 +6,7 @@ import { Producer } from '@millrace/producer-client'
 import { SchemaRegistry, type SchemaType, type SubjectOptions } from '@millrace/schemas'
 import { RegistryApi } from '@millrace/schemas/tools'
 import { afterAll, describe, expect, test } from 'vitest'
-import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
+import { sampledTests } from '../../../../test/rig/volume.ts'
 import { avroRecord, schemaRig } from '../schema-rig.ts'
 
 const { bootstrap, url, cli, succeeds, fails, file } = await schemaRig()
@@ -88,7 +88,7 @@ describe.each([
   const used = { [names[1]!]: subjects[1]!, [names[2]!]: subjects[2]! }
   const value = { buyer: { price: { cents: 1 } }, item: { price: { cents: 2 } } }
 
-  volumeTest('producers and files find the existing version, even after a newer one', async () => {
+  test('producers and files find the existing version, even after a newer one', async () => {
     await register(type, subjects[0]!, texts[0]!)
     for (const index of [1, 2])
       await register(type, subjects[index]!, texts[index]!, { [names[0]!]: subjects[0]! })
