@@ -1,7 +1,8 @@
-import { Admin } from '@millrace/client'
+import { Admin, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { ClientConnection } from '../../../net/src/index.ts'
 import { startCluster } from '../../../testkit/src/index.ts'
 import { inSimulation, orders } from '../run/run-rig.ts'
 
@@ -15,6 +16,19 @@ it("work keeps a group's own configs, and warns if they differ from its options"
     const [{ configs }] = await admin.describeConfigs([group], { names: Object.keys(CONFIGS) })
     expect(configs.map(({ value }) => value)).toEqual(['latest', 'read_committed'])
     expect(warnings).toEqual([expect.stringContaining('overrides the option from')])
+  }))
+
+it('work fails at once on a cluster without share groups, and creates no topic', () =>
+  inSimulation(async ({ consumer, admin }) => {
+    const request = Object.getOwnPropertyDescriptor(ClientConnection.prototype, 'request').value
+    using _ = vi.spyOn(ClientConnection.prototype, 'request').mockImplementation(function (api, ...rest) {
+      if (!api.startsWith('Share')) return request.call(this, api, ...rest)
+      return Promise.reject(new MillraceError('UNSUPPORTED_VERSION', `the broker lacks ${api}`))
+    })
+    const startedMs = Date.now()
+    await expect(consumer().work(orders, () => undefined).ready).rejects.toThrow('work needs share groups')
+    expect(Date.now() - startedMs).toBeLessThan(2000)
+    expect((await admin.listTopics()).map(({ name }) => name)).not.toContain('dlq.billing')
   }))
 
 describe('under ACLs', () => {
