@@ -1,7 +1,7 @@
 import { Admin, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ClientConnection } from '../../../net/src/index.ts'
 import { startCluster } from '../../../testkit/src/index.ts'
 import { inSimulation, orders } from '../run/run-rig.ts'
@@ -21,10 +21,11 @@ it("work keeps a group's own configs, and warns if they differ from its options"
 it('work fails at once on a cluster without share groups, and creates no topic', () =>
   inSimulation(async ({ consumer, admin }) => {
     const request = Object.getOwnPropertyDescriptor(ClientConnection.prototype, 'request').value
-    using _ = vi.spyOn(ClientConnection.prototype, 'request').mockImplementation(function (api, ...rest) {
+    const spy = vi.spyOn(ClientConnection.prototype, 'request').mockImplementation(function (api, ...rest) {
       if (!api.startsWith('Share')) return request.call(this, api, ...rest)
       return Promise.reject(new MillraceError('UNSUPPORTED_VERSION', `the broker lacks ${api}`))
     })
+    onTestFinished(() => spy.mockRestore())
     const startedMs = Date.now()
     await expect(consumer().work(orders, () => undefined).ready).rejects.toThrow('work needs share groups')
     expect(Date.now() - startedMs).toBeLessThan(2000)
