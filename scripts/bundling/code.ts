@@ -1,8 +1,9 @@
 /** Replaces the modules in a package's dist by bundles of them. */
 import { createHash } from 'node:crypto'
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { createRequire, findPackageJSON } from 'node:module'
 import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { avscInside } from './avsc-inside.ts'
 import { withoutInterNodeApis } from './inter-node-apis.ts'
@@ -109,7 +110,12 @@ export function ourPackages(files: ReadonlyMap<string, string>): Plugin {
     resolveId: {
       order: 'pre',
       filter: { id: PACKAGE },
-      handler: (id) => files.get(id) ?? { id, external: true },
+      handler(id) {
+        const file = files.get(id)
+        if (file === undefined) return { id, external: true }
+        // A relative import of the same file finds its manifest too. Otherwise the output would depend on which comes first.
+        return { id: file, packageJsonPath: findPackageJSON(pathToFileURL(file))!, moduleSideEffects: true }
+      },
     },
   }
 }
