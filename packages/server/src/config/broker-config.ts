@@ -43,6 +43,8 @@ export function brokerConfig(
       shardConnectionsMax: scaleConnections(values['max.connections'], 1, heapBytes, openFilesMax),
     }),
     mainHeapBytes: loaded.isSimulated && shards === 0 ? heapBytes : oldGenerationBytes,
+    // The maintenance pool's jobs open real files, so simulated shards recover and compact their logs themselves.
+    ...(loaded.isSimulated && { jobThreads: { codec: values['codec.threads'], maintenance: 0 } }),
     measuresRequests: values['http.listeners'].length > 0,
     staticEntries: loaded.explicit,
     brokerKeys: configTable,

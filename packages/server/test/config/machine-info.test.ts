@@ -9,11 +9,13 @@ test('only a real node takes its directory and its heap from the machine', async
   expect(nodeConfig(await loadConfig({ flags })).broker).toMatchObject({
     dataDirectory: resolve('data'),
     mainHeapBytes: 100 * 2 ** 20,
+    jobThreads: { maintenance: 2 },
   })
   expect(nodeConfig(await loadConfig({ flags, isSimulated: true })).broker).toMatchObject({
     dataDirectory: '/data',
     mainHeapBytes: 4288 * 2 ** 20,
     shards: 1,
+    jobThreads: { maintenance: 0 },
     shardHeapBytes: 8 * 2 ** 30,
   })
 })
