@@ -181,6 +181,15 @@ const TABLE = {
       run: (await import('./outbox/outbox-run.ts')).runOutboxSeed,
     }),
   },
+  defaults: {
+    about: 'servers and clients without any option, one fault at a time, and weeks without readers',
+    known: [],
+    more: [],
+    load: async () => ({
+      drawPlan: (await import('./defaults/defaults-plan.ts')).drawDefaultsPlan,
+      run: (await import('./defaults/defaults-run.ts')).runDefaultsSeed,
+    }),
+  },
 } satisfies Record<string, Workload>
 
 export type WorkloadName = keyof typeof TABLE

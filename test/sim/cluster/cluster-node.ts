@@ -5,7 +5,7 @@
  * Invariants: a process that exits by itself is restarted a second later, unless the node must stay down. Such an exit
  * is a violation unless its disk was damaged or full.
  */
-import { DiskError, NO_NODE, type Env, type Rng } from '@millrace/base'
+import { DiskError, NO_NODE, type Env, type Rng, type Timers } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { type LoadedConfig, type RunningNode, startNode, StartupError } from '@millrace/server'
 import { type CrashMode, EventKind, type SimNode, type SimThread, type World } from '@millrace/sim'
@@ -66,6 +66,8 @@ export class ClusterNode {
   restoredMs: number | null = null
   /** One of its processes has ended without a clean shutdown. */
   hasEndedUncleanly = false
+  /** Gives each new process the timers of its main thread. */
+  wrapTimers = (timers: Timers): Timers => timers
 
   constructor(options: ClusterNodeOptions) {
     this.#options = options
@@ -289,8 +291,9 @@ export class ClusterNode {
 
   async #main(env: Env, life: number): Promise<void> {
     const disk = new ObservedDisk(env.disk, this.#files, this.machine.disk)
+    const timers = this.wrapTimers(env.timers)
     try {
-      const running = await startNode({ ...env, disk }, this.#configOf(life), {
+      const running = await startNode({ ...env, disk, timers }, this.#configOf(life), {
         signal: this.#abort.signal,
         shardHeapBytes: this.plan.shardHeapBytes,
         onQuorum: (quorum) => this.#onQuorum(quorum),

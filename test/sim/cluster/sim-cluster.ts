@@ -92,10 +92,10 @@ export class SimCluster {
     return this.nodes.find(({ quorum }) => quorum?.isActive === true) ?? null
   }
 
-  /** Starts all nodes at slightly different times. */
-  start(): void {
+  /** Starts the nodes at slightly different times. */
+  start(nodes = this.nodes): void {
     const rng = this.world.rng('start')
-    for (const node of this.nodes) {
+    for (const node of nodes) {
       this.world.scheduler.schedule(rng.below(START_SPREAD_MS), EventKind.task, null, () => node.start())
     }
     this.#superviseSoon()

@@ -73,6 +73,7 @@ const BY_WORKLOAD: Readonly<Record<WorkloadName, readonly Mutant[]>> = {
   state: stateMutants,
   pipelines: pipelineMutants,
   outbox: outboxMutants,
+  defaults: [],
 }
 
 export const catalogue: readonly Mutant[] = Object.values(BY_WORKLOAD).flat()
