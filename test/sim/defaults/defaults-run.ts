@@ -157,7 +157,8 @@ class DefaultsRun {
     else for (const application of absent) application.stop(manner)
     for (const count of days) {
       this.#writer.writeRound()
-      cluster.world.runFor(CLEANER_MS)
+      // A tombstone's retention begins with its first compaction.
+      if (kind === 'stop-readers') cluster.world.runFor(CLEANER_MS)
       this.#catchUp(present)
       cluster.skip(count * DAY_MS)
       this.#operator.verifyRecords()
