@@ -20,8 +20,8 @@ const LOOK_MS = 1000
 const WAIT_MS = 100_000
 /** The log cleaner looks for work every 15 s. */
 const CLEANER_MS = 16_000
-/** A file that was written under a clock that was ten days ahead may stay that much longer, but not for a year. */
-const LAST_SKIP_MS = RETENTION_MS + 11 * DAY_MS
+/** A segment that was written while a clock was ahead may stay for two such periods, but not until that clock's date. */
+const EXPIRY_MS = RETENTION_MS + 2 * DAY_MS
 
 export async function runDefaultsSeed(seed: number) {
   const plan = drawDefaultsPlan(seed)
@@ -191,7 +191,8 @@ class DefaultsRun {
     this.#catchUp(this.#applications)
     // The last acknowledgements must reach the coordinators.
     cluster.world.runFor(LOOK_MS)
-    cluster.skip(LAST_SKIP_MS)
+    cluster.skip(EXPIRY_MS)
+    cluster.skip(EXPIRY_MS)
     this.#await('retention-deletes', () => {
       const kept = this.#operator.findStoredRecord()
       if (kept !== null) cluster.checkRetention()
