@@ -20,7 +20,11 @@ const SPREAD_MS = 2000
 export async function loadDefaultPlans(size: ClusterSize): Promise<LoadedPlans> {
   await preloadInlineShard()
   const addressOf = (id: number): string => `127.0.1.${id}`
-  const roles = planRoles(size).map(({ id, role }) => ({ id, role, listen: `${addressOf(id)}:${PORTS[role]}` }))
+  const roles = planRoles(size).map(({ id, role }) => ({
+    id,
+    role,
+    listen: `${addressOf(id)}:${PORTS[role]}`,
+  }))
   const plans = [...Map.groupBy(roles, ({ id }) => id)].map(([id, own]): NodePlan => ({
     id,
     name: addressOf(id),
@@ -31,7 +35,11 @@ export async function loadDefaultPlans(size: ClusterSize): Promise<LoadedPlans> 
     shards: [],
   }))
   const load = async ({ settings }: NodePlan) => {
-    const flags = Object.entries(settings).map(([key, value]) => ({ key, value: String(value), origin: 'plan' }))
+    const flags = Object.entries(settings).map(([key, value]) => ({
+      key,
+      value: String(value),
+      origin: 'plan',
+    }))
     return [await loadConfig({ isSimulated: true, flags })]
   }
   return { plans, bootstrap: formatBootstrapServers(roles), loaded: await Promise.all(plans.map(load)) }

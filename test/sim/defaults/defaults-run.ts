@@ -52,7 +52,9 @@ class DefaultsRun {
     this.#operator = new Operator(cluster, ledger)
     this.#bareMember = new BareMember(cluster, ledger)
     this.#readers = readers(ledger).map((program) => new Application(cluster, program))
-    this.#workers = [worker(cluster, ledger), this.#bareMember].map((program) => new Application(cluster, program))
+    this.#workers = [worker(cluster, ledger), this.#bareMember].map(
+      (program) => new Application(cluster, program),
+    )
     this.#applications = [...this.#readers, ...this.#workers]
   }
 
@@ -84,7 +86,8 @@ class DefaultsRun {
     world.runUntil(() => this.#bareMember.hasStarted, WAIT_MS, 'the first share fetch')
     world.runUntil(() => nodes.every(({ running }) => running !== null), WAIT_MS, 'the start')
     const { optionsInUse } = this.#cluster
-    if (optionsInUse.length > 0) this.#ledger.violate('no-option', `the nodes have ${optionsInUse.join(', ')}`)
+    if (optionsInUse.length > 0)
+      this.#ledger.violate('no-option', `the nodes have ${optionsInUse.join(', ')}`)
   }
 
   #playFault(fault: Fault): void {
@@ -107,7 +110,11 @@ class DefaultsRun {
     const { machine } = node
     const application = this.#applications[victim % this.#applications.length]!
     const cut = (name: string, others: readonly { readonly name: string }[]): (() => void) => {
-      separate(this.#cluster, name, others.map((other) => other.name).filter((other) => other !== name))
+      separate(
+        this.#cluster,
+        name,
+        others.map((other) => other.name).filter((other) => other !== name),
+      )
       return () => world.network.healAll()
     }
     switch (kind) {
@@ -127,7 +134,10 @@ class DefaultsRun {
         machine.pause()
         return () => machine.resume()
       case 'cut-off-from-nodes':
-        return cut(machine.name, nodes.map(({ plan }) => plan))
+        return cut(
+          machine.name,
+          nodes.map(({ plan }) => plan),
+        )
       case 'cut-off-from-all':
         return cut(machine.name, world.nodes)
       case 'fill-disk':
@@ -147,7 +157,11 @@ class DefaultsRun {
 
   #playAbsence({ kind, manner, daysBefore, days }: Absence): void {
     const cluster = this.#cluster
-    const absent = { 'stop-readers': this.#readers, 'stop-workers': this.#workers, 'pause-queue': this.#workers.slice(0, 1) }[kind]
+    const absent = {
+      'stop-readers': this.#readers,
+      'stop-workers': this.#workers,
+      'pause-queue': this.#workers.slice(0, 1),
+    }[kind]
     const present = this.#applications.filter((application) => !absent.includes(application))
     if (daysBefore > 0) {
       cluster.skip(daysBefore * DAY_MS)
@@ -172,7 +186,8 @@ class DefaultsRun {
   /** Waits until the last fault has left no trace, and checks everything. */
   #verify(): void {
     const cluster = this.#cluster
-    const findFault = (): string | null => (cluster.isHealthy ? null : 'a node or a replica has not caught up')
+    const findFault = (): string | null =>
+      cluster.isHealthy ? null : 'a node or a replica has not caught up'
     this.#await('cluster-heals', findFault)
     this.#writer.writeRound()
     this.#catchUp(this.#applications)

@@ -26,7 +26,7 @@ export interface StoredRecord {
   readonly arrivedAt: number
 }
 
-export interface Job {
+interface Job {
   /** Begins with `good`, `flaky` or `poison`. */
   readonly value: string
   readonly dueAt: number

@@ -101,7 +101,8 @@ export class Operator {
    */
   applyRemedy(program: Program, error: Error): void {
     const { name: group } = program
-    const command = new RegExp(`millrace group reset-offsets ${group} [^\`\n]*`).exec(error.message)?.[0] ?? ''
+    const command =
+      new RegExp(`millrace group reset-offsets ${group} [^\`\n]*`).exec(error.message)?.[0] ?? ''
     if (program.onReset === undefined || !command.includes('--to earliest'))
       throw this.#ledger.violate('error-names-remedy', `${group} has failed with ${String(error)}`)
     const [, onlyTopic] = /--topic ([\w-]+)/.exec(command) ?? []
@@ -115,7 +116,10 @@ export class Operator {
         committed.map(({ topic, partition }) => ({ topic, partition, at: 'earliest' })),
       )
       if (starts.every(({ offset }, i) => offset <= committed[i]!.offset))
-        throw this.#ledger.violate('keeps-running', `${group} has missed no record, but failed with ${String(error)}`)
+        throw this.#ledger.violate(
+          'keeps-running',
+          `${group} has missed no record, but failed with ${String(error)}`,
+        )
       await this.#admin.alterGroupOffsets(group, starts)
       for (const start of starts) program.onReset!(start)
     })
@@ -133,7 +137,9 @@ export class Operator {
   /** A topic that does not exist counts as empty. */
   #read(topics: readonly string[]): Message[] {
     return this.#perform(async () => {
-      const names = (await this.#admin.listTopics()).map(({ name }) => name).filter((name) => topics.includes(name))
+      const names = (await this.#admin.listTopics())
+        .map(({ name }) => name)
+        .filter((name) => topics.includes(name))
       if (names.length === 0) return []
       return await Array.fromAsync(this.#consumer.read(names, { from: 'earliest', until: 'end' }))
     })

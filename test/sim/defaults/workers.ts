@@ -72,7 +72,7 @@ export class BareMember implements Program {
   /** Returns at the first error. */
   async #stayInGroup(client: Cluster, memberId: string): Promise<void> {
     const coordinator = await findCoordinator(client, BARE_GROUP, undefined)
-    for (let memberEpoch = 0; ; ) {
+    for (let memberEpoch = 0; ;) {
       const subscribedTopicNames = memberEpoch === 0 ? [TOPICS.tasks] : null
       const request = { groupId: BARE_GROUP, memberId, memberEpoch, subscribedTopicNames }
       const response = await client.request(coordinator, 'ShareGroupHeartbeat', request, { lane: 'group' })
@@ -93,7 +93,9 @@ export class BareMember implements Program {
     for (let shareSessionEpoch: number = ShareSessionEpoch.OPEN; ; shareSessionEpoch++) {
       const topics = [{ topicId: topic.topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }]
       const request = { ...FETCH_LIMITS, groupId: BARE_GROUP, memberId, shareSessionEpoch, topics }
-      const response = await link.request('ShareFetch', request, { timeoutMs: client.options.requestTimeoutMs })
+      const response = await link.request('ShareFetch', request, {
+        timeoutMs: client.options.requestTimeoutMs,
+      })
       const fetched = response.responses[0]?.partitions[0]
       if (response.errorCode !== ErrorCode.NONE || (fetched?.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE)
         return
@@ -101,7 +103,9 @@ export class BareMember implements Program {
       const batches = decodeBatches(Buffer.from(fetched?.records ?? []))
       if (typeof batches === 'string') throw new Error(batches)
       const isAcquired = (offset: number): boolean =>
-        fetched!.acquiredRecords.some(({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset)
+        fetched!.acquiredRecords.some(
+          ({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset,
+        )
       acknowledgementBatches = batches
         .flatMap(({ records }) => records.filter(({ offset }) => isAcquired(offset)))
         .map(({ offset, value }) => ({
