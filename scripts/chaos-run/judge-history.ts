@@ -1,4 +1,4 @@
-/** Gives the checker's verdict on a history file, and calls it partial if the run left out faults. */
+/** Gives the checker's verdict on a history file, and calls it partial if a kind of fault that the run should have had never happened. */
 import { createReadStream } from 'node:fs'
 import {
   HistoryChecker,
@@ -14,9 +14,9 @@ import { UsageError } from './arguments.ts'
 /** @throws UsageError if the file is not a history */
 export async function judgeHistory(file: string): Promise<Verdict> {
   const checker = new HistoryChecker()
-  const leftOut: HistoryLine[] = []
+  const faults: HistoryLine[] = []
   const reader = new HistoryReader((line) => {
-    if (line.f === 'nemesis' && line.type === 'fail') leftOut.push(line)
+    if (line.f === 'nemesis') faults.push(line)
     checker.add(line)
   })
   try {
@@ -27,11 +27,22 @@ export async function judgeHistory(file: string): Promise<Verdict> {
     throw new UsageError(`${file}: ${error.message}`, { cause: error })
   }
   const { code, text } = verdictOf(checker.finish())
-  if (leftOut.length === 0) return { code, text }
-  const reasons = [...Map.groupBy(leftOut, ({ err }) => err)].map(([reason, lines]) => {
-    const kinds = new Set(lines.flatMap(({ mops }) => mops.flatMap((mop) => (mop[0] === 'n' ? mop[1] : []))))
-    return `  ${[...kinds].join(', ')}: ${reason}`
-  })
+  const reasons = [...Map.groupBy(findLeftOut(faults), ({ err }) => err)].map(
+    ([reason, lines]) => `  ${[...new Set(lines.map(kindOf))].join(', ')}: ${reason}`,
+  )
+  if (reasons.length === 0) return { code, text }
   const joint = code === VerdictCode.ok ? ', but this verdict is PARTIAL, because the' : '\nThe'
   return { code, text: [`${text}${joint} run left out these faults:`, ...reasons].join('\n') }
+}
+
+/** The omissions of the kinds that never happened. A fault that fails after it has begun is recorded as ended too. */
+function findLeftOut(faults: readonly HistoryLine[]): HistoryLine[] {
+  return [...Map.groupBy(faults, kindOf).values()].flatMap((lines) => {
+    const hasHappened = lines.some(({ type }, at) => type === 'ok' && lines[at - 1]?.type === 'invoke')
+    return hasHappened ? [] : lines.filter(({ type }) => type === 'fail')
+  })
+}
+
+function kindOf({ mops }: HistoryLine): string | undefined {
+  return mops.find((mop) => mop[0] === 'n')?.[1]
 }

@@ -9,7 +9,7 @@ export interface NemesisEvents {
   /** @param node the affected node; null for all */
   onFault(fault: PlannedFault, node: string | null): void
   onHealed(fault: PlannedFault, node: string | null): void
-  onSkipped(kind: FaultKind, reason: string): void
+  onSkipped(what: string, reason: string): void
   /** A node has exited unexpectedly. */
   onCrash(crash: string): void
 }
@@ -50,10 +50,7 @@ export class Nemesis {
       const elapsedMs = (): number => performance.now() - startMs
       const isFirst = faults.find(({ kind }) => kind === fault.kind) === fault
       if (!isFirst && fault.atMs + lateMs + fault.durationMs > durationMs) {
-        this.leaveOut(
-          fault.kind,
-          'earlier faults took longer than planned, so there was no time to repeat it',
-        )
+        this.#events.onSkipped(`a repeat of ${fault.kind}`, 'earlier faults took longer than planned')
         continue
       }
       await pause(fault.atMs + lateMs - elapsedMs(), signal)
@@ -72,7 +69,7 @@ export class Nemesis {
     this.#recorder.record({ proc: PROC, f: 'nemesis', type: 'ok', mops: [['n', kind, node]] })
   }
 
-  /** Writes the omission to the history, so that a later check of the file also calls its verdict partial. */
+  /** Writes the omission to the history, whose verdict is partial if no fault of this kind has happened. */
   leaveOut(kind: FaultKind, reason: string): void {
     this.#recorder.record({ proc: PROC, f: 'nemesis', type: 'fail', mops: [['n', kind, null]], err: reason })
     this.#events.onSkipped(kind, reason)

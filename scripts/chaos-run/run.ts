@@ -178,7 +178,7 @@ class Run {
         this.#say(`✗ ${nameOf(fault, node)}${fault.skewMs === 0 ? '' : ` by ${fault.skewMs / 1000} s`}`)
       },
       onHealed: (fault, node) => this.#say(`✓ ${nameOf(fault, node)} is over`),
-      onSkipped: (kind, reason) => this.#say(`– ${kind} left out: ${reason}`),
+      onSkipped: (what, reason) => this.#say(`– ${what} left out: ${reason}`),
       onCrash: (crash) => {
         this.#crashes.add(crash)
         this.#say(`! ${crash}`)

@@ -39,7 +39,7 @@ export function schedule({ seed, durationMs, faults, nodes }: ScheduleOptions): 
   for (let atMs = CALM_MS; faults.length > 0;) {
     if (deck.length === 0) deck = shuffled(rng, faults)
     const kind = deck.pop()!
-    const aim = aimOf(rng, kind, nodes)
+    const aim = aimOf(rng, kind, nodes, planned.findLast((fault) => fault.kind === kind)?.aim)
     const skewsMs = SKEWS_MS[kind]
     const skewMs = skewsMs === undefined ? 0 : oneOf(rng, skewsMs)
     const faultMs = FAULT_MS.least + rng.below(FAULT_MS.spread) + (LONG_FAULTS.has(kind) ? LONG_EXTRA_MS : 0)
@@ -58,8 +58,11 @@ export function minutesForAllKinds(options: Omit<ScheduleOptions, 'durationMs'>)
   return Math.ceil((last.atMs + last.durationMs + LAST_CALM_MS + 1) / 6000) / 10
 }
 
-/** Nodes that matter most are hit most often. */
-function aimOf(rng: Rng, kind: FaultKind, nodes: readonly string[]): string | null {
+/**
+ * Nodes that matter most are hit most often. A kind that can hit any node alternates between brokers and controllers.
+ * @param previous the aim of the last fault of this kind
+ */
+function aimOf(rng: Rng, kind: FaultKind, nodes: readonly string[], previous?: string | null): string | null {
   const { to } = FAULTS[kind]
   const brokers = nodes.filter((name) => name.startsWith('broker'))
   switch (to) {
@@ -69,8 +72,14 @@ function aimOf(rng: Rng, kind: FaultKind, nodes: readonly string[]): string | nu
       return 'leader'
     case 'broker':
       return oneOf(rng, ['leader', oneOf(rng, brokers)])
-    case 'node':
-      return oneOf(rng, ['leader', 'leader', 'controller', oneOf(rng, brokers), oneOf(rng, nodes)])
+    case 'node': {
+      if (!previous)
+        return oneOf(rng, ['leader', 'leader', 'controller', oneOf(rng, brokers), oneOf(rng, nodes)])
+      const [role, others] = previous.startsWith('controller')
+        ? ['leader', brokers]
+        : ['controller', nodes.filter((name) => !brokers.includes(name))]
+      return others.length === 0 ? role : oneOf(rng, [role, role, oneOf(rng, others)])
+    }
   }
 }
 

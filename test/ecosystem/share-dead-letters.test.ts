@@ -29,7 +29,6 @@ it.runIf(jars !== null)(
     })
     const letters = consumer.deadLetters()
     await place.createQueue('mail')
-    await letters.enable()
     const sent = await place.send('mail', ['reject', 'accept', 'poison'])
     await using member = place.join(java, 'mail', 'explicit')
     await place.untilFinished('mail', 3, member)

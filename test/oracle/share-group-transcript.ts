@@ -186,9 +186,7 @@ export class ShareGroupTranscript extends ConsumerGroupTranscript {
     const topics =
       asked &&
       Object.entries(asked).map(([name, partitions]) => ({ topicName: this.prefix + name, partitions }))
-    const { groups } = await this.world.connection.request('DescribeShareGroupOffsets', version, {
-      groups: [{ groupId, topics }],
-    })
+    const { groups } = await this.#describeOffsets(version, groupId, topics)
     const found = groups[0]!.topics.flatMap((topic) =>
       topic.partitions.map(
         ({ partitionIndex, errorCode, startOffset, lag }) =>
@@ -200,8 +198,8 @@ export class ShareGroupTranscript extends ConsumerGroupTranscript {
 
   /** The lag of a partition of `t`. The line has no start offset, because Kafka's is one acknowledgement behind. */
   async lag(partition = 0): Promise<void> {
-    const groups = [{ groupId: this.groupId, topics: [{ topicName: this.topic, partitions: [partition] }] }]
-    const response = await this.world.connection.request('DescribeShareGroupOffsets', 1, { groups })
+    const topics = [{ topicName: this.topic, partitions: [partition] }]
+    const response = await this.#describeOffsets(1, this.groupId, topics)
     const { errorCode, lag } = response.groups[0]!.topics[0]!.partitions[0]!
     this.note('lag', errorCode, lag)
   }
@@ -227,6 +225,22 @@ export class ShareGroupTranscript extends ConsumerGroupTranscript {
     const response = await this.world.connection.request('DeleteShareGroupOffsets', 0, { groupId, topics })
     const results = response.responses.map((topic) => `${this.#topicOf(topic)} ${errorName(topic.errorCode)}`)
     this.note(`delete offsets of [${names.join()}]`, response.errorCode, ...results.sort())
+  }
+
+  /** Waits for the dead letters that Millrace writes by default, because their records count as lag until then. */
+  #describeOffsets(
+    version: number,
+    groupId: string,
+    topics: { topicName: string; partitions: number[] }[] | null,
+  ) {
+    return eventually(
+      () =>
+        this.world.connection.request('DescribeShareGroupOffsets', version, {
+          groups: [{ groupId, topics }],
+        }),
+      ({ groups }) =>
+        groups[0]!.topics.every(({ partitions }) => partitions.every((each) => each.archivingCount === 0)),
+    )
   }
 
   /** The short name, marked if the id is not that topic's. */

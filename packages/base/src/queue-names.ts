@@ -1,5 +1,7 @@
 /** Names the topics and groups that belong to the workers of a share group. */
 
+const TOPIC_NAME_LENGTH_MAX = 249
+
 /** The consumer group in which workers read the retry topics that are named after a delay. */
 export function retryGroup(group: string): string {
   return `${group}.retry`
@@ -24,4 +26,17 @@ export function queueControlTopic(group: string): string {
 /** Whether the name is that of a job retry topic or a control topic. `retry.mail.jobs.5000` is a delay topic of the group `mail.jobs`. */
 export function belongsToWorkers(topic: string): boolean {
   return /^retry\..+\.(?:control$|jobs\.(?!\d+$|redriven$))/.test(topic)
+}
+
+/**
+ * The name of a group's topic, even if the group's id is too long or has characters that a topic's name can't have. Such an id is
+ * replaced by its beginning and its FNV-1a hash. Brokers and clients of all releases must derive the same name.
+ */
+export function groupTopicName(prefix: string, group: string, suffix = ''): string {
+  const legal = group.replace(/[^\w.-]/g, '-')
+  if (legal === group && prefix.length + group.length + suffix.length <= TOPIC_NAME_LENGTH_MAX)
+    return prefix + group + suffix
+  let hash = 0x811c9dc5
+  for (let at = 0; at < group.length; at++) hash = Math.imul(hash ^ group.charCodeAt(at), 0x01000193)
+  return `${prefix}${legal.slice(0, 200)}-${(hash >>> 0).toString(16)}${suffix}`
 }

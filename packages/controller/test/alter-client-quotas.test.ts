@@ -47,3 +47,16 @@ test('answers name the client id before the user, as Kafka does', () => {
   expect(alter(cluster, [{ ...user, entity: [...user.entity, ...client.entity] }])).toMatchObject(expected)
   expect(stored(cluster)).toMatchObject(expected)
 })
+
+test("an entity's values are described in Kafka's order, whatever its name", () => {
+  const cluster = new TestCluster(1)
+  const keys = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage']
+  const ops = keys.map((key) => ({ key, value: 1000, remove: false }))
+  alter(
+    cluster,
+    ['ann', 'bob', 'eve'].map((name) => ({ ...entry('user', name), ops })),
+  )
+  expect(stored(cluster).map(({ values }) => values.map(({ key }) => key))).toEqual(
+    Array(3).fill([keys[1], keys[2], keys[0]]),
+  )
+})

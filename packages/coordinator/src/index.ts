@@ -35,3 +35,4 @@ export {
   storedBytes as storedTransactionBytes,
   type StoredTransaction,
 } from './transactions/transaction-store.ts'
+export { listArchivingGroups } from './share/dropped-dead-letters.ts'

@@ -7,6 +7,8 @@ export type QuotaName = (typeof QUOTA_NAMES)[number]
 
 /** Kafka's entity types. A filter may name `ip`, although no such quota can be set. */
 const ENTITY_TYPES = ['user', 'client-id', 'ip']
+/** The order of the hash map in which Kafka keeps an entity's values. Other clients' tests depend on it. */
+const DESCRIBED_ORDER: readonly string[] = ['consumer_byte_rate', 'request_percentage', 'producer_byte_rate']
 const MatchType = { NAME: 0, DEFAULT: 1, ANY: 2 } as const
 
 type Request = RequestOf<'DescribeClientQuotas'>
@@ -20,7 +22,9 @@ export function describeClientQuotas(request: Request, { quotas }: SecurityImage
   const byEntity = Map.groupBy(matching, ({ entity }) => quotaKey({ entity, key: '' }))
   const entries = Array.from(byEntity.values(), (records) => ({
     entity: sortQuotaEntity(records[0]!.entity),
-    values: records.map(({ key, value }) => ({ key, value })),
+    values: records
+      .map(({ key, value }) => ({ key, value }))
+      .sort((a, b) => DESCRIBED_ORDER.indexOf(a.key) - DESCRIBED_ORDER.indexOf(b.key)),
   }))
   return { entries }
 }

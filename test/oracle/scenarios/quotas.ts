@@ -30,7 +30,7 @@ async function described(world: World, filter: Component[], strict = false): Pro
   if (errorCode !== 0) return errorName(errorCode)
   const lines = entries!.map(({ entity, values }) => [
     ...entity.map(({ entityType, entityName }) => `${entityType}=${entityName}`).toSorted(),
-    ...values.map(({ key, value }) => `${key}=${value}`).toSorted(),
+    ...values.map(({ key, value }) => `${key}=${value}`),
   ])
   return lines.map((line) => line.join(' ')).toSorted()
 }

@@ -63,9 +63,7 @@ export const queueMutants: readonly Mutant[] = [
     trap: 97,
     foundBy: 'scenario queue-dead-letter-restart',
     title: 'A new leader writes the pending dead letters only after a fetch',
-    edits: [
-      { file: `${SHARE}/dead-letter-sweep.ts`, find: 'if (hasNewLeadership) this.request()', replace: '' },
-    ],
+    edits: [{ file: `${SHARE}/share-lag.ts`, find: 'if (isArchiving) {', replace: 'if (false) {' }],
   },
   {
     id: 'deposed-share-write-taken',

@@ -6,6 +6,7 @@
  * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
  */
 import type { BufferPool, Env } from '@millrace/base'
+import { listArchivingGroups } from '@millrace/coordinator'
 import type { Group, MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
 import type { Connection, Permissions } from '@millrace/net'
 import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
@@ -180,6 +181,13 @@ export class ShardCoordinators {
       if (view === null) continue
       for (const stored of view.groups()) yield [stored, view.live?.getNonEmptyGroup(stored.groupId)]
     }
+  }
+
+  /** The share groups that this shard coordinates, and that have records which wait for their dead letters. */
+  archivingGroups(): string[] {
+    return [...this.groups.runtime.coordinators()].flatMap(({ view }) =>
+      view?.live ? listArchivingGroups(view.live) : [],
+    )
   }
 
   *storedTransactions(): Generator<StoredTransaction> {

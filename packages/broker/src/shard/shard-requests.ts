@@ -215,6 +215,7 @@ export class ShardRequests {
       quotas: this.clientQuotas,
       createTopic: async (name, requester, configs) =>
         (await topicCreation.create([name], { requester }, configs)).get(name)!,
+      archivingGroups: () => this.coordinators.archivingGroups(),
       brokers: this.brokerRequests,
       unsentRecords: this.#unsentRecords,
       whenCurrent: (shard) => this.peers.whenDelivered(shard),

@@ -78,7 +78,7 @@ export class Shard implements ShardControl {
     this.#replication.configureQuotas()
     this.#requests.clientQuotas.onQuotas(cluster.image.security.quotas)
     await this.#storage.host.openAll(cluster.image, placements, start.isRestart)
-    this.#requests.shareGroups.deadLetterSweep.onRecords(records)
+    this.#requests.shareGroups.deadLetterSweep.start()
     this.#logReporter.report()
     this.#storage.bucket.onImage()
     this.#requests.backups.onImage()
@@ -161,7 +161,6 @@ export class Shard implements ShardControl {
     this.#storage.bucket.onImage()
     this.#requests.backups.onImage()
     this.#logReporter.onRecords(records)
-    this.#requests.shareGroups.deadLetterSweep.onRecords(records)
     metadataWaits.onChange()
     await applied
   }

@@ -1,7 +1,8 @@
 /**
  * Builds a batch of dead letters in Kafka's format (KIP-1191). Unlike Kafka's, a copied record keeps its own headers.
  *
- * Invariant: the batch has a dead letter for each of the round's offsets below its `endOffset`, and at least one.
+ * Invariant: the batch covers the round's offsets below its `endOffset`, and at least one. Each gets a dead letter, unless it is one of this
+ * group's already.
  */
 import { DEAD_LETTER_FIELDS, DEAD_LETTER_HEADER_PREFIX } from '@millrace/protocol'
 import {
@@ -16,7 +17,7 @@ import {
 } from '@millrace/record'
 import type { ArchivingRun } from './core/in-flight-records.ts'
 
-export type Omission = 'deleted' | 'unreadable' | 'too-large'
+export type Omission = 'deleted' | 'unreadable'
 
 /** Finds the records to copy, for ascending offsets. */
 export interface CopySource {
@@ -29,6 +30,7 @@ export interface CopySource {
 export interface DeadLetterBatchOptions {
   readonly groupId: string
   readonly source: { readonly topic: string; readonly index: number }
+  readonly isSourceDeadLetterTopic: boolean
   readonly runs: readonly ArchivingRun[]
   /** Null if the dead letters have only headers. */
   readonly copies: CopySource | null
@@ -37,7 +39,8 @@ export interface DeadLetterBatchOptions {
 }
 
 export interface DeadLetterBatch {
-  readonly bytes: Buffer
+  /** Null if no record needs a dead letter. */
+  readonly bytes: Buffer | null
   readonly recordCount: number
   readonly endOffset: number
   /** The first record that should have been copied, and was not. */
@@ -46,45 +49,58 @@ export interface DeadLetterBatch {
 
 /** Only a batch with a single dead letter is larger. */
 const BATCH_BYTES_MAX = 1024 * 1024
-/** Limits a source batch, and also ends a round that has decompressed this much. */
-const DECOMPRESSED_BYTES_MAX = 16 * 2 ** 20
+/** Limits a source batch as a produce request does. */
+const DECOMPRESSED_BYTES_MAX = 64 * 2 ** 20
+/** A round ends once it has decompressed this much. */
+const ROUND_DECOMPRESSED_BYTES_MAX = 16 * 2 ** 20
 /** Kafka's texts, which other people's programs may compare. */
 const CAUSES = {
   rejected: 'Offset rejected by client.',
   atLimit: 'Offset delivery count exceeded the threshold.',
 }
 
+/** @returns a batch that may exceed `batchBytesMax` if it has a single dead letter */
 export function buildDeadLetters(options: DeadLetterBatchOptions): DeadLetterBatch {
-  const { runs, copies, batchBytesMax, timestamp } = options
-  const builder = new RecordBatchBuilder({ maxBytes: Math.min(batchBytesMax, BATCH_BYTES_MAX) })
+  const { groupId, isSourceDeadLetterTopic, runs, copies, batchBytesMax, timestamp } = options
+  const maxBytes = Math.min(batchBytesMax, BATCH_BYTES_MAX)
+  const builder = new RecordBatchBuilder({ maxBytes })
   let omitted: DeadLetterBatch['omitted'] = null
   let endOffset = 0
-  const finish = (bytes = builder.build()): DeadLetterBatch => ({
-    bytes,
-    recordCount: builder.recordCount,
-    endOffset,
-    omitted,
-  })
+  const finish = (compression: CompressionType = CompressionType.none): DeadLetterBatch => {
+    const { recordCount } = builder
+    return {
+      bytes: recordCount === 0 ? null : builder.build({ compression }),
+      recordCount,
+      endOffset,
+      omitted,
+    }
+  }
   for (const run of runs) {
     for (let offset = run.firstOffset; offset < run.endOffset; offset++) {
       const found = copies?.recordAt(offset)
       if (found === null) return finish()
       const record = typeof found === 'object' ? found : null
-      const headers = failureHeaders(options, run, offset)
-      const all = record === null ? headers : [...record.headers, ...headers]
-      if (!builder.tryAppend(timestamp, record?.key ?? null, record?.value ?? null, all)) return finish()
+      const own = record?.headers ?? []
+      // Groups that read each other's dead-letter topics would otherwise pass a record around without end.
+      if (!(isSourceDeadLetterTopic && namesGroup(own, groupId))) {
+        const headers = [...own, ...failureHeaders(options, run, offset)]
+        if (!builder.tryAppend(timestamp, record?.key ?? null, record?.value ?? null, headers))
+          return finish()
+      }
       endOffset = offset + 1
       if (typeof found === 'string') omitted ??= { offset, reason: found }
-      if (record === null || builder.sizeInBytes <= batchBytesMax) continue
       // The builder takes a first record of any size. Its producer may have got it below the limit by compressing it.
-      const compressed = builder.build({ compression: copies!.compression })
-      if (compressed.length <= batchBytesMax) return finish(compressed)
-      builder.reset()
-      builder.tryAppend(timestamp, null, null, headers)
-      omitted = { offset, reason: 'too-large' }
+      if (record !== null && builder.sizeInBytes > maxBytes) return finish(copies!.compression)
     }
   }
   return finish()
+}
+
+function namesGroup(headers: RecordView['headers'], groupId: string): boolean {
+  const name = `${DEAD_LETTER_HEADER_PREFIX}group`
+  return headers.some(
+    ({ key, value }) => key === name && value !== null && Buffer.from(groupId).equals(value),
+  )
 }
 
 function failureHeaders(
@@ -130,7 +146,8 @@ export class FetchedCopies implements CopySource {
   recordAt(offset: number): RecordView | Omission | null {
     const batch = this.#batch
     while (batch.lastOffset < offset) {
-      if (batch.end >= this.#bytes.length || this.#decompressedBytes >= DECOMPRESSED_BYTES_MAX) return null
+      if (batch.end >= this.#bytes.length || this.#decompressedBytes >= ROUND_DECOMPRESSED_BYTES_MAX)
+        return null
       batch.at(this.#bytes, batch.end)
       this.#records = null
       this.#record = undefined

@@ -6,19 +6,24 @@
  * Invariants: at most `WRITES_MAX` batches are in memory, and one of them at most is of any one group. So a group whose topic is broken
  * or whose quota is used up delays no other. Nothing is retried here.
  */
+import { type Clock, messageOf, type Offset, PrincipalSemaphore, Semaphore } from '@millrace/base'
 import {
-  type Clock,
-  getOrInsert,
-  messageOf,
-  type Offset,
-  PrincipalSemaphore,
-  Semaphore,
-} from '@millrace/base'
-import { brokerConfigSources, type ConfigSetter, deadLetterSettings } from '@millrace/metadata'
+  brokerConfigSources,
+  type ConfigSetter,
+  deadLetterPolicy,
+  deadLetterSettings,
+} from '@millrace/metadata'
 import type { DeadLetterSettings, MetadataImage } from '@millrace/metadata'
-import type { Permissions, Requester } from '@millrace/net'
+import { ANONYMOUS, localRequester, type Permissions, type Requester } from '@millrace/net'
 import type { Partition } from '@millrace/partition'
-import { DEAD_LETTER_ENABLE_KEY, ErrorCode, errorInfo, topicAction, withDefaults } from '@millrace/protocol'
+import {
+  DEAD_LETTER_ENABLE_KEY,
+  DEAD_LETTER_TOPIC_KEY,
+  ErrorCode,
+  errorInfo,
+  topicAction,
+  withDefaults,
+} from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { BrokerRequests } from '../context/broker-requests.ts'
 import { listOtherHosts, onBehalfOf } from '../context/on-behalf.ts'
@@ -40,7 +45,7 @@ export interface DeadLetterWriterOptions {
   readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries'>
   readonly clock: Clock
   readonly brokers: Pick<BrokerRequests, 'send'>
-  readonly permissions: Pick<Permissions, 'authorizerFor'>
+  readonly permissions: Pick<Permissions, 'authorizerFor' | 'hasAuthorizer' | 'findExtraReader'>
   readonly quotas: Pick<ClientQuotas, 'chargeProduced'>
   readonly notices: ShareNotices
   image(): MetadataImage
@@ -61,11 +66,13 @@ interface Write {
   readonly runs: readonly ArchivingRun[]
   readonly settings: DeadLetterSettings
   readonly counts: DeadLetterCounts
+  readonly isSourceDeadLetterTopic: boolean
 }
 
 const WRITES_MAX = 8
-/** Of the principal that has named the topics. Writes to a broker that hangs would otherwise take all slots. */
+/** Of the principal that has named the topics, or else of the member. Writes to a broker that hangs would otherwise take all slots. */
 const PRINCIPAL_WRITES_MAX = 6
+const COUNTED_GROUPS_MAX = 10_000
 const READ_BYTES = 1024 * 1024
 /** How long a read waits for a download from tiered storage. */
 const READ_WAIT_MS = 2000
@@ -75,12 +82,16 @@ const REQUEST_TIMEOUT_MS = PRODUCE_TIMEOUT_MS + 2000
 const FAILED: RoundOutcome = { kind: 'failed' }
 const NEW_TOPIC_CONFIGS = {
   [DEAD_LETTER_ENABLE_KEY]: 'true',
+  'cleanup.policy': 'delete',
+  'retention.ms': '-1',
+  'retention.bytes': '-1',
+  // The group may read any topic later, so this must fit the largest record that a batch can hold, and the headers.
+  'max.message.bytes': String(65 * 2 ** 20),
   'message.timestamp.type': 'CreateTime',
 }
 const OMISSIONS: Readonly<Record<Omission, string>> = {
   deleted: 'the log has deleted the record',
   unreadable: "the record's batch is corrupt, or too large to decompress",
-  'too-large': "the record is too large. Raise the dead-letter topic's max.message.bytes",
 }
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.MESSAGE_TOO_LARGE, '. Raise its max.message.bytes'],
@@ -89,7 +100,7 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
 ])
 
 export class DeadLetterWriter {
-  /** By group. Only groups that have a dead-letter topic are kept. */
+  /** By group, for the groups that have written last. */
   readonly counts = new Map<string, DeadLetterCounts>()
   readonly #options: DeadLetterWriterOptions
   readonly #slots = new Semaphore(WRITES_MAX)
@@ -104,7 +115,8 @@ export class DeadLetterWriter {
   async write(source: Source, runs: readonly ArchivingRun[]): Promise<RoundOutcome> {
     const { groupId } = source
     const earlier = this.#lastWrites.get(groupId) ?? Promise.resolve()
-    const principal = deadLetterSettings(this.#options.image(), groupId)?.topicSetter.principal ?? ''
+    const setter = deadLetterSettings(this.#options.image(), groupId)?.setters?.topic
+    const principal = (setter ?? runs[0]!.client)?.principal ?? ANONYMOUS
     const write = earlier.then(() =>
       this.#shares.run(principal, () => this.#slots.run(() => this.#write(source, runs))),
     )
@@ -117,12 +129,15 @@ export class DeadLetterWriter {
   async #write(source: Source, runs: readonly ArchivingRun[]): Promise<RoundOutcome> {
     const { config, permissions, notices } = this.#options
     const image = this.#options.image()
-    const settings = deadLetterSettings(image, source.groupId)
+    const sources = brokerConfigSources(image, config.nodeId, config.staticEntries)
+    const { prefix } = deadLetterPolicy(sources)
+    const settings = deadLetterSettings(image, source.groupId, prefix)
     if (settings === null || source.isClosed) return FAILED
     // Such a record is in the dead-letter topic already, and its dead letter would be delivered and fail in turn, without end.
     if (source.partition.topic === settings.topic)
       return { kind: 'written', endOffset: runs.at(-1)!.endOffset }
-    const counts = getOrInsert(this.counts, source.groupId, () => ({ records: 0, requests: 0, failures: 0 }))
+    const counts = this.#countsOf(source.groupId)
+    const isSourceDeadLetterTopic = source.partition.topic.startsWith(prefix || 'dlq.')
     const may: TargetQuestion['may'] = (setter, operation, name) =>
       permissions.authorizerFor(onBehalfOf(setter)).allows(topicAction(operation, { name }))
     const writer = locateWriter(image, settings, may)
@@ -130,44 +145,64 @@ export class DeadLetterWriter {
       image,
       settings,
       writer,
-      sources: brokerConfigSources(image, config.nodeId, config.staticEntries),
+      sources,
       source: source.partition,
       may,
+      permissions,
     })
     const result =
       decision.kind === 'blocked'
         ? decision.problem
         : await (decision.kind === 'create'
             ? this.#createTopic(settings.topic, writer)
-            : this.#produce({ source, runs, settings, counts }, decision))
+            : this.#produce({ source, runs, settings, counts, isSourceDeadLetterTopic }, decision))
     if (typeof result !== 'string') return result
     counts.failures++
     notices.onDeadLettersFailed(source, settings.topic, result)
     return FAILED
   }
 
+  #countsOf(groupId: string): DeadLetterCounts {
+    const counts = this.counts.get(groupId) ?? { records: 0, requests: 0, failures: 0 }
+    this.counts.delete(groupId)
+    if (this.counts.size === COUNTED_GROUPS_MAX) this.counts.delete(this.counts.keys().next().value!)
+    this.counts.set(groupId, counts)
+    return counts
+  }
+
   /** The round is repeated afterwards. @returns the outcome, or the problem */
-  async #createTopic(topic: string, topicSetter: ConfigSetter): Promise<RoundOutcome | string> {
-    const errorCode = await this.#options.createTopic(topic, onBehalfOf(topicSetter), NEW_TOPIC_CONFIGS)
+  async #createTopic(topic: string, setter: ConfigSetter | null): Promise<RoundOutcome | string> {
+    const requester = setter === null ? localRequester(null, 0) : onBehalfOf(setter)
+    const errorCode = await this.#options.createTopic(topic, requester, NEW_TOPIC_CONFIGS)
     if (errorCode === ErrorCode.LEADER_NOT_AVAILABLE) return FAILED
-    return `the dead-letter topic can't be created for ${topicSetter.principal}, who has named it: ${errorInfo(errorCode).name}. Create it with ${DEAD_LETTER_ENABLE_KEY}=true`
+    const whose = setter === null ? '' : ` for ${setter.principal}, who has named it`
+    return `the dead-letter topic can't be created${whose}: ${errorInfo(errorCode).name}. Create it with ${DEAD_LETTER_ENABLE_KEY}=true, or name another in the group's ${DEAD_LETTER_TOPIC_KEY}`
   }
 
   /** @returns the outcome, or the problem */
   async #produce(write: Write, target: DeadLetterTarget): Promise<RoundOutcome | string> {
-    const { source, runs, settings, counts } = write
+    const { source, runs, settings, counts, isSourceDeadLetterTopic } = write
     const { clock, quotas, notices } = this.#options
     const { batchBytesMax, deniedReader } = target
     const { client, firstOffset } = runs[0]!
-    const payer = client === null ? onBehalfOf(settings.topicSetter) : onBehalfOf({ ...client, host: '' })
+    const payer = onBehalfOf({ host: '', ...(client ?? settings.setters?.topic ?? { principal: ANONYMOUS }) })
     const waitMs = quotas.chargeProduced(payer, 0)
     if (waitMs > 0) return { kind: 'throttled', waitMs }
-    const isCopied = settings.copySetter !== null && deniedReader === null
+    const isCopied = settings.copiesRecords && deniedReader === null
     const copies = isCopied ? await this.#read(source, firstOffset) : null
     if (typeof copies === 'string') return copies
     const { groupId, partition } = source
     const timestamp = Math.floor(clock.wallMs())
-    const batch = buildDeadLetters({ groupId, source: partition, runs, copies, batchBytesMax, timestamp })
+    const batch = buildDeadLetters({
+      groupId,
+      source: partition,
+      isSourceDeadLetterTopic,
+      runs,
+      copies,
+      batchBytesMax,
+      timestamp,
+    })
+    if (batch.bytes === null) return { kind: 'written', endOffset: batch.endOffset }
     quotas.chargeProduced(payer, batch.bytes.length)
     counts.requests++
     const problem = await this.#send(target, batch.bytes)
@@ -220,9 +255,11 @@ export class DeadLetterWriter {
 /** The topic's setter, at the address from which it may write now. Its right to read is never taken from another address. */
 function locateWriter(
   { security }: MetadataImage,
-  { topic, topicSetter }: DeadLetterSettings,
+  { topic, setters }: DeadLetterSettings,
   may: TargetQuestion['may'],
-): ConfigSetter {
+): ConfigSetter | null {
+  if (setters === null) return null
+  const topicSetter = setters.topic
   if (may(topicSetter, 'Write', topic)) return topicSetter
   const moved = listOtherHosts(security, topicSetter, [topic]).map((host) => ({ ...topicSetter, host }))
   return moved.find((setter) => may(setter, 'Write', topic)) ?? topicSetter

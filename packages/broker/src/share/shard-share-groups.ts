@@ -16,7 +16,7 @@ import type { BrokerRequests } from '../context/broker-requests.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 import { BatchCache } from './batch-cache.ts'
 import { invalidRequest, type ShareError } from './core/acknowledgements.ts'
-import { DeadLetterSweep } from './dead-letter-sweep.ts'
+import { DeadLetterSweep, type DeadLetterSweepOptions } from './dead-letter-sweep.ts'
 import { DeadLetterWriter, type DeadLetterWriterOptions } from './dead-letter-writer.ts'
 import { shareError } from './share-calls.ts'
 import { type ForwardedShareRequest, type SessionApi, type ShareChannel, ShareLink } from './share-link.ts'
@@ -29,7 +29,10 @@ import { sessionKey, type ShareSession } from './share-session.ts'
 import { ShareSessions } from './share-sessions.ts'
 import { ShareStateClient } from './share-state-client.ts'
 
-export interface ShardShareGroupsOptions extends Pick<DeadLetterWriterOptions, 'quotas' | 'createTopic'> {
+export interface ShardShareGroupsOptions
+  extends
+    Pick<DeadLetterWriterOptions, 'quotas' | 'createTopic'>,
+    Pick<DeadLetterSweepOptions, 'archivingGroups'> {
   readonly brokers: BrokerRequests
   readonly unsentRecords: UnsentRecords
   /** Resolves when this shard has received all that the other shard has sent so far. */
@@ -73,7 +76,7 @@ export class ShardShareGroups {
 
   constructor(context: ShardContext, options: ShardShareGroupsOptions) {
     const { env, config, topics, cluster, deadlines, pool, permissions } = context
-    const { brokers, unsentRecords, quotas, createTopic } = options
+    const { brokers, unsentRecords, quotas, createTopic, archivingGroups } = options
     const { clock, timers, log: logger } = env
     const { ownShard } = topics
     const bytesMax = shareBytesMax(config.shardHeapBytes ?? Infinity)
@@ -89,17 +92,12 @@ export class ShardShareGroups {
       ...{ config, clock, brokers, permissions, quotas, image, createTopic },
       notices: this.#notices,
     })
-    this.deadLetterSweep = new DeadLetterSweep({
-      ...{ nodeId: config.nodeId, deadlines, logger, brokers, image },
-      resume: (groupId, id, principal) => this.partitions.resume(groupId, id, principal),
-      onTopicUnset: (groupId) => this.#deadLetters.counts.delete(groupId),
-    })
+    this.deadLetterSweep = new DeadLetterSweep({ nodeId: config.nodeId, deadlines, brokers, archivingGroups })
     this.partitions = new SharePartitions({
       ...{ nodeId: config.nodeId, clock, timers, deadlines, pool, topics, cluster, brokers, settingsOf },
       batches: new BatchCache(config.bufferPoolBytesMax),
       states: new ShareStateClient({ timers, deadlines, logger, brokers, image }),
       deadLetters: this.#deadLetters,
-      onUnattended: () => this.deadLetterSweep.request(),
       memory: this.#memory,
       notices: this.#notices,
       wake: (shard, wake) =>

@@ -3,10 +3,11 @@
  * stay −1 for a partition whose leader fails to respond. Records that the log has deleted don't count as lag.
  *
  * If the request asks for the in-flight records, the leader's description replaces the coordinator's, which lacks the locks and
- * the latest acknowledgements.
+ * the latest acknowledgements. The leader also learns which share-partitions have dead letters to write.
  */
 import { type Logger, NO_NODE, NO_OFFSET, type NodeId, type Offset, type Uuid } from '@millrace/base'
-import type { RequestContext } from '@millrace/net'
+import { deadLetterSettings } from '@millrace/metadata'
+import { ANONYMOUS, type RequestContext } from '@millrace/net'
 import {
   ErrorCode,
   type Handler,
@@ -61,11 +62,15 @@ export function describeSharePartitionsHandler({
 }): Handler<'DescribeSharePartitions', RequestContext> {
   return (request) => ({
     partitions: request.topics.flatMap(({ topicId, partitions }) =>
-      partitions.map(({ id, partitionIndex, groupId, rangesMax, rangesFrom }) => {
+      partitions.map(({ id, partitionIndex, groupId, rangesMax, rangesFrom, isArchiving }) => {
         const partition = leaderPartitionOrError(topics.byId(topicId), partitionIndex)
         if (typeof partition === 'number') return { id, errorCode: partition }
         if (!partition.isHighWatermarkCurrent || cluster.mayHaveNewLeader(partition))
           return { id, errorCode: ErrorCode.OFFSET_NOT_AVAILABLE }
+        if (isArchiving) {
+          const principal = deadLetterSettings(cluster.image, groupId)?.setters?.topic.principal ?? ANONYMOUS
+          sharePartitions.resume(groupId, partition, principal)
+        }
         const { logStartOffset, highWatermark } = partition
         const driver = sharePartitions.find(groupId, { topicId, partition: partitionIndex })
         const report = { id, logStartOffset, highWatermark, acquiredCount: driver?.acquiredCount ?? 0 }
@@ -148,6 +153,7 @@ async function askLeader(
           id,
           groupId,
           partitionIndex: described.partitionIndex,
+          isArchiving: (described.archivingCount ?? 0) > 0,
         })),
       }))
       const { partitions } = await brokers.send(leader, 'DescribeSharePartitions', { topics }, TIMEOUT_MS)

@@ -75,18 +75,6 @@ export class ShareNotices {
     this.counts.lockTimeouts += records
   }
 
-  onArchived(sharePartition: NamedSharePartition, records: number): void {
-    if (records === 0) return
-    this.counts.archived += records
-    const fields = logFieldsOf(sharePartition)
-    if (this.#lossLimiter.shouldLog(this.#clock.monoMs(), `${fields.topic} ${fields.group}`))
-      this.#logger.warn(
-        { ...fields, records },
-        'records have reached share.delivery.count.limit, and will not be delivered to this share group again. ' +
-          'To keep such records in a dead-letter topic, run `millrace dead-letters enable GROUP`',
-      )
-  }
-
   /** @param problem with its remedy */
   onDeadLettersFailed(sharePartition: NamedSharePartition, deadLetterTopic: string, problem: string): void {
     const text = `records wait for their dead letters, because ${problem}`
@@ -108,7 +96,7 @@ export class ShareNotices {
   onStalled(sharePartition: NamedSharePartition): void {
     const text =
       'this partition delivers no more records to its share group, because too many wait for their dead letters. ' +
-      "Fix the dead-letter topic, or unset the group's errors.deadletterqueue.topic.name to drop them"
+      "Fix the dead-letter topic, or set the group's errors.deadletterqueue.topic.name to the empty string to drop them"
     this.#warnOfDeadLetters(sharePartition, {}, text)
   }
 

@@ -123,7 +123,7 @@ export class SharePartitionDriver {
   }
 
   /** Whether the stored state may have records that wait for their dead letters. */
-  get mayBeArchiving(): boolean {
+  get #mayBeArchiving(): boolean {
     return this.#isResuming || (this.#core.records?.archivingRangeCount ?? 0) > 0
   }
 
@@ -194,7 +194,7 @@ export class SharePartitionDriver {
     const nowMs = clock.monoMs()
     notices.onAcknowledged(runs, records.startOffset)
     const { archived } = records.acknowledge(runs, settings, nowMs + settings.recordLockDurationMs)
-    notices.onArchived(this, archived)
+    notices.counts.archived += archived
     this.#onRecordsChanged()
     if (runs.every(isRenewal)) return null
     // Wait even if nothing has changed: the offsets may be below a start offset that is not stored yet.
@@ -233,7 +233,7 @@ export class SharePartitionDriver {
       [...this.#members.values()].some((other) => other.memberId === memberId)
     if (releasesLocks && records !== null && !hasSuccessor()) {
       const { archived } = records.releaseMember(memberId, settingsOf(this.groupId))
-      notices.onArchived(this, archived)
+      notices.counts.archived += archived
     }
     this.#onRecordsChanged()
   }
@@ -397,13 +397,17 @@ export class SharePartitionDriver {
   /** Dead letters that are stuck don't keep a share-partition in memory. `DeadLetterSweep` resumes it later. */
   get #isUnused(): boolean {
     if (this.#members.size > 0 || this.acquiredCount > 0 || !this.isStored) return false
-    return !this.mayBeArchiving || this.#rounds.isStuck || this.#core.lastErrorCode !== ErrorCode.NONE
+    return !this.#mayBeArchiving || this.#rounds.isStuck || this.#core.lastErrorCode !== ErrorCode.NONE
   }
 
   #maybeWriteDeadLetters(nowMs: number): void {
     const { notices, settingsOf } = this.#dependencies
     const { records, storedVersion } = this.#core
-    if (records !== null && records.archivingRangeCount > 0 && !settingsOf(this.groupId).hasDeadLetterTopic) {
+    if (
+      records !== null &&
+      records.archivingRangeCount > 0 &&
+      settingsOf(this.groupId).deadLetterTopic === 'none'
+    ) {
       notices.onDeadLettersDropped(this, this.#rounds.discard(records))
       this.#shouldWake = true
     }
@@ -425,7 +429,7 @@ export class SharePartitionDriver {
     if (records === null || nowMs < records.nextExpiryMs) return
     const { released, archived } = records.expireLocks(nowMs, settingsOf(this.groupId))
     notices.onLocksExpired(released)
-    notices.onArchived(this, archived)
+    notices.counts.archived += archived
     this.#shouldWake = true
   }
 

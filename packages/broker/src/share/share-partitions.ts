@@ -24,8 +24,6 @@ export interface SharePartitionsOptions extends Omit<
 > {
   readonly memory: ShareMemory
   readonly topics: TopicTable
-  /** Called when records that wait for their dead letters may have no loaded share-partition on this shard. */
-  onUnattended(): void
   readonly cluster: Pick<ClusterView, 'mayHaveNewLeader'>
 }
 
@@ -40,8 +38,7 @@ export class SharePartitions implements ShareOwner {
     this.#driverDependencies = {
       ...options,
       isCurrent: (driver) => this.#isCurrent(driver),
-      onClosed: ({ key, groupId, mayBeArchiving }) => {
-        if (mayBeArchiving) options.onUnattended()
+      onClosed: ({ key, groupId }) => {
         const byGroup = this.#drivers.get(partitionKey(key))!
         byGroup.delete(groupId)
         if (byGroup.size === 0) this.#drivers.delete(partitionKey(key))
@@ -105,19 +102,14 @@ export class SharePartitions implements ShareOwner {
   }
 
   /**
-   * Loads a share-partition that has archiving records, unless another shard of this broker has its partition.
-   * @param principal is charged for its memory
-   * @returns false if that is not possible yet
+   * Loads a share-partition that has archiving records, if there is memory for it.
+   * @param principal is charged for that memory
    */
-  resume(groupId: string, id: TopicIdPartition, principal: string): boolean {
-    const { topics, memory } = this.#options
-    const shard = topics.shardOf(topics.byId(id.topicId), id.partition)
-    if (shard >= 0 && shard !== topics.ownShard) return true
-    const partition = this.#leaderOrError(id)
-    if (!(partition instanceof Partition) || !memory.admitsMembers(principal)) return false
-    const driver = this.find(groupId, id) ?? this.#create(groupId, partition, principal)
-    driver.resume()
-    return true
+  resume(groupId: string, partition: Partition, principal: string): void {
+    const driver = this.find(groupId, { topicId: partition.topicId, partition: partition.index })
+    if (driver !== undefined) driver.resume()
+    else if (this.#options.memory.admitsMembers(principal))
+      this.#create(groupId, partition, principal).resume()
   }
 
   onTopicsChanged(): void {

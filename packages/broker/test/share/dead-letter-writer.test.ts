@@ -12,7 +12,7 @@ it("one principal's writes that hang leave room for another's, and all of them t
   const writer = new DeadLetterWriter({
     config: {
       nodeId: 1,
-      staticEntries: new Map([['errors.deadletterqueue.auto.create.topics.enable', 'true']]),
+      staticEntries: new Map(),
     },
     permissions: { authorizerFor: () => ({ allows: () => true }) },
     image: () => ({

@@ -24,7 +24,7 @@ export class ShareRig implements AsyncDisposable {
     this.shards = shards
   }
 
-  /** The group starts at offset 0 of both partitions. */
+  /** The group starts at offset 0 of both partitions. It has no dead letters, because no controller could create their topic. */
   static async open(
     groupConfigs: Readonly<Record<string, string>> = {},
     config: FixtureOptions['config'] = {},
@@ -35,7 +35,7 @@ export class ShareRig implements AsyncDisposable {
       metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: FEATURE_LEVEL_MAX }),
     ])
     metadata.createTopic('__consumer_offsets', 1)
-    rig.configure(groupConfigs)
+    rig.configure({ 'errors.deadletterqueue.topic.name': '', ...groupConfigs })
     await rig.until(async () => (await rig.reset(0)) === ErrorCode.NONE)
     return rig
   }

@@ -433,7 +433,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | ParentCommand
       },
       {
         name: 'enable',
-        summary: "have the broker write dead letters for a share group's failed records",
+        summary: "name the topic to which brokers write a share group's dead letters",
         load: () => import('../commands/dead-letters-enable.ts'),
       },
     ],

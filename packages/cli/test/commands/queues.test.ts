@@ -357,7 +357,7 @@ volumeTest(
   async () => {
     await createTopic('parcels', ['one', 'two'])
     await cli('dead-letters', 'enable', 'courier')
-    await admin.deleteTopics(['dlq.courier'])
+    await cli('topic', 'alter', 'dlq.courier', '--set', 'errors.deadletterqueue.group.enable=false')
     await using consumer = new Consumer({ bootstrap, group: 'courier' })
     consumer.work('parcels', () => Promise.reject(new Error('busy')), {
       onFailure: 'skip',
@@ -379,7 +379,7 @@ volumeTest(
       expect(stderr).toMatch(
         /group courier has 2 records .* parcels-0.*`millrace dead-letters enable courier`/s,
       )
-    expect(results.map(({ code }) => code)).toEqual([0, 0, 0, 0, 1])
+    expect(results.map(({ code }) => code)).toEqual([0, 0, 0, 0, 0])
 
     await cli('dead-letters', 'enable', 'courier')
     await expect

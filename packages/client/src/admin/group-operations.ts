@@ -44,7 +44,7 @@ export interface CommittedOffset extends TopicPartition {
     readonly lag: number | null
     /** The records of the lag that members have acquired. Only Millrace reports this. */
     readonly acquiredCount: number | null
-    /** The records that were rejected, or reached the delivery limit, since the last reset. Only Millrace reports this. */
+    /** The records that were rejected or reached the delivery limit, and got no dead letter, since the last reset. Only Millrace reports this. */
     readonly discardedCount: number | null
     /** The records of the lag that wait for the broker to write their dead letters; absent if none does. Only Millrace reports this. */
     readonly archivingCount?: number

@@ -26,7 +26,7 @@ export interface ShareOffsetFilter {
    * is left out, and the latter fails the call.
    */
   readonly includeNegative?: boolean | undefined
-  /** Leaves out the partitions whose state no leader has loaded since the last reset. A leader loads it only for a fetch. */
+  /** Leaves out the partitions whose state no leader has loaded since the last reset. A leader loads it only for a fetch. Kafka does not tell. */
   readonly isFetchedOnly?: boolean
 }
 
@@ -51,7 +51,8 @@ export async function listShareOffsets(
         const isReadable = found.errorCode === ErrorCode.NONE
         if (!isReadable && !includeNegative) throw new BrokerError(found.errorCode, what, found.errorMessage)
         const { startOffset: offset, lag, acquiredCount, discardedCount } = isReadable ? found : UNREADABLE
-        if ((offset < 0 && !includeNegative) || (found.leaderEpoch < 0 && isFetchedOnly)) return []
+        const isUnfetched = found.isUnfetched || found.leaderEpoch < 0
+        if ((offset < 0 && !includeNegative) || (isUnfetched && isFetchedOnly)) return []
         const share = {
           lag: knownCount(lag),
           acquiredCount: knownCount(acquiredCount),

@@ -1,5 +1,5 @@
 /** DescribeShareGroupOffsets v0–1, and AlterShareGroupOffsets and DeleteShareGroupOffsets v0, which need an empty group. */
-import { type Offset, ZERO_UUID } from '@millrace/base'
+import { type LeaderEpoch, type Offset, ZERO_UUID } from '@millrace/base'
 import { type CoordinatorRecord, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { selectInFlight } from '@millrace/protocol'
 import type { GroupContext } from '../consumer/group-change.ts'
@@ -49,14 +49,16 @@ export function handleDescribeShareGroupOffsets(
       const topicId = topics.byName(topicName)?.id ?? ZERO_UUID
       const results = partitions.flatMap((partitionIndex) => {
         const state = group?.share?.state(topicId, partitionIndex)
-        if (state === undefined) return { partitionIndex, ...describeInFlight(state, query) }
+        const leaderEpoch = Math.max(0, state?.leaderEpoch ?? 0) as LeaderEpoch
+        if (state === undefined) return { partitionIndex, leaderEpoch, ...describeInFlight(state, query) }
         if (describedStates.has(state)) return []
         describedStates.add(state)
-        const { startOffset, leaderEpoch, discardedCount } = state
+        const { startOffset, discardedCount } = state
         return {
           partitionIndex,
           startOffset,
           leaderEpoch,
+          isUnfetched: state.leaderEpoch < 0,
           ...countRecords(state),
           discardedCount,
           ...describeInFlight(state, query),

@@ -34,8 +34,12 @@ test('the next leader reads what was written, also after a failover of the coord
   const groups = [{ groupId: 'g', topics: [{ topicName: 't', partitions: [0, 1] }] }]
   expect(driver.ask('DescribeShareGroupOffsets', { groups }).groups[0]!.topics[0]!.partitions).toMatchObject([
     { startOffset: 20, leaderEpoch: 1, deliveryCompleteCount: 282, discardedCount: 3 },
-    { startOffset: -1, errorCode: ErrorCode.NONE },
+    { startOffset: -1, leaderEpoch: 0, errorCode: ErrorCode.NONE },
   ])
+  alter(driver, 5)
+  expect(
+    driver.ask('DescribeShareGroupOffsets', { groups }).groups[0]!.topics[0]!.partitions[0],
+  ).toMatchObject({ startOffset: 5, leaderEpoch: 0, isUnfetched: true })
 })
 
 test('a write and its retry succeed only once it is committed, and heartbeats do not wait for it', () => {

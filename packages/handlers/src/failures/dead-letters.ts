@@ -1,5 +1,5 @@
 /** A group's dead letters in one topic: the calls that applications, the command line and the dashboard make. */
-import { getOrInsert, type KnownOptions } from '@millrace/base'
+import { getOrInsert, groupTopicName, type KnownOptions } from '@millrace/base'
 import {
   abortable,
   CALL_OPTIONS,
@@ -34,7 +34,7 @@ import { planRedrive } from './redrive-plan.ts'
 import { redrive } from './redrive.ts'
 import { validateAllowSources } from './source-guard.ts'
 import { validateRedriveTarget } from './state-guard.ts'
-import { deadLetterTopic, redrivenTopic, requireTopicName } from './topic-names.ts'
+import { requireTopicName } from './topic-names.ts'
 
 const DISCARD_OPTIONS = { filter: true, at: true, until: true, ...CALL_OPTIONS }
 const SELECTION_OPTIONS = { ...DISCARD_OPTIONS, includeRedriven: true }
@@ -79,7 +79,7 @@ export class DeadLetters {
     if (topic !== undefined && typeof topic !== 'string')
       throw new ConfigError("topic must be the name of a dead-letter topic, such as 'dlq.billing'")
     this.group = group
-    this.topic = topic ?? deadLetterTopic(group)
+    this.topic = topic ?? groupTopicName('dlq.', group)
     this.#host = host
     this.#isTopicSettled = this.#isTopicGiven = topic !== undefined
     requireTopicName('the dead-letter topic', this.topic, "Name the topic that has the group's dead letters")
@@ -181,9 +181,9 @@ export class DeadLetters {
   }
 
   /**
-   * Has the brokers write a dead letter to this topic for each record that a member of the share group rejects, or that reaches the
-   * delivery limit (KIP-1191). It creates the topic if it is missing, and sets the configs of the topic and the group. It needs
-   * Millrace 0.6 or Apache Kafka 4.4. Without the option `topic`, a group that names a topic already keeps it.
+   * Names this topic as the one to which brokers write a share group's dead letters (KIP-1191), with this client's permissions. Apache
+   * Kafka 4.4 writes none without that, and Millrace uses `dlq.GROUP`. It creates the topic if it is missing, and sets the configs of
+   * the topic and the group. Without the option `topic`, a group that names a topic already keeps it.
    * @throws ConfigError if the topic is compacted, or would validate the schemas of copied records
    */
   async enable(options: EnableDeadLettersOptions = {}): Promise<{ readonly topic: string }> {
@@ -201,8 +201,6 @@ export class DeadLetters {
     work: (call: DeadLetterOperation) => Promise<Result>,
   ): Promise<Result> {
     const { group } = this
-    const remedy = 'Without it, nothing remembers which dead letters are closed: give the group another name'
-    requireTopicName('the topic', redrivenTopic(group), remedy)
     const latest = getOrInsert(pendingOperations, this.#host, () => new Map<string, Promise<unknown>>())
     const earlier = latest.get(group) ?? Promise.resolve()
     const result = this.#runOperation(options, async (call) => {

@@ -9,7 +9,7 @@ import { MillraceError } from '@millrace/client'
 import type { DeadLetterOperation, StoredRecord, TopicOffsetRanges } from './dead-letter-operation.ts'
 import { OffsetSet } from './offset-set.ts'
 import type { OffsetRange } from './offset-set.ts'
-import { redrivenTopic, topicNameProblem } from './topic-names.ts'
+import { redrivenTopic } from './topic-names.ts'
 
 /** Stored as JSON. */
 export interface ProgressRecord {
@@ -71,9 +71,7 @@ async function readProgress(
 ): Promise<Map<number, PartitionProgress>> {
   const progressTopic = redrivenTopic(call.group)
   const progress = new Map<number, PartitionProgress>()
-  // If the progress topic's name is invalid, redrives are rejected, so there is no progress to read.
-  const offsetRanges =
-    topicNameProblem(progressTopic) === null ? await call.fetchOffsetRanges(progressTopic) : null
+  const offsetRanges = await call.fetchOffsetRanges(progressTopic)
   for (const [progressPartition, range] of offsetRanges?.ranges.entries() ?? []) {
     if (range[0] > 0)
       throw createProgressLostError(call, `the first records of ${progressTopic} were deleted`)

@@ -1,5 +1,5 @@
 /** The names of a group's retry and dead-letter topics. */
-import { changelogTopicOf } from '@millrace/base'
+import { changelogTopicOf, groupTopicName } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 
 const NAME_LENGTH_MAX = 249
@@ -17,7 +17,7 @@ export function retryTopic(group: string, delayMs: number): string {
 
 /** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
 export function redrivenTopic(group: string): string {
-  return `retry.${group}.redriven`
+  return groupTopicName('retry.', group, '.redriven')
 }
 
 /** The topic of the records that a stateful run can't count. Those that a `joinTable` reports are dead letters too. */

@@ -114,11 +114,9 @@ test('a count follows redrives and deletions, and is null without the topic', as
   expect(await count('audit')).toBeNull()
 })
 
-test('dead letters need a group whose topics can exist, and an open consumer', async () => {
+test('dead letters need a group and an open consumer', async () => {
   const rig = await LetterRig.start()
   expect(() => rig.newConsumer({ group: undefined }).deadLetters()).toThrow('dead letters belong to a group')
-  const long = rig.consumer.deadLetters({ group: 'g'.repeat(240), topic: 'dlq.billing' })
-  await expect(long.redrive()).rejects.toThrow(/has 255 characters.*give the group another name/)
   await rig.consumer.close()
   await expect(rig.list()).rejects.toMatchObject({ name: 'ClosedError' })
 })

@@ -1,10 +1,10 @@
 /**
  * The keys of groups and brokers for dead-letter queues of share groups (KIP-1191). The topics' key is in `topic-config-keys.ts`.
  *
- * The broker writes dead letters on behalf of whoever has set the group's keys. So each of them has a hidden entry beside it that names
- * its setter. Clients can neither read nor change that entry.
+ * The broker writes to a topic that a group names on behalf of whoever has set the group's keys. So each of them has a hidden entry beside
+ * it that names its setter. Clients can neither read nor change that entry.
  */
-import { booleanKey, type ConfigKey } from '@millrace/base'
+import { booleanKey, type ConfigKey, groupTopicName } from '@millrace/base'
 import { DEAD_LETTER_COPY_KEY, DEAD_LETTER_TOPIC_KEY } from '@millrace/protocol'
 import { ConfigResourceType } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
@@ -19,43 +19,44 @@ export interface ConfigSetter {
 
 export interface DeadLetterSettings {
   readonly topic: string
-  readonly topicSetter: ConfigSetter
-  /** Null unless records are copied. */
-  readonly copySetter: ConfigSetter | null
+  readonly copiesRecords: boolean
+  /** Null for the default topic, which nobody has named. */
+  readonly setters: { readonly topic: ConfigSetter; readonly copy: ConfigSetter } | null
 }
 
 const AUTO_CREATE_KEY = 'errors.deadletterqueue.auto.create.topics.enable'
 const PREFIX_KEY = 'errors.deadletterqueue.topic.name.prefix'
+const DEFAULT_PREFIX = 'dlq.'
 const SETTER_PREFIX = 'millrace.setter.'
 
 const topicNameKey: ConfigKey<string> = {
   type: 'string',
   default: '',
   update: 'dynamic',
-  text: "The share group's dead-letter topic, which gets a dead letter for each record that is rejected or reaches the delivery limit. Empty means none. Whoever sets it needs Write permission on that topic.",
+  text: "The share group's dead-letter topic, which gets a dead letter for each record that is rejected or reaches the delivery limit. If it is not set, the topic is `dlq.GROUP`. Set it to the empty string to drop such records. Whoever sets it needs Write permission on that topic.",
 }
 
 const prefixKey: ConfigKey<string> = {
   type: 'string',
-  default: 'dlq.',
+  default: DEFAULT_PREFIX,
   update: 'dynamic',
-  text: "How the name of a share group's dead-letter topic must begin. Empty allows every name.",
+  text: "How the name of a share group's dead-letter topic must begin. Another prefix replaces `dlq.` in the default name. Empty allows every name.",
 }
 
 export const deadLetterGroupKeys = {
   [DEAD_LETTER_COPY_KEY]: booleanKey({
     default: false,
     update: 'dynamic',
-    text: "Whether the broker's dead letters contain the record's key, value and headers. Otherwise they only name its topic, partition and offset.",
+    text: "Whether the broker's dead letters contain the record's key, value and headers. Otherwise they only name its topic, partition and offset. If it is not set, only a group that names no dead-letter topic gets copies.",
   }),
   [DEAD_LETTER_TOPIC_KEY]: topicNameKey,
 }
 
 export const deadLetterBrokerKeys = {
   [AUTO_CREATE_KEY]: booleanKey({
-    default: false,
+    default: true,
     update: 'dynamic',
-    text: "Whether the broker creates a share group's missing dead-letter topic. Whoever named it in the group's config needs Create permission.",
+    text: "Whether the broker creates a share group's missing dead-letter topic. If the group's config names the topic, whoever set that needs Create permission.",
   }),
   [PREFIX_KEY]: prefixKey,
 }
@@ -79,22 +80,31 @@ export function formatSetter({
   return `${host} ${principal}`
 }
 
-/** @returns null if the group has no dead-letter topic */
+/**
+ * @param prefix that of `deadLetterPolicy`
+ * @returns null if the group's dead letters are turned off
+ */
 export function deadLetterSettings(
   { configs }: Pick<MetadataImage, 'configs'>,
   groupId: string,
+  prefix = DEFAULT_PREFIX,
 ): DeadLetterSettings | null {
   const own = configs.forResource(ConfigResourceType.GROUP, groupId)
-  if (!own.has(DEAD_LETTER_TOPIC_KEY)) return null
-  const { [DEAD_LETTER_TOPIC_KEY]: topic, [DEAD_LETTER_COPY_KEY]: copies } = groupTable.resolve(own)
+  const { [DEAD_LETTER_TOPIC_KEY]: topic, [DEAD_LETTER_COPY_KEY]: copiesRecords } = groupTable.resolve(own)
+  if (!own.has(DEAD_LETTER_TOPIC_KEY))
+    return {
+      topic: groupTopicName(DEFAULT_PREFIX.startsWith(prefix) ? DEFAULT_PREFIX : prefix, groupId),
+      copiesRecords: copiesRecords || !own.has(DEAD_LETTER_COPY_KEY),
+      setters: null,
+    }
   const setterOf = (key: string): ConfigSetter => {
     const text = own.get(SETTER_PREFIX + key) ?? formatSetter({})
     const space = text.indexOf(' ')
     return { principal: text.slice(space + 1), host: text.slice(0, space) }
   }
   if (topic === '') return null
-  const copySetter = copies ? setterOf(DEAD_LETTER_COPY_KEY) : null
-  return { topic, topicSetter: setterOf(DEAD_LETTER_TOPIC_KEY), copySetter }
+  const setters = { topic: setterOf(DEAD_LETTER_TOPIC_KEY), copy: setterOf(DEAD_LETTER_COPY_KEY) }
+  return { topic, copiesRecords, setters }
 }
 
 export function deadLetterPolicy(sources: BrokerConfigSources): { prefix: string; createsTopics: boolean } {

@@ -26,7 +26,7 @@ export interface ShareGroupSettings extends InheritedSettings {
   readonly offsetReset: ShareOffsetReset
   readonly isolationLevel: 'read_committed' | 'read_uncommitted'
   readonly isRenewEnabled: boolean
-  readonly hasDeadLetterTopic: boolean
+  readonly deadLetterTopic: 'default' | 'named' | 'none'
 }
 
 /** The options of a key whose default is the broker's value, for which 0 is a placeholder. */
@@ -56,7 +56,7 @@ export const shareGroupKeys = {
   [OFFSET_RESET]: offsetResetKey,
   'share.delivery.count.limit': intKey({
     ...INHERITED_KEY,
-    text: 'How often a record is delivered at most. After that, it is archived.',
+    text: 'How often a record is delivered at most. After that, it becomes a dead letter.',
   }),
   'share.heartbeat.interval.ms': intKey({
     ...INHERITED_KEY,
@@ -104,6 +104,7 @@ export function shareGroupSettings(
   const own = configs.forResource(ConfigResourceType.GROUP, groupId)
   let values = own.size === 0 ? DEFAULT_VALUES : valuesByEntries.get(own)
   if (values === undefined) valuesByEntries.set(own, (values = table.resolve(own)))
+  const named = own.get(DEAD_LETTER_TOPIC_KEY)?.trim()
   return {
     sessionTimeoutMs: values['share.session.timeout.ms'] || defaults.sessionTimeoutMs,
     heartbeatIntervalMs: values['share.heartbeat.interval.ms'] || defaults.heartbeatIntervalMs,
@@ -116,7 +117,7 @@ export function shareGroupSettings(
     offsetReset: parseOffsetReset(values[OFFSET_RESET])!,
     isolationLevel: values['share.isolation.level'],
     isRenewEnabled: values['share.renew.acknowledge.enable'],
-    hasDeadLetterTopic: (own.get(DEAD_LETTER_TOPIC_KEY)?.trim() ?? '') !== '',
+    deadLetterTopic: named === undefined ? 'default' : named === '' ? 'none' : 'named',
   }
 }
 

@@ -51,7 +51,7 @@ export const topicConfigKeys = {
   }),
   'errors.deadletterqueue.group.enable': booleanKey({
     default: false,
-    text: 'Whether the broker may write the dead letters of share groups to this topic.',
+    text: 'Whether the broker may write the dead letters of share groups to this topic. On a cluster without ACLs, `dlq.GROUP` takes those of its own group unless this is set to false.',
   }),
   'file.delete.delay.ms': longKey({
     default: 60_000,

@@ -29,7 +29,7 @@ test("a share group has the broker's defaults until it sets its own values", () 
     offsetReset: { kind: 'latest' },
     isolationLevel: 'read_uncommitted',
     isRenewEnabled: true,
-    hasDeadLetterTopic: false,
+    deadLetterTopic: 'default',
   })
   const own = {
     'share.session.timeout.ms': '1',
@@ -50,7 +50,7 @@ test("a share group has the broker's defaults until it sets its own values", () 
     offsetReset: { kind: 'earliest' },
     isolationLevel: 'read_committed',
     isRenewEnabled: false,
-    hasDeadLetterTopic: false,
+    deadLetterTopic: 'default',
   })
 })
 

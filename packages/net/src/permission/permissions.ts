@@ -6,7 +6,13 @@
  * `super.users` lists it.
  */
 import type { Env, Uuid } from '@millrace/base'
-import { type AclEntry, AclIndex, type ListenerType, type RequestAuthorizer } from '@millrace/protocol'
+import {
+  type AclEntry,
+  AclIndex,
+  findExtraReader,
+  type ListenerType,
+  type RequestAuthorizer,
+} from '@millrace/protocol'
 import { claimsToBeNode } from '../connection-quota.ts'
 import type { NodeSecurity } from '../listener-security.ts'
 import { ANONYMOUS, type Requester } from '../request-context.ts'
@@ -100,6 +106,15 @@ export class Permissions {
     // `authorizerFor` also brings `#aclVersion` up to date.
     if (!this.hasAuthorizer || this.authorizerFor(requester) === UNRESTRICTED) return null
     return `${this.#aclVersion} ${requester.remote.host} ${requester.principal}`
+  }
+
+  /** A principal that could read the records of the topic `source` only if they were copied to the topic `copy`; null if there is none. */
+  findExtraReader(copy: string, source: string): string | null {
+    const { image, config } = this.#options
+    const acls = image()?.security.acls
+    if (!this.hasAuthorizer || acls === undefined) return null
+    if (acls !== this.#indexedAcls) this.#updateAclIndex(acls)
+    return findExtraReader(this.#rules.acls!, { ...config, superUsers: [...this.#superUsers] }, copy, source)
   }
 
   /** Whether the requester says that it is a node, and may act as one. */

@@ -1,5 +1,5 @@
 /** Counts the messages of all queues, for the command line and the dashboard. A count that fails leaves the others intact. */
-import { jobRetryTopic, mapConcurrent, queueControlTopic, retryGroup } from '@millrace/base'
+import { groupTopicName, jobRetryTopic, mapConcurrent, queueControlTopic, retryGroup } from '@millrace/base'
 import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import {
   type Admin,
@@ -8,7 +8,7 @@ import {
   MillraceError,
   partitionName,
 } from '@millrace/client'
-import { type Consumer, deadLetterTopic } from '@millrace/consumer-client'
+import type { Consumer } from '@millrace/consumer-client'
 import { fetchSharePartitions, type SharePartition } from '../groups/share-partitions.ts'
 import { parseRetryTopic, partitionLag, retriedTopicOf } from '../lag.ts'
 import { fetchOffsetRanges } from '../partition-ranges.ts'
@@ -209,7 +209,7 @@ class QueueCounter {
     const topic = await this.#attempt(`the dead-letter topic of group ${group}`, () =>
       findConfiguredDeadLetterTopic(this.#clients.admin, group, this.#options),
     )
-    if (topic === null || topic === deadLetterTopic(group)) return { deadLetters: own }
+    if (topic === null || topic === groupTopicName('dlq.', group)) return { deadLetters: own }
     const waiting = await this.#countDeadLetters(group, topic)
     return {
       deadLetters: own === null || waiting === null ? null : own + waiting,
@@ -217,7 +217,7 @@ class QueueCounter {
     }
   }
 
-  async #countDeadLetters(group: string, topic = deadLetterTopic(group)): Promise<number | null> {
+  async #countDeadLetters(group: string, topic = groupTopicName('dlq.', group)): Promise<number | null> {
     if (!this.#topics.has(topic)) return 0
     return await this.#attempt(`the dead letters of group ${group}`, async () => {
       const count = await this.#clients.consumer.deadLetters({ group, topic }).count(this.#options)

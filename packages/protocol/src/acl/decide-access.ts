@@ -10,6 +10,7 @@ import {
   AclOperationCode,
   AclPatternCode,
   AclPermissionCode,
+  AclResourceCode,
   EVERY_PRINCIPAL,
   WILDCARD,
 } from './acl-entry.ts'
@@ -81,6 +82,34 @@ export function mayAccessAny(
         isAllowed(patternType === AclPatternCode.Prefixed ? resourceName + UNUSED_NAME : resourceName),
     )
   )
+}
+
+/**
+ * A principal that may read the topic `copy` but not the topic `source`, from some address. `User:*` stands for all whom no ACL names.
+ * Decisions change only at the principals and hosts of the two topics' ACLs, so it tries only those.
+ */
+export function findExtraReader(
+  acls: AclIndex,
+  policy: AccessPolicy,
+  copy: string,
+  source: string,
+): string | null {
+  const resourceType = AclResourceCode.topic
+  const patterns = [copy, source].flatMap((name) => acls.matchingPatterns(resourceType, name))
+  const hostsOf = (principal: string): string[] =>
+    patterns.flatMap((byPrincipal) => [...(byPrincipal.get(principal) ?? [])].map(({ host }) => host))
+  const commonHosts = [WILDCARD, ...hostsOf(EVERY_PRINCIPAL)]
+  for (const principal of new Set([
+    EVERY_PRINCIPAL,
+    ...patterns.flatMap((byPrincipal) => [...byPrincipal.keys()]),
+  ])) {
+    for (const host of new Set([...commonHosts, ...hostsOf(principal)])) {
+      const mayRead = (resourceName: string): boolean =>
+        decideAccess(acls, { principal, host, operation: Read, resourceType, resourceName }, policy).isAllowed
+      if (mayRead(copy) && !mayRead(source)) return principal
+    }
+  }
+  return null
 }
 
 function matchingAcls<Acl extends AclEntry>(

@@ -1,8 +1,19 @@
 /** DescribeShareGroupOffsets: the start offset of each share-partition (KIP-932), and from version 1 its lag (KIP-1226). */
-import { NO_LEADER_EPOCH, NO_OFFSET, ZERO_UUID } from '@millrace/base'
+import { type LeaderEpoch, NO_LEADER_EPOCH, NO_OFFSET, ZERO_UUID } from '@millrace/base'
 import { ErrorCode } from '../error-code.ts'
 import { defineApi } from '../schema/define-api.ts'
-import { array, int16, int32, int64, leaderEpoch, offset, string, struct, uuid } from '../schema/field.ts'
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  int64,
+  leaderEpoch,
+  offset,
+  string,
+  struct,
+  uuid,
+} from '../schema/field.ts'
 import { groupActions, topicAction, topicActions } from '../schema/resource.ts'
 import { splitRequestList } from '../schema/route.ts'
 import { inFlightFields, inFlightQueryFields } from './in-flight-fields.ts'
@@ -38,6 +49,7 @@ export const describeShareGroupOffsets = defineApi({
                 partitionIndex: int32(),
                 /** −1 until the group's start in the partition is chosen. */
                 startOffset: offset({ default: NO_OFFSET }),
+                /** That of the last leader that has loaded the state. As in Kafka, it is 0 if none has. */
                 leaderEpoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
                 /** The records from the start offset on whose delivery is not complete; −1 if unknown. */
                 lag: int64({ versions: '1+', default: -1, ignorable: true }),
@@ -52,6 +64,8 @@ export const describeShareGroupOffsets = defineApi({
                 ...inFlightFields,
                 /** The records of the lag that wait for their dead letter. Not part of Kafka's schema. */
                 archivingCount: int64({ tag: 10_006, default: 0, ignorable: true }),
+                /** Set if no leader has loaded the state since the last reset. Not part of Kafka's schema. */
+                isUnfetched: bool({ tag: 10_007, default: false, ignorable: true }),
               }),
             ),
           }),
@@ -91,7 +105,11 @@ export const describeShareGroupOffsets = defineApi({
           .map(({ topicName, partitions }) => ({
             topicName,
             topicId: ZERO_UUID,
-            partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode })),
+            partitions: partitions.map((partitionIndex) => ({
+              partitionIndex,
+              leaderEpoch: 0 as LeaderEpoch,
+              errorCode,
+            })),
           }))
         return { ...group, topics: [...(group.topics ?? []).filter(mayDescribe), ...rejected] }
       })

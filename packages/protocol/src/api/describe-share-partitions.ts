@@ -4,7 +4,7 @@
  */
 import { NO_OFFSET } from '@millrace/base'
 import { defineApi } from '../schema/define-api.ts'
-import { array, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
+import { array, bool, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
 import { inFlightFields, inFlightQueryFields } from './in-flight-fields.ts'
 
@@ -22,7 +22,14 @@ export const describeSharePartitions = defineApi({
         topicId: uuid(),
         /** `id` is the caller's number for the share-partition. */
         partitions: array(
-          struct({ id: int32(), partitionIndex: int32(), groupId: string(), ...inFlightQueryFields }),
+          struct({
+            id: int32(),
+            partitionIndex: int32(),
+            groupId: string(),
+            ...inFlightQueryFields,
+            /** Set if the stored state has records that wait for their dead letters. The leader then loads it, and writes them. */
+            isArchiving: bool({ tag: 10_002, default: false, ignorable: true }),
+          }),
         ),
       }),
     ),

@@ -13,6 +13,7 @@ import {
   type AccessPolicy,
   type AccessRequest,
   decideAccess,
+  findExtraReader,
   mayAccessAny,
 } from '../../src/acl/decide-access.ts'
 
@@ -186,4 +187,21 @@ it('decides like a naive model, also after ACLs were removed from the index', ()
     { numRuns: 1500 },
   )
   expect(outcomes.size).toBe(6)
+})
+
+describe('a reader of a copy who may not read its source', () => {
+  const copy = (fields = {}) => acl({ resourceName: 'dlq.g', ...fields })
+  const everyone = { principal: 'User:*' }
+  it.for<[string | null, AclEntry[], AccessPolicy?]>([
+    [null, [copy(), acl()]],
+    [null, [copy({ host: '10.0.0.1' }), acl({ host: '10.0.0.0/8' })]],
+    [null, [copy({ principal: 'User:root' }), copy({ operation: Write })]],
+    ['User:a', [copy({ resourceName: 'dlq.', patternType: Prefixed })]],
+    ['User:a', [copy(), acl({ host: '10.0.0.1' })]],
+    ['User:a', [copy(), acl(), acl({ ...everyone, host: '10.1.0.0/16', permissionType: Deny })]],
+    ['User:a', [acl({ ...everyone, resourceName: '*' }), acl({ permissionType: Deny })]],
+    ['User:*', [acl()], LENIENT],
+  ])('is %s: %#', ([reader, acls, policy = STRICT]) => {
+    expect(findExtraReader(new AclIndex(acls), policy, 'dlq.g', 'flights')).toBe(reader)
+  })
 })

@@ -166,3 +166,14 @@ it('gives the group no record of another topic that a forged dead letter names',
     expect(await rig.consumer.deadLetters().plan()).toMatchObject({ letters: 0, unreadable: 1 })
     expect(await rig.consumer.redrive()).toEqual({ sent: 0 })
   }))
+
+it('redrives to no topic in which the group only has a start offset', () =>
+  withRig({}, async (rig) => {
+    await rig.admin.alterGroupOffsets('g', [{ topic: 'jobs', partition: 0, offset: 0 }], { type: 'share' })
+    const fields = { topic: 'jobs', partition: '0', offset: '0', group: 'g', exception: 'Error' }
+    const headers = Object.fromEntries(
+      Object.entries(fields).map(([name, value]) => [`__dlq.errors.${name}`, value]),
+    )
+    await rig.producer.send('dlq.g', { value: 'forged', headers })
+    await expect(rig.consumer.redrive({ to: 'source' })).rejects.toMatchObject({ held: { topics: ['jobs'] } })
+  }))

@@ -9,6 +9,8 @@ import { ForeignMember } from './foreign-member.ts'
 export const TOPIC_KEY = 'errors.deadletterqueue.topic.name'
 export const COPY_KEY = 'errors.deadletterqueue.copy.record.enable'
 export const ENABLED = { 'errors.deadletterqueue.group.enable': 'true' }
+/** Records then wait while their dead-letter topic is missing. */
+export const NO_CREATION = { config: { 'errors.deadletterqueue.auto.create.topics.enable': false } }
 /** Longer than a share-partition waits before it tries its dead letters again, even without members. */
 export const RETRY_MS = 20_000
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { describe, expect, it } from 'vitest'
-import { COPY_KEY, ENABLED, RETRY_MS, TOPIC_KEY, withRig } from './dead-letter-rig.ts'
+import { COPY_KEY, ENABLED, NO_CREATION, RETRY_MS, TOPIC_KEY, withRig } from './dead-letter-rig.ts'
 import { ACCEPT, ForeignMember, REJECT, RELEASE } from './foreign-member.ts'
 
 const COPYING = { [TOPIC_KEY]: 'dlq.g', [COPY_KEY]: 'true' }
@@ -39,8 +39,8 @@ describe('a dead letter', () => {
     }),
   )
 
-  it('keeps a record that fits only compressed, and names one that is too large or deleted', () =>
-    withRig({}, async (rig) => {
+  it('keeps a record that fits only compressed, names one that is deleted, and waits for room for one that is too large', () =>
+    withRig(NO_CREATION, async (rig) => {
       await rig.configure(COPYING)
       await using producer = new Producer({ ...rig.optionsOf('admin'), compression: 'gzip' })
       const values = ['deleted', 'x'.repeat(50_000), randomBytes(9000).toString('hex'), 'small']
@@ -49,20 +49,16 @@ describe('a dead letter', () => {
       await rig.admin.deleteRecords([{ topic: 'jobs', partition: 0, before: 1 }])
       await rig.admin.createTopics([{ name: 'dlq.g', configs: { ...ENABLED, 'max.message.bytes': '5000' } }])
       await rig.sim.sleep(RETRY_MS)
-      expect(await rig.storedValues()).toEqual([null, values[1], null, 'small'])
+      expect(await rig.storedValues()).toEqual([null, values[1]])
+      expect(rig.warnings).toContainEqual(containing('Raise its max.message.bytes'))
+      await rig.admin.alterConfigs([{ type: 'topic', name: 'dlq.g', set: { 'max.message.bytes': '50000' } }])
+      await rig.sim.sleep(RETRY_MS)
+      expect(await rig.storedValues()).toEqual([null, ...values.slice(1)])
       expect(rig.warnings).toContainEqual(containing('has no copy of it'))
       expect((await rig.list()).map(({ hasRecord, value }) => hasRecord && String(value))).toEqual([
         false,
         ...values.slice(1),
       ])
-    }))
-
-  it('is missing without a topic, and the warning says how to get one', () =>
-    withRig({}, async (rig) => {
-      await rig.produce(1)
-      await (await rig.join()).drain(() => RELEASE)
-      expect(await rig.progress()).toEqual({ offset: 1, lag: 0, discarded: 1 })
-      expect(rig.warnings).toContainEqual(containing('millrace dead-letters enable'))
     }))
 })
 
@@ -76,7 +72,7 @@ describe('with a broken dead-letter topic', () => {
   ] as const)(
     'that is %s, records wait while others go on, even after their member has left',
     ([, name, configs, remedy]) =>
-      withRig({}, async (rig) => {
+      withRig(NO_CREATION, async (rig) => {
         if (configs !== null) await rig.admin.createTopics([{ name, configs }])
         await rig.configure({ ...COPYING, [TOPIC_KEY]: name })
         const member = await rig.join()
@@ -96,8 +92,8 @@ describe('with a broken dead-letter topic', () => {
       }),
   )
 
-  it('a partition pauses before its state outgrows its limit, and unsetting the topic drops the dead letters with a warning', () =>
-    withRig({}, async (rig) => {
+  it('a partition pauses before its state outgrows its limit, and turning dead letters off drops them with a warning', () =>
+    withRig(NO_CREATION, async (rig) => {
       await rig.configure(COPYING)
       await rig.produce(14_000)
       const member = await rig.join()
@@ -106,7 +102,7 @@ describe('with a broken dead-letter topic', () => {
       await rig.sim.sleep(RETRY_MS)
       expect(await member.handle(rejectEven)).toEqual([])
       expect(rig.warnings).toContainEqual(containing('delivers no more records'))
-      await rig.admin.alterConfigs([{ type: 'group', name: 'g', remove: [TOPIC_KEY] }])
+      await rig.configure({ [TOPIC_KEY]: '' })
       expect(await member.drain(rejectEven)).toBe(14_000 - delivered)
       expect(await rig.progress()).toEqual({ offset: 14_000, lag: 0, discarded: 7000 })
       expect(rig.warnings).toContainEqual(containing('archived without their dead letters'))
@@ -129,7 +125,7 @@ it.for<[string, (admin: Admin) => Promise<unknown>]>([
   ],
   ['deleting the group', (admin) => admin.deleteGroups(['g'])],
 ])('%s warns of the waiting records that it drops', ([, drop]) =>
-  withRig({}, async (rig) => {
+  withRig(NO_CREATION, async (rig) => {
     await rig.configure(COPYING)
     await rig.produce(6)
     const member = await rig.join()
@@ -158,7 +154,7 @@ it('a record that fails in the dead-letter topic itself stays there, and gets no
   }))
 
 it('the log names a new reason for waiting at once', () =>
-  withRig({}, async (rig) => {
+  withRig(NO_CREATION, async (rig) => {
     await rig.configure(COPYING)
     await rig.produce(1)
     await (await rig.join()).drain(() => REJECT)
@@ -168,7 +164,7 @@ it('the log names a new reason for waiting at once', () =>
   }))
 
 describe('with ACLs', () => {
-  const secured = { isSecured: true, config: { 'errors.deadletterqueue.auto.create.topics.enable': true } }
+  const secured = { isSecured: true }
   const MEMBER = ['read topic jobs', 'read group g']
 
   it('the setter needs Write on the dead-letter topic, then and later, and members need nothing', () =>

@@ -1,8 +1,10 @@
 /**
- * Decides whether a share group's dead letters may be written, and where (KIP-1191).
+ * Decides whether a share group's dead letters may be written, and where (KIP-1191). The broker writes with its own rights, so each
+ * batch is checked against the ACLs of that moment.
  *
- * The broker writes with its own rights, so it asks for each batch what the principals who have set the group's keys may do now. They
- * get nothing through the broker that they could not do themselves, and a revoked ACL takes effect at once.
+ * - For a topic that the group names, the principals who have set the group's keys get nothing that they could not do themselves.
+ * - Nobody has vouched for the default topic. So it gets copies only if all its readers may read their source. With ACLs, it must also
+ *   accept dead letters and be no other group's, because a group's id is no right to a topic.
  */
 import { NO_NODE, type NodeId, type Uuid } from '@millrace/base'
 import {
@@ -10,11 +12,13 @@ import {
   type ConfigSetter,
   deadLetterPolicy,
   type DeadLetterSettings,
+  deadLetterSettings,
+  groupIdsWithOverrides,
   type MetadataImage,
   resolveTopicConfig,
   validateTopicName,
 } from '@millrace/metadata'
-import { DEAD_LETTER_ENABLE_KEY, DEAD_LETTER_TOPIC_KEY } from '@millrace/protocol'
+import { DEAD_LETTER_COPY_KEY, DEAD_LETTER_ENABLE_KEY, DEAD_LETTER_TOPIC_KEY } from '@millrace/protocol'
 
 export interface DeadLetterTarget {
   readonly kind: 'ready'
@@ -36,45 +40,64 @@ export interface TargetQuestion {
   readonly image: MetadataImage
   readonly sources: BrokerConfigSources
   readonly settings: DeadLetterSettings
-  /** The topic's setter, whose address may have changed. */
-  readonly writer: ConfigSetter
+  /** The topic's setter, whose address may have changed; null for the default topic. */
+  readonly writer: ConfigSetter | null
   readonly source: { readonly topic: string; readonly index: number }
   readonly may: (setter: ConfigSetter, operation: 'Read' | 'Write', topic: string) => boolean
+  readonly permissions: {
+    readonly hasAuthorizer: boolean
+    findExtraReader(copy: string, source: string): string | null
+  }
 }
 
-export function decideTarget({
-  image,
-  sources,
-  settings,
-  writer,
-  source,
-  may,
-}: TargetQuestion): TargetDecision {
-  const { topic: name, topicSetter, copySetter } = settings
+const NAME_ANOTHER = 'name another topic with `millrace dead-letters enable GROUP --topic TOPIC`'
+
+export function decideTarget(question: TargetQuestion): TargetDecision {
+  const { image, sources, settings, writer, source, may, permissions } = question
+  const { topic: name, setters, copiesRecords } = settings
   const { prefix, createsTopics } = deadLetterPolicy(sources)
   const rename = `Change the group's ${DEAD_LETTER_TOPIC_KEY}`
   if (validateTopicName(name) !== null) return blocked(`the dead-letter topic's name is not valid. ${rename}`)
   if (!name.startsWith(prefix))
     return blocked(`the dead-letter topic's name does not begin with ${prefix}. ${rename}`)
-  if (!may(writer, 'Write', name))
+  if (writer !== null && !may(writer, 'Write', name))
     return blocked(
-      `${topicSetter.principal}, who has named the dead-letter topic, may not write to it from ${topicSetter.host || 'any address'}. Allow that, or set the group's ${DEAD_LETTER_TOPIC_KEY} again as a user who may`,
+      `${writer.principal}, who has named the dead-letter topic, may not write to it from ${writer.host || 'any address'}. Allow that, or set the group's ${DEAD_LETTER_TOPIC_KEY} again as a user who may`,
     )
+  const problem = setters === null && permissions.hasAuthorizer ? checkDefaultTopic(question) : null
+  if (problem !== null) return blocked(problem)
   const topic = image.topics.byName(name)
   if (topic === undefined)
     return createsTopics
       ? { kind: 'create' }
       : blocked(`the dead-letter topic does not exist. Create it with ${DEAD_LETTER_ENABLE_KEY}=true`)
-  const config = resolveTopicConfig(image.configs.forTopic(name), sources)
-  if (!config[DEAD_LETTER_ENABLE_KEY])
-    return blocked(`the dead-letter topic does not accept them. Set its ${DEAD_LETTER_ENABLE_KEY}=true`)
+  const own = image.configs.forTopic(name)
+  const config = resolveTopicConfig(own, sources)
+  // A worker, a consumer or an operator may have created `dlq.GROUP` first.
+  const isOpen = setters === null && !permissions.hasAuthorizer && name.startsWith('dlq.')
+  if (!config[DEAD_LETTER_ENABLE_KEY] && (!isOpen || own.has(DEAD_LETTER_ENABLE_KEY)))
+    return blocked(
+      `the dead-letter topic does not accept them. Set its ${DEAD_LETTER_ENABLE_KEY}=true, or ${NAME_ANOTHER}`,
+    )
   const partition = source.index % topic.partitions.length
   const { leader } = topic.partitions[partition]!
   if (leader === NO_NODE) return blocked(`partition ${partition} of the dead-letter topic has no leader`)
-  const readers = copySetter === null ? [] : [topicSetter, copySetter]
+  const readers = setters !== null && copiesRecords ? [setters.topic, setters.copy] : []
   const deniedReader = readers.find((setter) => !may(setter, 'Read', source.topic))?.principal ?? null
   const batchBytesMax = config['max.message.bytes']
   return { kind: 'ready', topicId: topic.id, partition, leader, batchBytesMax, deniedReader }
+}
+
+/** @returns why the ACLs keep the broker from using the default topic; null if they don't */
+function checkDefaultTopic({ image, settings, source, permissions }: TargetQuestion): string | null {
+  for (const groupId of groupIdsWithOverrides(image)) {
+    const other = deadLetterSettings(image, groupId)
+    if (other?.setters && other.topic === settings.topic)
+      return `another group has named the dead-letter topic as its own. To separate them, ${NAME_ANOTHER}`
+  }
+  const reader = settings.copiesRecords ? permissions.findExtraReader(settings.topic, source.topic) : null
+  if (reader === null) return null
+  return `${reader} may read the dead-letter topic, but not the records' own topic. Change those ACLs, set the group's ${DEAD_LETTER_COPY_KEY}=false, or allow the copies with \`millrace dead-letters enable GROUP\``
 }
 
 function blocked(problem: string): TargetDecision {

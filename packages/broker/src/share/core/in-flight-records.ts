@@ -5,7 +5,7 @@
  * Kafka's lock limit counts all offsets from the start offset on, so one slow record stops its partition. Here only acquired
  * records count. Complete neighbours merge, so the number of ranges stays below twice the number of unfinished records.
  *
- * If the group has a dead-letter topic, a record that is rejected or reaches the delivery limit is *archiving* until its dead letter is
+ * Unless the group has no dead-letter topic, a record that is rejected or reaches the delivery limit is *archiving* until its dead letter is
  * committed (KIP-1191). It is not delivered again, and it holds back the start offset, but no other record.
  *
  * Must not know: the log, how the state is stored, which fetches wait.
@@ -49,7 +49,7 @@ export interface ArchivingRun extends Archiving {
 /** What becomes of a record whose delivery has failed. */
 export interface FailurePolicy {
   readonly deliveryCountLimit: number
-  readonly hasDeadLetterTopic: boolean
+  readonly deadLetterTopic: 'default' | 'named' | 'none'
 }
 
 interface OffsetRange {
@@ -336,7 +336,7 @@ export class InFlightRecords {
     const lock = range.lock!
     counts.released += sizeOf(range)
     if (range.deliveryCount >= policy.deliveryCountLimit && !lock.handlesDeliveryLimit) {
-      if (!policy.hasDeadLetterTopic) counts.archived += sizeOf(range)
+      if (policy.deadLetterTopic === 'none') counts.archived += sizeOf(range)
       return this.#fail(range, policy, false)
     }
     range.firstDeliverySize ||= lock.recordCount
@@ -344,8 +344,9 @@ export class InFlightRecords {
   }
 
   /** Ends the deliveries of acquired records for good. */
-  #fail(range: OffsetRange, { hasDeadLetterTopic }: FailurePolicy, isRejected: boolean): void {
-    if (!hasDeadLetterTopic) {
+  #fail(range: OffsetRange, { deadLetterTopic }: FailurePolicy, isRejected: boolean): void {
+    // A member that writes its own dead letters rejects only the records that its program wants to skip.
+    if (deadLetterTopic === 'none' || (deadLetterTopic === 'default' && range.lock!.handlesDeliveryLimit)) {
       this.#discardedCount += sizeOf(range)
       return complete(range)
     }

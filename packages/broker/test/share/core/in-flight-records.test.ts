@@ -42,7 +42,7 @@ class Model {
   }
 
   get policy() {
-    return { deliveryCountLimit: this.limit, hasDeadLetterTopic: this.hasDeadLetterTopic }
+    return { deliveryCountLimit: this.limit, deadLetterTopic: this.hasDeadLetterTopic ? 'named' : 'none' }
   }
 
   get locked(): ModelRecord[] {
@@ -305,7 +305,7 @@ describe('in-flight records', () => {
     for (let offset = 0; offset < 1000; offset++) {
       records.acquire(newAcquisition(records, 'a', 1, {}), offset, offset + 1)
       const run = { firstOffset: offset, endOffset: offset + 1, type: offset % 2 === 0 ? ACCEPT : REJECT }
-      if (offset > 0) records.acknowledge([run], { deliveryCountLimit: 5, hasDeadLetterTopic: false }, 0)
+      if (offset > 0) records.acknowledge([run], { deliveryCountLimit: 5, deadLetterTopic: 'none' }, 0)
     }
     expect(records.toStored()).toEqual({
       startOffset: 0,

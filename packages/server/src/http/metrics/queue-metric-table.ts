@@ -36,7 +36,7 @@ export const queueMetrics = {
   ),
   discarded: counter(
     'millrace_queue_discarded_messages_total',
-    "Messages that workers have rejected or skipped, or that have reached the delivery limit, since the group's last reset. They have no dead letter.",
+    "Messages without a dead letter that workers have skipped, or that have failed while the group's dead letters were turned off, since the group's last reset.",
     QUEUE,
   ),
   deadLetters: counter(

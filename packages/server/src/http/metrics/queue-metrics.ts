@@ -5,7 +5,7 @@
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { SCHEDULE_STORES, sumField, targetOfScheduleTopic } from '@millrace/base'
+import { groupTopicName, SCHEDULE_STORES, sumField, targetOfScheduleTopic } from '@millrace/base'
 import type { ShardMetrics } from '@millrace/broker'
 import { type OffsetStall, partitionLag, sharePartitionLag, updateStall } from '@millrace/operations/lag'
 import { parseJobRetryTopic, retriedTopicOf } from '@millrace/operations/lag'
@@ -76,13 +76,11 @@ export class QueueMetrics {
         ),
       )
     const offsets = await this.#describeOffsets(groups)
-    const deadLetterTopics = [...groups, ...schedulers.map(({ group }) => group)].flatMap((group) => {
-      const topic = `dlq.${group}`
-      const partitions = this.#node.quorum.image.topics.byName(topic)?.partitions
-      // A scheduler creates this topic at its first dead letter. A counter that began at 1 would hide that one from alerts.
-      return partitions === undefined && targetOfScheduleTopic(group) === null
-        ? []
-        : { group, topic, partitions: (partitions ?? []).map((_, partition) => ({ partition, offset: 0 })) }
+    const deadLetterTopics = [...groups, ...schedulers.map(({ group }) => group)].map((group) => {
+      const topic = groupTopicName('dlq.', group)
+      // The first dead letter may create this topic. A counter that began at 1 would hide that one from alerts.
+      const partitions = this.#node.quorum.image.topics.byName(topic)?.partitions ?? []
+      return { group, topic, partitions: partitions.map((_, partition) => ({ partition, offset: 0 })) }
     })
     const ranges = await this.#fetchRanges([...(offsets ?? []), ...deadLetterTopics])
     const before = this.#stalls

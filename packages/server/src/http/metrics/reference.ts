@@ -138,7 +138,7 @@ export const alerts: readonly Alert[] = [
     expression:
       'max by (consumergroup, topic) (millrace_queue_discarded_messages_total) > 0 unless max by (consumergroup, topic) (millrace_queue_discarded_messages_total) == max by (consumergroup, topic) (max_over_time(millrace_queue_discarded_messages_total[15m] offset 1h))',
     lasts: '1m',
-    text: 'In the last hour, a share group has given up messages without a dead letter: workers skipped or rejected them, or they reached the delivery limit. Read the logs of its workers.',
+    text: 'In the last hour, a share group has given up messages without a dead letter: workers skipped them, or the dead letters of the group are turned off. Read the logs of its workers.',
   },
   {
     name: 'WriterHoldsWatermark',

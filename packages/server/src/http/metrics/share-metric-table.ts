@@ -25,7 +25,7 @@ export const shareMetrics = {
   ),
   archived: counter(
     'millrace_share_delivery_limit_records_total',
-    'Records that this broker has archived at `share.delivery.count.limit` without a dead letter. Their group never gets them again. The log names the groups.',
+    'Records that this broker has archived at `share.delivery.count.limit` in groups whose dead letters are turned off. Their group never gets them again.',
   ),
   deadLetters: counter(
     'kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total',
