@@ -231,11 +231,12 @@ export class QueueRun implements Disposable {
     })
   }
 
-  /** A transaction whose coordinator has lost its records may never end. */
+  /** A transaction whose coordinator has lost its records may never end, and a failed record waits for its dead letter. */
   #canDrain(group: string, place: TopicPartition): boolean {
     if (group === WORKERS_GROUP) return this.#areJobsWhole(place)
     const { isolationLevel } = this.#options.load.groups.find(({ name }) => name === group)!
-    const needed = isolationLevel === 'read_committed' ? this.#partitionsOf(TRANSACTIONS_TOPIC) : []
+    const topics = [`dlq.${group}`, ...(isolationLevel === 'read_committed' ? [TRANSACTIONS_TOPIC] : [])]
+    const needed = topics.flatMap((topic) => this.#partitionsOf(topic))
     return this.#isCoordinatorWhole(group) && this.#lostOf([place, ...needed]).length === 0
   }
 
@@ -256,7 +257,11 @@ export class QueueRun implements Disposable {
 
   /** A scheduler's transactions span all of its partitions, and it runs in a worker, so any lost partition of theirs may stall it. */
   get #areSchedulesWhole(): boolean {
-    const unrelated = [...SHARED_TOPICS, PROBE_TOPIC]
+    const unrelated = [
+      ...SHARED_TOPICS,
+      PROBE_TOPIC,
+      ...this.#options.load.groups.map(({ name }) => `dlq.${name}`),
+    ]
     const topics = [...this.#options.cluster.checks.facts.topics].filter(
       ({ name }) => !unrelated.includes(name),
     )

@@ -105,7 +105,7 @@ export class ShareStateClient {
   }
 }
 
-function coordinatorOf({ topics }: MetadataImage, groupId: string): NodeId {
+export function coordinatorOf({ topics }: MetadataImage, groupId: string): NodeId {
   const partitions = topics.byName(GROUPS_TOPIC)?.partitions ?? []
   return partitions[coordinatorPartitionFor(groupId, partitions.length)]?.leader ?? NO_NODE
 }

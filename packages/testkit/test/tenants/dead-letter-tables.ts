@@ -101,10 +101,11 @@ export const DEAD_LETTER_TABLES: readonly SharedTable[] = [
       await other.close()
 
       const [link, queue] = [await tenant.connect(), await createQueue(tenant, 'blog-jobs', PARTITIONS)]
+      await admin.createTopics([{ name: 'dlq.disabled' }])
       const members: Member[] = []
       for (const name of range(GROUPS).map((at) => `blog-jobs-${at}`)) {
         await admin.alterConfigs([
-          { type: 'group', name, set: { 'errors.deadletterqueue.topic.name': 'dlq.missing' } },
+          { type: 'group', name, set: { 'errors.deadletterqueue.topic.name': 'dlq.disabled' } },
         ])
         members.push(await startGroup(tenant, link, name, queue))
         await members.at(-1)!.handle(REJECT, 0)
