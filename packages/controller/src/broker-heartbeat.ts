@@ -65,15 +65,15 @@ function handleUnfencedBroker(
   }
   if (!request.wantShutDown) return { records: [], ...KEEP_RUNNING }
   const { records, uncleanElections } = changesForShutdown(context, broker.id)
-  if (records.length > 0) {
-    const begin = broker.inControlledShutdown
-      ? []
-      : [registrationChangeRecord(broker, { inControlledShutdown: 1 })]
-    return { records: [...begin, ...records], uncleanElections, ...KEEP_RUNNING }
-  }
+  const begin = broker.inControlledShutdown
+    ? []
+    : [registrationChangeRecord(broker, { inControlledShutdown: 1 })]
+  if (records.length > 0) return { records: [...begin, ...records], uncleanElections, ...KEEP_RUNNING }
   if (!isHandoverKnown(broker, context)) return { records: [], ...KEEP_RUNNING }
   // Let the broker stop. If it still leads any partitions, no other replica could take them over.
-  return { ...buildFencingChanges(broker, context), isFenced: true, shouldShutDown: true }
+  // The metadata shows that it has shut down, unlike a broker that was fenced while it may still serve clients.
+  const fencing = buildFencingChanges(broker, context)
+  return { ...fencing, records: [...begin, ...fencing.records], isFenced: true, shouldShutDown: true }
 }
 
 const NO_CHANGES = { records: [], uncleanElections: [] } as const

@@ -51,7 +51,7 @@ export type { Output, OutputOptions } from './transform/output.ts'
 // The parts that `@millrace/streams` builds on.
 export { pickClientOptions } from './failures/copy-writer.ts'
 export { isRecordError } from './transform/commit-recovery.ts'
-export { describeError, failureHeaders } from './failures/failure-headers.ts'
+export { failureHeaders } from './failures/failure-headers.ts'
 export { findScheduleEscalations } from './failures/schedule-acls.ts'
 export { createStateTopics, tryDescribeConfigs } from './failures/create-topics.ts'
 export { REPORTED_HEADER } from './failures/redrive.ts'

@@ -8,7 +8,7 @@
  * Invariants: outside a session only a new connection's ApiVersions passes. While a step is being decided, the connection
  * reads no frame. Re-authentication keeps the mechanism and the user. The first failure ends the connection.
  */
-import { assert, type Env, messageOf, type TimerId } from '@millrace/base'
+import { asBuffer, assert, type Env, messageOf, type TimerId } from '@millrace/base'
 import type { ScramCredentialImage } from '@millrace/metadata'
 import { hasTls } from '@millrace/net'
 import type {
@@ -31,6 +31,7 @@ import {
   type AuthRejection,
   type SaslStep,
 } from './mechanism.ts'
+import { scramKeys } from './scram/scram-keys.ts'
 import type { UserStore } from './user-store.ts'
 
 export interface AuthCounts {
@@ -56,6 +57,8 @@ export interface ListenerAuthContext {
 interface Session {
   readonly user: string
   readonly credential: ScramCredentialImage | undefined
+  /** The credential with the password that the peer has asked to store for its own user. It knows that password too. */
+  nextCredential?: ScramCredentialImage
   /** When the session expires, on the monotonic clock; Infinity if it never does. */
   readonly endMs: number
   /** When the connection will be closed because the user's password has changed; Infinity if it has not. */
@@ -124,6 +127,7 @@ export class ConnectionAuthenticator implements Authenticator, CheckOwner {
     const state = this.#state
     if (state === 'in-session') {
       if (api === 'SaslHandshake' && this.#canStartReauth(request.version)) return this.#onHandshake(request)
+      if (request.api === 'AlterUserScramCredentials') this.#noteOwnPassword(request.body)
       return this.#hasExpired() ? this.#expireSession() : next(request, context)
     }
     if (state === 'transitional' || (state === 'new' && api === 'ApiVersions')) return next(request, context)
@@ -155,7 +159,9 @@ export class ConnectionAuthenticator implements Authenticator, CheckOwner {
     const status = users.statusOf(session.credential)
     if (status === 'deleted') return this.#revokeSession('the user was deleted')
     const nowMs = env.clock.monoMs()
-    session.graceEndMs = status === 'same' ? Infinity : Math.min(session.graceEndMs, nowMs + settings.graceMs)
+    const isCurrent =
+      status === 'same' || (session.nextCredential && users.statusOf(session.nextCredential)) === 'same'
+    session.graceEndMs = isCurrent ? Infinity : Math.min(session.graceEndMs, nowMs + settings.graceMs)
     this.onTick(nowMs)
   }
 
@@ -168,6 +174,19 @@ export class ConnectionAuthenticator implements Authenticator, CheckOwner {
     this.#state = 'ended'
     this.cancel?.()
     if (this.#failureDelayTimer !== null) this.#listenerContext.env.timers.cancel(this.#failureDelayTimer)
+  }
+
+  /** A user who changes its own password keeps this connection, to get the response and to change its other mechanism too. */
+  #noteOwnPassword({ upsertions }: RequestOf<'AlterUserScramCredentials'>): void {
+    const session = this.#session!
+    const { credential } = session
+    if (credential === undefined) return
+    const own = upsertions.find(
+      ({ name, mechanism }) => name === credential.name && mechanism === credential.mechanism,
+    )
+    if (own === undefined) return
+    const { storedKey } = scramKeys(own.mechanism, own.saltedPassword)
+    session.nextCredential = { ...credential, storedKey: asBuffer(storedKey) }
   }
 
   /**

@@ -71,6 +71,7 @@ export {
   type ScramCredentialImage,
   type SecurityImage,
 } from './image/security-image.ts'
+export { isSecurityRecord } from './delta/security-delta.ts'
 export type { LocatedPartition } from './image/topics-image.ts'
 export type { PartitionImage, TopicImage } from './image/topic-image.ts'
 export {

@@ -1,5 +1,5 @@
 /** Sends the clients' log lines to NestJS's logger. */
-import type { Logger as ClientLogger } from '@millrace/client'
+import { describeError, type Logger as ClientLogger } from '@millrace/client'
 import { Logger } from '@nestjs/common'
 
 const logger = new Logger('Millrace')
@@ -13,6 +13,7 @@ export const nestLog: ClientLogger = {
 }
 
 export function logError(what: string, error: unknown): void {
-  if (error instanceof Error) logger.error(`${what}: ${error.message}`, error.stack)
-  else logger.error({ message: what, error })
+  const { message, stacktrace } = describeError(error)
+  if (stacktrace === '') logger.error(`${what}: ${message}`)
+  else logger.error(`${what}: ${message}`, stacktrace)
 }

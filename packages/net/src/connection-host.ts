@@ -24,6 +24,8 @@ export interface ConnectionHost<Connection> {
   readonly metrics: RequestMetrics | null
   readonly sent: SentBytes
   readonly beforeReuse: () => void
+  /** Whether the server holds all requests. If so, the connection gets a turn end when that is over. */
+  holds(connection: Connection): boolean
   onAuthenticated(connection: Connection): void
   /** Whether the connection quota admits the peer. Called once, on the first request after any authentication. */
   admitToQuota(connection: Connection, requester: Requester): boolean

@@ -361,7 +361,8 @@ export class ServerConnection implements SaslPeer, ConnEvents {
       !this.#isMuted &&
       this.#inFlight.size < inFlightRequestsMax &&
       this.#produceWindow.isOpen &&
-      this.#output.pendingBytes + this.#queuedResponseBytes <= outputBytesMax
+      this.#output.pendingBytes + this.#queuedResponseBytes <= outputBytesMax &&
+      !this.#host.holds(this)
     )
   }
 

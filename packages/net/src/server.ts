@@ -41,6 +41,8 @@ export interface ServerOptions {
    * or copied now. Runs at most once per read of a connection.
    */
   readonly beforeReuse?: () => void
+  /** No request is dispatched while this returns true. It is asked for every request. Call `resume` when it changes back. */
+  readonly isHeld?: () => boolean
   readonly limits?: Partial<ServerLimits>
   /** Limits the clients of this and other servers together. Default: only `limits` apply. */
   readonly clientCounter?: ClientCounter | undefined
@@ -71,6 +73,7 @@ export class Server {
   /** Unauthenticated connections. They have no slot in the quota, so they can't displace other connections. */
   readonly #awaitingAuth = new PendingConnections<ServerConnection>()
   readonly #quota: ConnectionQuota
+  readonly #held = new Set<ServerConnection>()
   #turnEnd: ServerConnection[] = []
   #sweepTimer: TimerId | null = null
   #nextId = 1
@@ -82,6 +85,7 @@ export class Server {
 
   constructor(options: ServerOptions) {
     const { env, limits, pool, dispatch, beforeReuse, metrics = null, isNode = claimsToBeNode } = options
+    const { isHeld = () => false } = options
     const allLimits = { ...serverLimitsArea.defaults, ...limits }
     this.#env = env
     this.#authenticated = options.authentication !== 'required'
@@ -103,6 +107,11 @@ export class Server {
       metrics,
       sent: { copied: 0, bySendfile: 0 },
       beforeReuse: beforeReuse ?? (() => {}),
+      holds: (connection) => {
+        if (!isHeld()) return false
+        this.#held.add(connection)
+        return true
+      },
       admitToQuota: (connection, requester) => this.#admitToQuota(connection, isNode(requester)),
       onAuthenticated: (connection) => {
         if (this.#awaitingAuth.remove(connection)) this.#acquireQuotaSlot(connection)
@@ -165,6 +174,12 @@ export class Server {
     else this.#trackUnauthenticated(connection)
     this.#sweepTimer ??= this.#env.timers.after(SWEEP_MS, () => this.#sweepConnections())
     return connection
+  }
+
+  /** Goes on with the requests that `isHeld` has held. */
+  resume(): void {
+    for (const connection of this.#held) this.#scheduleTurnEnd(connection)
+    this.#held.clear()
   }
 
   /**
@@ -273,6 +288,7 @@ export class Server {
     if (slot) this.#quota.release(slot)
     else this.#awaitingAuth.remove(connection)
     this.#connections.delete(connection)
+    this.#held.delete(connection)
     this.#host.unauthenticated.forget(connection)
     // Keep the sweep timer while there are connections, or rejections that are not logged yet.
     if (this.#connections.size > 0 || (this.#rejectedCount > 0 && !this.#closing)) return

@@ -15,6 +15,8 @@ const MARKERS = {
   tooFewBrokers: ['are registered'],
   /** INVALID_REPLICATION_FACTOR: brokers are down. */
   brokersDown: ['fenced', 'is live'],
+  /** REQUEST_TIMED_OUT: a revocation is stored, and only nodes that have left the cluster may lack it. */
+  absentNode: ['out of contact with the controller'],
   /** A restore names a backup that the broker's bucket lacks. */
   unknownBackup: ['the bucket has no backup'],
 } as const

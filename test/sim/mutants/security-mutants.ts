@@ -94,6 +94,45 @@ export const securityMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'late-shard-serves',
+    trap: 0,
+    foundBy: 'scenario rights-on-late-shard',
+    title: 'a shard serves requests before it has read a revocation',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/shard-requests.ts',
+        find: 'isHeld: () => context.securityBarrier.isBehind,',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'late-shard-delivers',
+    trap: 0,
+    foundBy: 'scenario rights-on-late-shard',
+    title: "a shard passes another shard's records to a waiting fetch before it has read a revocation",
+    edits: [
+      {
+        file: 'packages/broker/src/shard/shard.ts',
+        find: 'this.#context.securityBarrier.guard(port)',
+        replace: 'port',
+      },
+    ],
+  },
+  {
+    id: 'revocation-skips-fenced',
+    trap: 0,
+    foundBy: 'scenario old-rights-are-loud',
+    title: 'a revocation succeeds although a fenced broker still serves with the old users',
+    edits: [
+      {
+        file: 'packages/server/src/controller/enforcement-waiter.ts',
+        find: '!isRevocation || (await this.#hasEnded(id))',
+        replace: 'true',
+      },
+    ],
+  },
+  {
     id: 'first-user-returns',
     trap: 0,
     foundBy: 'scenario first-user-stays-deleted',

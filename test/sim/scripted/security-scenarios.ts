@@ -1,8 +1,10 @@
-/** Users, ACLs and quotas that are deleted while a broker is connected, cut off, down or out of space. */
+/** Users, ACLs and quotas that are deleted while a broker is connected, blocked, cut off, down or out of space. */
 import { assert } from '@millrace/base'
+import { stub } from '@millrace/sim'
+import { Shard } from '../../../packages/broker/src/shard/shard.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { FOUNDER, GUESTS, type SecurityLoad, VAULT } from '../security/accounts.ts'
+import { FOUNDER, GUESTS, ROOT, type SecurityLoad, VAULT } from '../security/accounts.ts'
 import { SecurityRun } from '../security/security-run.ts'
 import { VAULT_RULES } from '../security/vault-acls.ts'
 import {
@@ -41,7 +43,8 @@ function servesFounder({ world }: SimCluster, { machine, probes }: SecurityRun):
 
 const loud: ScriptedScenario = {
   id: 'old-rights-are-loud',
-  title: 'a broker that is cut off keeps serving, and keeps logging that its users and ACLs may be old',
+  title:
+    'while a broker is cut off, a revocation fails, and the broker keeps logging that its users and ACLs may be old',
   shape: { controllers: 1, brokers: 2, security: LOAD },
   script(cluster) {
     const { world, brokers } = cluster
@@ -51,7 +54,9 @@ const loud: ScriptedScenario = {
     world.log.listeners.push(({ node, message }) => void (message.includes(WARNING) && warned.push(node)))
     world.runFor(AGE_MS_MAX)
     cutOff(cluster, broker, true)
+    const { acknowledged } = run.administrator
     deleteFounder(cluster, run)
+    assert(run.administrator.acknowledged === acknowledged, 'the deletion has succeeded')
     world.runFor(80_000)
     assert(servesFounder(cluster, run), 'the broker has stopped serving')
     assert(
@@ -141,6 +146,8 @@ const fromSnapshot: ScriptedScenario = {
       assert(round < 200, 'the controller keeps its log')
       world.perform(machine, () => administrator.stamp(), CALL_MS)
     }
+    // The broker gives up the changes that it was asked to forward, which would otherwise undo later ones.
+    world.runFor(10_000)
     reconnect(cluster, broker)
     run.check()
     assert(broker.machine.startCount === lives, 'the broker has restarted')
@@ -215,8 +222,79 @@ const forwarded: ScriptedScenario = {
   },
 }
 
+const blockedShards: ScriptedScenario = {
+  id: 'rights-on-blocked-shards',
+  title: 'the deletion of a user succeeds while shards hang, and they serve none of its later requests',
+  shape: { controllers: 1, brokers: 2, shards: [2], security: LOAD },
+  script(cluster) {
+    const { world, brokers } = cluster
+    const run = secure(cluster, LOAD)
+    const { threads } = brokers.at(-1)!.machine
+    assert(servesFounder(cluster, run), 'the user is not served')
+    for (const thread of threads) thread.hang()
+    world.runFor(10_000)
+    const { acknowledged } = run.administrator
+    deleteFounder(cluster, run)
+    assert(run.administrator.acknowledged > acknowledged, 'the deletion has failed')
+    run.machine.run(() => void run.probes.at(-1)!.use(FOUNDER, 'write'))
+    world.runFor(100)
+    for (const thread of threads) thread.resume()
+    requireServing(cluster)
+    run.check()
+  },
+}
+
+/** Keeps one shard from reading the next change, as if it read its sockets and the other shard's messages first. */
+function delaySecurity(shard: number): () => void {
+  const { publishSecurity } = Shard.prototype
+  const shards: Shard[] = []
+  const delayed = Promise.withResolvers<void>()
+  const unstub = stub(Shard.prototype, 'publishSecurity', async function (this: Shard, update: never) {
+    if (shards.push(this) - 1 === shard) await delayed.promise
+    await publishSecurity.call(this, update)
+  })
+  return () => {
+    unstub()
+    delayed.resolve()
+  }
+}
+
+const lateShard: ScriptedScenario = {
+  id: 'rights-on-late-shard',
+  title:
+    'a shard that has yet to read a revocation gives no later record to a waiting fetch, and serves no new request',
+  shape: { controllers: 1, shards: [2], security: LOAD },
+  script(cluster) {
+    const { world, brokers } = cluster
+    const run = secure(cluster, LOAD)
+    const { machine, administrator } = run
+    const probe = run.probes[0]!
+    const dialMany = (user: string) =>
+      world.perform(machine, () => Promise.all(Array.from({ length: 8 }, () => probe.dial(user))), CALL_MS)
+    for (const [shard, guest] of GUESTS.entries()) {
+      const [readers, idle, writers] = [dialMany(guest), dialMany(guest), dialMany(ROOT)]
+      const fetches: Promise<boolean>[] = []
+      machine.run(() => fetches.push(...readers.map((link) => probe.awaitRecord(link, 3000))))
+      world.runFor(200)
+      const release = delaySecurity(shard)
+      world.perform(machine, () => administrator.deleteAcl(guest, MAY_READ), CALL_MS)
+      machine.run(() => {
+        for (const link of writers) fetches.push(probe.write(link).then(() => false))
+        for (const link of idle) fetches.push(probe.read(link).then((bytes) => bytes !== null))
+      })
+      world.runFor(500)
+      brokers[0]!.machine.threads[shard]!.env.timers.after(0, release)
+      const results = world.perform(machine, () => Promise.all(fetches), CALL_MS)
+      assert(!results.includes(true), 'a fetch was served after the revocation')
+    }
+    run.check()
+  },
+}
+
 export const securityScenarios: readonly ScriptedScenario[] = [
   openConnections,
+  blockedShards,
+  lateShard,
   fromSnapshot,
   afterRestart,
   firstUser,

@@ -26,6 +26,7 @@ export interface AdministratorOptions {
 
 interface Change {
   readonly name: string
+  readonly isRevocation: boolean
   make(): Promise<unknown>
   isIn(rights: Rights): boolean
 }
@@ -132,6 +133,7 @@ export class Administrator {
     const acl = aclOf(user, rule)
     return {
       name: `${isWanted ? 'the creation' : 'the deletion'} of ${JSON.stringify(acl)}`,
+      isRevocation: !isWanted || rule.permission === 'deny',
       make: () => (isWanted ? this.#admin.createAcls([acl]) : this.#admin.deleteAcls([acl])),
       isIn: (later) => hasRule(later, user, rule) === isWanted,
     }
@@ -140,6 +142,7 @@ export class Administrator {
   #user(name: string, isWanted: boolean): Change {
     return {
       name: `${isWanted ? 'the creation' : 'the deletion'} of ${name}`,
+      isRevocation: !isWanted,
       make: () =>
         isWanted ? this.#admin.setScramUsers([credentialOf(name)]) : this.#admin.deleteScramUsers([name]),
       isIn: ({ users }) => users.has(name) === isWanted,
@@ -150,6 +153,7 @@ export class Administrator {
     const value = isWanted ? QUOTA_BASE + ++this.#quotas : null
     return {
       name: `the quota ${value} of ${user}`,
+      isRevocation: false,
       make: () =>
         this.#admin.alterClientQuotas([{ entity: { user }, quotas: { producer_byte_rate: value } }]),
       isIn: ({ quotas }) => (quotas.get(user) ?? null) === value,
@@ -171,6 +175,9 @@ export class Administrator {
     const version = history.find(before, (rights) => change.isIn(rights))
     if (version === null)
       cluster.checks.violate('change-is-stored', `${change.name} is acknowledged, but not committed`)
+    // A revocation that has succeeded binds every broker, whatever its faults. The controller doesn't wait for one that stops.
+    else if (change.isRevocation && version > before)
+      for (const { id, isStopping } of cluster.brokers) if (!isStopping) history.raise(id, version)
     return version
   }
 

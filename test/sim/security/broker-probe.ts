@@ -68,7 +68,7 @@ export class BrokerProbe {
   use(user: string, use: Use): Promise<boolean> {
     if (use === 'alter-configs') return this.#ask(user, (link) => this.#alter(link, user))
     return this.#ask(user, async (link, floor) => {
-      const isAllowed = use === 'write' ? await this.#write(link) : (await this.#read(link)) !== null
+      const isAllowed = use === 'write' ? await this.write(link) : (await this.read(link)) !== null
       this.counts[isAllowed ? 'allowed' : 'refused'] += 1
       const what = `${isAllowed ? 'lets' : 'does not let'} ${user} ${use}`
       this.#explain('users-obeyed', floor, what, ({ users }) => users.has(user))
@@ -84,7 +84,7 @@ export class BrokerProbe {
   /** Fetches as a follower, which no ACL on the vault allows. */
   poseAsNode(user: string): Promise<boolean> {
     return this.#ask(user, async (link) => {
-      if ((await this.#read(link, { replicaId: this.broker.id + 1 })) !== null)
+      if ((await this.read(link, { replicaId: this.broker.id + 1 })) !== null)
         this.#violate('no-rights-no-data', `lets ${user} fetch as a follower`)
     })
   }
@@ -93,8 +93,8 @@ export class BrokerProbe {
   async skipLogin(use: 'read' | 'write'): Promise<void> {
     let link: Link | undefined
     try {
-      link = await this.#dial(null)
-      await (use === 'read' ? this.#read(link) : this.#write(link))
+      link = await this.dial(null)
+      await (use === 'read' ? this.read(link) : this.write(link))
       this.#violate('no-rights-no-data', `answers a ${use} without a login`)
     } catch (error) {
       if (!(error instanceof MillraceError)) throw error
@@ -106,14 +106,35 @@ export class BrokerProbe {
   /** Looks for refused writes in the broker's partition. */
   inspect(): Promise<boolean> {
     return this.#ask(ROOT, async (link) => {
-      const stored = await this.#read(link, { maxBytes: 1_000_000 })
+      const stored = await this.read(link, { maxBytes: 1_000_000 })
       const found = this.#refusedValues.find((value) => stored?.includes(value))
       if (found !== undefined) this.#violate('no-rights-no-data', `has refused ${found}, and stored it`)
     })
   }
 
+  /** @returns whether the fetch, which waits for a record beyond the partition's end, has got one */
+  async awaitRecord(link: Link, maxWaitMs: number): Promise<boolean> {
+    const fetch = async (fetchOffset: number, minBytes: number) => {
+      const partitions = [{ partition: this.#partition, fetchOffset, partitionMaxBytes: 1000 }]
+      const body = {
+        replicaId: -1,
+        maxWaitMs,
+        minBytes,
+        maxBytes: 1000,
+        topics: [{ topic: VAULT, partitions }],
+      }
+      const { responses } = await link.request('Fetch', body as never, {
+        timeoutMs: 2 * maxWaitMs,
+        version: 11,
+      })
+      return responses[0]!.partitions[0]!
+    }
+    const { records } = await fetch((await fetch(0, 0)).highWatermark, 1)
+    return (records?.length ?? 0) > 0
+  }
+
   /** @returns whether the write has passed the authorizer */
-  async #write(link: Link): Promise<boolean> {
+  async write(link: Link): Promise<boolean> {
     const value = `<probe ${++this.#serial}>`
     const builder = new RecordBatchBuilder({ maxBytes: 200 })
     builder.tryAppend(this.#options.env.clock.wallMs(), null, Buffer.from(value))
@@ -126,7 +147,7 @@ export class BrokerProbe {
   }
 
   /** @returns the partition's first bytes; null if the authorizer has refused */
-  async #read(link: Link, { replicaId = -1, maxBytes = 100 } = {}): Promise<Buffer | null> {
+  async read(link: Link, { replicaId = -1, maxBytes = 100 } = {}): Promise<Buffer | null> {
     const partitions = [{ partition: this.#partition, fetchOffset: 0, partitionMaxBytes: maxBytes }]
     const body = { replicaId, maxWaitMs: 0, minBytes: 0, maxBytes, topics: [{ topic: VAULT, partitions }] }
     const response = await link.request('Fetch', body as never, { timeoutMs: TIMEOUT_MS, version: 11 })
@@ -181,7 +202,7 @@ export class BrokerProbe {
     if (known?.isOpen === true) return known
     const floor = history.floorOf(this.broker.id)
     try {
-      const link = await this.#dial(user)
+      const link = await this.dial(user)
       this.#explain('users-obeyed', floor, `lets ${user} in`, ({ users }) => users.has(user))
       this.hangUp(user)
       this.#links.set(user, link)
@@ -197,7 +218,7 @@ export class BrokerProbe {
     }
   }
 
-  #dial(user: string | null): Promise<Link> {
+  dial(user: string | null): Promise<Link> {
     const { env, rng, cluster } = this.#options
     const options = { bootstrap: cluster.bootstrap, ...(user !== null && { sasl: loginOf(user) }) }
     const timeouts = { connectTimeoutMs: TIMEOUT_MS, requestTimeoutMs: TIMEOUT_MS }

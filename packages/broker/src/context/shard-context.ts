@@ -11,6 +11,7 @@ import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
 import { MetadataWaits } from '../view/metadata-waits.ts'
 import { type LimitMemory, newLimitMemory } from './limit-memory.ts'
+import { SecurityBarrier } from './security-barrier.ts'
 import { SharedCounts } from './shared-counts.ts'
 import { withBatchedEndOfTurn } from './turn-end.ts'
 import type { SupervisorCalls } from './supervisor-calls.ts'
@@ -26,6 +27,7 @@ export class ShardContext {
   readonly cluster: ClusterView
   /** Checks ACLs. No request sees outdated ACLs at startup, because the shard listens only after the broker has registered. */
   readonly permissions: Permissions
+  readonly securityBarrier: SecurityBarrier
   readonly deadlines: Deadlines
   readonly metadataWaits: MetadataWaits
   readonly dialNode: DialNode
@@ -55,6 +57,8 @@ export class ShardContext {
       security: config.security,
       image: () => this.cluster.image,
     })
+    this.securityBarrier = new SecurityBarrier(start.securityMemory)
+    this.cluster.isSecurityStale = () => this.securityBarrier.isBehind
     this.deadlines = new Deadlines(env.clock, env.timers)
     this.metadataWaits = new MetadataWaits(this.deadlines)
     this.dialNode = routeDialler(env, config.security?.brokers)

@@ -39,11 +39,21 @@ export interface ShardUpdate {
   readonly placements: readonly ShardPlacement[]
 }
 
+/** A change of users, ACLs or quotas. It overtakes the other metadata: see `SecurityBarrier`. */
+export interface SecurityUpdate {
+  readonly records: readonly MetadataRecord[]
+  readonly offset: Offset
+}
+
 export interface ShardStartOptions {
   readonly config: ShardConfig
   readonly shard: number
   /** The complete current metadata, and the shard of each of this broker's partitions. */
   readonly metadata: ShardUpdate
+  /** The offset of the last `SecurityUpdate` that `metadata` includes; 0 if there was none. */
+  readonly securityOffset: Offset
+  /** For `SecurityBarrier`. */
+  readonly securityMemory: SharedArrayBuffer
   /** The checkpoints of the partitions that already have a directory. */
   readonly startingPoints: readonly RecoveryCheckpoint[]
   /** Whether the shard has run in this process before. If so, nothing that it wrote has been lost. */

@@ -126,6 +126,7 @@ export class BrokerLifecycle {
   /** Whether the controller knows `#brokerEpoch`, according to its last response. */
   #isRegistered = false
   #appliedOffset = -1 as Offset
+  #enforcedOffset = -1 as Offset
   #timer: TimerId | null = null
   #inFlight = false
   /** Whether to send another request as soon as the one in flight completes, because the broker's state has changed. */
@@ -205,8 +206,9 @@ export class BrokerLifecycle {
     this.#fail(new BrokerStoppedError())
   }
 
-  /** Called with committed metadata, before the shards apply it. */
+  /** Called with committed metadata, before the shards apply it, but when none serves with older users and ACLs any more. */
   onImage(image: MetadataImage): void {
+    this.#enforcedOffset = image.position.lastOffset
     const own = image.brokers.get(this.#options.config.nodeId)
     if (own === undefined || this.#state === 'starting' || this.#state === 'stopped') return
     if (own.incarnationId !== this.incarnationId) {
@@ -461,6 +463,7 @@ export class BrokerLifecycle {
       brokerId: this.#options.config.nodeId,
       brokerEpoch: this.brokerEpoch,
       currentMetadataOffset: this.#appliedOffset,
+      enforcedOffset: this.#enforcedOffset,
       wantFence: !serves,
       wantShutDown: this.#state === 'shutting-down',
       offlineLogDirs: [],

@@ -13,7 +13,7 @@ import type {
   SchemasPosition,
   SchemasReadResult,
 } from '../context/registry-calls.ts'
-import type { ShardUpdate } from '../context/shard-start.ts'
+import type { SecurityUpdate, ShardUpdate } from '../context/shard-start.ts'
 import type { LeaderLoss, PartitionCheckpoint } from '../context/supervisor-calls.ts'
 import type { AnnouncedPorts, BrokerSessionState, ClusterView } from '../view/cluster-view.ts'
 import type { DirtyLog } from './log-cleaner.ts'
@@ -76,6 +76,8 @@ export interface ShardControl {
   /** Another shard has lost its connections to a broker, or has reconnected. */
   leaderLost(loss: LeaderLoss): Promise<void>
   publish(update: ShardUpdate): Promise<void>
+  /** May be called before `open`, and while another call runs. */
+  publishSecurity(update: SecurityUpdate): Promise<void>
   checkpoints(): Promise<readonly PartitionCheckpoint[]>
   metrics(): Promise<ShardMetrics>
   transitionClients(): Promise<readonly TransitionClient[]>

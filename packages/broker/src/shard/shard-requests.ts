@@ -122,6 +122,7 @@ export class ShardRequests {
       },
       clientCounter: config.shards > 1 ? brokerClientCounter(context) : undefined,
       dispatch: this.dispatch,
+      isHeld: () => context.securityBarrier.isBehind,
       beforeReuse: () => storage.stagedWrites.writeAll(),
       metrics: this.requestMetrics ?? undefined,
     })

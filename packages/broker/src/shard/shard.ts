@@ -3,11 +3,11 @@
  * them in order. A request stays on this thread, from the socket to the log and back.
  *
  * Must not know: whether it runs on the supervisor's thread or on its own.
- * Invariant: metadata is applied in commit order.
+ * Invariant: metadata is applied in commit order, except that users, ACLs and quotas overtake the rest.
  */
 import type { Env, NodeId } from '@millrace/base'
 import type { Dispatch, TransitionClient } from '@millrace/net'
-import { MetadataDelta } from '@millrace/metadata'
+import { isSecurityRecord, MetadataDelta } from '@millrace/metadata'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { TopicPartition } from '@millrace/storage'
 import type { ClusterTime } from '../clock/time-estimate.ts'
@@ -27,7 +27,7 @@ import type {
   ShardCloseResult,
 } from './shard-control.ts'
 import type { LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../context/supervisor-calls.ts'
-import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
+import type { SecurityUpdate, ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { AnnouncedPorts, BrokerSessionState } from '../view/cluster-view.ts'
 import { ShardContext } from '../context/shard-context.ts'
 import { ShardReplication } from './shard-replication.ts'
@@ -68,15 +68,19 @@ export class Shard implements ShardControl {
     this.#storage = new ShardStorage(context, replicas, () => this.#requests.coordinators)
     this.#requests = new ShardRequests(context, this.#storage, this.#replication.serving)
     this.dispatch = this.#requests.dispatch
+    this.#applySecurity({
+      records: start.metadata.records.filter(isSecurityRecord),
+      offset: start.securityOffset,
+    })
   }
 
   async open(): Promise<void> {
     const { start, cluster } = this.#context
-    const { records, position, controllerId, placements } = start.metadata
+    const { position, controllerId, placements } = start.metadata
+    const records = start.metadata.records.filter((record) => !isSecurityRecord(record))
     cluster.image = new MetadataDelta(cluster.image).replayAll(records).apply(position).with({ controllerId })
     this.#replication.onImage(cluster.image)
     this.#replication.configureQuotas()
-    this.#requests.clientQuotas.onQuotas(cluster.image.security.quotas)
     await this.#storage.host.openAll(cluster.image, placements, start.isRestart)
     this.#requests.shareGroups.deadLetterSweep.onRecords(records)
     this.#logReporter.report()
@@ -148,9 +152,7 @@ export class Shard implements ShardControl {
     this.#formerSchemasLeaders.onImage(cluster.image, image)
     cluster.image = image
     this.#replication.onImage(image)
-    if (delta.security.credentials.size > 0) this.#requests.logins.onUsersChanged()
     if (delta.configs.changedBrokers.size > 0) this.#replication.configureQuotas()
-    this.#requests.clientQuotas.onQuotas(image.security.quotas)
     this.#requests.backups.restoreJobs.onTopicsDeleted(delta.topics.deleted.keys())
     const applied = this.#storage.host.apply(delta, image, placements)
     if (!delta.topics.isEmpty) {
@@ -164,6 +166,20 @@ export class Shard implements ShardControl {
     this.#requests.shareGroups.deadLetterSweep.onRecords(records)
     metadataWaits.onChange()
     await applied
+  }
+
+  async publishSecurity(update: SecurityUpdate): Promise<void> {
+    this.#applySecurity(update)
+  }
+
+  #applySecurity({ records, offset }: SecurityUpdate): void {
+    const { cluster, securityBarrier } = this.#context
+    const delta = new MetadataDelta(cluster.image).replayAll(records)
+    cluster.image = cluster.image.with({ security: delta.security.apply() })
+    if (delta.security.credentials.size > 0) this.#requests.logins.onUsersChanged()
+    this.#requests.clientQuotas.onQuotas(cluster.image.security.quotas)
+    securityBarrier.onApplied(offset)
+    this.#requests.server.resume()
   }
 
   async checkpoints(): Promise<readonly PartitionCheckpoint[]> {
@@ -272,7 +288,7 @@ export class Shard implements ShardControl {
   }
 
   connectPeer(shard: number, port: Port): void {
-    this.#requests.peers.connect(shard, port)
+    this.#requests.peers.connect(shard, this.#context.securityBarrier.guard(port))
   }
 
   drain(): Promise<void> {

@@ -47,6 +47,11 @@ export class ShardMap {
     return this.#topics.get(topicId)?.shards.get(partition)
   }
 
+  /** Whether the shard has no partition, and no directory to remove. */
+  isEmpty(shard: number): boolean {
+    return this.#partitionCountByShard[shard] === 0 && this.pendingRemovalsOf(shard).size === 0
+  }
+
   /** @returns the placements that are new since the last image */
   update(image: MetadataImage): ShardPlacement[] {
     for (const topicId of this.#assignment.topicIds()) {

@@ -29,6 +29,9 @@ export interface ShardPoolOptions {
   onEnded(shard: number): void
 }
 
+const OUT_OF_HEAP =
+  'its heap is too small for its partitions. Restart the broker with more memory, a higher shard.heap.max.bytes or more shards, or move partitions to other brokers'
+
 export class ShardPool {
   /** A shard that dies is started again only while this is `running`. */
   state: 'starting' | 'running' | 'stopping' = 'starting'
@@ -99,7 +102,9 @@ export class ShardPool {
     const delayMs = backoffMs({ initialMs: first, maxMs: max }, slot.deathsInARow + 1)
     slot.deathsInARow++
     slot.crashLoop.onDeath(env.clock.monoMs())
-    env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, 'a shard died')
+    slot.crashRemedy = 'code' in reason && reason.code === 'ERR_WORKER_OUT_OF_MEMORY' ? OUT_OF_HEAP : null
+    const message = slot.crashRemedy === null ? 'a shard died' : `a shard died: ${slot.crashRemedy}`
+    env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, message)
     // Announce the ports again, so that clients are no longer sent to the dead shard's port.
     void ports.announce()
     env.timers.after(delayMs, () => {

@@ -14,6 +14,8 @@ export class ShardSlot {
   /** Determines the restart backoff. It is reset when the shard has stayed up for a while. */
   deathsInARow = 0
   readonly crashLoop = new CrashLoopDetector()
+  /** What the operator can do about the shard's last death; null if its cause is unknown. */
+  crashRemedy: string | null = null
   startedAtMs = 0
   /** When the shard was told to end; null unless its thread is still running since then. */
   killedAtMs: number | null = null

@@ -6,8 +6,8 @@
  * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
  * request that changes the metadata is answered only when every serving shard has applied the change, or one is blocked.
  */
-import type { Endpoint, Env, JobRunner, Uuid } from '@millrace/base'
-import { describeConfigs, imageRecords } from '@millrace/metadata'
+import type { Endpoint, Env, JobRunner, Offset, Uuid } from '@millrace/base'
+import { describeConfigs, imageRecords, isSecurityRecord } from '@millrace/metadata'
 import type { TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
@@ -29,10 +29,11 @@ import type { MetadataUpdate } from '../metadata-publisher.ts'
 import { newQuotaMemory } from '@millrace/partition'
 import { newBudgetMemory } from '../quotas/shared-budgets.ts'
 import { type LimitMemory, newLimitMemory } from '../context/limit-memory.ts'
+import { newSecurityMemory, storeSecurityOffset } from '../context/security-barrier.ts'
 import { clearCounts } from '../context/shared-counts.ts'
 import type { ShardCloseResult, ShardControl } from '../shard/shard-control.ts'
 import type { ControllerCall, LeaderLoss, SupervisorCalls } from '../context/supervisor-calls.ts'
-import type { ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
+import type { SecurityUpdate, ShardStartOptions, ShardUpdate } from '../context/shard-start.ts'
 import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import type { ScrubResult, ScrubStep, StorageReport } from '../shard/storage-report.ts'
 import type { BrokerSessionState } from '../view/cluster-view.ts'
@@ -82,6 +83,8 @@ export class Supervisor {
   readonly #budgetMemory = newBudgetMemory()
   readonly #evictorMemory = newEvictorMemory()
   readonly #limitMemory: LimitMemory
+  readonly #securityMemory = newSecurityMemory()
+  #securityOffset = 0 as Offset
   #image: MetadataImage
   #unsubscribe: () => void = () => {}
   #sessionState: BrokerSessionState = 'in-session'
@@ -198,9 +201,10 @@ export class Supervisor {
     if (stallReason !== null) return stallReason
     if (this.#image.brokers.get(this.#options.config.nodeId)?.fenced !== false)
       return 'fenced: the controller has not heard from this broker for a session'
-    for (const { index, crashLoop } of this.#slots) {
+    for (const { index, crashLoop, crashRemedy } of this.#slots) {
       const deaths = crashLoop.consecutiveCrashes(this.#options.env.clock.monoMs())
-      if (deaths > 0) return `shard ${index} keeps dying, ${deaths} times in a row: the log says why`
+      if (deaths > 0)
+        return `shard ${index} keeps dying, ${deaths} times in a row: ${crashRemedy ?? 'the log says why'}`
     }
     const downShards = this.#slots.filter(({ isServing }) => !isServing).map(({ index }) => index)
     return downShards.length === 0 ? null : `shard ${downShards.join(', ')} died and is being started again`
@@ -375,6 +379,8 @@ export class Supervisor {
     return {
       config: this.#shardConfig,
       metadata: { records, position, controllerId, placements },
+      securityOffset: this.#securityOffset,
+      securityMemory: this.#securityMemory,
       time: this.clocks.time,
       quotaMemory: this.#quotaMemory,
       budgetMemory: this.#budgetMemory,
@@ -395,14 +401,34 @@ export class Supervisor {
     const placements = this.#isPlaced ? this.#shardMap.updateTopics(image, affectedTopicIds(records)) : []
     this.#image = image
     const { position, controllerId } = image
-    const update: ShardUpdate = { records, position, controllerId, placements }
-    const published = this.#slots.map((slot) =>
-      slot.publish(update).catch((error: unknown) => this.#onPublishFailed(slot, error)),
-    )
+    this.#publishSecurity({ records: records.filter(isSecurityRecord), offset: position.lastOffset })
+    const others = records.filter((record) => !isSecurityRecord(record))
+    const update: ShardUpdate = { records: others, position, controllerId, placements }
+    const published = this.#slots.map((slot) => this.#publishTo(slot, update))
     this.#lifecycle.onImage(image)
     this.#housekeeping.onImage(image)
     await Promise.all(published)
     this.#lifecycle.onApplied(position.lastOffset)
+  }
+
+  async #publishTo(slot: ShardSlot, update: ShardUpdate): Promise<void> {
+    const onFailed = (error: unknown): void => this.#onPublishFailed(slot, error)
+    // A thread may take seconds to start, and the lease would expire meanwhile. A shard without partitions needs no lease, and it
+    // applies its queued updates before it listens.
+    if (slot.isOpening && this.#shardMap.isEmpty(slot.index))
+      void slot.callQueued((shard) => shard.publish(update)).catch(onFailed)
+    else await slot.publish(update).catch(onFailed)
+  }
+
+  /** No shard serves with the older users and ACLs once this returns. The queue is bypassed, so that a slow call holds no request. */
+  #publishSecurity(update: SecurityUpdate): void {
+    if (update.records.length === 0) return
+    this.#securityOffset = update.offset
+    storeSecurityOffset(this.#securityMemory, update.offset)
+    for (const slot of this.#slots)
+      slot
+        .callUnqueued((shard) => shard.publishSecurity(update))
+        .catch((error: unknown) => this.#onPublishFailed(slot, error))
   }
 
   #setSessionState(sessionState: BrokerSessionState): void {

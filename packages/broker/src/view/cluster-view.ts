@@ -61,6 +61,8 @@ export class ClusterView {
   demoted: ReadonlyMap<NodeId, number> = new Map()
   /** True if this broker was demoted for a faulty disk, and has not yet applied the metadata that moves its leaderships. */
   isMetadataStale = false
+  /** Whether the supervisor has newer users or ACLs than this shard: see `SecurityBarrier`. */
+  isSecurityStale: () => boolean = () => false
   /** Whether the broker's `LeaderLease` has expired. Unlike `sessionState`, this is accurate right after a process pause. */
   isLeaseOver: () => boolean = () => false
   /** Time since a broker was presumed dead because its connections dropped; null if it is presumed alive. */
@@ -177,10 +179,11 @@ export class ClusterView {
 
   /**
    * Whether fetching from followers is enabled on this broker. If so, it redirects consumers to followers when it is the leader,
-   * and serves consumers when it is a follower. Both require up-to-date ISRs.
+   * and serves consumers when it is a follower. Both require up-to-date ISRs. A follower needs current ACLs too, because it gets
+   * the records for a waiting fetch even while it holds requests.
    */
   get allowsFollowerReads(): boolean {
-    return this.#config.selectsByRack && !this.mayBeFenced
+    return this.#config.selectsByRack && !this.mayBeFenced && !this.isSecurityStale()
   }
 
   /** Whether a partition that this broker leads may have a new leader, with committed records that are unknown here. */

@@ -31,12 +31,12 @@ class Launcher extends InlineLauncher {
     return shard
   }
 
-  async crash(index: number): Promise<void> {
+  async crash(index: number, reason = new Error('planned')): Promise<void> {
     const shard = this.running.get(index)!
     await shard.drain()
     await shard.close()
     this.running.delete(index)
-    this.#deathListeners.get(index)!(new Error('planned'))
+    this.#deathListeners.get(index)!(reason)
   }
 }
 
@@ -93,6 +93,38 @@ describe('a shard', () => {
     }
     await launcher.crash(2)
     expect(await untold.promise).toEqual([])
+  })
+
+  it('without partitions holds up no metadata while it restarts, until it gets one', async () => {
+    const launcher = new Launcher()
+    const broker = await RunningBroker.start({ shards: 3 }, { launcher })
+    const [launched, loaded] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    onTestFinished(() => (loaded.resolve(), broker.discard()))
+    launcher.onLaunch = (shard) => {
+      const open = shard.open.bind(shard)
+      shard.open = () => (launched.resolve(), loaded.promise.then(open))
+    }
+    await launcher.crash(2)
+    await launched.promise
+    broker.metadata.createTopic('one', 1)
+    await broker.metadata.applied
+    broker.metadata.createTopic('flights', PARTITIONS)
+    const applied = vi.fn()
+    void broker.metadata.applied.then(applied)
+    await expect.poll(() => launcher.running.get(1)!.checkpoints()).toHaveLength(2)
+    expect(applied).not.toHaveBeenCalled()
+    loaded.resolve()
+    await broker.metadata.applied
+    expect(await launcher.running.get(2)!.checkpoints()).toHaveLength(2)
+  })
+
+  it('that keeps running out of heap makes the broker unready, with the remedy', async () => {
+    const { broker, launcher } = await start()
+    for (let deaths = 0; deaths < 2; deaths++) {
+      await launcher.crash(1, Object.assign(new Error('no heap'), { code: 'ERR_WORKER_OUT_OF_MEMORY' }))
+      await expect.poll(async () => (await broker.metrics()).size).toBe(3)
+    }
+    expect(broker.notServingReason).toMatch(/shard 1 keeps dying.*higher shard\.heap\.max\.bytes/)
   })
 
   it.each(['launch', 'listen'])(

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { assert, FileRange, offset } from '@millrace/base'
 import type { Env, Logger } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
-import { describeConfigs, imageRecords } from '@millrace/metadata'
+import { describeConfigs, imageRecords, isSecurityRecord } from '@millrace/metadata'
 import {
   apis,
   decodeKafkaRequest,
@@ -28,6 +28,7 @@ import type { BuildOptions } from '@millrace/record'
 import type { BrokerConfig } from '../../src/config.ts'
 import { newQuotaMemory } from '../../../partition/src/replica/replication-quotas.ts'
 import { newLimitMemory } from '../../src/context/limit-memory.ts'
+import { newSecurityMemory, storeSecurityOffset } from '../../src/context/security-barrier.ts'
 import { newBudgetMemory } from '../../src/quotas/shared-budgets.ts'
 import type { SupervisorCalls } from '../../src/context/supervisor-calls.ts'
 import type { ShardPlacement, RecoveryCheckpoint } from '../../src/context/shard-start.ts'
@@ -162,6 +163,8 @@ export class ShardFixture implements AsyncDisposable {
       startingPoints: this.broker.startingPoints,
       isRestart: false,
       time: { earliestOffsetMs: 0, latestOffsetMs: 0, isAlone: true },
+      securityOffset: offset(0),
+      securityMemory: newSecurityMemory(),
       quotaMemory: newQuotaMemory(),
       budgetMemory: newBudgetMemory(),
       evictorMemory: newEvictorMemory(),
@@ -169,7 +172,17 @@ export class ShardFixture implements AsyncDisposable {
     }
     this.shard = new Shard(env, start, this.#supervisor())
     this.#unsubscribe = metadata.subscribe(({ records: committed, image }) => {
-      const update = { records: committed, position: image.position, controllerId: image.controllerId }
+      const { position, controllerId } = image
+      storeSecurityOffset(start.securityMemory, position.lastOffset)
+      void this.shard.publishSecurity({
+        records: committed.filter(isSecurityRecord),
+        offset: position.lastOffset,
+      })
+      const update = {
+        records: committed.filter((record) => !isSecurityRecord(record)),
+        position,
+        controllerId,
+      }
       void this.shard.publish({ ...update, placements: this.broker.placements() })
     })
   }

@@ -34,6 +34,7 @@ import {
 } from '../security/acl-mistakes.ts'
 import { addResourceOptions, addPermissionOptions, toPrincipal, USER_HELP } from '../security/acl-options.ts'
 import { formatAclTable } from '../security/acl-table.ts'
+import { runAllSteps } from '../security/stored-revocation.ts'
 
 interface Options extends ConnectionOptions, AclChangeOptions, MatchOptions {
   readonly dryRun?: true
@@ -76,11 +77,14 @@ export default defineCommand<Options>({
         ...(await superUserWarnings(admin, subject)),
         ...(await deadLetterWarnings(admin, cluster, change)),
       ]
-      if (executed && derived.length > 0) await admin.createAcls(derived, { allowUnmatchable: true })
-      // Create all ACLs, even those that seem to exist already. The broker that listed them may not know yet that one was just
-      // deleted.
-      if (executed) await admin.createAcls(named, { allowUnmatchable: options.allowUnmatchable })
-      if (executed && change.deleting.length > 0) await admin.deleteAcls(change.deleting)
+      if (executed)
+        await runAllSteps([
+          () => admin.createAcls(derived, { allowUnmatchable: true }),
+          // Create all ACLs, even those that seem to exist already. The broker that listed them may not know yet that one was just
+          // deleted.
+          () => admin.createAcls(named, { allowUnmatchable: options.allowUnmatchable }),
+          () => admin.deleteAcls(change.deleting),
+        ])
       const overlaps = findStoredOverlaps([...keptAcls(change), ...change.adding], change.topics)
       return {
         added: change.adding,

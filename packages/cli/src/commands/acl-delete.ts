@@ -22,6 +22,7 @@ import {
   USER_HELP,
 } from '../security/acl-options.ts'
 import { formatAclTable } from '../security/acl-table.ts'
+import { runAllSteps } from '../security/stored-revocation.ts'
 
 interface Options extends ConnectionOptions, AclChangeOptions {
   readonly execute?: true
@@ -80,8 +81,11 @@ export default defineCommand<Options>({
               `the user may still describe ${formatResources(closing)}, which allow.everyone.if.no.acl.found would otherwise open to everyone`,
             ]),
       ]
-      if (executed && closing.length > 0) await admin.createAcls(closing, { allowUnmatchable: true })
-      if (executed) await admin.deleteAcls(deleting)
+      if (executed)
+        await runAllSteps([
+          () => admin.createAcls(closing, { allowUnmatchable: true }),
+          () => admin.deleteAcls(deleting),
+        ])
       return { deleted: deleting, warnings: notes }
     })
     if (deleted.length > 0 || output.format === 'json')

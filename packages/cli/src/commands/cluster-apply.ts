@@ -10,6 +10,7 @@ import { withCluster } from '../connection/client-session.ts'
 import { guardApplications } from '../groups/application-guard.ts'
 import { addConnectionOptions, type ForceOption, forceOption, integerParser } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
+import { runAllSteps } from '../security/stored-revocation.ts'
 
 interface Options extends WaitOptions, ForceOption {
   readonly dryRun?: true
@@ -58,11 +59,13 @@ export default defineCommand<Options>({
       const warnings = [...fileWarnings, ...plans.flatMap((plan) => plan.warnings)]
       const executed = options.dryRun === undefined
       for (const warning of warnings) output.info(`warning: ${escapeControls(warning)}`)
-      for (const { run, changes } of steps) {
-        if (executed) await run()
-        // Printed step by step, so that the output shows how far a failed run came.
-        if (output.format !== 'json') output.printResult({}, () => changes.map(formatChange).join('\n'))
-      }
+      await runAllSteps(
+        steps.map(({ run, changes }) => async () => {
+          if (executed) await run()
+          // Printed step by step, so that the output shows how far a failed run came.
+          if (output.format !== 'json') output.printResult({}, () => changes.map(formatChange).join('\n'))
+        }),
+      )
       const changes = steps.flatMap((step) => step.changes)
       output.printResult({ changes, warnings, executed }, () =>
         changes.length === 0

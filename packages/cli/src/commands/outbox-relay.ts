@@ -1,7 +1,9 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { hostname } from 'node:os'
 import { messageOf } from '@millrace/base'
 import type { Relay, SqlPool } from '@millrace/postgres'
+import { hostOrOriginProblem } from '@millrace/server/request-guard'
 import { Option } from 'commander'
 import { addConnectionOptions, type ConnectionOptions, integerParser } from '../options/options.ts'
 import { CliError, ExitCode, usageError } from '../program/cli-error.ts'
@@ -110,9 +112,13 @@ async function openPool(timeoutMs: number): Promise<Pool> {
 /** Serves until the relay ends. Concurrent requests share one query, so that they can't take the relay's connection. */
 async function serveMetrics(relay: Relay, host: string, port: number): Promise<void> {
   let reading: Promise<string> | null = null
-  const server = createServer((_, response) => {
+  const known = [host, hostname()].map((name) => name.toLowerCase())
+  const names = { has: (name: string) => known.includes(name), remedy: 'pass the name as --metrics-host' }
+  const server = createServer((request, response) => {
     const respond = (status: number, text: string): void =>
       void response.writeHead(status, { 'content-type': 'text/plain; version=0.0.4' }).end(text)
+    const rejection = hostOrOriginProblem(request, names, true)
+    if (rejection !== null) return respond(403, `${rejection}\n`)
     reading ??= relay.metrics().finally(() => (reading = null))
     reading.then(
       (text) => respond(200, text),

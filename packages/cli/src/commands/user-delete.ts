@@ -5,6 +5,7 @@ import { addConnectionOptions, type ConnectionOptions } from '../options/options
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import type { OwnedSchedule, ScheduleContext } from '../schedules/owned-schedules.ts'
+import { isStoredRevocation } from '../security/stored-revocation.ts'
 import { ask, confirm, isInteractive } from '../terminal/confirm.ts'
 
 interface Options extends ConnectionOptions {
@@ -72,7 +73,7 @@ async function handleFailure(context: Context, names: readonly string[], error: 
   if (error instanceof PartialFailureError) failures = error.failures
   else if (error instanceof BrokerError) failures = new Map(names.map((name) => [name, error]))
   else return
-  const deleted = names.filter((name) => !failures.has(name))
+  const deleted = names.filter((name) => !failures.has(name) || isStoredRevocation(failures.get(name)))
   const missing = names.filter((name) => failures.get(name)?.code === 'RESOURCE_NOT_FOUND')
   const gone = options.cancelSchedules ? [...deleted, ...missing] : deleted
   if (gone.length === 0) return

@@ -5,6 +5,7 @@ import { guardApplications } from '../groups/application-guard.ts'
 import { listConfigurableGroups } from '../groups/group-configs.ts'
 import { usageError } from '../program/cli-error.ts'
 import { maybeWarnOfCleanupPolicy } from '../schemas/loss-warning.ts'
+import { runAllSteps } from '../security/stored-revocation.ts'
 import { parseConnection, parseGuardOptions, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import { parseChoice, parseKeyValues, type ToolArguments, parseWholeNumber } from './tool-arguments.ts'
 
@@ -170,18 +171,15 @@ async function alterQuotasOrScram(
   const { user: name } = entity
   if (typeof name !== 'string' || 'clientId' in entity || mechanisms.length < keys.length)
     throw usageError('change the passwords of one user, and quotas in another call')
-  for (const mechanism of mechanisms) {
+  const steps = mechanisms.map((mechanism) => {
     const text = set.get(mechanism.toUpperCase())
-    if (text === undefined) {
-      await admin.deleteScramUsers([name], { mechanisms: [mechanism] })
-      continue
-    }
+    if (text === undefined) return () => admin.deleteScramUsers([name], { mechanisms: [mechanism] })
     const parts = parseKeyValues(text.split(/,\s*(?=password=|iterations=)/), mechanism.toUpperCase())
     if (!parts.has('password') || parts.size > (parts.has('iterations') ? 2 : 1))
       throw usageError(`write ${mechanism.toUpperCase()}=[iterations=NUMBER,password=PASSWORD]`)
     const iterations = parseWholeNumber(parts.get('iterations') ?? '4096', 'iterations')
-    await admin.setScramUsers([
-      { name, password: parts.get('password')!, mechanisms: [mechanism], iterations },
-    ])
-  }
+    const user = { name, password: parts.get('password')!, mechanisms: [mechanism], iterations }
+    return () => admin.setScramUsers([user])
+  })
+  await runAllSteps(steps)
 }

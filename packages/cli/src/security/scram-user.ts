@@ -4,6 +4,7 @@ import { type Admin, BrokerError, type ScramMechanism, type ScramUser } from '@m
 import { usageError } from '../program/cli-error.ts'
 import type { Output } from '../terminal/output.ts'
 import { obtainPassword, type PasswordOptions } from './password-source.ts'
+import { runAllSteps } from './stored-revocation.ts'
 
 /** @throws CliError */
 export function validateUserName(name: string): void {
@@ -32,11 +33,16 @@ export async function storePassword(
   }: { readonly options: PasswordOptions; readonly output: Output; readonly done: string },
 ): Promise<void> {
   const password = await obtainPassword(options)
-  await admin.setScramUsers([{ ...user, password, iterations: options.iterations }])
   const result = { user: user.name, mechanisms: user.mechanisms }
   const text = `${done} ${escapeControls(user.name)}`
-  if (options.generate === undefined) return output.printResult(result, () => text)
-  // The password stands alone on standard output, so that a script can capture it.
-  output.info(`${text}; this password is shown only once:`)
-  output.printResult({ ...result, password }, () => password)
+  const print = async (): Promise<void> => {
+    if (options.generate === undefined) return output.printResult(result, () => text)
+    // The password stands alone on standard output, so that a script can capture it.
+    output.info(`${text}; this password is shown only once:`)
+    output.printResult({ ...result, password }, () => password)
+  }
+  await runAllSteps([
+    () => admin.setScramUsers([{ ...user, password, iterations: options.iterations }]),
+    print,
+  ])
 }

@@ -67,15 +67,19 @@ export async function setScramUsers(
   const batch = { what: 'set passwords', keys: [...byName.keys()] }
   await runBatchOperation(cluster, batch, scope, async (pending, signal) => {
     const outcomes = new Map<string, ItemOutcome<true>>(pending.map((name) => [name, true]))
+    const rejected = new Set<string>()
     // Send one request per mechanism, because Kafka allows only one change per user in a request.
     for (const { id } of Object.values(MECHANISMS)) {
       const upsertions = pending
-        .filter((name) => outcomes.get(name) === true)
+        .filter((name) => !rejected.has(name))
         .flatMap((name) => byName.get(name)!.filter(({ mechanism }) => mechanism === id))
       if (upsertions.length === 0) continue
       const request = { deletions: [], upsertions }
       const { results } = await cluster.requestController('AlterUserScramCredentials', request, signal)
       for (const { user, errorCode, errorMessage } of results) {
+        if (errorCode === ErrorCode.NONE) continue
+        // After a timeout the password may be stored, so the old one must not stay valid for the other mechanism.
+        if (errorCode !== ErrorCode.REQUEST_TIMED_OUT) rejected.add(user)
         const outcome = resultOrError<true>(
           errorCode,
           `set the password of ${user}`,

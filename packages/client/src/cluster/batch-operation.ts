@@ -3,7 +3,7 @@
  * into several sequential requests.
  */
 import { KIND } from '@millrace/base'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, hasErrorCause } from '@millrace/protocol'
 import type { Cluster } from './cluster.ts'
 import { splitIntoRequests } from './request-chunks.ts'
 import { BrokerError, MillraceError } from '../errors.ts'
@@ -76,6 +76,7 @@ function isWorthRetrying<Result>(
   isTopicWaitOver: boolean,
 ): outcome is BrokerError {
   if (!(outcome instanceof BrokerError) || !outcome.retriable) return false
+  if (hasErrorCause(outcome.message, 'absentNode')) return false
   return !(isTopicWaitOver && outcome.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 }
 

@@ -1,8 +1,10 @@
-/** Adapts the application's pino-style logger to the client's internal logger interface. */
+/** The clients' log. No logger gets more of an error than `describeError` keeps. */
 import { isError } from '@millrace/base'
 import type { Logger as EnvLogger } from '@millrace/base'
+import { MillraceError } from '../errors.ts'
+import { describeError } from './describe-error.ts'
 
-/** Any logger with pino's methods. An error is in the field `err`, where pino prints its message and stack. */
+/** Any logger with pino's methods. The field `err` has a copy of an error, with only its name, message and stack. */
 export interface Logger {
   /** Logs a detail for debugging. */
   debug(fields: object, message: string): void
@@ -20,20 +22,32 @@ export function isLogger(value: unknown): value is Logger {
   return LEVELS.every((level) => typeof (value as Partial<Logger> | null)?.[level] === 'function')
 }
 
-/** @param context is added to every line */
-export function toEnvLogger(logger: Logger, context: object = {}): EnvLogger {
-  const createLogMethod = (level: keyof Logger) => (fields: object, message: string) =>
-    logger[level](renameErrorField({ ...context, ...fields }), message)
+/**
+ * @param errorField where the logger expects an error
+ * @param context is added to every line
+ */
+export function toClientLog(logger: Logger, errorField: 'err' | 'error', context: object = {}): EnvLogger {
+  const createLogMethod = (level: keyof Logger) => (fields: object, message: string) => {
+    const { error, ...others }: { readonly error?: unknown } = { ...context, ...fields }
+    if (error === undefined) logger[level](others, message)
+    else logger[level]({ ...others, [isError(error) ? errorField : 'error']: toLoggedError(error) }, message)
+  }
   return {
     debug: createLogMethod('debug'),
     info: createLogMethod('info'),
     warn: createLogMethod('warn'),
     error: createLogMethod('error'),
-    child: (fields) => toEnvLogger(logger, { ...context, ...fields }),
+    child: (fields) => toClientLog(logger, errorField, { ...context, ...fields }),
   }
 }
 
-function renameErrorField(fields: { readonly error?: unknown }): object {
-  const { error, ...others } = fields
-  return isError(error) ? { ...others, err: error } : fields
+/** A copy without `cause` and other properties, except a `MillraceError`'s code. A thrown value that is no error becomes text. */
+export function toLoggedError(thrown: unknown): Error | string {
+  const { message, exception: name, stacktrace: stack } = describeError(thrown)
+  if (!isError(thrown)) return message
+  return Object.assign(
+    new Error(message),
+    { name, stack },
+    thrown instanceof MillraceError && { code: thrown.code },
+  )
 }

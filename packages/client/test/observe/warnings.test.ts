@@ -58,11 +58,19 @@ describe('warnings', () => {
 })
 
 describe('log', () => {
-  it('is what the env writes to, with errors where pino looks for them', () => {
+  it('is what the env writes to, with copies of errors where pino looks for them', () => {
     const log = logger()
-    const error = new Error('gone')
+    const cause = Object.assign(new Error('status 401'), { headers: 'secret' })
+    const error = Object.assign(new TypeError('gone', { cause }), { body: 'secret' })
     open({ log }).env.log.child({ group: 'g' }).debug({ error }, 'failed')
-    expect(log.lines).toEqual([['debug', { group: 'g', err: error }, 'failed']])
+    expect(log.lines).toEqual([['debug', { group: 'g', err: expect.any(Error) }, 'failed']])
+    const { err } = log.lines[0]![1] as { readonly err: Error }
+    expect(Object.getOwnPropertyNames(err).toSorted()).toEqual(['message', 'name', 'stack'])
+    expect(err).toMatchObject({
+      name: 'TypeError',
+      message: 'gone',
+      stack: expect.stringContaining('Caused by: Error: status 401'),
+    })
   })
 
   it('is ignored with a warning when it is no logger', () => {

@@ -9,4 +9,9 @@ export interface DashboardLogin extends LoginRules {
   readonly idleMs?: number | undefined
   /** The maximum lifetime of a session, even an active one. Default 12 hours. */
   readonly maxMs?: number | undefined
+  /**
+   * Returns a text that changes with the principal's password and ACLs. A session then forgets all that it has read from the
+   * cluster. It is called on each request, and every second.
+   */
+  readonly rightsOf?: ((principal: string) => string) | undefined
 }

@@ -34,6 +34,10 @@ export interface Session {
 
 /** Times are by the wall clock, so that a session also ages while the machine sleeps. */
 interface OpenSession extends Session {
+  workspace: Workspace
+  /** The result of `rightsOf` when the workspace was created. */
+  rights: string | undefined
+  readonly newWorkspace: () => Workspace
   readonly sasl: SaslOptions
   readonly startedAt: number
   usedAt: number
@@ -69,11 +73,14 @@ export class Sessions {
     const principal = `User:${user}`
     const connection = { ...this.#shared.connection, sasl }
     const onRefused = (): void => void (session.checkedAt = 0)
+    const newWorkspace = (): Workspace => new Workspace({ ...this.#shared, connection, user, onRefused })
     const now = Date.now()
     const session: OpenSession = {
       id: sessionIdOf(secrets),
       principal,
-      workspace: new Workspace({ ...this.#shared, connection, user, onRefused }),
+      workspace: newWorkspace(),
+      rights: this.#loginOptions.rightsOf?.(principal),
+      newWorkspace,
       sasl,
       startedAt: now,
       usedAt: now,
@@ -96,6 +103,7 @@ export class Sessions {
     const session = this.#openSessions.get(sessionIdOf(secrets))
     if (session === undefined || this.#endIfInvalid(session)) return
     session.usedAt = Date.now()
+    this.#followRights(session)
     await this.#maybeReauthenticate(session)
   }
 
@@ -104,19 +112,13 @@ export class Sessions {
     return this.#endReasons.get(sessionIdOf(secrets)) ?? null
   }
 
-  end({ id, principal, workspace }: Session, reason: string): void {
+  end(session: Session, reason: string): void {
+    const { id, principal } = session
     if (!this.#openSessions.delete(id)) return
-    const { logger } = this.#shared
-    logger.info({ principal, reason }, 'a session of the dashboard ended')
+    this.#shared.logger.info({ principal, reason }, 'a session of the dashboard ended')
     this.#endReasons.set(id, reason)
     if (this.#endReasons.size > SESSIONS_MAX) this.#endReasons.delete(this.#endReasons.keys().next().value!)
-    const closing = workspace
-      .close()
-      .catch((error: unknown) =>
-        logger.warn({ principal, error }, "a session's clients did not close cleanly"),
-      )
-      .finally(() => this.#closing.delete(closing))
-    this.#closing.add(closing)
+    this.#closeWorkspace(session)
     if (this.#openSessions.size > 0 || this.#timer === null) return
     clearInterval(this.#timer)
     this.#timer = null
@@ -125,6 +127,26 @@ export class Sessions {
   async close(): Promise<void> {
     for (const session of this.#openSessions.values()) this.end(session, 'The dashboard has stopped.')
     await Promise.all(this.#closing)
+  }
+
+  #closeWorkspace({ principal, workspace }: Session): void {
+    const closing = workspace
+      .close()
+      .catch((error: unknown) =>
+        this.#shared.logger.warn({ principal, error }, "a session's clients did not close cleanly"),
+      )
+      .finally(() => this.#closing.delete(closing))
+    this.#closing.add(closing)
+  }
+
+  /** A workspace keeps what it has read with the user's earlier rights, so it is replaced. The page reconnects by itself. */
+  #followRights(session: OpenSession): void {
+    const rights = this.#loginOptions.rightsOf?.(session.principal)
+    if (rights === session.rights) return
+    this.#closeWorkspace(session)
+    session.workspace = session.newWorkspace()
+    session.rights = rights
+    session.checkedAt = 0
   }
 
   /**
@@ -144,7 +166,9 @@ export class Sessions {
     for (const session of this.#openSessions.values()) {
       const { isInUse } = session.workspace
       if (isInUse) session.usedAt = Date.now()
-      if (!this.#endIfInvalid(session) && isInUse) void this.#maybeReauthenticate(session)
+      if (this.#endIfInvalid(session) || !isInUse) continue
+      this.#followRights(session)
+      void this.#maybeReauthenticate(session)
     }
   }
 

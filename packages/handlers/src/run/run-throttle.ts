@@ -1,13 +1,12 @@
 /** Drives a run's throttle: calls the application's `retry.afterMs` and `breaker.check`, and reports when throttling starts or ends. */
 import { inspect } from 'node:util'
 import type { TimerId } from '@millrace/base'
-import { ClosedError, TimeoutError } from '@millrace/client'
+import { ClosedError, describeError, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { Throttle } from '@millrace/member'
 import type { CircuitBreaker } from '@millrace/member'
 import type { ThrottleReason } from '@millrace/protocol'
 import { CallerContext } from '@millrace/reader'
-import { describeError } from '../failures/failure-headers.ts'
 import type { MessageTask } from './attempts.ts'
 import type { ThrottleSettings } from './throttle-settings.ts'
 

@@ -7,14 +7,13 @@
  * Invariant: a record is accepted only after its handler has succeeded, or its copy is stored.
  */
 import { messageOf } from '@millrace/base'
-import { MillraceError, partitionName } from '@millrace/client'
+import { describeError, MillraceError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { DeliveryReport, FinalAcknowledgement, LockLoss } from '@millrace/member'
 import { AcknowledgeType, errorInfo } from '@millrace/protocol'
 import type { ShareConsumer } from '@millrace/reader'
 import { HandlerError } from '../errors.ts'
 import { isTooLarge } from '../failures/copy-writer.ts'
-import { describeError } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
 import type { JobOutcomes, PlannedCopy, RetryWait } from '../run/job-outcomes.ts'
 import { SUSPECT_HEADER } from '../run/retry-record.ts'

@@ -1,5 +1,6 @@
+import { describeError } from '@millrace/client'
 import { expect, test } from 'vitest'
-import { describeError, failureHeaders, readFailure } from '../../src/failures/failure-headers.ts'
+import { failureHeaders, readFailure } from '../../src/failures/failure-headers.ts'
 import { FAILURE } from './letter-rig.ts'
 
 const header = (key: string, value: string) => ({ key, value: Buffer.from(value) })
@@ -53,10 +54,7 @@ test.each(['', '-1', '1e3', '1.5', '9'.repeat(16)])(
 
 test('long texts are cut between two characters', () => {
   const text = '€'.repeat(5000)
-  const { failure } = readFailure(
-    failureHeaders({ ...FAILURE, message: text, exception: text, stacktrace: text }),
-  )
-  expect(failure).toMatchObject({
+  expect(describeError(Object.assign(new Error(text), { name: text, stack: text }))).toEqual({
     message: '€'.repeat(341),
     exception: '€'.repeat(85),
     stacktrace: '€'.repeat(1365),

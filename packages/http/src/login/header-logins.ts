@@ -1,7 +1,8 @@
 /**
  * HTTP Basic and Bearer authentication, for programs that send an `Authorization` header with each request.
  *
- * Invariant: a request passes only if a broker has accepted its credentials within the last `CACHE_TTL_MS`.
+ * Invariant: a request passes only if a broker has accepted its credentials within the last `CACHE_TTL_MS`, and no user has
+ * changed since.
  */
 import { hash } from 'node:crypto'
 import { type ClientOptions, Cluster } from '@millrace/client'
@@ -16,6 +17,7 @@ export class HeaderAuthenticator {
   readonly #authenticator: HttpAuthenticator
   /** Cached results by the hash of the header, oldest first. Concurrent requests share one authentication. */
   readonly #cache = new Map<string, { readonly untilMs: number; readonly principal: Promise<string> }>()
+  #users: object | null = null
 
   constructor(rules: LoginRules, brokers: () => ClientOptions, onFailure: (fields: object) => void) {
     this.#authenticator = new HttpAuthenticator(rules, {
@@ -24,9 +26,11 @@ export class HeaderAuthenticator {
     })
   }
 
-  /** @throws HttpError */
-  async authenticate({ request, requester }: HttpCall): Promise<string> {
+  /** @param users another object whenever a stored user has changed. @throws HttpError */
+  async authenticate({ request, requester }: HttpCall, users: object): Promise<string> {
     if (!this.#authenticator.maySendSecrets(request)) throw new HttpError(403, 'Authentication needs HTTPS.')
+    if (users !== this.#users) this.#cache.clear()
+    this.#users = users
     const header = request.headers.authorization ?? ''
     const key = hash('sha256', header)
     const nowMs = performance.now()

@@ -73,15 +73,12 @@ export async function deleteAcls(
   { filters }: { filters: AclFilter[] },
 ): Promise<DeleteAclResponse> {
   checkEntries('ACL Filter', filters, isOptionalString)
-  const filterResponses = []
-  // Send one request per filter, because kafkajs's result lists the deleted ACLs by filter.
-  for (const filter of filters.map(toClientFilter)) {
-    const deleted = await client.deleteAcls([filter])
-    filterResponses.push({
-      ...SUCCESS,
-      matchingAcls: deleted.map((acl) => ({ ...SUCCESS, ...toKafkaJSAcl(acl) })),
-    })
-  }
+  // Send one request per filter, because kafkajs's result lists the deleted ACLs by filter. One that fails must not stop the others.
+  const results = await Promise.all(filters.map(toClientFilter).map((filter) => client.deleteAcls([filter])))
+  const filterResponses = results.map((deleted) => ({
+    ...SUCCESS,
+    matchingAcls: deleted.map((acl) => ({ ...SUCCESS, ...toKafkaJSAcl(acl) })),
+  }))
   return { filterResponses } as unknown as DeleteAclResponse
 }
 

@@ -4,7 +4,7 @@
  * Invariant: two handlers never run for one partition, even if the member has lost it and got it back meanwhile.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
-import { partitionName } from '@millrace/client'
+import { partitionName, toLoggedError } from '@millrace/client'
 import type { PartitionBuffer, BatchSlice } from './slices/partition-buffer.ts'
 import { KafkaJSError } from '../errors/error-classes.ts'
 import { toKafkaJSError } from '../errors/to-kafkajs-error.ts'
@@ -128,12 +128,13 @@ export class Dispatcher {
     if (buffer.isStopped && isMembershipError(error)) return
     if (!(error instanceof KafkaJSError)) {
       const text = `Error when calling ${settings.eachMessage === null ? 'eachBatch' : 'eachMessage'}`
+      const logged = toLoggedError(error)
       settings.loggers.runner.error(text, {
         topic,
         partition,
         offset: String(offset),
-        stack: error.stack,
-        error,
+        stack: (logged as Error).stack,
+        error: logged,
       })
     }
     if (!host.isRunning) return

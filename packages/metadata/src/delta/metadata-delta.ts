@@ -13,7 +13,7 @@ import type { ImagePosition, MetadataImage } from '../image/metadata-image.ts'
 import { BrokersDelta } from './brokers-delta.ts'
 import { ConfigsDelta } from './configs-delta.ts'
 import { DeletedTopicsDelta } from './deleted-topics-delta.ts'
-import { SecurityDelta } from './security-delta.ts'
+import { isSecurityRecord, SecurityDelta } from './security-delta.ts'
 import { TopicsDelta } from './topics-delta.ts'
 
 export class MetadataDelta {
@@ -44,6 +44,7 @@ export class MetadataDelta {
   }
 
   replay(record: MetadataRecord): void {
+    if (isSecurityRecord(record)) return this.security.replay(record)
     switch (record.type) {
       case 'TopicRecord':
         this.#deletedTopics.replayCreated(record.topicId)
@@ -72,12 +73,6 @@ export class MetadataDelta {
         assert(record.nextProducerId > this.#nextProducerId, 'producer ids are given once')
         this.#nextProducerId = record.nextProducerId
         return
-      case 'AccessControlEntryRecord':
-      case 'RemoveAccessControlEntryRecord':
-      case 'UserScramCredentialRecord':
-      case 'RemoveUserScramCredentialRecord':
-      case 'ClientQuotaRecord':
-        return this.security.replay(record)
       case 'RemoteLogRecord':
         return this.topics.replayRemoteLog(record)
       case 'RemoteStoreRecord':

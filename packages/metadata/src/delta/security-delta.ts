@@ -1,6 +1,6 @@
 /** Changes of ACLs, SCRAM credentials and client quotas between two images. */
 import { asBuffer } from '@millrace/base'
-import type { MetadataRecordOf } from '@millrace/protocol'
+import type { MetadataRecord, MetadataRecordOf } from '@millrace/protocol'
 import type { PersistentMap } from '../image/persistent-map.ts'
 import {
   type AclImage,
@@ -16,6 +16,19 @@ type SecurityRecord =
   | ScramCredentialImage
   | ClientQuotaImage
   | MetadataRecordOf<'RemoveAccessControlEntryRecord' | 'RemoveUserScramCredentialRecord'>
+
+const RECORD_TYPES: Readonly<Record<SecurityRecord['type'], true>> = {
+  AccessControlEntryRecord: true,
+  RemoveAccessControlEntryRecord: true,
+  UserScramCredentialRecord: true,
+  RemoveUserScramCredentialRecord: true,
+  ClientQuotaRecord: true,
+}
+
+/** Whether the record changes an ACL, a user or a quota. Such a record depends on no other kind of record. */
+export function isSecurityRecord(record: MetadataRecord): record is SecurityRecord {
+  return record.type in RECORD_TYPES
+}
 
 export class SecurityDelta {
   readonly #base: SecurityImage

@@ -32,6 +32,8 @@ export const brokerHeartbeat = defineApi({
     unreachableBrokers: array(nodeId(), { tag: 10_012, default: [], ignorable: true }),
     /** Echoes `demotedBrokers` from the last response, so that the demotions survive a controller failover. */
     demotedBrokers: array(demotion, { tag: 10_013, default: [], ignorable: true }),
+    /** No shard serves with users or ACLs from before this offset, even if it is blocked. Not part of Kafka's schema. */
+    enforcedOffset: offset({ tag: 10_020, default: NO_OFFSET, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

@@ -32,9 +32,9 @@ export const saslKeys = {
       'A connection that has not authenticated within this time is closed. (ours)',
     ),
     'connection.password.change.grace.ms': durationKey(
-      600_000,
       0,
-      "After a user's password has changed, connections that authenticated with the old one are closed after this time. Those of a deleted user are closed at once. (ours)",
+      0,
+      "How long connections that authenticated with a user's old password stay open after it has changed. Those of a deleted user are always closed at once. (ours)",
     ),
   }),
   ...perMechanism({

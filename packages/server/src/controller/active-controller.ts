@@ -32,10 +32,11 @@ import {
   topicIdsNeeded,
   UNCLEAN_ELECTION_WAIT_MS,
 } from '@millrace/controller'
-import { isAvailable } from '@millrace/metadata'
+import { credentialKey, isAvailable } from '@millrace/metadata'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
 import type { Requester } from '@millrace/net'
 import {
+  AclPermissionCode,
   type ApiNameOn,
   deletionDisabledError,
   ElectionTypeCode,
@@ -53,6 +54,7 @@ import { awaitResponse } from './await-response.ts'
 import { BrokerSessionMonitor } from './broker-session-monitor.ts'
 import { BrokerDemoter } from './broker-demoter.ts'
 import { DecisionLog } from './decision-log.ts'
+import { EnforcementWaiter } from './enforcement-waiter.ts'
 import { createScramCrypto } from './initial-user.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
 import { createLocalContext } from './local-context.ts'
@@ -69,6 +71,7 @@ export type ControllerQuorum = Pick<
   | 'leader'
   | 'onLeaderChange'
   | 'settled'
+  | 'voters'
   | 'whenApplied'
 >
 
@@ -81,6 +84,8 @@ export interface ActiveControllerOptions {
   readonly sessionTimeoutMs: number
   /** How long a response waits for brokers to apply a change, if the request has no timeout. */
   readonly propagationTimeoutMs: number
+  /** `allow.everyone.if.no.acl.found`. With it, the first ACL of a resource takes that resource from everyone else. */
+  readonly allowsEveryoneWithoutAcl: boolean
   readonly leaderBalance: LeaderBalanceConfig
   readonly faults: FaultDetectorConfig
   readonly voterLevels: DecisionContext['voterLevels']
@@ -94,11 +99,14 @@ type Handlers = {
   readonly [N in ControllerApi]: (request: RequestOf<N>, requester: Requester) => HandlerResult<N>
 }
 type QuorumApi = ApiNameOn<'controller', 'quorum'>
+type UsersApi = 'AlterUserScramCredentials'
 type TopicIds = DecisionContext['random']['topicIds']
 
 const PLACEMENT_START_MAX = 2 ** 16
 const ELECTION_RETRY_MS = 100
 const NO_ACTIVE_EPOCH = -1
+/** A user that is not found may have been deleted by an earlier attempt. */
+const STORED_CODES: ReadonlySet<number> = new Set([ErrorCode.NONE, ErrorCode.RESOURCE_NOT_FOUND])
 const NOT_ACTIVE = {
   errorCode: ErrorCode.NOT_CONTROLLER,
   errorMessage: 'This node is not the active controller.',
@@ -119,6 +127,7 @@ export class ActiveController implements ControllerChannel {
   readonly #sessionMonitor: BrokerSessionMonitor
   readonly #demoter: BrokerDemoter
   readonly #propagation: PropagationWaiter
+  readonly #enforcement: EnforcementWaiter
   readonly #decisionLog: DecisionLog
   readonly #handlers: Handlers
   /** Quorum epoch in which this node is active. */
@@ -135,6 +144,7 @@ export class ActiveController implements ControllerChannel {
     this.#rng = env.rng.fork('controller')
     this.#decisionLog = new DecisionLog(env)
     this.#propagation = new PropagationWaiter(quorum, nodeId)
+    this.#enforcement = new EnforcementWaiter(options)
     this.#sessionMonitor = new BrokerSessionMonitor({
       env,
       nodeId,
@@ -146,7 +156,7 @@ export class ActiveController implements ControllerChannel {
       env,
       config: options.faults,
       append: (elections) => this.#commitElections(elections, 'the successors of a demoted broker'),
-      onHung: (id) => this.#propagation.releaseAsLate(id),
+      onHung: (id) => this.#propagation.release(id),
       onRecovered: (id) => this.#balancer?.onRecovered(id),
     })
     this.#handlers = this.#makeHandlers()
@@ -196,6 +206,7 @@ export class ActiveController implements ControllerChannel {
     env.log.info({ epoch: leader.epoch }, 'this node is the active controller')
     for (const { fields, message } of unenforcedAclWarnings(quorum.latestImage.security.acls.values()))
       env.log.warn(fields, message)
+    this.#enforcement.revokedOffset = quorum.latestImage.position.lastOffset
     this.#writeBootstrapRecords()
     this.#sessionMonitor.start()
     this.#demoter.reset()
@@ -260,8 +271,9 @@ export class ActiveController implements ControllerChannel {
           : this.#decideAndCommit('DeleteTopics', request),
       // These APIs have their own handlers, because they generate ids, use replica log reports or update broker sessions.
       CreateTopics: (request, requester) => this.#createTopics(request, requester),
-      CreateAcls: (request) => this.#changeAcls('CreateAcls', request, aclIdsNeeded(request)),
-      DeleteAcls: (request) => this.#changeAcls('DeleteAcls', request, 0),
+      CreateAcls: (request) => this.#createAcls(request),
+      DeleteAcls: (request) => this.#changeRights('DeleteAcls', request, true),
+      AlterUserScramCredentials: (request, requester) => this.#alterUsers(request, requester),
       AlterPartition: (request) => this.#alterPartition(request),
       ElectLeaders: (request) => this.#electLeaders(request),
       UnregisterBroker: (request) => this.#unregisterBroker(request),
@@ -277,32 +289,44 @@ export class ActiveController implements ControllerChannel {
     return this.#decideAndCommit('CreateTopics', request, requester, topicIds)
   }
 
-  /** Succeeds only once every live broker enforces the ACL change. A retry that changes nothing waits as well. */
-  async #changeAcls<N extends 'CreateAcls' | 'DeleteAcls'>(
+  #createAcls(request: RequestOf<'CreateAcls'>): HandlerResult<'CreateAcls'> {
+    const denies = request.creations.some(({ permissionType }) => permissionType === AclPermissionCode.Deny)
+    const isRevocation = denies || this.#options.allowsEveryoneWithoutAcl
+    return this.#changeRights('CreateAcls', request, isRevocation, aclIdsNeeded(request))
+  }
+
+  #alterUsers(request: RequestOf<UsersApi>, requester: Requester): HandlerResult<UsersApi> {
+    const { quorum } = this.#options
+    const isStored = (key: string): boolean =>
+      this.#isActive && quorum.latestImage.security.credentials.has(key)
+    return request.deletions.length > 0 || request.upsertions.map(credentialKey).some(isStored)
+      ? this.#changeRights('AlterUserScramCredentials', request, true)
+      : this.#decideAndCommit('AlterUserScramCredentials', request, requester)
+  }
+
+  /** Succeeds only once the nodes enforce the change. A retry that changes nothing waits as well. */
+  async #changeRights<N extends 'CreateAcls' | 'DeleteAcls' | UsersApi>(
     api: N,
     request: RequestOf<N>,
-    idCount: number,
+    isRevocation: boolean,
+    idCount = 0,
   ): Promise<ResponseInputOf<N>> {
     if (!this.#isActive) return createErrorResponse(api, request, NOT_ACTIVE)
-    const { quorum, env, propagationTimeoutMs } = this.#options
+    const { quorum, env } = this.#options
     const context = this.#decisionContext()
     const aclIds = Array.from({ length: idCount }, () => randomUuid(env.entropy))
     const decision = controllerHandlers[api](request, { ...context, random: { ...context.random, aclIds } })
     const added = decision.records.filter((record) => record.type === 'AccessControlEntryRecord')
     for (const { fields, message } of unenforcedAclWarnings(added)) env.log.warn(fields, message)
+    if (isRevocation && decision.records.length > 0)
+      this.#enforcement.revokedOffset = (quorum.latestImage.position.lastOffset +
+        decision.records.length) as Offset
     const response = await this.#commit(api, request, decision, null)
-    if (errorCodesIn(api, response).every((errorCode) => errorCode !== ErrorCode.NONE)) return response
-    const { position, brokers } = quorum.image
-    const late = await this.#propagation.waitAndListLateBrokers(
-      position.lastOffset,
-      brokers,
-      propagationTimeoutMs,
-    )
-    if (late.length === 0) return response
-    return createErrorResponse(api, request, {
-      errorCode: ErrorCode.REQUEST_TIMED_OUT,
-      errorMessage: `The change is stored, but broker ${late.join(', ')} may not enforce it yet. Repeat the request to wait again.`,
-    })
+    const isCommitted = response === decision.response && decision.records.length > 0
+    if (!isCommitted && !errorCodesIn(api, response).some((code) => STORED_CODES.has(code))) return response
+    const errorMessage = await this.#enforcement.wait(isRevocation)
+    if (errorMessage === null) return response
+    return createErrorResponse(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })
   }
 
   /**
@@ -399,6 +423,7 @@ export class ActiveController implements ControllerChannel {
         : this.#commit('BrokerHeartbeat', request, fullDecision, null)
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return result
     this.#sessionMonitor.onHeartbeat(request, decidedOffset)
+    this.#enforcement.onHeartbeat(request)
     if (records.length > 0 && response.isFenced === true) this.#propagation.release(request.brokerId)
     void this.#recordDiskState(request)
     return result

@@ -24,8 +24,6 @@ export interface BrokerSessionMonitorOptions {
   readonly fence: (broker: BrokerProcess) => void
 }
 
-/** Pause between two attempts to reach a broker that seems to be gone. */
-const REDIAL_PAUSE_MS = 30
 const FALSE_SUSPICION_DELAY_MS = 60
 const FALSE_SUSPICION_TTL_MS = 60_000
 
@@ -127,7 +125,7 @@ export class BrokerSessionMonitor {
     const endpoint: Endpoint | undefined = endpoints[0]
     if (brokerId === nodeId || endpoint === undefined || this.#probing.has(brokerId)) return
     this.#probing.add(brokerId)
-    void isProcessGone(env, endpoint, REDIAL_PAUSE_MS).then((gone) => {
+    void isProcessGone(env, endpoint).then((gone) => {
       this.#probing.delete(brokerId)
       if (!gone || !this.#isActive) return
       env.log.info({ broker: brokerId, endpoint }, 'nothing listens at the address of this broker')

@@ -60,6 +60,7 @@ export class ControllerRole {
       decisions: config.decisions,
       sessionTimeoutMs: config.membership.sessionTimeoutMs,
       propagationTimeoutMs: config.membership.propagationTimeoutMs,
+      allowsEveryoneWithoutAcl: config.permissions.allowsEveryoneWithoutAcl,
       leaderBalance: config.leaderBalance,
       faults: config.faults,
       voterLevels: () => this.#featureLevels.voterLevels(),

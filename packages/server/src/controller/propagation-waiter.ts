@@ -13,7 +13,7 @@ import type { MetadataQuorum } from '@millrace/metadata-log'
 export class PropagationWaiter {
   readonly #quorum: Pick<MetadataQuorum, 'whenApplied'>
   readonly #self: NodeId
-  readonly #waiters = new Map<NodeId, Set<(isLate: boolean) => void>>()
+  readonly #waiters = new Map<NodeId, Set<() => void>>()
 
   constructor(quorum: Pick<MetadataQuorum, 'whenApplied'>, self: NodeId) {
     this.#quorum = quorum
@@ -27,45 +27,25 @@ export class PropagationWaiter {
     await Promise.all(live.map(({ id }) => this.#waitForBroker(offset, id, timeoutMs)))
   }
 
-  /**
-   * Like `whenApplied`, but also waits for the shards of this process's own broker.
-   * @returns the live brokers that are not known to have applied the change
-   */
-  async waitAndListLateBrokers(offset: Offset, brokers: BrokersImage, timeoutMs: number): Promise<NodeId[]> {
-    const live = [...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id)
-    const areLate = await Promise.all(live.map((id) => this.#waitForBroker(offset, id, timeoutMs)))
-    return live.filter((_, at) => areLate[at]!)
-  }
-
-  /** Ends all waits for a broker, such as one that was fenced. */
+  /** Ends all waits for a broker, such as one that was fenced or hangs. */
   release(broker: NodeId): void {
-    this.#resolveWaiters(broker, false)
-  }
-
-  /** Ends all waits for a broker that still serves clients but can't apply metadata, and reports that broker as late. */
-  releaseAsLate(broker: NodeId): void {
-    this.#resolveWaiters(broker, true)
+    for (const end of [...(this.#waiters.get(broker) ?? [])]) end()
   }
 
   releaseAll(): void {
-    for (const broker of [...this.#waiters.keys()]) this.#resolveWaiters(broker, true)
+    for (const broker of [...this.#waiters.keys()]) this.release(broker)
   }
 
-  #resolveWaiters(broker: NodeId, isLate: boolean): void {
-    for (const end of [...(this.#waiters.get(broker) ?? [])]) end(isLate)
-  }
-
-  /** @returns true if the broker is late: the wait timed out, or was ended by `releaseAsLate` or `releaseAll` */
-  #waitForBroker(offset: Offset, broker: NodeId, timeoutMs: number): Promise<boolean> {
+  #waitForBroker(offset: Offset, broker: NodeId, timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      const end = (isLate: boolean): void => {
+      const end = (): void => {
         const waiters = this.#waiters.get(broker)
         waiters?.delete(end)
         if (waiters?.size === 0) this.#waiters.delete(broker)
-        resolve(isLate)
+        resolve()
       }
       getOrInsert(this.#waiters, broker, () => new Set()).add(end)
-      this.#quorum.whenApplied(offset, [broker], timeoutMs).then((isApplied) => end(!isApplied), reject)
+      this.#quorum.whenApplied(offset, [broker], timeoutMs).then(end, reject)
     })
   }
 }

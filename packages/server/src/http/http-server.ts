@@ -1,7 +1,7 @@
 /**
  * The node's HTTP listeners. They serve the node's own routes first, then the mounted pages.
  *
- * Owns: sockets, admission of requests (`admitRequest`).
+ * Owns: sockets, admission of requests (`request-guard.ts`).
  * Must not know: what the routes return.
  * Invariants: every request is admitted before any route runs; the listeners never keep the process alive.
  */
@@ -22,7 +22,7 @@ import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { AddressInUseError, StartupError } from '../startup/startup-error.ts'
 import { limitConnections } from './http-connections.ts'
 import { createHttpsServer } from './https-server.ts'
-import { crossSiteProblem, type HostNames, hostOrOriginProblem } from './request-guard.ts'
+import { type HostNames, hostOrOriginProblem } from './request-guard.ts'
 
 // An `import` would evaluate every export of `node:http`. Its `WebSocket` export loads Node's whole HTTP client, which
 // costs 14 MB and 50 ms at each start.
@@ -44,12 +44,12 @@ export interface HttpPages {
 
 export interface HttpServerOptions {
   readonly logger: Logger
-  /** Returns the node's own routes for a listener. They are exempt from the `Host` header check. */
+  /** Returns the node's own routes for a listener. Programs may reach them under any host name. */
   readonly routes: (listener: HttpListenerConfig) => readonly HttpRoute[]
   /** Lazily loads the pages that serve all paths outside `routes`. Resolves to null if they are not available yet. */
   readonly pages: () => Promise<HttpPages | null>
-  /** Whether a page request is exempt from the `Host` header check. By default, no request is exempt. */
-  readonly takesAnyName?: (request: IncomingMessage) => boolean
+  /** Whether programs may reach the pages under any host name too. A browser never may. */
+  readonly arePagesForPrograms?: true
 }
 
 export class HttpServer {
@@ -106,7 +106,10 @@ export class HttpServer {
     const routes = new HttpRoutes(this.#options.routes(listener), ({ response }, error) =>
       this.#onFailure(response, error),
     )
-    const names: HostNames = { has: (name) => listener.names.has(name) || secure?.isFor(name) === true }
+    const names: HostNames = {
+      has: (name) => listener.names.has(name) || secure?.isFor(name) === true,
+      remedy: 'add the name to advertised.listeners',
+    }
     const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
       this.#handleRequest(request, response, routes, names).catch((error: unknown) =>
         this.#onFailure(response, error),
@@ -126,8 +129,10 @@ export class HttpServer {
     response.setHeader('X-Frame-Options', 'DENY')
     const path = pathOf(request)
     const methods = routes.methodsForPath(path)
-    const takesAnyName = methods.length > 0 || this.#options.takesAnyName?.(request) === true
-    const call = { request, response, requester: admitRequest(request, takesAnyName ? null : names) }
+    const isForPrograms = methods.length > 0 || this.#options.arePagesForPrograms === true
+    const rejection = hostOrOriginProblem(request, names, isForPrograms)
+    if (rejection !== null) throw new HttpError(403, rejection)
+    const call = { request, response, requester: anonymousRequester(request) }
     if (methods.length === 0) return await this.#servePage(call, path, routes)
     if (await routes.handle(call)) return
     response.setHeader('Allow', methods.join(', '))
@@ -170,17 +175,6 @@ export function textRoute(
     path,
     answer: async ({ request, response }) => sendResponse(response, await respond(request)),
   }
-}
-
-/**
- * Rejects cross-site requests. The dashboard does its own authentication, and `/metrics` checks its token itself.
- * @param names the host names that the request may use; null for any
- * @throws HttpError
- */
-function admitRequest(request: IncomingMessage, names: HostNames | null): HttpRequester {
-  const rejection = names === null ? crossSiteProblem(request) : hostOrOriginProblem(request, names)
-  if (rejection !== null) throw new HttpError(403, rejection)
-  return anonymousRequester(request)
 }
 
 export function sendResponse(

@@ -4,7 +4,7 @@
  * Invariants: the dashboard never gets the node's credentials or certificate. On a secured cluster it dials only a listener
  * with SASL.
  */
-import { type Env, formatEndpoint } from '@millrace/base'
+import { type Env, formatEndpoint, getOrInsert } from '@millrace/base'
 import type { DashboardLogin } from '@millrace/dashboard'
 import type { MetadataImage } from '@millrace/metadata'
 import { type PermissionConfig, type SaslSettings, SECURITY_PROTOCOLS } from '@millrace/net'
@@ -82,6 +82,31 @@ function dashboardLoginOptions(
     idleMs: access.idleMs,
     maxMs: access.maxMs,
     refusal: createHostAclCheck(access.permissions, () => node.quorum.image),
+    rightsOf: createRightsLookup(access.permissions, () => node.quorum.image),
+  }
+}
+
+/** @returns a function that lists a principal's stored credentials, and the ACLs that decide what it may do */
+function createRightsLookup(
+  { allowsEveryoneWithoutAcl }: PermissionConfig,
+  image: () => MetadataImage,
+): (principal: string) => string {
+  const cache = new WeakMap<MetadataImage['security'], Map<string, string>>()
+  return (principal) => {
+    const { security } = image()
+    const known = cache.get(security) ?? new Map<string, string>()
+    cache.set(security, known)
+    return getOrInsert(known, principal, () => {
+      const acls = [...security.acls.values()].filter(
+        (acl) => allowsEveryoneWithoutAcl || acl.principal === principal || acl.principal === EVERY_PRINCIPAL,
+      )
+      const credentials = [...security.credentials.values()].filter(
+        ({ name }) => `User:${name}` === principal,
+      )
+      return [...acls.map(({ id }) => id), ...credentials.map(({ storedKey }) => storedKey.toString('hex'))]
+        .toSorted()
+        .join()
+    })
   }
 }
 

@@ -57,9 +57,7 @@ export class RegistryHttp {
         handle: (request, response, requester) => this.#handleRequest({ request, response, requester }),
         close: async () => {},
       }),
-      // Skip the `Host` check for non-browser clients. They use container or service names, and DNS rebinding needs a browser.
-      takesAnyName: ({ headers }) =>
-        headers.origin === undefined && headers['user-agent']?.startsWith('Mozilla') !== true,
+      arePagesForPrograms: true,
     })
   }
 
@@ -143,7 +141,8 @@ export class RegistryHttp {
 
   async #authenticate(call: HttpCall, node: NodeView): Promise<string> {
     if (!this.#access.isSecured) return call.requester.principal
-    return await (this.#authenticator ?? (await this.#loadAuthenticator(node))).authenticate(call)
+    const authenticator = this.#authenticator ?? (await this.#loadAuthenticator(node))
+    return await authenticator.authenticate(call, node.quorum.image.security.credentials)
   }
 
   async #loadAuthenticator(node: NodeView): Promise<HeaderAuthenticator> {

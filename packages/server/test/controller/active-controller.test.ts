@@ -84,6 +84,7 @@ beforeEach(() => {
     decisions,
     sessionTimeoutMs: SESSION_MS,
     propagationTimeoutMs: 5000,
+    allowsEveryoneWithoutAcl: false,
     faults: { faultTimeoutMs: 5000, slowFlushMs: 250 },
     leaderBalance: { isEnabled: true, intervalMs: BALANCE_MS, imbalancePercentage: 10 },
   })
@@ -122,6 +123,7 @@ function heartbeat(id: number, wantShutDown = false): RequestOf<'BrokerHeartbeat
     unreachableBrokers: [],
     demotedBrokers: [],
     isDiskFull: false,
+    enforcedOffset: -1 as Offset,
   }
 }
 
@@ -698,6 +700,7 @@ describe('a change of ACLs', () => {
   test("succeeds only once every live broker has applied it, also the controller's own and on a repeat", async () => {
     const first = create()
     await whenWaiting(2)
+    heldUpMs = 5000
     for (const wait of quorum.waits.splice(0)) wait.resolve(wait.broker !== CONTROLLER)
     expect(await first).toBe(ErrorCode.REQUEST_TIMED_OUT)
     const second = create()
@@ -710,6 +713,7 @@ describe('a change of ACLs', () => {
     const answer = create()
     await whenWaiting(2)
     quorum.depose()
+    for (const wait of quorum.waits) wait.resolve(false)
     expect(await answer).toBe(ErrorCode.REQUEST_TIMED_OUT)
   })
 })

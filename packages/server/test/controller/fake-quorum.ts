@@ -28,6 +28,7 @@ export class FakeQuorum implements ControllerQuorum {
   readonly appended: MetadataRecord[][] = []
   readonly waits: ApplyWait[] = []
   readonly handlers = {} as ControllerQuorum['handlers']
+  readonly voters = { voters: [] } as unknown as ControllerQuorum['voters']
   readonly #nodeId: NodeId
   #latestImage = this.image
   readonly #listeners = new Set<() => void>()

@@ -164,10 +164,19 @@ describe('the dashboard of a secured cluster', () => {
     const ended = new Promise((resolve) => stream.on('close', resolve))
     await admin.setScramUsers([{ name: 'cat', password: 'new', mechanisms: ['scram-sha-256'] }])
     await admin.deleteScramUsers(['dan'])
-    pass(10_000)
     expect(await probe(cat)).toEqual([401, expect.stringContaining('no longer accepts your password')])
     await ended
     expect((await probe(dan))[0]).toBe(401)
+  })
+
+  test('forgets what a session has read with an ACL that is deleted', async () => {
+    const hal = await newUser('hal', READS_ORDERS)
+    expect(JSON.stringify(await hal.watch())).toContain('orders')
+    await admin.deleteAcls([{ principal: 'User:hal' }])
+    const stream = await hal.open('/dashboard/cluster')
+    const [first] = (await once(stream, 'data')) as [Buffer]
+    stream.destroy()
+    expect(String(first)).not.toContain('orders')
   })
 
   test('refuses a user whose ACLs name a host, also in a running session', async () => {

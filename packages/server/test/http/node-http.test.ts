@@ -53,6 +53,8 @@ describe('the HTTP listener', () => {
     const probes = ['/healthz', '/readyz', '/metrics']
     const named = { host: 'millrace.default.svc:8092' }
     expect(await statuses(probes, named)).toEqual([200, 200, 200])
+    expect(await statuses(probes, { 'user-agent': 'Mozilla/5.0' })).toEqual([200, 200, 200])
+    expect(await statuses(probes, { ...named, 'user-agent': 'Mozilla/5.0' })).toEqual([403, 403, 403])
     expect(await statuses(probes, { origin: 'https://other.example' })).toEqual([403, 403, 403])
     expect(await statuses(probes, { 'sec-fetch-site': 'cross-site' })).toEqual([403, 403, 403])
     const pages = ['/', '/dashboard/cluster', '/metrics/../dashboard/cluster']

@@ -206,6 +206,8 @@ test('a secured cluster asks for a login, and applies its ACLs over HTTP and the
     await overTheWire(as('ann'), '/schemas/ids/1'),
     await overTheWire(as('ann'), '/schemas/ids/2'),
   ]).toEqual([200, 403])
+  await admin.deleteScramUsers(['ann'])
+  expect(await register(`ann:${password}`, 'orders-value')).toBe(401)
   expect(log.text()).not.toContain('canary')
 })
 

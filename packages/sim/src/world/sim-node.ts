@@ -184,7 +184,7 @@ export class SimNode {
     const disk = createThreadDisk(this.disk, owner, scheduler)
     this.#threadCount += 1
     const env = this.#createEnv(owner, disk, `thread/${this.#threadCount}`)
-    const thread = new SimThread(name, env, owner, scheduler)
+    const thread = new SimThread(name, env, owner, this.#incarnation!, scheduler)
     this.#threads.add(thread)
     owner.onDeath(() => {
       this.#threads.delete(thread)

@@ -8,9 +8,12 @@ export class SimThread implements SimulatedThread {
   readonly env: Env
   readonly incarnation: Incarnation
   readonly #scheduler: Scheduler
+  /** The process's main thread. */
+  readonly #process: Incarnation
   #hang: { mustEnd: boolean } | null = null
 
-  constructor(name: string, env: Env, incarnation: Incarnation, scheduler: Scheduler) {
+  constructor(name: string, env: Env, incarnation: Incarnation, process: Incarnation, scheduler: Scheduler) {
+    this.#process = process
     this.name = name
     this.env = env
     this.incarnation = incarnation
@@ -32,11 +35,12 @@ export class SimThread implements SimulatedThread {
     this.#scheduler.pause(this.incarnation)
   }
 
+  /** In a paused process, the thread goes on only with the process. */
   resume(): void {
     const mustEnd = this.#hang?.mustEnd === true
     this.#hang = null
     if (mustEnd && this.incarnation.alive) this.terminate()
-    else this.#scheduler.resume(this.incarnation)
+    else if (!this.#process.paused) this.#scheduler.resume(this.incarnation)
   }
 
   /** Each event keeps the thread busy for `eventMs`. 0 is normal speed. */

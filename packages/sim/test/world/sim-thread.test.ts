@@ -39,6 +39,19 @@ it('a paused thread does not hold up the others', () =>
     expect(ticks).toEqual([5, 1, 5])
   }))
 
+it('a thread that resumes in a paused process waits for the process', () =>
+  simulate({ seed: 1 }, (world) => {
+    const { node, ticks } = startThreads(world)
+    node.threads[0]!.pause()
+    node.pause()
+    node.threads[0]!.resume()
+    world.runFor(40)
+    expect(ticks).toEqual([1, 1, 1])
+    node.resume()
+    world.runFor(1)
+    expect(ticks).toEqual([2, 2, 2])
+  }))
+
 it('threads pause and die with their process', () =>
   simulate({ seed: 1 }, (world) => {
     const { node, ticks, ended } = startThreads(world)

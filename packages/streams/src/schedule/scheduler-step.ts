@@ -6,9 +6,9 @@
  */
 import { parseScheduleOwner, SCHEDULE_STORES, scheduleTopicOf, shellWord } from '@millrace/base'
 import type { Clock } from '@millrace/base'
-import { MillraceError } from '@millrace/client'
+import { describeError, MillraceError } from '@millrace/client'
 import type { Cluster, Warnings } from '@millrace/client'
-import { deadLetterTopic, describeError, failureHeaders } from '@millrace/handlers'
+import { deadLetterTopic, failureHeaders } from '@millrace/handlers'
 import type { Failure } from '@millrace/handlers'
 import {
   decodeCall,

@@ -356,7 +356,8 @@ and otherwise 503 with the reason in one line, such as a full or hung disk. If a
 again once that shard has stayed up for at least a minute, and at least twice as long as it ran before it died.
 \`/readyz?in-sync\` is the probe for [rolling restarts](../operate/operations.md#rolling-restart).
 
-All three paths respond under any host name, such as that of a Kubernetes service. The metrics name all topics and groups:
+Programs reach all three paths under any host name, such as that of a Kubernetes service. A browser needs the node's address, or a name that is
+advertised or in its certificate. The metrics name all topics and groups:
 
 - With [\`http.metrics.token\`](config.md#httpmetricstoken), \`/metrics\` needs the header \`Authorization: Bearer TOKEN\`.
 - Without a token, a secured cluster serves \`/metrics\` only on a loopback listener, unless
