@@ -23,9 +23,6 @@ x-node: &node
 
 x-environment: &environment
   MILLRACE_CONTROLLER_QUORUM_VOTERS: 101@controller-101:9192,102@controller-102:9192,103@controller-103:9192
-  # For topics whose creator says nothing about replicas.
-  MILLRACE_DEFAULT_REPLICATION_FACTOR: '3'
-  MILLRACE_MIN_INSYNC_REPLICAS: '2'
   # Nothing is encrypted and nobody logs in: the network is private, and ports are published on loopback only.
   MILLRACE_ALLOW_INSECURE: 'true'
 

@@ -21,7 +21,6 @@ import { blank, count, fact, failure, step, title } from './demo/report.ts'
 
 const MILLRACE = join('scripts', 'millrace')
 const PARTITIONS = 6
-const REPLICATION = { replicationFactor: 3, configs: { 'min.insync.replicas': '2' } }
 const LATENCY_SAMPLES = 300
 const METADATA_PROBE = 'metadata-probe'
 /** The stream takes three seconds: long enough for a failover in each third. */
@@ -44,7 +43,7 @@ async function main(): Promise<number> {
     const { bootstrap, brokers } = cluster
     step('cluster started', `3 controllers, ${brokers.length} brokers, ready in ${seconds(startedMs)}`)
     await using admin = new Admin({ bootstrap })
-    await admin.createTopics([{ name: flightsTopic.name, partitions: PARTITIONS, ...REPLICATION }])
+    await admin.createTopics([{ name: flightsTopic.name, partitions: PARTITIONS }])
     step(
       `topic ${flightsTopic.name} created`,
       `${PARTITIONS} partitions × 3 replicas, 2 of them in sync at least`,
@@ -57,7 +56,7 @@ async function main(): Promise<number> {
     await allInSync(admin)
     step('killed nodes are back', `every replica in sync again, ${seconds(inSyncMs)} after the last read`)
     await corruptAndRepair(admin, brokers[0]!, flightsTopic.name)
-    await admin.createTopics([{ name: probeTopic.name, partitions: 1, ...REPLICATION }])
+    await admin.createTopics([{ name: probeTopic.name, partitions: 1 }])
     const latency = await measureLatency(bootstrap)
     const exitCode = await cluster.stop()
     if (exitCode !== 0) failure('the cluster did not stop cleanly', [`exit code ${exitCode}`])

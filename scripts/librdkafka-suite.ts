@@ -38,7 +38,6 @@ const SETTINGS = {
   'group.consumer.heartbeat.interval.ms': '3000',
   // Tests 0173 and 0176 give their groups short acquisition locks.
   'group.share.min.record.lock.duration.ms': '1000',
-  'default.replication.factor': '3',
   'auto.create.topics.enable': 'true',
 }
 /** Test 0101 expects these names. */

@@ -71,8 +71,7 @@ export class Workload {
   async createTopics(): Promise<void> {
     const { bootstrap, topics, partitions, replicationFactor } = this.#options
     await using admin = new Admin({ bootstrap })
-    const configs = { 'min.insync.replicas': String(Math.max(1, replicationFactor - 1)) }
-    const wanted = topics.map((name) => ({ name, partitions, replicationFactor, configs }))
+    const wanted = topics.map((name) => ({ name, partitions, replicationFactor }))
     try {
       await admin.createTopics(wanted, { timeoutMs: WAIT_MS })
     } catch (error) {

@@ -28,7 +28,6 @@ const SETTINGS = {
   'offsets.topic.num.partitions': 1,
   // No test waits this long, so a killed member has to be noticed by its connections.
   'group.consumer.session.timeout.ms': 600_000,
-  'default.replication.factor': 3,
   'group.consumer.max.session.timeout.ms': 600_000,
 }
 /**

@@ -13,8 +13,6 @@ const SETTINGS = {
   shards: 0,
   // A slow broker must not be fenced. A killed one is noticed at once, because its port refuses.
   'broker.session.timeout.ms': 30_000,
-  'default.replication.factor': 3,
-  'min.insync.replicas': 2,
   'offsets.topic.num.partitions': 1,
   'transaction.state.log.num.partitions': 1,
 }

@@ -36,7 +36,6 @@ export class ShareCluster implements AsyncDisposable {
       ...PATIENT,
       shards: 2,
       'offsets.topic.num.partitions': 1,
-      'default.replication.factor': 3,
       'group.share.record.lock.duration.ms': 60_000,
     }
     return new ShareCluster(await Cluster.start({ controllers: 1, settings }))

@@ -44,8 +44,6 @@ describe.skipIf(browser === null)('the dashboard', () => {
       controllers: 1,
       settings: {
         ...QUICK_COORDINATORS,
-        'default.replication.factor': 3,
-        'min.insync.replicas': 2,
         ...PATIENT,
       },
     })

@@ -95,7 +95,6 @@ describe('the nodes', () => {
       'advertised.listeners': expect.stringContaining(`EXTERNAL://b${id}.example.com:${nodePort}`),
       'schema.registry.listeners': 'HTTPS://0.0.0.0:8081',
       'broker.rack': 'east',
-      'min.insync.replicas': '2',
       'super.users': 'User:admin;User:ann',
     })
   })

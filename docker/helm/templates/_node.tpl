@@ -66,9 +66,6 @@ authorizer.class.name: StandardAuthorizer
 
 {{- define "millrace.settings" -}}
 {{- $settings := include "millrace.ownSettings" . | fromYaml }}
-{{- if eq (include "millrace.controllers" .) "3" }}
-  {{- $settings = merge $settings (dict "default.replication.factor" "3" "min.insync.replicas" "2") }}
-{{- end }}
 {{- if .Values.rackLabel }}{{ $_ := set $settings "broker.rack" "$(RACK)" }}{{ end }}
 {{- /* Volumes and images can keep the other pods away for minutes. */}}
 {{- $_ := set $settings "initial.broker.registration.timeout.ms" "600000" }}

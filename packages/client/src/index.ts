@@ -40,6 +40,7 @@ export { listOffsetsOfGroup, type GroupOffsetOptions } from './admin/group-offse
 export type { GroupDescription, GroupMemberDescription } from './admin/group-description.ts'
 export { describeShareProgress, type ShareProgress, type ShareProgressQuery } from './admin/share-progress.ts'
 export { describeConfigs } from './admin/config-operations.ts'
+export { createWithReplicationFloor } from './admin/replication-floor.ts'
 export { createTopics } from './admin/topic-operations.ts'
 export { describeGroups } from './admin/describe-groups.ts'
 export { listGroupOffsets } from './admin/group-operations.ts'

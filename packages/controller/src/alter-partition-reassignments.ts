@@ -4,7 +4,13 @@
  * replicas removed.
  */
 import type { NodeId } from '@millrace/base'
-import type { LocatedPartition, MetadataImage, PartitionImage } from '@millrace/metadata'
+import {
+  type LocatedPartition,
+  type MetadataImage,
+  type PartitionImage,
+  pendingReplicationFactor,
+  pendingReplicationFactorRecord,
+} from '@millrace/metadata'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { checkNotCordoned } from './cordon.ts'
 import {
@@ -21,6 +27,7 @@ import { ReplicaCapacity } from './replica-capacity.ts'
 type Request = RequestOf<'AlterPartitionReassignments'>
 type PartitionRequest = Request['topics'][number]['partitions'][number]
 type Response = ResponseInputOf<'AlterPartitionReassignments'>
+type Context = Pick<DecisionContext, 'image' | 'config'>
 
 /** A partition's replica sets right after a reassignment is started or cancelled. */
 type ReassignmentPlan = Required<
@@ -33,11 +40,27 @@ type ReassignmentPlan = Required<
  * unregistered broker, a new replica on a cordoned one, or no in-sync replica would be left),
  * INVALID_REPLICATION_FACTOR (changed although the request forbids it), NO_REASSIGNMENT_IN_PROGRESS, POLICY_VIOLATION (a
  * full broker).
+ *
+ * A topic stops gaining replicas by itself once an operator has chosen another replication factor for it.
  */
-export function handleAlterPartitionReassignments(
-  request: Request,
-  context: Pick<DecisionContext, 'image' | 'config'>,
-): Decision<Response> {
+export function handleAlterPartitionReassignments(request: Request, context: Context): Decision<Response> {
+  const { image } = context
+  const decision = reassignPartitions(request, context)
+  const resized = request.topics.filter(({ name, partitions }, at) => {
+    if (pendingReplicationFactor(image, name) === null) return false
+    const outcomes = decision.response.responses[at]!.partitions
+    return partitions.some(
+      ({ partitionIndex, replicas }, index) =>
+        replicas !== null &&
+        outcomes[index]!.errorCode === ErrorCode.NONE &&
+        replicas.length !== targetReplicaCount(image.partition(name, partitionIndex)!),
+    )
+  })
+  const ended = resized.map(({ name }) => pendingReplicationFactorRecord(name, null))
+  return { ...decision, records: [...decision.records, ...ended] }
+}
+
+export function reassignPartitions(request: Request, context: Context): Decision<Response> {
   const { image } = context
   const changes = new PartitionChanges(context)
   const capacity = new ReplicaCapacity(image, null)
@@ -120,14 +143,17 @@ function validateTargetReplicas(
 }
 
 function checkSameReplicaCount(target: readonly NodeId[], partition: PartitionImage): Rejection | null {
-  const { replicas, removingReplicas } = partition
-  const factor = replicas.length - removingReplicas.length
+  const factor = targetReplicaCount(partition)
   return target.length === factor
     ? null
     : createRejection(
         ErrorCode.INVALID_REPLICATION_FACTOR,
         `The replication factor is changed from ${factor} to ${target.length}`,
       )
+}
+
+function targetReplicaCount({ replicas, removingReplicas }: PartitionImage): number {
+  return replicas.length - removingReplicas.length
 }
 
 /** Whether the plan keeps a replica that has every acknowledged record. */

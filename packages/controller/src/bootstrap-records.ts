@@ -6,14 +6,13 @@ import {
   FEATURE_NAME,
   featureLevel,
   type MetadataImage,
+  MIN_ISR_KEY,
 } from '@millrace/metadata'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import type { ControllerConfig } from './decision.ts'
 
 /** Kafka's `metadata.version` 4.0-IV3, whose record versions this controller writes. */
 const METADATA_VERSION = 25
-
-const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 
 /**
  * The first records of an empty log. They come first so that a reader knows at once whether it can read the rest. They
@@ -33,8 +32,8 @@ export function bootstrapRecords(
     metadataRecord('FeatureLevelRecord', { name: 'metadata.version', featureLevel: METADATA_VERSION }),
     level,
   ]
-  const value = staticEntries.get(MIN_INSYNC_REPLICAS)
+  const value = staticEntries.get(MIN_ISR_KEY)
   if (value === undefined) return records
   const resource = { resourceType: ConfigResourceType.BROKER, resourceName: ALL_BROKERS }
-  return [...records, metadataRecord('ConfigRecord', { ...resource, name: MIN_INSYNC_REPLICAS, value })]
+  return [...records, metadataRecord('ConfigRecord', { ...resource, name: MIN_ISR_KEY, value })]
 }

@@ -11,10 +11,10 @@ export const controllerArea = configArea(
       text: "Default number of partitions of a new topic. Normally the value on the active controller applies. For a topic that a broker creates automatically, that broker's value applies if it is set.",
     }),
     'default.replication.factor': intKey({
-      default: 1,
+      default: 3,
       min: 1,
       max: 32_767,
-      text: 'Default number of replicas of a new topic. As with `num.partitions`, the value on the active controller normally applies. `millrace dev` and `docker/compose.yaml` set it to 3, and `min.insync.replicas` to 2, if there are enough brokers.',
+      text: 'Default number of replicas of a new topic. If it is not set, a topic on fewer than three brokers gets a replica on each, and gains the others as brokers join. If it is set, too few brokers are an error. As with `num.partitions`, the value on the active controller normally applies.',
     }),
     'max.partitions.per.request': intKey({
       default: 10_000,

@@ -3,7 +3,7 @@
  * so it needs no record of its own.
  */
 import { type ConfigKeys, listKey, type NodeId } from '@millrace/base'
-import { CORDON_KEY, isCordoned, type MetadataImage } from '@millrace/metadata'
+import { type BrokerImage, CORDON_KEY, isCordoned, type MetadataImage } from '@millrace/metadata'
 
 export const cordonKeys = {
   [CORDON_KEY]: listKey({
@@ -17,6 +17,10 @@ export const cordonKeys = {
     },
   }),
 } as const satisfies ConfigKeys
+
+export function uncordonedBrokers(image: MetadataImage): BrokerImage[] {
+  return [...image.brokers.values()].filter(({ id }) => !isCordoned(image, id))
+}
 
 /** Returns an error message that lists the cordoned brokers among `ids`, or null if none is cordoned. */
 export function checkNotCordoned(image: MetadataImage, ids: readonly NodeId[]): string | null {

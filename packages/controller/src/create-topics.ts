@@ -1,5 +1,5 @@
 /** CreateTopics: each topic of a request is created or rejected on its own. */
-import type { NodeId, Uuid } from '@millrace/base'
+import { getOrInsert, type NodeId, type Uuid } from '@millrace/base'
 import {
   brokerConfigSources,
   collisionKey,
@@ -10,6 +10,7 @@ import {
   type MetadataImage,
   type MetadataRecord,
   topicConfigTable,
+  withReplicationDefault,
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { ConfigCapacity, topicValueOwnerRecords } from './config-capacity.ts'
@@ -31,6 +32,7 @@ import {
   autoAssignReplicas,
 } from './new-partitions.ts'
 import { ownerRecords, topicOwnerEntry } from './owners.ts'
+import { initialReplicationFactor, pendingFactorRecords } from './pending-factor.ts'
 import { ReplicaCapacity } from './replica-capacity.ts'
 
 type Request = RequestOf<'CreateTopics'>
@@ -82,14 +84,15 @@ export function handleCreateTopics(request: Request, context: DecisionContext): 
     placed += plan.assignment.replicas.length
     // A topic that was only validated gets no id, because it will never exist.
     const topicId = request.validateOnly ? undefined : context.random.topicIds[created++]!
-    if (topicId !== undefined) records.push(...topicRecords(topic.name, topicId, plan, context))
+    if (topicId !== undefined) records.push(...topicRecords(topic, topicId, plan, context))
+    const replicationFactor = plan.assignment.replicas[0]!.length
     return {
       name: topic.name,
       topicId,
       errorCode: ErrorCode.NONE,
       numPartitions: plan.assignment.replicas.length,
-      replicationFactor: plan.assignment.replicas[0]!.length,
-      configs: describer.describeConfigs(plan.configs),
+      replicationFactor,
+      configs: describer.describeConfigs(plan.configs, replicationFactor),
     }
   })
   return { records, response: { topics }, fullTable: capacity.fullTable ?? configCapacity.fullTable }
@@ -156,10 +159,11 @@ function planTopic(
 
 function assignAutomatically(
   topic: NewTopic,
-  { image, config, random }: DecisionContext,
+  context: DecisionContext,
   placedBefore: number,
   capacity: ReplicaCapacity,
 ): Assignment | Rejection {
+  const { image, config, random } = context
   const { numPartitions, replicationFactor } = topic
   if (numPartitions < -1 || numPartitions === 0) {
     return createRejection(
@@ -178,7 +182,7 @@ function assignAutomatically(
     topic.name,
     {
       partitions: numPartitions === -1 ? config.defaultPartitions : numPartitions,
-      replicationFactor: replicationFactor === -1 ? config.defaultReplicationFactor : replicationFactor,
+      replicationFactor: replicationFactor === -1 ? initialReplicationFactor(context) : replicationFactor,
       start: random.placementStart + placedBefore,
     },
     capacity,
@@ -216,12 +220,14 @@ function assignManually(
 }
 
 function topicRecords(
-  name: string,
+  { name, replicationFactor, assignments }: NewTopic,
   topicId: Uuid,
   plan: TopicPlan,
   context: DecisionContext,
 ): MetadataRecord[] {
-  const { image, principal } = context
+  const { image, config, principal } = context
+  const placed = plan.assignment.replicas[0]!.length
+  const wanted = replicationFactor === -1 && assignments.length === 0 ? config.defaultReplicationFactor : placed
   const configs = [...plan.configs].map(([key, value]) =>
     metadataRecord('ConfigRecord', {
       resourceType: ConfigResourceType.TOPIC,
@@ -235,6 +241,7 @@ function topicRecords(
     ...configs,
     ...ownerRecords(image, topicOwnerEntry(name), principal),
     ...topicValueOwnerRecords(context, name, plan.configs),
+    ...pendingFactorRecords(name, placed, wanted),
     ...partitionRecords(image.brokers, topicId, plan.assignment, 0),
   ]
 }
@@ -289,25 +296,25 @@ class TopicNameValidator {
   }
 }
 
-/** Describes the effective configuration of new topics. All topics without overrides share one cached description. */
+/** Describes the effective configuration of new topics. Topics without overrides share one description for each replication factor. */
 class ConfigDescriber {
   readonly #context: DecisionContext
-  #inherited: ResultConfigs | null = null
+  readonly #inherited = new Map<number, ResultConfigs>()
 
   constructor(context: DecisionContext) {
     this.#context = context
   }
 
-  describeConfigs(own: ReadonlyMap<string, string>): ResultConfigs {
-    if (own.size > 0) return this.#describe(own)
-    this.#inherited ??= this.#describe(own)
-    return this.#inherited
+  describeConfigs(own: ReadonlyMap<string, string>, replicationFactor: number): ResultConfigs {
+    const describe = (): ResultConfigs => this.#describe(own, replicationFactor)
+    return own.size > 0 ? describe() : getOrInsert(this.#inherited, replicationFactor, describe)
   }
 
-  #describe(own: ReadonlyMap<string, string>): ResultConfigs {
+  #describe(own: ReadonlyMap<string, string>, replicationFactor: number): ResultConfigs {
     const { image, config } = this.#context
     const sources = brokerConfigSources(image, config.nodeId, config.staticEntries)
-    return [...topicConfigTable.entries()].map(([name, key]) => {
+    return [...topicConfigTable.entries()].map(([name, declared]) => {
+      const key = withReplicationDefault(name, declared, replicationFactor)
       const { value, source } = effectiveTopicConfig(name, key, own, sources)
       return { name, value, readOnly: false, configSource: source, isSensitive: false }
     })

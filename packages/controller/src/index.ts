@@ -8,7 +8,7 @@ export type { ControllerConfig, DecidedChanges, Decision, DecisionContext, LiveS
 export { type BrokerProcess, fenceBroker } from './fence-broker.ts'
 export { bootstrapRecords } from './bootstrap-records.ts'
 export { recordDiskState } from './disk-state.ts'
-export { addInternalTopicReplicas } from './internal-topics.ts'
+export { addMissingReplicas, mayAllowMoreReplicas } from './replica-growth.ts'
 export { balanceLeaders } from './leader-balance.ts'
 export { handleElectLeaders } from './elect-leaders.ts'
 export { UNCLEAN_ELECTION_WAIT_MS } from './leader-choice.ts'

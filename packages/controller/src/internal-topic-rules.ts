@@ -2,7 +2,7 @@
  * Protects internal topics from harmful requests. Such a topic holds state, not events: a key is looked up in the
  * partition that its hash selects, and its last record must stay forever.
  */
-import { collisionKey, type ConfigEntries, INTERNAL_TOPICS, isInternalTopic } from '@millrace/metadata'
+import { collisionKey, type ConfigEntries, INTERNAL_TOPICS, isInternalTopic, SCHEMAS_TOPIC } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import { type Rejection, createRejection } from './decision.ts'
 
@@ -10,6 +10,11 @@ const CLEANUP_POLICY = 'cleanup.policy'
 const MAX_MESSAGE_BYTES = 'max.message.bytes'
 /** The lowest `max.message.bytes` for an internal topic. Below it, ordinary groups could not store their state. */
 const MESSAGE_BYTES_MIN = 64 * 1024
+
+/** Whether brokers keep their own state in the topic. To Kafka's clients, `_schemas` is not internal. */
+export function isClusterTopic(name: string): boolean {
+  return isInternalTopic(name) || name === SCHEMAS_TOPIC
+}
 
 export function checkTopicDeletable(topic: string): Rejection | null {
   return rejectIfInternal(topic, "it can't be deleted. Delete single groups instead.")

@@ -9,7 +9,7 @@ import {
   type MetadataImage,
 } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type MetadataRecord } from '@millrace/protocol'
-import { checkNotCordoned } from './cordon.ts'
+import { checkNotCordoned, uncordonedBrokers } from './cordon.ts'
 import { type Rejection, createRejection } from './decision.ts'
 import { directoryOf } from './log-directory.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
@@ -60,11 +60,10 @@ function placeOnUncordoned(
   placement: PlacementSpec,
   capacity?: ReplicaCapacity,
 ): Assignment | Rejection {
-  const all = [...image.brokers.values()]
-  const uncordoned = all.filter(({ id }) => !isCordoned(image, id))
+  const uncordoned = uncordonedBrokers(image)
   const available = filterAvailableBrokers(uncordoned)
   if (available.length === 0 || placement.replicationFactor > uncordoned.length) {
-    const ids = all.map(({ id }) => id)
+    const ids = [...image.brokers.keys()]
     return createRejection(
       ErrorCode.INVALID_REPLICATION_FACTOR,
       `Unable to replicate the partition ${placement.replicationFactor} time(s). ${checkNotCordoned(image, ids)}`,

@@ -16,7 +16,7 @@
  * - The leader epoch rises with each election, and when a replica is removed, so that its late fetches are rejected
  *   (KAFKA-14094). Otherwise it rises only at the leader's request, and not when only the ISR shrinks.
  */
-import { isSameList, NO_NODE, type NodeId } from '@millrace/base'
+import { isSameList, minIsrOf, NO_NODE, type NodeId } from '@millrace/base'
 import { applyPartitionChange, type LocatedPartition, type PartitionImage } from '@millrace/metadata'
 import { metadataRecord, type MetadataRecordOf } from '@millrace/protocol'
 import { type Election, type ElectionRules, LeaderChoice, type ElectionOptions } from './leader-choice.ts'
@@ -25,8 +25,8 @@ import { directoriesAfterChange, isReplicaLost, isInRecordedDirectory } from './
 
 /** The rules for a topic's partitions at the time of the decision. */
 export interface PartitionRules extends ElectionRules {
-  /** The topic's `min.insync.replicas`. For each partition, it is capped at the number of replicas. */
-  readonly minInsyncReplicas: number
+  /** The topic's `min.insync.replicas`; null if each partition has its default. */
+  readonly minInsyncReplicas: number | null
   /** Whether the broker may remain leader. Unlike `mayLead`, this is also true for a broker that is shutting down. */
   mayStayLeader(id: NodeId): boolean
 }
@@ -104,7 +104,7 @@ export function changePartition(
   const { replicas } = settled
   const elected: PartitionDraft = {
     ...settled,
-    ...computeEligibleReplicas(partition, replicas, settled.isr, wanted, rules),
+    ...computeEligibleReplicas(partition, settled, wanted, rules),
     directories: directoriesAfterChange(partition, { replicas, leader }, rules),
     leader,
     leaderRecoveryState: isUnclean ? 1 : leaderRecoveryState,
@@ -171,7 +171,7 @@ function removeDistrustedFromIsr(
   const { distrusted } = wanted
   if (distrusted === undefined || !members.isr.includes(distrusted)) return members
   const isr = members.isr.filter((id) => id !== distrusted)
-  const { eligibleLeaderReplicas } = computeEligibleReplicas(partition, members.replicas, isr, wanted, rules)
+  const { eligibleLeaderReplicas } = computeEligibleReplicas(partition, { ...members, isr }, wanted, rules)
   const isOther = (id: NodeId): boolean => id !== distrusted
   return isr.length > 0 || eligibleLeaderReplicas.some(isOther) ? { ...members, isr } : members
 }
@@ -179,12 +179,12 @@ function removeDistrustedFromIsr(
 /** Computes the ELR (replicas outside the ISR that hold every acknowledged record) and `lastKnownElr`. */
 function computeEligibleReplicas(
   partition: PartitionImage,
-  replicas: readonly NodeId[],
-  isr: readonly NodeId[],
+  members: ReplicaSets,
   { distrusted }: DesiredPartitionState,
   rules: PartitionRules,
 ): Pick<PartitionDraft, 'eligibleLeaderReplicas' | 'lastKnownElr'> {
-  if (isr.length >= Math.min(rules.minInsyncReplicas, replicas.length)) {
+  const { replicas, isr } = members
+  if (isr.length >= minIsrOf(rules.minInsyncReplicas, members)) {
     return { eligibleLeaderReplicas: NO_REPLICAS, lastKnownElr: NO_REPLICAS }
   }
   const { isr: wasInSync, eligibleLeaderReplicas: wasEligible, lastKnownElr: wasKnown, leader } = partition
@@ -233,13 +233,7 @@ function elect(
   rules: PartitionRules,
   logs: PartitionLogs,
 ): Election & Pick<PartitionLogs, 'committed'> {
-  const { eligibleLeaderReplicas } = computeEligibleReplicas(
-    partition,
-    members.replicas,
-    members.isr,
-    wanted,
-    rules,
-  )
+  const { eligibleLeaderReplicas } = computeEligibleReplicas(partition, members, wanted, rules)
   const choice = new LeaderChoice(partition, { ...members, eligibleLeaderReplicas }, wanted, rules, logs)
   const election = choice.elect()
   const mayLoseRecords = election.isUnclean || (election.leader !== NO_NODE && !choice.comparesLogs)

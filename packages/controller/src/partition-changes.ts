@@ -7,11 +7,13 @@
 import { getOrInsert, type NodeId, type Uuid } from '@millrace/base'
 import {
   type BrokerImage,
+  DEFAULT_MIN_ISR_FEATURE,
   hasDirectory,
   isAvailable,
   type LocatedPartition,
   type MetadataImage,
   type MetadataRecord,
+  MIN_ISR_KEY,
   type PartitionImage,
   type TopicImage,
   SCHEMAS_TOPIC,
@@ -46,7 +48,7 @@ export class PartitionChanges {
   readonly #records: MetadataRecord[] = []
   readonly #uncleanElections: UncleanElection[] = []
   readonly #changed = new Map<Uuid, Map<number, PartitionImage>>()
-  readonly #clusterMinInsyncReplicas: number
+  readonly #clusterMinInsyncReplicas: number | null
   /** Cached rules of the last topic, because a topic's partitions come one after another. */
   #rules: { readonly topicId: Uuid; readonly rules: PartitionRules } | null = null
 
@@ -105,7 +107,7 @@ export class PartitionChanges {
     if (this.#rules?.topicId === topic.id) return this.#rules.rules
     const { image, config, sessions } = this.#context
     const entries = image.configs.forTopic(topic.name)
-    const minimum = entries.get(MIN_INSYNC_REPLICAS)
+    const minimum = entries.get(MIN_ISR_KEY)
     const unclean =
       entries.get(UNCLEAN_ELECTION) ??
       dynamicBrokerConfig(image, config.nodeId, UNCLEAN_ELECTION) ??
@@ -148,21 +150,25 @@ export class PartitionChanges {
   }
 }
 
-const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 
 /**
- * The lowest `min.insync.replicas` on any broker, for topics that don't set their own. The brokers' static
- * configuration is unknown here, so without a cluster-wide value we assume 1. That is safe, because a value that is too
- * low never makes a replica wrongly eligible.
+ * The lowest `min.insync.replicas` on any broker, for topics that don't set their own; null for the default. A broker's static
+ * value is unknown here, so we assume 1 for it. That is safe, because a value that is too low never makes a replica wrongly eligible.
+ *
+ * A broker that restarts with a lower value leads only after an election, which computes the eligible replicas again.
  */
-function clusterMinInsyncReplicas({ brokers, configs }: MetadataImage): number {
-  const forAll = Number(configs.forAllBrokers().get(MIN_INSYNC_REPLICAS) ?? 1)
-  let least = forAll
-  for (const id of brokers.keys()) {
-    least = Math.min(least, Number(configs.forBroker(id).get(MIN_INSYNC_REPLICAS) ?? forAll))
+function clusterMinInsyncReplicas(image: MetadataImage): number | null {
+  const forAll = image.configs.forAllBrokers().get(MIN_ISR_KEY)
+  let least = Number(forAll ?? Infinity)
+  let hasDefault = image.brokers.size === 0 && forAll === undefined
+  for (const { id, features } of image.brokers.values()) {
+    const value = dynamicBrokerConfig(image, id, MIN_ISR_KEY)
+    if (value === undefined && features.some(({ name }) => name === DEFAULT_MIN_ISR_FEATURE.name))
+      hasDefault = true
+    else least = Math.min(least, Number(value ?? 1))
   }
-  return least
+  return hasDefault && least > 1 ? null : least
 }
 
 /** Looks up a dynamic broker config: the broker's own value, or else the cluster-wide default. */

@@ -8,9 +8,10 @@
  * Must not know: how a broker computes its limit.
  */
 import { getOrInsert, type NodeId, PrincipalUsage } from '@millrace/base'
-import { isInternalTopic, type MetadataImage, SCHEMAS_TOPIC } from '@millrace/metadata'
+import type { MetadataImage } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import { type FullTable, type Rejection, createRejection } from './decision.ts'
+import { isClusterTopic } from './internal-topic-rules.ts'
 import { DEFAULT_OWNER, describeFullTable, ownerOf, topicOwnerEntry } from './owners.ts'
 
 /** About 5% of a shard's heap. A shard opens up to twice its limit. */
@@ -84,7 +85,7 @@ export class ReplicaCapacity {
   }
 
   #holderOf(topic: string, newOwner: string | null = null): string {
-    if (isInternalTopic(topic) || topic === SCHEMAS_TOPIC) return CLUSTER
+    if (isClusterTopic(topic)) return CLUSTER
     return newOwner ?? ownerOf(this.#image, topicOwnerEntry(topic))
   }
 

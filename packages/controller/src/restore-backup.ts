@@ -6,15 +6,14 @@ import type { LeaderEpoch } from '@millrace/base'
 import {
   ALL_BROKERS,
   ConfigResourceType,
-  isCordoned,
   MetadataDelta,
   MetadataImage,
   type PartitionImage,
   quotaKey,
   RESTORE_EPOCHS_SKIPPED,
+  restoredReplicationFactor,
   skippedSchemaIds,
   skippedSchemaIdsRecord,
-  targetReplicationFactor,
   type TopicImage,
   usersSecret,
   usersSecretRecord,
@@ -22,9 +21,11 @@ import {
 } from '@millrace/metadata'
 import { aclEntryOf, decodeMetadataRecords, ErrorCode, metadataRecord } from '@millrace/protocol'
 import type { MetadataRecord } from '@millrace/protocol'
+import { uncordonedBrokers } from './cordon.ts'
 import { type DecisionContext, isRejection, type Rejection, createRejection } from './decision.ts'
 import { partitionRecords, autoAssignReplicas } from './new-partitions.ts'
 import { isOwnerEntry } from './owners.ts'
+import { pendingFactorRecords } from './pending-factor.ts'
 
 interface RestoredTopic extends Pick<TopicImage, 'name' | 'id'> {
   readonly partitions: readonly Pick<PartitionImage, 'head' | 'leaderEpoch'>[]
@@ -50,7 +51,7 @@ export function buildRestoreRecords(
   const records: MetadataRecord[][] = []
   let start = context.random.placementStart
   for (const topic of backup.topics.values()) {
-    const ofTopic = restoredTopicRecords(topic, targetReplicationFactor(topic.partitions), image, start)
+    const ofTopic = restoredTopicRecords(topic, restoredReplicationFactor(backup, topic), image, start)
     if (isRejection(ofTopic)) return ofTopic
     records.push(ofTopic)
     start += topic.partitions.length
@@ -66,15 +67,14 @@ export function buildRestoreRecords(
   ]
 }
 
-/** Places the replicas, with a lower replication factor if there are too few brokers. */
+/** Places the replicas, and leaves those for which there are too few brokers to `replica-growth.ts`. */
 export function restoredTopicRecords(
   { name, id, partitions }: RestoredTopic,
   wantedFactor: number,
   image: MetadataImage,
   start: number,
 ): MetadataRecord[] | Rejection {
-  const open = [...image.brokers.keys()].filter((broker) => !isCordoned(image, broker))
-  const replicationFactor = Math.max(1, Math.min(wantedFactor, open.length))
+  const replicationFactor = Math.max(1, Math.min(wantedFactor, uncordonedBrokers(image).length))
   const assignment = autoAssignReplicas(image, name, {
     partitions: partitions.length,
     replicationFactor,
@@ -95,7 +95,7 @@ export function restoredTopicRecords(
     if (head !== undefined)
       records.push(metadataRecord('RemoteLogRecord', { topicId: id, partitionId, head }))
   }
-  return records
+  return [...records, ...pendingFactorRecords(name, replicationFactor, wantedFactor)]
 }
 
 /** Per-broker configs are not restored, and of the config history only the owners are. Configs that the new cluster has already set are kept. */

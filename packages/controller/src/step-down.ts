@@ -4,7 +4,7 @@
  * Invariant: the successor is in sync or eligible (KIP-966), so it has every committed record. Without such a replica,
  * the demoted broker keeps leading.
  */
-import type { NodeId } from '@millrace/base'
+import { minIsrOf, type NodeId } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { BrokerFault, isHangFault, type RequestOf } from '@millrace/protocol'
 import type { DecidedChanges, DecisionContext } from './decision.ts'
@@ -27,7 +27,7 @@ export function changesForDemotedBroker(
     const { leader, isr, eligibleLeaderReplicas } = partition
     if (leader !== brokerId) continue
     const rules = changes.rulesFor(topic)
-    const mayElectEligible = !isSlow && isr.length < rules.minInsyncReplicas
+    const mayElectEligible = !isSlow && isr.length < minIsrOf(rules.minInsyncReplicas, partition)
     const candidates = mayElectEligible ? [...isr, ...eligibleLeaderReplicas] : isr
     if (!candidates.some((id) => rules.mayLead(id) && !isReplicaLost(partition, id, rules))) continue
     changes.change(located, {

@@ -6,7 +6,7 @@ import { handleAlterPartitionReassignments } from '../src/alter-partition-reassi
 import { cordonKeys } from '../src/cordon.ts'
 import { handleCreatePartitions } from '../src/create-partitions.ts'
 import { handleCreateTopics } from '../src/create-topics.ts'
-import { addInternalTopicReplicas } from '../src/internal-topics.ts'
+import { addMissingReplicas } from '../src/replica-growth.ts'
 import { handleUnregisterBroker } from '../src/unregister-broker.ts'
 import { createTopics, TestCluster, topic } from './cluster.ts'
 
@@ -83,7 +83,7 @@ test('an internal topic grows only onto brokers without a cordon', () => {
   const cluster = new TestCluster(4)
   create(cluster, GROUPS, on(1))
   cordon(cluster, 2)
-  cluster.carryOut(addInternalTopicReplicas(cluster.context()))
+  cluster.carryOut(addMissingReplicas(cluster.context()))
   expect(holders(cluster, GROUPS)).toEqual(new Set([1, 3, 4]))
 })
 

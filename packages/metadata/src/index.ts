@@ -9,6 +9,7 @@ export {
   effectiveBrokerConfig,
   effectiveTopicConfig,
   resolveTopicConfig,
+  withReplicationDefault,
 } from './config/effective-config.ts'
 export {
   CONFIGURED_GROUPS_LIMIT,
@@ -103,7 +104,18 @@ export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'
 export { skippedSchemaIds, skippedSchemaIdsRecord, skipSchemaIds } from './image/skipped-schema-ids.ts'
 export { usersSecret, usersSecretRecord } from './image/users-secret.ts'
 export { describeCredentials } from './describe-credentials.ts'
-export { RESTORE_EPOCHS_SKIPPED, validateRestore, targetReplicationFactor } from './restore-rules.ts'
+export {
+  DEFAULT_MIN_ISR_FEATURE,
+  MIN_ISR_KEY,
+  pendingReplicationFactor,
+  pendingReplicationFactorRecord,
+} from './replication-defaults.ts'
+export {
+  RESTORE_EPOCHS_SKIPPED,
+  restoredReplicationFactor,
+  validateRestore,
+  targetReplicationFactor,
+} from './restore-rules.ts'
 export {
   groupConfigAge,
   type GroupConfigAge,

@@ -1,7 +1,8 @@
 /** The conditions for restoring a backup into a cluster. The controller enforces them, and brokers check them in a dry run. */
 import { featureLevel, formatLevelRequired } from './feature-level.ts'
 import type { MetadataImage } from './image/metadata-image.ts'
-import type { PartitionImage } from './image/topic-image.ts'
+import type { PartitionImage, TopicImage } from './image/topic-image.ts'
+import { pendingReplicationFactor } from './replication-defaults.ts'
 
 /** A restore skips this many leader epochs, because clients may remember epochs from after the backup. */
 export const RESTORE_EPOCHS_SKIPPED = 100_000
@@ -34,4 +35,9 @@ export function targetReplicationFactor(partitions: readonly PartitionImage[]): 
     (most, one) => Math.max(most, one.replicas.length - one.removingReplicas.length),
     1,
   )
+}
+
+/** The replication factor that a topic of the backup should get. It may have been waiting for more brokers. */
+export function restoredReplicationFactor(backup: MetadataImage, { name, partitions }: TopicImage): number {
+  return Math.max(targetReplicationFactor(partitions), pendingReplicationFactor(backup, name) ?? 1)
 }

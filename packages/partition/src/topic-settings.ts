@@ -19,7 +19,8 @@ export interface TopicSettings {
   readonly flushMs: number | null
   /** This many unflushed records start a flush in the background. */
   readonly flushMessages: number
-  readonly minInsyncReplicas: number
+  /** Null if nothing sets it. See `minIsrOf`. */
+  readonly minInsyncReplicas: number | null
   /** Batch limits without the timestamp bounds, which depend on the current time. */
   readonly batchLimits: BatchLimits
   /** Which parts of a record (key, value) must use a schema that is registered under the topic's subject. */

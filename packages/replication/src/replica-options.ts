@@ -29,8 +29,8 @@ export interface ReplicationConfig extends ReplicationSettings {
   readonly awaitsRepair?: boolean
   /** Under `commit`, acknowledged records are flushed. Under the other policies they are only written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
-  /** `min.insync.replicas`. If a partition has fewer replicas than this, all of them must be in sync. */
-  readonly minInsyncReplicas: number
+  /** `min.insync.replicas`; null if nothing sets it. See `minIsrOf`. */
+  readonly minInsyncReplicas: number | null
   /** Pause after a failed proposal to the controller. */
   readonly proposalBackoffMs: number
 }

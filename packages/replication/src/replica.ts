@@ -3,7 +3,7 @@
  *
  * Must not know: what a leader or a follower does.
  */
-import type { NodeId, Offset } from '@millrace/base'
+import { minIsrOf, type NodeId, type Offset } from '@millrace/base'
 import type { ReplicationEffect } from './effect.ts'
 import type { PartitionState } from './partition-state.ts'
 import { ReplicaLog } from './replica-log.ts'
@@ -86,7 +86,11 @@ export class Replica {
   }
 }
 
-/** The smallest ISR that may commit: `min.insync.replicas`, capped at the partition's number of replicas. */
-export function effectiveMinIsr(config: ReplicationConfig, { replicas }: PartitionState): number {
-  return Math.min(config.minInsyncReplicas, replicas.length)
+/**
+ * The smallest ISR that may commit. A controller of 0.6.0 also counts the replicas that are being added when it makes replicas
+ * eligible, so they count here while there are any. Otherwise this leader would commit records that an eligible replica lacks.
+ */
+export function effectiveMinIsr({ minInsyncReplicas }: ReplicationConfig, partition: PartitionState): number {
+  const hasEligible = (partition.eligibleLeaderReplicas?.length ?? 0) > 0
+  return minIsrOf(minInsyncReplicas, hasEligible ? { replicas: partition.replicas } : partition)
 }

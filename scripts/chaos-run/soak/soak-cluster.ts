@@ -17,8 +17,6 @@ const CHECK_MS = 5000
 const SETTINGS = {
   ...PATIENT,
   'broker.heartbeat.interval.ms': 2000,
-  'default.replication.factor': 3,
-  'min.insync.replicas': 2,
   'auto.create.topics.enable': false,
   'offsets.topic.num.partitions': 3,
   'transaction.state.log.num.partitions': 2,

@@ -32,7 +32,6 @@ const SETTINGS = {
   'log.flush.journal.min.partitions': 1,
   'metadata.log.max.snapshot.interval.ms': 5000,
   'metadata.log.segment.bytes': 8192,
-  'min.insync.replicas': 2,
   'offsets.topic.num.partitions': 1,
   'transaction.state.log.num.partitions': 1,
 }

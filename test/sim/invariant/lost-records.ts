@@ -1,7 +1,7 @@
 /** Decides which partitions the checks must exempt, because faults may have destroyed their acknowledged records. */
-import { NO_NODE } from '@millrace/base'
+import { defaultMinIsr, NO_NODE } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
-import type { MetadataImage } from '@millrace/metadata'
+import { isInternalTopic, type MetadataImage, SCHEMAS_TOPIC } from '@millrace/metadata'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { MINIMUM_KEY, minInsyncReplicas } from '../workload/operation.ts'
@@ -33,8 +33,9 @@ export function isKept(cluster: SimCluster, place: TopicPartition): boolean {
   if (replicas === undefined) return false
   if (firstLossMs(cluster, place) === Infinity) return true
   const suspects = holdersOf(cluster, place).filter((node) => node.isSuspect(topic))
-  // It may have been acknowledged under any minimum that the topic has had.
-  return suspects.length < Math.min(checks.facts.smallestConfig(topic, MINIMUM_KEY, 1), replicas.length)
+  // It may have been acknowledged under any minimum that the topic has had. Clients reassign their topics to fewer replicas.
+  const unset = isInternalTopic(topic) || topic === SCHEMAS_TOPIC ? defaultMinIsr(replicas.length) : 1
+  return suspects.length < Math.min(checks.facts.smallestConfig(topic, MINIMUM_KEY, unset), replicas.length)
 }
 
 /**
@@ -48,7 +49,7 @@ export function isServedIn(
 ): boolean {
   const found = image.partition(topic, partition)
   if (found === undefined || found.leader === NO_NODE) return false
-  const minimum = Math.min(minInsyncReplicas(image, topic), found.replicas.length)
+  const minimum = minInsyncReplicas(image, topic, found)
   return cluster.node(found.leader).running !== null && found.isr.length >= minimum
 }
 

@@ -258,7 +258,7 @@ export const clusterMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/view/cluster-view.ts',
-        find: 'Math.min(partition.settings.minInsyncReplicas, remaining)',
+        find: 'Math.min(...minimums)',
         replace: '1',
       },
     ],

@@ -137,11 +137,10 @@ function areGroupsServed({ cluster }: GroupParts): boolean {
   const image = cluster.active?.quorum?.image
   const partitions = image?.topics.byName(GROUPS_TOPIC)?.partitions
   if (image === undefined || partitions === undefined) return true
-  const minimum = minInsyncReplicas(image, GROUPS_TOPIC)
-  return partitions.every(({ leader, isr, replicas }) => {
-    const node = cluster.nodes.find(({ id }) => id === leader)
+  return partitions.every((partition) => {
+    const node = cluster.nodes.find(({ id }) => id === partition.leader)
     if (node === undefined || node.running === null || node.isDiskTouched) return false
-    return isr.length >= Math.min(minimum, replicas.length)
+    return partition.isr.length >= minInsyncReplicas(image, GROUPS_TOPIC, partition)
   })
 }
 

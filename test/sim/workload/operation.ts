@@ -1,6 +1,7 @@
 /** The operations of clients, as plain data with no randomness left, so that they can be saved, shrunk and replayed. */
+import { minIsrOf } from '@millrace/base'
 import type { AssignorName } from '@millrace/consumer-client'
-import type { MetadataImage } from '@millrace/metadata'
+import type { MetadataImage, PartitionImage } from '@millrace/metadata'
 import type { FlushPolicy } from '../run/swarm-config.ts'
 
 export type Operation = OperationBase &
@@ -97,9 +98,10 @@ export function leastInSync(replicas: number): number {
   return Math.ceil((replicas + 1) / 2) - (replicas === 2 ? 1 : 0)
 }
 
-/** A topic's `min.insync.replicas`. For an auto-created topic it stays 1, even if replicas are added later. */
-export function minInsyncReplicas({ configs }: MetadataImage, topic: string): number {
-  return Number(configs.forTopic(topic).get(MINIMUM_KEY) ?? 1)
+/** How many replicas of the topic's partition must be in sync. */
+export function minInsyncReplicas({ configs }: MetadataImage, topic: string, partition: PartitionImage): number {
+  const value = configs.forTopic(topic).get(MINIMUM_KEY)
+  return minIsrOf(value === undefined ? null : Number(value), partition)
 }
 
 export const MINIMUM_KEY = 'min.insync.replicas'

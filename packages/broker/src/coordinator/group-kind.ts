@@ -84,7 +84,7 @@ export function createGroupKind(
   const cluster = createGroupCluster(groups, dependencies)
   return {
     noun: 'group',
-    topic: { name: GROUPS_TOPIC, ...groups.topic, minInSyncReplicas: 2, batchBytesMax: BATCH_BYTES_MAX },
+    topic: { name: GROUPS_TOPIC, ...groups.topic, batchBytesMax: BATCH_BYTES_MAX },
     codec: {
       encode: encodeCoordinatorRecord,
       decode: decodeCoordinatorRecord,

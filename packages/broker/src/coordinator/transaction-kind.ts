@@ -40,13 +40,15 @@ export interface TransactionKindDependencies {
 }
 
 export function createTransactionKind(
-  { transactions }: Pick<ShardConfig, 'transactions'>,
+  { transactions, staticEntries }: Pick<ShardConfig, 'transactions' | 'staticEntries'>,
   { markers, producerIds, groupsTopic, notices, budget }: TransactionKindDependencies,
 ): CoordinatorKind<TxnCoordinatorTypes> {
   const internalTopics = { has: isInternalTopic, offsetsTopic: groupsTopic.name }
+  const minIsr = staticEntries.get('transaction.state.log.min.isr')
+  const configs = minIsr === undefined ? {} : { 'min.insync.replicas': minIsr.trim() }
   return {
     noun: 'transaction',
-    topic: { name: TRANSACTIONS_TOPIC, ...transactions.topic, batchBytesMax: BATCH_BYTES_MAX },
+    topic: { name: TRANSACTIONS_TOPIC, ...transactions.topic, batchBytesMax: BATCH_BYTES_MAX, configs },
     codec: {
       encode: encodeTransactionRecord,
       decode: decodeTransactionRecord,

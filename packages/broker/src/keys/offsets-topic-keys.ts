@@ -18,7 +18,7 @@ export const offsetsTopicArea = configArea(
       default: 3,
       min: 1,
       max: 32_767,
-      text: 'Replicas of `__consumer_offsets`. If the cluster has fewer brokers than this, the topic starts with one replica on each broker.',
+      text: 'Replicas of `__consumer_offsets`. If the cluster has fewer brokers than this, the topic starts with one replica on each, and gains the others as brokers join.',
     }),
     'offsets.topic.segment.bytes': intKey({
       default: 104_857_600,

@@ -12,12 +12,12 @@ export const transactionTopicArea = configArea(
       default: 3,
       min: 1,
       max: 32_767,
-      text: 'Replicas of `__transaction_state`. If the cluster has fewer brokers than this, the topic starts with one replica on each broker.',
+      text: 'Replicas of `__transaction_state`. If the cluster has fewer brokers than this, the topic starts with one replica on each, and gains the others as brokers join.',
     }),
     'transaction.state.log.min.isr': intKey({
       default: 2,
       min: 1,
-      text: '`min.insync.replicas` of `__transaction_state`. The value is used when that topic is created. A partition with fewer replicas than this needs all of them.',
+      text: '`min.insync.replicas` of `__transaction_state`. The value is used when that topic is created. If it is not set, the topic takes `min.insync.replicas` as any other does.',
     }),
     'transaction.state.log.segment.bytes': intKey({
       default: 104_857_600,
@@ -30,7 +30,6 @@ export const transactionTopicArea = configArea(
     topic: {
       partitions: values['transaction.state.log.num.partitions'],
       replicationFactor: values['transaction.state.log.replication.factor'],
-      minInSyncReplicas: values['transaction.state.log.min.isr'],
       segmentBytes: values['transaction.state.log.segment.bytes'],
     },
   }),

@@ -10,7 +10,9 @@ import { assert, backoffMs, NO_NODE, randomUuid } from '@millrace/base'
 import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
 import {
   type BrokerImage,
+  DEFAULT_MIN_ISR_FEATURE,
   LOG_REPORTS_FEATURE,
+  MIN_ISR_KEY,
   NO_HOLD,
   type MetadataImage,
   registeredFeatures,
@@ -437,6 +439,7 @@ export class BrokerLifecycle {
       features: [
         ...registeredFeatures(this.#options.config.heldFeatureLevel ?? NO_HOLD),
         LOG_REPORTS_FEATURE,
+        ...(staticEntries.has(MIN_ISR_KEY) ? [] : [DEFAULT_MIN_ISR_FEATURE]),
       ],
       rack,
       isMigratingZkBroker: false,

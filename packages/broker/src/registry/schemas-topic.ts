@@ -29,7 +29,7 @@ export class SchemasTopic {
   constructor(options: SchemasTopicOptions) {
     const { replicationFactor } = options.config.groups.topic
     const sizes = { segmentBytes: SEGMENT_BYTES, batchBytesMax: 8 * 2 ** 20 }
-    const layout = { name: SCHEMAS_TOPIC, partitions: 1, replicationFactor, minInSyncReplicas: 2, ...sizes }
+    const layout = { name: SCHEMAS_TOPIC, partitions: 1, replicationFactor, ...sizes }
     this.#options = options
     this.#creation = new CoordinatorTopic(
       { ...layout, configs: { 'unclean.leader.election.enable': 'false' } },

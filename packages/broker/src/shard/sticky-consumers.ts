@@ -6,7 +6,7 @@
  * Nothing needs to be stored: a leader that restarts or is replaced ends its epoch anyway.
  * Invariant: an entry lasts no longer than its leader epoch, so there is at most one for each partition that this shard leads.
  */
-import type { LeaderEpoch, NodeId } from '@millrace/base'
+import { type LeaderEpoch, minIsrOf, type NodeId } from '@millrace/base'
 import type { MetadataImage, PartitionImage } from '@millrace/metadata'
 import type { AlterPartitionQueue, Partition } from '@millrace/partition'
 
@@ -46,9 +46,9 @@ export class StickyConsumers {
  */
 function canCommitLog(
   { settings, highWatermark, log }: Partition,
-  { isr, replicas }: PartitionImage,
+  image: PartitionImage,
 ): boolean {
   return (
-    isr.length >= Math.min(settings.minInsyncReplicas, replicas.length) || highWatermark === log.logEndOffset
+    image.isr.length >= minIsrOf(settings.minInsyncReplicas, image) || highWatermark === log.logEndOffset
   )
 }

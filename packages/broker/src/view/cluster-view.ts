@@ -3,7 +3,7 @@
  *
  * Owns: nothing but this knowledge; the shard replaces the parts as it learns them. Must not know: requests.
  */
-import { NO_NODE, type NodeId } from '@millrace/base'
+import { minIsrOf, NO_NODE, type NodeId } from '@millrace/base'
 import { type BrokerImage, hasDirectory, MetadataImage, type PartitionImage } from '@millrace/metadata'
 import type { Requester } from '@millrace/net'
 import type { Partition } from '@millrace/partition'
@@ -191,10 +191,11 @@ export class ClusterView {
     const absent = proof === 'lease' ? others : others.filter((id) => !this.isFollowing(id, partition))
     if (!absent.some((id) => isr.includes(id) || eligibleLeaderReplicas.includes(id))) return false
     if (absent.length === others.length && proof !== 'min-isr') return true
-    // Don't count replicas that are being removed. If their reassignment has completed, a new leader's `min.insync.replicas` is
-    // capped at the number of remaining replicas.
-    const remaining = replicas.length - partition.image.removingReplicas.length
-    return absent.length >= Math.min(partition.settings.minInsyncReplicas, remaining)
+    // A new leader's minimum depends on whether a reassignment has completed, so assume the lower one.
+    const { minInsyncReplicas } = partition.settings
+    const remaining = replicas.filter((id) => !partition.image.removingReplicas.includes(id))
+    const minimums = [partition.image, { replicas: remaining }].map((each) => minIsrOf(minInsyncReplicas, each))
+    return absent.length >= Math.min(...minimums)
   }
 
   /**

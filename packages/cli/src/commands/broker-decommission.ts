@@ -198,7 +198,7 @@ function planDrainMoves(state: ClusterState, id: number): readonly Reassignment[
   throw new CliError(
     'TOO_FEW_BROKERS',
     `topic ${unplaceable.topic} has ${plural(unplaceable.replicas.length, 'replica')}, and without broker ${id} there ${others === 1 ? 'is' : 'are'} only ${plural(others, 'live broker')}${state.brokers.some(({ isDiskFull }) => isDiskFull) ? ' with free disk space' : ''}${hasCordons ? ' without a cordon' : ''}`,
-    'Start another broker, or give the topic fewer replicas with `millrace partition reassign`. --force gives up its replicas.',
+    'Start another broker, or cordon this one and give the topic fewer replicas with `millrace partition reassign --replication-factor`. --force gives up its replicas.',
   )
 }
 

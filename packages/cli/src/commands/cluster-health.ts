@@ -1,4 +1,5 @@
-import { plural } from '@millrace/base'
+import { escapeControls, plural } from '@millrace/base'
+import { type Admin, MillraceError } from '@millrace/client'
 import type { HealthProblem, HealthReport } from '@millrace/dashboard/health'
 import { Option } from 'commander'
 import { parseDurationOption } from '../options/duration.ts'
@@ -37,7 +38,7 @@ export default defineCommand<Options>({
       .option('--json', 'print the result as JSON; --output json does that for errors too')
       .addHelpText(
         'after',
-        '\nExits with 0 if the cluster has no problem. Exits with 1 if it has one, if it is unreachable, or if a check fails.',
+        '\nExits with 0 if the cluster has no problem. Exits with 1 if it has one, if it is unreachable, or if a check fails. Topics that one lost disk can lose are listed, but don\'t change the exit code.',
       )
     addConnectionOptions(command)
   },
@@ -50,19 +51,46 @@ export default defineCommand<Options>({
     const onWait = (reason: string): void =>
       output.info(`watching for up to ${observeMsMax / 1000} s, ${reason}`)
     // The admin client connects first, so that a wrong address or password gives the same error as in every other command.
-    const report = await withAdmin(options, () => checkHealth(connection, { observeMsMax, onWait }))
+    const [verdict, exposed] = await withAdmin(options, async (admin) =>
+      checkReplication(admin, await checkHealth(connection, { observeMsMax, onWait })),
+    )
+    const report = withWarnings(verdict, exposed)
     const results = options.json === true ? new Output('json') : output
     results.printResult(report, () => formatReport(report))
-    const { level, problems } = report
+    // A topic's replication may be a choice, and waiting never changes it. So it must not block a script that waits for health.
+    const { level } = verdict
     if (level === 'good' || (level === 'warning' && options.ignoreWarnings === true)) return
     throw new CliError(
       'UNHEALTHY',
       level === 'unknown'
         ? 'the health of the cluster is unknown'
-        : `the cluster has ${plural(problems.length, 'problem')}`,
+        : `the cluster has ${plural(report.problems.length, 'problem')}`,
     )
   },
 })
+
+/** Skipped during an outage, when no reassignment could finish. @returns the verdict, and the problems of replication settings */
+async function checkReplication(admin: Admin, verdict: HealthReport): Promise<[HealthReport, HealthProblem[]]> {
+  if (verdict.level === 'bad') return [verdict, []]
+  const { findExposedTopics } = await import('../cluster/exposed-topics.ts')
+  try {
+    return [verdict, await findExposedTopics(admin)]
+  } catch (error) {
+    // The rest of the verdict is still of use.
+    if (!(error instanceof MillraceError)) throw error
+    const failure = `The check of replication settings has failed: ${escapeControls(error.message)}`
+    const isUnknown = verdict.level === 'good' && !error.code.endsWith('AUTHORIZATION_FAILED')
+    const unknown = { level: 'unknown', summary: 'No problem was found, but a check has failed.' } as const
+    return [{ ...verdict, ...(isUnknown && unknown), notChecked: [...verdict.notChecked, failure] }, []]
+  }
+}
+
+function withWarnings(verdict: HealthReport, warnings: readonly HealthProblem[]): HealthReport {
+  const [first] = warnings
+  if (first === undefined) return verdict
+  const headline = verdict.level === 'good' && ({ level: 'warning', summary: `${first.summary}.` } as const)
+  return { ...verdict, ...headline, problems: [...verdict.problems, ...warnings] }
+}
 
 function formatReport({ level, summary, problems, notChecked }: HealthReport): string {
   const parts = problems.length === 0 ? [colorize(LEVEL_COLORS[level], summary)] : problems.map(formatProblem)

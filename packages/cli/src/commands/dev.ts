@@ -17,7 +17,6 @@ import {
   nodeName,
   planCluster,
 } from '../dev/dev-plan.ts'
-import { firstStartSettings } from '../dev/node-command.ts'
 import type { DevScreen } from '../dev/dev-screen.ts'
 import type { DevSecurity } from '../dev/dev-security.ts'
 import { findFreePort, isPortFree } from '../dev/free-port.ts'
@@ -173,10 +172,7 @@ async function prepareCluster(dir: DevDirectory, options: Options): Promise<Clus
   const wasSecured = dir.isSecured
   dir.markSecured(options.secure ?? wasSecured)
   const security = dir.isSecured ? await setUpSecurity(dir, state) : null
-  const own = Object.fromEntries([
-    ...(known === null ? firstStartSettings(state) : []),
-    ...(options.set ?? []),
-  ])
+  const own = Object.fromEntries(options.set ?? [])
   const settings = new Map(Object.entries(security?.settings(own) ?? own))
   return { state, moved, settings, security, isOpened: wasSecured && security === null }
 }

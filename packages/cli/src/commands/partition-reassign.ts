@@ -1,12 +1,19 @@
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { plural } from '@millrace/base'
-import type { Admin, TopicPartition } from '@millrace/client'
-import { clearThrottles, verifyReassignments, setThrottles } from '@millrace/operations/reassignment'
+import { type Admin, partitionName, type TopicPartition } from '@millrace/client'
+import { planReplicationFactor } from '@millrace/operations/placement'
+import {
+  clearThrottles,
+  readClusterState,
+  setThrottles,
+  toPlacedBroker,
+  verifyReassignments,
+} from '@millrace/operations/reassignment'
 import type { ClearedThrottles, Reassignment, ReassignmentTarget } from '@millrace/operations/reassignment'
-import { usageError } from '../program/cli-error.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { addMoveOptions, parseBrokerIds, type MoveOptions } from '../options/move-options.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { addConnectionOptions, type ConnectionOptions, integerParser } from '../options/options.ts'
 import type { Output } from '../terminal/output.ts'
 import { readReassignments } from '../partitions/reassignment-file.ts'
 import {
@@ -20,6 +27,7 @@ import { MOVES_CONTINUE_HINT, watchReassignments } from '../partitions/watched-r
 
 interface Options extends ConnectionOptions, SelectionOptions, MoveOptions {
   readonly replicas?: readonly number[]
+  readonly replicationFactor?: number
   readonly file?: string
   readonly cancel?: true
   readonly verify?: true
@@ -31,6 +39,7 @@ const THROTTLE_HELP = `--throttle slows only the replicas that are being copied.
 export default defineCommand<Options>({
   examples: [
     'millrace partition reassign --topic flights --partition 0 --replicas 1,2,3 --wait',
+    'millrace partition reassign --topic flights --replication-factor 3 --wait',
     'millrace partition reassign --file plan.json --throttle 20MB',
     'millrace partition reassign --file plan.json --verify',
     'millrace partition reassign --cancel --topic flights',
@@ -43,6 +52,11 @@ export default defineCommand<Options>({
         'target brokers of the partitions, the preferred leader first',
         parseBrokerIds,
       )
+      .addOption(
+        new Option('--replication-factor <n>', 'add or remove replicas until each partition has this many')
+          .argParser(integerParser(1, 32_767))
+          .conflicts(['replicas', 'file', 'cancel', 'verify']),
+      )
       .option(
         '--file <path>',
         "a reassignment plan in Kafka's JSON format, instead of --topic and --replicas",
@@ -54,7 +68,7 @@ export default defineCommand<Options>({
       'after',
       `\n${THROTTLE_HELP}`,
     )
-    addSelectionOptions(command, 'with --cancel: all that are moving; with --verify: all partitions')
+    addSelectionOptions(command, 'with --cancel: all that are moving; with --verify or --replication-factor: all partitions')
     addConnectionOptions(command)
   },
 
@@ -80,10 +94,11 @@ function checkOptions(options: Options): void {
     checkCancelOrVerifyOptions(options)
     return
   }
-  if (all === true) throw usageError('--all is for --cancel and --verify only')
+  if (options.replicationFactor !== undefined) return checkSelection(options)
+  if (all === true) throw usageError('--all is for --cancel, --verify and --replication-factor only')
   if (file !== undefined) return
   if (topic === undefined || replicas === undefined) {
-    throw usageError('nothing to reassign', 'Give --topic with --replicas, or --file.')
+    throw usageError('nothing to reassign', 'Give --topic with --replicas or --replication-factor, or --file.')
   }
 }
 
@@ -100,7 +115,12 @@ function checkCancelOrVerifyOptions(options: Options): void {
 
 async function reassign(admin: Admin, options: Options, output: Output, signal: AbortSignal): Promise<void> {
   const { concurrency, throttle, wait: completed = false } = options
-  const moves = await resolveMoves(admin, options, output)
+  const moves =
+    options.replicationFactor === undefined
+      ? await resolveMoves(admin, options, output)
+      : await planResize(admin, options, options.replicationFactor, signal)
+  if (moves.length === 0 && options.replicationFactor !== undefined)
+    return output.printResult({ reassigned: [], completed, throttledBrokers: [] }, () => 'nothing to change')
   const throttled = throttle === undefined ? [] : await setThrottles(admin, moves, throttle)
   if (throttle !== undefined) output.info(formatAppliedThrottle(throttled, throttle))
   try {
@@ -164,6 +184,28 @@ async function resolveMoves(admin: Admin, options: Options, output: Output): Pro
   const { replicas = [] } = options
   const selected = (await resolveSelection(admin, options)) ?? []
   return selected.map((topicPartition) => ({ ...topicPartition, replicas }))
+}
+
+/** Includes the partitions that are already moving to this factor, so that a repeated call waits for them. */
+async function planResize(
+  admin: Admin,
+  options: Options,
+  factor: number,
+  signal: AbortSignal,
+): Promise<Reassignment[]> {
+  const selection = await resolveSelection(admin, options)
+  const names = selection && new Set(selection.map(partitionName))
+  const { brokers, partitions } = await readClusterState(admin, signal)
+  const selected = partitions.filter((each) => names?.has(partitionName(each)) ?? true)
+  const moves = planReplicationFactor({ brokers: brokers.map(toPlacedBroker), partitions }, selected, factor)
+  if (moves === null)
+    throw new CliError(
+      'TOO_FEW_BROKERS',
+      `too few brokers can take new replicas for a replication factor of ${factor}`,
+      '`millrace broker list` shows which are down, full or cordoned.',
+    )
+  const moving = selected.filter(({ isMoving, replicas }) => isMoving && replicas.length === factor)
+  return [...moves, ...moving].map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
 }
 
 /** Cancels only the partitions that are moving, because the cluster would reject the others. */

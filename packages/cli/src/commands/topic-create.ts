@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { plural } from '@millrace/base'
-import type { Admin, MillraceErrorCode } from '@millrace/client'
+import type { MillraceErrorCode } from '@millrace/client'
 import { defineCommand } from '../program/command.ts'
 import {
   addConnectionOptions,
@@ -8,7 +8,6 @@ import {
   integerParser,
   collectKeyValue,
 } from '../options/options.ts'
-import type { Output } from '../terminal/output.ts'
 
 interface Options extends ConnectionOptions {
   readonly partitions?: number
@@ -58,8 +57,6 @@ export default defineCommand<Options>({
           const replicas = plural(created!.replicationFactor, 'replica')
           return `created topic ${name} with ${plural(created!.partitions, 'partition')}, ${replicas} each`
         })
-        if (replicationFactor === undefined && created!.replicationFactor === 1)
-          await warnOfSingleReplica(admin, name, output)
       } catch (error) {
         if (options.ifNotExists !== true || errorCodeOf(error) !== 'TOPIC_ALREADY_EXISTS') throw error
         output.printResult({ name, created: false }, () => `topic ${name} exists already`)
@@ -67,20 +64,6 @@ export default defineCommand<Options>({
     })
   },
 })
-
-async function warnOfSingleReplica(admin: Admin, topic: string, output: Output): Promise<void> {
-  try {
-    const { length } = (await admin.describeCluster()).brokers
-    if (length > 1)
-      output.warn(
-        `the cluster has ${length} brokers, but its default.replication.factor is 1, so one lost disk loses records of ${topic}. Raise that default, or pass --replication-factor. To add replicas now, run \`millrace partition reassign\`.`,
-      )
-  } catch (error) {
-    // The topic exists by now, so the command has succeeded even if this lookup fails.
-    if (errorCodeOf(error) === undefined) throw error
-    output.info(`could not check whether more brokers could hold replicas: ${(error as Error).message}`)
-  }
-}
 
 function errorCodeOf(error: unknown): MillraceErrorCode | undefined {
   return error instanceof Error && 'code' in error ? (error.code as MillraceErrorCode) : undefined

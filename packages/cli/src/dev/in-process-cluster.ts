@@ -3,7 +3,7 @@ import { CliError } from '../program/cli-error.ts'
 import type { DevCluster, DevNode } from './dev-cluster.ts'
 import type { DevDirectory } from './dev-directory.ts'
 import type { DevState } from './dev-plan.ts'
-import { devSettings, httpListenerSettings } from './node-command.ts'
+import { httpListenerSettings, LAPTOP_SETTINGS } from './node-command.ts'
 import type { SettingsByNode } from './registry-listener.ts'
 
 /** @throws CliError if the cluster cannot start */
@@ -23,7 +23,7 @@ export async function startInProcess(
       // Flush on commit, as a multi-process cluster does. By default, `startCluster` leaves flushing to the OS.
       settings: {
         'flush.policy': 'commit',
-        ...devSettings(state),
+        ...LAPTOP_SETTINGS,
         ...httpListenerSettings(0),
         ...Object.fromEntries(settings),
       },

@@ -3,7 +3,7 @@ import { httpSettingsForNode, formatListener, ONE_THREAD_SETTINGS } from '@millr
 import { DEV_HOST, type DevState, type PlannedNode, formatVotersConfig } from './dev-plan.ts'
 
 /** No worker threads and small buffer pools, because six node processes share a laptop. Durability is unaffected. */
-const LAPTOP_SETTINGS: Readonly<Record<string, string | number>> = {
+export const LAPTOP_SETTINGS: Readonly<Record<string, string | number>> = {
   ...ONE_THREAD_SETTINGS,
   'buffer.pool.max.bytes': 4_194_304,
 }
@@ -17,27 +17,6 @@ export function httpListenerSettings(index: number): Readonly<Record<string, str
   return { 'http.listeners': `${DEV_HOST}:${first}-${HTTP_PORT_MAX}` }
 }
 
-const REPLICAS = 3
-const MIN_INSYNC_REPLICAS = 2
-
-function brokerCount({ nodes }: Pick<DevState, 'nodes'>): number {
-  return nodes.filter(({ role }) => role === 'broker').length
-}
-
-/** Defaults for every node at every start. New topics get three replicas, or one per broker if there are fewer. */
-export function devSettings(state: Pick<DevState, 'nodes'>): Readonly<Record<string, string | number>> {
-  return { ...LAPTOP_SETTINGS, 'default.replication.factor': Math.min(REPLICAS, brokerCount(state)) }
-}
-
-/**
- * Defaults that a new cluster stores permanently at its first start.
- * An existing cluster keeps the `min.insync.replicas` that it was created with.
- */
-export function firstStartSettings(state: Pick<DevState, 'nodes'>): ReadonlyMap<string, string> {
-  const isPossible = brokerCount(state) >= MIN_INSYNC_REPLICAS
-  return new Map(isPossible ? [['min.insync.replicas', String(MIN_INSYNC_REPLICAS)]] : [])
-}
-
 export interface NodeLaunchOptions {
   readonly node: PlannedNode
   readonly state: DevState
@@ -48,7 +27,7 @@ export interface NodeLaunchOptions {
 
 export function nodeArguments({ node, state, data, settings }: NodeLaunchOptions): string[] {
   const http = node.role === 'broker' ? httpListenerSettings(node.id - 1) : {}
-  const defaults = { ...devSettings(state), ...http, 'logging.format': 'human' }
+  const defaults = { ...LAPTOP_SETTINGS, ...http, 'logging.format': 'human' }
   // Brokers get the first HTTP ports, so that the dashboard is on exactly the port that the user asked for.
   const nodeIndex = state.nodes
     .toSorted((one, other) => one.id - other.id)

@@ -64,11 +64,7 @@ const COMMAND_OPTION_HINTS: ReadonlyMap<string, string> = new Map([
   ]),
   ...['-r', '--replication-factor'].map((name): [string, string] => [
     `millrace topic alter ${name}`,
-    'To change the replication factor, name the brokers with `millrace partition reassign --topic TOPIC --replicas 1,2,3`.',
-  ]),
-  ...['-r', '--replication-factor'].map((name): [string, string] => [
-    `millrace partition reassign ${name}`,
-    'Name the brokers, such as `--replicas 1,2,3` for a replication factor of 3.',
+    'To change the replication factor, run `millrace partition reassign --topic TOPIC --replication-factor 3`.',
   ]),
 ])
 

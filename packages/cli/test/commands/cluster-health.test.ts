@@ -35,6 +35,32 @@ test('a healthy cluster exits with 0, and one without a broker with 1 unless war
   expect(ignored.code).toBe(0)
 })
 
+test('topics that one disk can lose are named with commands that fix them, and leave the exit code 0', async () => {
+  await using cluster = await startCluster({ controllers: 1, settings: PATIENT_WITH_BROKERS })
+  await using admin = new Admin({ bootstrap: cluster.bootstrap })
+  const minimum = (count: number) => ({ 'min.insync.replicas': String(count) })
+  await admin.createTopics([
+    { name: 'usual' },
+    { name: 'single', partitions: 3, replicationFactor: 1, configs: minimum(1) },
+    { name: 'pair', replicationFactor: 2 },
+    { name: 'strict-pair', replicationFactor: 2, configs: minimum(2) },
+  ])
+  const { code, stdout } = await health(cluster, '--json')
+  const { level, problems } = JSON.parse(stdout)
+  const commands = problems.map(({ command }) => command)
+  expect([code, level]).toEqual([0, 'warning'])
+  expect(commands.toSorted()).toEqual([
+    'millrace partition reassign --topic pair --replication-factor 3 --wait',
+    'millrace partition reassign --topic single --replication-factor 3 --wait',
+    'millrace topic alter single --set min.insync.replicas=2',
+  ])
+  for (const command of commands) {
+    const result = await callCli([...command.split(' ').slice(1), '--bootstrap', cluster.bootstrap])
+    expect(result).toMatchObject({ code: 0 })
+  }
+  await expect.poll(() => health(cluster)).toMatchObject({ stdout: 'All is well: 3 brokers, 4 topics.\n' })
+})
+
 test('a group with lag is watched until its stall shows, or else the verdict says that it is partial', async () => {
   await using server = await startEmbeddedServer()
   await using admin = new Admin({ bootstrap: server.bootstrap })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { planCluster } from '../../src/dev/dev-plan.ts'
-import { firstStartSettings, nodeArguments } from '../../src/dev/node-command.ts'
+import { nodeArguments } from '../../src/dev/node-command.ts'
 
 test('a node gets all that it must know on its command line, and the settings of the user win', () => {
   const state = planCluster(null, { controllers: 1, brokers: 1, basePort: 20_000 }, 'z_C17miJQMSscyP1Bnp2kQ')
@@ -19,20 +19,6 @@ test('a node gets all that it must know on its command line, and the settings of
   expect(args).not.toContain('shards=0')
   expect(args).not.toContain('flush.policy')
 })
-
-test.each([
-  [1, '1', []],
-  [2, '2', [['min.insync.replicas', '2']]],
-  [5, '3', [['min.insync.replicas', '2']]],
-])(
-  'with %i brokers, topics have %s replicas, and a new cluster keeps two in sync as far as there are',
-  (brokers, replicas, first) => {
-    const state = planCluster(null, { controllers: 1, brokers, basePort: 20_000 }, 'z_C17miJQMSscyP1Bnp2kQ')
-    const args = nodeArguments({ node: state.nodes[0]!, state, data: '/data', settings: new Map() })
-    expect(args).toContain(`default.replication.factor=${replicas}`)
-    expect([...firstStartSettings(state)]).toEqual(first)
-  },
-)
 
 test.each([
   ['127.0.0.1:8200', ['127.0.0.1:8202', '127.0.0.1:8200', '127.0.0.1:8201']],

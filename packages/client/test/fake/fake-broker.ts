@@ -232,6 +232,7 @@ function createTopics(
     topics: body.topics.map(({ name, numPartitions }) => {
       if (cluster.topics.has(name))
         return { name, errorCode: ErrorCode.TOPIC_ALREADY_EXISTS, errorMessage: null }
+      if (body.validateOnly) return { name, errorCode: 0, numPartitions, replicationFactor: 1 }
       const { topicId, partitions } = cluster.createTopic(name, numPartitions < 0 ? 1 : numPartitions)
       return { name, topicId, errorCode: 0, numPartitions: partitions.length, replicationFactor: 1 }
     }),

@@ -1,6 +1,6 @@
-/** Creates the retry, dead-letter and state topics that don't exist yet. They are as durable as the topics that they serve. */
+/** Creates the retry, dead-letter and state topics that don't exist yet. They are at least as durable as the topics that they serve. */
 import { messageOf } from '@millrace/base'
-import { BrokerError, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
+import { BrokerError, createWithReplicationFloor, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
 import type {
   Admin,
   CallOptions,
@@ -127,7 +127,9 @@ async function createTopic(
   options: CallOptions,
 ): Promise<void> {
   try {
-    await admin.createTopics([topic], { ...options, ifNotExists: true })
+    await createWithReplicationFloor(topic, (each, validateOnly) =>
+      admin.createTopics([each], { ...options, ifNotExists: true, validateOnly }),
+    )
   } catch (error) {
     if (!(error instanceof BrokerError) || isRetriable(error)) throw error
     if (error.code === 'INVALID_REPLICATION_FACTOR') throw createTooFewBrokersError(kind, topic, error)
@@ -188,8 +190,8 @@ async function deriveTopicSettings(
 }
 
 /**
- * For a topic whose sources don't exist yet. `default.replication.factor` is 1 unless somebody has set it, even in a large cluster. So this
- * takes the factor of the topic that holds the group's own state.
+ * For a topic whose sources don't exist yet. In Kafka, `default.replication.factor` is 1 unless somebody has set it, even in a large cluster.
+ * So this takes the factor of the topic that holds the group's own state.
  * @returns undefined to leave it to the cluster's default
  */
 async function findClusterReplicationFactor(admin: Admin, options: CallOptions): Promise<number | undefined> {

@@ -37,7 +37,7 @@ async function rig(configs: Record<string, [string, string, number][]>) {
     await cluster.until(createFailureTopics(admin, sources, MISSING, {}))
     return cluster
       .requests('CreateTopics')
-      .flatMap(({ topics }) => topics)
+      .flatMap(({ topics, validateOnly }) => (validateOnly ? [] : topics))
       .map((topic) => ({
         ...topic,
         configs: Object.fromEntries(topic.configs.map(({ name, value }) => [name, value])),
@@ -58,7 +58,6 @@ test('the topics suit the most demanding source, and keep their records long eno
   expect(await create(['orders', 'trips'])).toMatchObject([
     {
       numPartitions: 16,
-      replicationFactor: 1,
       configs: { ...shared, 'retention.ms': '-1', 'retention.bytes': '-1' },
     },
     { numPartitions: 16, configs: { ...shared, 'retention.ms': String(60_000 + 7 * 86_400_000) } },
@@ -70,6 +69,21 @@ test("a source that hides its configs, or no source at all, leaves the cluster's
   expect(hidden).toMatchObject({ numPartitions: 3, configs: { 'max.message.bytes': '1064972' } })
   const [none] = await (await rig({})).create([])
   expect(none).toMatchObject({ numPartitions: -1, replicationFactor: -1 })
+})
+
+test.each([
+  [{ errorCode: 0, replicationFactor: 3 }, -1],
+  [{ errorCode: 0, replicationFactor: 2 }, -1],
+  [{ errorCode: 0, replicationFactor: 1 }, 2],
+  [{ errorCode: ErrorCode.INVALID_REPLICATION_FACTOR }, 2],
+  [{ errorCode: ErrorCode.POLICY_VIOLATION }, 2],
+])("if the cluster's default gives %j, a source with two replicas gives the factor %i", async (result, factor) => {
+  const { cluster, create } = await rig({ orders: [] })
+  for (const partition of cluster.topics.get('orders').partitions) partition.replicas = [1, 2]
+  cluster.intercept('CreateTopics', ({ topics: [{ name }], validateOnly }) =>
+    validateOnly ? { topics: [{ name, errorMessage: null, ...result }] } : undefined,
+  )
+  expect((await create(['orders']))[0].replicationFactor).toBe(factor)
 })
 
 test('a topic that another member has just created is no error', async () => {

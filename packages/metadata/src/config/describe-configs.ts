@@ -1,5 +1,5 @@
 /** Builds the DescribeConfigs response from the metadata image and the local config, without asking the controller. */
-import { type ConfigType, getOrInsert, type NodeId } from '@millrace/base'
+import { type ConfigType, getOrInsert, type NodeId, settledReplicaCount } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { ALL_BROKERS, type ConfigEntries, ConfigResourceType } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
@@ -11,6 +11,7 @@ import {
   type EffectiveConfig,
   effectiveBrokerConfig,
   effectiveTopicConfig,
+  withReplicationDefault,
 } from './effective-config.ts'
 import { CONFIGURED_GROUPS_LIMIT, effectiveGroupConfig, groupConfigTable } from './group-config.ts'
 import { groupConfigAge } from './group-config-age.ts'
@@ -101,14 +102,18 @@ function describeTopic(
   const invalid = validateTopicName(topic)
   if (invalid !== null)
     return errorResult(resource, ErrorCode.INVALID_TOPIC_EXCEPTION, `Topic name is invalid: ${invalid}`)
-  if (image.topics.byName(topic) === undefined) {
+  const partitions = image.topics.byName(topic)?.partitions
+  if (partitions === undefined) {
     return errorResult(resource, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${topic}' does not exist.`)
   }
   const own = image.configs.forTopic(topic)
   const sources = brokerConfigSources(image, broker.id, broker.staticEntries)
-  const configs = requestedKeys(resource, topicConfigTable).map(([name, key]) =>
-    toConfigEntry(effectiveTopicConfig(name, key, own, sources), false, request),
-  )
+  // If the partitions differ, report the highest minimum. With a lower one, a tool might stop a broker that writes depend on.
+  const factor = partitions.reduce((most, partition) => Math.max(most, settledReplicaCount(partition)), 1)
+  const configs = requestedKeys(resource, topicConfigTable).map(([name, key]) => {
+    const effective = effectiveTopicConfig(name, withReplicationDefault(name, key, factor), own, sources)
+    return toConfigEntry(effective, false, request)
+  })
   return { ...successResult(resource), configs }
 }
 
@@ -153,9 +158,10 @@ function describeBroker(
     return errorResult(resource, ErrorCode.INVALID_REQUEST, message)
   }
   const sources = brokerConfigSources(image, broker.id, broker.staticEntries)
-  const configs = requestedKeys(resource, broker.keys).map(([name, key]) =>
-    toConfigEntry(effectiveBrokerConfig(name, key, sources), key.update !== 'dynamic', request),
-  )
+  const configs = requestedKeys(resource, broker.keys).map(([name, declared]) => {
+    const key = withReplicationDefault(name, declared, image.brokers.size)
+    return toConfigEntry(effectiveBrokerConfig(name, key, sources), key.update !== 'dynamic', request)
+  })
   return { ...successResult(resource), configs }
 }
 

@@ -3,9 +3,10 @@
  * broker, the run-time value for all brokers, this broker's static configuration, the default. DescribeConfigs shows
  * the whole chain.
  */
-import { type ConfigKey, formatConfigValue, NO_LIMIT, type NodeId } from '@millrace/base'
+import { type ConfigKey, defaultMinIsr, formatConfigValue, NO_LIMIT, type NodeId } from '@millrace/base'
 import type { ConfigEntries } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
+import { MIN_ISR_KEY } from '../replication-defaults.ts'
 import { type TopicConfig, topicConfigTable } from './topic-config-keys.ts'
 import { type TopicConfigSynonym, topicConfigSynonyms, topicDefaultKeys } from './topic-defaults.ts'
 
@@ -65,7 +66,18 @@ export function resolveTopicConfig(topic: ConfigEntries, broker: BrokerConfigSou
     const [first] = brokerSynonyms(name, broker)
     if (first !== undefined) inherited.set(name, first.topicValue)
   }
-  return topicConfigTable.resolve(topic, inherited)
+  const config = topicConfigTable.resolve(topic, inherited)
+  return topic.has(MIN_ISR_KEY) || inherited.has(MIN_ISR_KEY) ? config : { ...config, [MIN_ISR_KEY]: null }
+}
+
+/**
+ * Gives a key the default that really applies, because clients act on the values that are described to them.
+ * @param replicasMax a topic's replication factor; for a broker's key, the number of brokers
+ */
+export function withReplicationDefault(name: string, key: ConfigKey, replicasMax: number): ConfigKey {
+  if (name === MIN_ISR_KEY) return { ...key, default: defaultMinIsr(replicasMax) }
+  if (name !== 'default.replication.factor') return key
+  return { ...key, default: Math.max(1, Math.min(Number(key.default), replicasMax)) }
 }
 
 /** @param topic the config overrides that are set on the topic */

@@ -152,10 +152,10 @@ export const topicConfigKeys = {
     text: 'Shortest time before a record may be compacted.',
   }),
   'min.insync.replicas': intKey({
-    default: 1,
+    default: 2,
     min: 1,
     unit: 'count',
-    text: 'How many replicas must be in sync for a request with acks=all to be accepted. The response waits for all in-sync replicas. A partition with fewer replicas than this needs all of them.',
+    text: 'How many replicas must be in sync for a request with acks=all to be accepted. The response waits for all in-sync replicas. A partition with fewer than three replicas has the default 1. If the key is set, a partition with fewer replicas than its value needs all of them.',
   }),
   preallocate: booleanKey({ default: false, ...NO_EFFECT }),
   'remote.copy.lag.bytes': longKey({ default: -1, min: -1, unit: 'bytes', ...NO_EFFECT }),
@@ -209,7 +209,10 @@ export const topicConfigKeys = {
   }),
 } as const satisfies ConfigKeys
 
-export type TopicConfig = ConfigValues<typeof topicConfigKeys>
+export type TopicConfig = Omit<ConfigValues<typeof topicConfigKeys>, 'min.insync.replicas'> & {
+  /** Null if nothing sets it, because the default depends on the partition (`minIsrOf`). */
+  readonly 'min.insync.replicas': number | null
+}
 
 export const topicConfigTable = new ConfigTable(topicConfigKeys)
 

@@ -1,2 +1,3 @@
 export { findUnplaceablePartition, planDrain, planRebalance } from './plan.ts'
 export { type Imbalance, findImbalance } from './imbalance.ts'
+export { planReplicationFactor } from './replica-counts.ts'

@@ -142,7 +142,7 @@ function requireMovable(brokers: readonly PlacedBroker[], partitions: readonly P
     throw new OperationError(
       'TOO_FEW_BROKERS',
       `topic ${unplaceable.topic} has ${plural(unplaceable.replicas.length, 'replica')}, but only ${plural(open, 'broker')} ${open < brokers.length ? 'with free disk space ' : ''}would be left`,
-      'Keep more brokers, or give the topic fewer replicas with `millrace partition reassign`.',
+      'Keep more brokers, or cordon the others and give the topic fewer replicas with `millrace partition reassign --replication-factor`.',
     )
   }
   const leaderless = partitions.filter(({ leader }) => leader < 0)

@@ -1,6 +1,6 @@
 /** Creates a schedule topic, checks that it can't lose a call, and finds the limits that a scheduled message must keep. */
 import { SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
-import { BrokerError, ConfigError, createTopics, describeConfigs, isRetriable } from '@millrace/client'
+import { BrokerError, ConfigError, createTopics, createWithReplicationFloor, describeConfigs, isRetriable } from '@millrace/client'
 import type { CallScope, Cluster } from '@millrace/client'
 
 export interface TopicLimits {
@@ -68,7 +68,7 @@ export async function describeLimits(cluster: Cluster, name: string, scope: Call
   }
 }
 
-/** The new topic is as durable as its target, and has room for the target's largest message. */
+/** The new topic is at least as durable as its target, and has room for the target's largest message. */
 async function createScheduleTopic(cluster: Cluster, target: string, scope: CallScope): Promise<void> {
   const { partitions } = await cluster.topic(target, scope)
   const { messageBytesMax, inSyncMin } = await describeLimits(cluster, target, scope)
@@ -86,7 +86,9 @@ async function createScheduleTopic(cluster: Cluster, target: string, scope: Call
       ...(inSyncMin !== null && { 'min.insync.replicas': inSyncMin }),
     },
   }
-  await createTopics(cluster, [topic], { ifNotExists: true }, scope).catch((error: unknown) => {
+  await createWithReplicationFloor(topic, (each, validateOnly) =>
+    createTopics(cluster, [each], { ifNotExists: true, validateOnly }, scope),
+  ).catch((error: unknown) => {
     if (!(error instanceof BrokerError && error.code === 'TOPIC_AUTHORIZATION_FAILED')) throw error
     // The broker's error names only the first of several missing ACLs.
     const detail = `this client may not use or create it. Allow that with \`millrace acl add USER --producer --schedule --topic ${target}\`, or with --scheduler for a worker`

@@ -26,7 +26,8 @@ import {
   fenceBroker,
   recordDiskState,
   bootstrapRecords,
-  addInternalTopicReplicas,
+  addMissingReplicas,
+  mayAllowMoreReplicas,
   handleElectLeaders,
   ReportedLogs,
   topicIdsNeeded,
@@ -124,6 +125,8 @@ export class ActiveController implements ControllerChannel {
   /** Quorum epoch in which this node is active. */
   #activeEpoch = NO_ACTIVE_EPOCH
   #uncleanElections = 0
+  /** Set if adding replicas has failed, so that the next change of any kind tries again. */
+  #isGrowthDue = false
   #reportedLogs = new ReportedLogs()
   /** Null unless this node is the active controller and `auto.leader.rebalance.enable` is on. */
   #balancer: LeaderBalancer | null = null
@@ -200,6 +203,7 @@ export class ActiveController implements ControllerChannel {
     this.#sessionMonitor.start()
     this.#demoter.reset()
     this.#startBalancer()
+    void this.#growTopics()
   }
 
   #startBalancer(): void {
@@ -463,20 +467,21 @@ export class ActiveController implements ControllerChannel {
     }
   }
 
-  /** Adds replicas to internal topics after a new broker or topic appears. Runs after every change; most are no-ops. */
-  async #growInternalTopics(): Promise<void> {
+  /** Adds replicas after a new broker or topic appears. Most calls find nothing to do. */
+  async #growTopics(): Promise<void> {
     if (!this.#isActive) return
     const { quorum, env, decisions: config } = this.#options
-    const decision = addInternalTopicReplicas({ image: quorum.latestImage, config })
+    const decision = addMissingReplicas({ image: quorum.latestImage, config })
+    this.#isGrowthDue = false
     if (decision.records.length === 0) return
     const { log } = env
     try {
       await this.#append(decision)
-      log.info(decision.response, 'internal topics get more replicas')
+      if (decision.response.partitions > 0) log.info(decision.response, 'topics get more replicas')
     } catch (error) {
       if (!isExpectedError(error)) throw error
-      // This is retried after the next metadata change.
-      log.warn({ reason: error.message }, 'internal topics could not get more replicas')
+      this.#isGrowthDue = true
+      log.warn({ reason: error.message }, 'topics could not get more replicas')
     }
   }
 
@@ -555,7 +560,7 @@ export class ActiveController implements ControllerChannel {
     const lastOffset = await quorum.append(records)
     this.#uncleanElections += uncleanElections.length
     this.#decisionLog.onCommitted(changes)
-    void this.#growInternalTopics()
+    if (this.#isGrowthDue || records.some(mayAllowMoreReplicas)) void this.#growTopics()
     return lastOffset
   }
 }

@@ -5,9 +5,7 @@
  * wrongly believe that records are now safer.
  */
 import type { NodeId } from '@millrace/base'
-import type { ConfigEntries, MetadataImage } from '@millrace/metadata'
-
-const MIN_ISR_KEY = 'min.insync.replicas'
+import { type ConfigEntries, type MetadataImage, MIN_ISR_KEY } from '@millrace/metadata'
 
 /** @returns null if the configured value is in force, or none is set */
 export function minIsrWarning(

@@ -50,7 +50,7 @@ describe('precedence', () => {
   test('is flags over environment over file over defaults', async () => {
     const { values, explicit } = await loadConfig({ configFile: configFile(), environment, flags })
     expect(values['num.partitions']).toBe(2)
-    expect(values['default.replication.factor']).toBe(1)
+    expect(values['default.replication.factor']).toBe(3)
     expect(Object.fromEntries(explicit)).toEqual({
       'num.partitions': '2',
       'log.retention.ms': '300',

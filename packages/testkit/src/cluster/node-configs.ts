@@ -15,7 +15,6 @@ export interface NodeConfig extends ListeningRole {
 }
 
 const NODES_MAX = 100
-const REPLICAS_MAX = 3
 
 /** Defaults that suit a test: small internal topics, and no waiting for more members of a group. */
 const DEFAULTS = {
@@ -62,11 +61,8 @@ export function buildNodeConfigs(
   config: ClusterOptions['config'],
   dir: string,
 ): NodeConfig[] {
-  const replicas = Math.min(nodeIdsWithRole(plan, 'broker').length, REPLICAS_MAX)
   const shared = {
     ...DEFAULTS,
-    'default.replication.factor': replicas,
-    'min.insync.replicas': Math.max(1, replicas - 1),
     // Accept clock jumps at once: tests change the date on purpose, and a single node has no peer to confirm a jump.
     ...(plan.length === 1 && { 'clock.jump.delay.ms': 0 }),
     ...config,

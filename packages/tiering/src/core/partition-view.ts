@@ -48,7 +48,7 @@ export interface PartitionView {
     readonly isCopyDisabled: boolean
     /** `unclean.leader.election.enable` */
     readonly acceptsLoss: boolean
-    readonly minInsyncReplicas: number
+    readonly minInsyncReplicas: number | null
     readonly localRetention: RetentionConfig
   }
   readonly isOnlyReplica: boolean

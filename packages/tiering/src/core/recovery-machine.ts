@@ -13,7 +13,7 @@
  * found, unless the topic accepts data loss. A recovery that was replaced or closed has no effect.
  */
 import { assert, backoffMs, type BackoffOptions, ObjectStoreError, unreachable } from '@millrace/base'
-import type { Offset } from '@millrace/base'
+import { minIsrOf, type Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import { isLostObjectError, LOSS_ADVICE } from './errors.ts'
 import { type OffsetRange, type PartitionView, remoteHeadOf, type ShardView } from './partition-view.ts'
@@ -131,7 +131,7 @@ export class RecoveryMachine {
   get fault(): string | null {
     if (this.#failure === null) return null
     const { image, settings } = this.#partition
-    const lacksReplicas = image.isr.length < Math.min(settings.minInsyncReplicas, image.replicas.length)
+    const lacksReplicas = image.isr.length < minIsrOf(settings.minInsyncReplicas, image)
     const effect = !this.#need.isFollowing ? LEADER_WAITS : lacksReplicas ? WRITES_WAIT : ''
     return `the replica waits for its records from object storage: ${this.#failure}${effect}`
   }

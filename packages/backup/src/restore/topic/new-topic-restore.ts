@@ -6,7 +6,7 @@
  * rest it is *fenced*: its leaders reject writes with a retriable error. The controller replaces it only while that fence stands.
  */
 import { type LeaderEpoch, randomUuid, type Uuid, ZERO_UUID } from '@millrace/base'
-import { targetReplicationFactor, type TopicImage } from '@millrace/metadata'
+import { restoredReplicationFactor, type TopicImage } from '@millrace/metadata'
 import { PartitionRestoreAction, type RemoteHead } from '@millrace/protocol'
 import { BackupError } from '../../core/backup-error.ts'
 import { type RestoredGroups, retagGroups } from '../../core/restore-rules.ts'
@@ -65,7 +65,7 @@ async function copyLogs(
 
 function commit(
   { context, state }: RestoreDependencies,
-  { name, source, later, live, entries }: NewTopicPlan,
+  { name, backup, source, later, live, entries }: NewTopicPlan,
   { topicId, heads, groups }: { topicId: Uuid; heads: readonly RemoteHead[]; groups: RestoredGroups },
 ): Promise<void> {
   const earlier = [source, ...later.map(({ topic }) => topic), ...(live === undefined ? [] : [live])]
@@ -73,7 +73,7 @@ function commit(
   const topic = {
     ...{ name, topicId, isNew: true },
     replacedId: live?.id ?? ZERO_UUID,
-    replicationFactor: targetReplicationFactor(source.partitions),
+    replicationFactor: restoredReplicationFactor(backup.image, source),
     leaderEpoch: epochs.reduce((max, epoch) => Math.max(max, epoch), 0) as LeaderEpoch,
     configs: [...entries].map(([key, value]) => ({ name: key, value })),
     partitions: heads.map((head, partitionIndex) => ({ partitionIndex, head })),

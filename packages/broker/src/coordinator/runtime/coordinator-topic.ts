@@ -14,7 +14,6 @@ export interface TopicLayout {
   readonly name: string
   readonly partitions: number
   readonly replicationFactor: number
-  readonly minInSyncReplicas: number
   readonly segmentBytes: number
   readonly batchBytesMax: number
   readonly configs?: Readonly<Record<string, string>>
@@ -59,7 +58,7 @@ export class CoordinatorTopic {
 
   async #sendCreateTopics(requester: Requester): Promise<void> {
     const { controller, logger, image } = this.#dependencies
-    const { name, partitions, replicationFactor, minInSyncReplicas, segmentBytes, batchBytesMax } =
+    const { name, partitions, replicationFactor, segmentBytes, batchBytesMax } =
       this.#layout
     const brokers = [...image().brokers.values()].filter(({ fenced }) => !fenced)
     const topic = {
@@ -72,8 +71,6 @@ export class CoordinatorTopic {
         { name: 'cleanup.policy', value: 'compact' },
         { name: 'segment.bytes', value: String(segmentBytes) },
         { name: 'max.message.bytes', value: String(Math.min(batchBytesMax, segmentBytes)) },
-        // The effective value is capped at the number of replicas.
-        { name: 'min.insync.replicas', value: String(minInSyncReplicas) },
         ...Object.entries(this.#layout.configs ?? {}).map(([key, value]) => ({ name: key, value })),
       ],
     }

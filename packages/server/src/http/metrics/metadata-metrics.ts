@@ -1,5 +1,5 @@
 /** Metrics derived from the metadata image, for the cluster and for this broker. */
-import { NO_NODE, type NodeId } from '@millrace/base'
+import { minIsrOf, NO_NODE, type NodeId } from '@millrace/base'
 import { brokerConfigSources, isAvailable, resolveTopicConfig } from '@millrace/metadata'
 import type { ConfigEntries, MetadataImage } from '@millrace/metadata'
 
@@ -23,25 +23,25 @@ export async function countPartitions(
   maybeYield: (partitions: number) => Promise<void> | null,
 ): Promise<PartitionCounts> {
   const sources = brokerConfigSources(image, nodeId, staticEntries)
-  const minIsrOf = (own: ConfigEntries): number => resolveTopicConfig(own, sources)['min.insync.replicas']
-  const inherited = minIsrOf(new Map())
+  const configuredMinIsr = (own: ConfigEntries): number | null => resolveTopicConfig(own, sources)['min.insync.replicas']
+  const inherited = configuredMinIsr(new Map())
   const counts = {
     ...{ partitions: 0, offline: 0, imbalance: 0 },
     ...{ replicas: 0, leaders: 0, underReplicated: 0, underMinIsr: 0 },
   }
   for (const { name, partitions } of image.topics.values()) {
     const own = image.configs.forTopic(name)
-    const minimum = own.size === 0 ? inherited : minIsrOf(own)
+    const minimum = own.size === 0 ? inherited : configuredMinIsr(own)
     counts.partitions += partitions.length
-    for (const { leader, replicas, isr } of partitions) {
+    for (const partition of partitions) {
+      const { leader, replicas, isr } = partition
       if (leader === NO_NODE) counts.offline++
       else if (leader !== replicas[0]) counts.imbalance++
       if (replicas.includes(nodeId)) counts.replicas++
       if (leader !== nodeId) continue
       counts.leaders++
       if (isr.length < replicas.length) counts.underReplicated++
-      // A partition with fewer replicas than `min.insync.replicas` only needs all of its replicas in sync.
-      if (isr.length < Math.min(minimum, replicas.length)) counts.underMinIsr++
+      if (isr.length < minIsrOf(minimum, partition)) counts.underMinIsr++
     }
     const pause = maybeYield(partitions.length)
     if (pause !== null) await pause
