@@ -106,9 +106,8 @@ describe('a cluster in one process', () => {
     await using admin = new Admin({ bootstrap: first.listen })
     expect((await admin.describeCluster()).brokers.map(({ nodeId }) => nodeId)).toEqual([1])
     await cluster.restart(second.id)
-    await until(cluster, () => isFenced(first, 2) === false)
-    const image = first.server!.quorum.image.topics.byName('t')!
-    expect(new Set(image.partitions.map(({ leader }) => leader))).toEqual(new Set([1, 2]))
+    const leaders = () => first.server!.quorum.image.topics.byName('t')!.partitions.map(({ leader }) => leader)
+    await expect.poll(() => new Set(leaders())).toEqual(new Set([1, 2]))
   })
 
   test('comes back at its addresses with everything in its folder', async () => {

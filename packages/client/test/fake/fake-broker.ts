@@ -76,12 +76,12 @@ function describeTopicPartitions(
   const topics = body.topics.map(({ name }) => {
     const topic = cluster.topics.get(name)
     if (topic === undefined) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name, partitions: [] }
-    const partitions = topic.partitions.map(({ leader, epoch }, partitionIndex) => ({
+    const partitions = topic.partitions.map(({ leader, followers, epoch }, partitionIndex) => ({
       partitionIndex,
       leaderId: leader,
       leaderEpoch: epoch,
-      replicaNodes: [leader],
-      isrNodes: [leader],
+      replicaNodes: [leader, ...followers],
+      isrNodes: [leader, ...followers],
       eligibleLeaderReplicas: [],
       lastKnownElr: [],
       offlineReplicas: [],

@@ -79,7 +79,7 @@ test.each([
   [{ errorCode: ErrorCode.POLICY_VIOLATION }, 2],
 ])("if the cluster's default gives %j, a source with two replicas gives the factor %i", async (result, factor) => {
   const { cluster, create } = await rig({ orders: [] })
-  for (const partition of cluster.topics.get('orders').partitions) partition.replicas = [1, 2]
+  for (const partition of cluster.topics.get('orders').partitions) partition.followers = [9]
   cluster.intercept('CreateTopics', ({ topics: [{ name }], validateOnly }) =>
     validateOnly ? { topics: [{ name, errorMessage: null, ...result }] } : undefined,
   )

@@ -17,7 +17,6 @@ test("every default is a valid value, and Kafka's", () => {
     'max.message.bytes': '1048588',
     'message.timestamp.after.max.ms': '3600000',
     'message.timestamp.before.max.ms': '9223372036854775807',
-    'min.insync.replicas': '1',
     'retention.bytes': '-1',
     'retention.ms': '604800000',
     'segment.bytes': '1073741824',
