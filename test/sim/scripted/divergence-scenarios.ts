@@ -16,7 +16,7 @@ const TRANSACTION_MS = 5000
 function missMarker(cluster: SimCluster, isTiered: boolean): void {
   const { world, bootstrap, brokers } = cluster
   const client = new ScriptedClient(cluster)
-  client.createTopic('data', 1, 3, isTiered ? TIERED_AT_ONCE : {})
+  client.createTopic('data', 1, 3, { ...(isTiered && TIERED_AT_ONCE), 'min.insync.replicas': '1' })
   requireAllInSync(cluster)
   const old = leaderOf(cluster)!
   const others = brokers.filter((node) => node !== old).map(({ plan }) => plan.name)
@@ -57,7 +57,7 @@ function missMarker(cluster: SimCluster, isTiered: boolean): void {
 function retryDeleted(cluster: SimCluster, isTiered: boolean): void {
   const { world } = cluster
   const client = new ScriptedClient(cluster)
-  client.createTopic('data', 1, 3, isTiered ? TIERED_AT_ONCE : {})
+  client.createTopic('data', 1, 3, { ...(isTiered && TIERED_AT_ONCE), 'min.insync.replicas': '1' })
   requireAllInSync(cluster)
   const old = leaderOf(cluster)!
   const batch = { values: ['once'], producerId: 7, producerEpoch: 0, baseSequence: 0 }

@@ -30,7 +30,7 @@ function lostFiles(damage: Damage): ScriptedScenario {
     script(cluster) {
       const client = new ScriptedClient(cluster)
       const kept = new Map<number, string>()
-      client.createTopic('data', 1, 3)
+      client.createTopic('data', 1, 3, { 'min.insync.replicas': '1' })
       for (let round = 0; ; round += 1) {
         requireAllInSync(cluster)
         keep(kept, client, [`${round} to all`])

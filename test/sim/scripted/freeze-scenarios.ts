@@ -66,7 +66,8 @@ interface OldLeader {
 type Choice = (coordinatorId: number) => ClusterNode
 
 /** Makes the chosen broker the leader of a partition with one record, which the group has committed. */
-function prepare(cluster: SimCluster, choose: Choice, configs: Record<string, string> = {}): OldLeader {
+function prepare(cluster: SimCluster, choose: Choice, minimum = 1): OldLeader {
+  const configs = { 'min.insync.replicas': String(minimum) }
   const { world } = cluster
   const client = new ScriptedClient(cluster)
   const raw = new RawClient(cluster, 'asker')
@@ -109,7 +110,7 @@ function freeze(cluster: SimCluster, choose: Choice, hasWaitingFetches = false):
   const { world } = cluster
   const clogMs = hasWaitingFetches ? CLOG_MS : 1
   // With this minimum, one live follower is enough to rule out a successor.
-  const old = prepare(cluster, choose, hasWaitingFetches ? { 'min.insync.replicas': '2' } : {})
+  const old = prepare(cluster, choose, hasWaitingFetches ? 2 : 1)
   const { node: frozen, others, ask } = old
   for (const { plan } of others) world.network.clog(plan.name, frozen.plan.name, clogMs)
   world.runFor(clogMs - 1)

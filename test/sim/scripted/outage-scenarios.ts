@@ -18,6 +18,9 @@ function consumeDuringOutage(cluster: SimCluster, groupProtocol: Protocol): void
   const client = new ScriptedClient(cluster)
   const raw = new RawClient(cluster, 'admin')
   client.committed(GROUP)
+  // With the default of two replicas, the missing follower could commit alone, so the coordinator can't know that it still leads.
+  if (cluster.brokers.length === 2)
+    client.alterConfigs([{ type: 'topic', name: '__consumer_offsets', set: { 'min.insync.replicas': '2' } }])
   const { coordinators } = raw.perform(({ cluster: asker }) =>
     asker.requestAny('FindCoordinator', { coordinatorKeys: [GROUP] }),
   )

@@ -2,7 +2,7 @@
 import type { PlacedBroker, PlacedPartition, Placement } from './layout.ts'
 import type { PlannedMove } from './plan.ts'
 
-export interface ResizedPartition extends PlacedPartition {
+interface ResizedPartition extends PlacedPartition {
   readonly isr: readonly number[]
 }
 
