@@ -227,7 +227,8 @@ function topicRecords(
 ): MetadataRecord[] {
   const { image, config, principal } = context
   const placed = plan.assignment.replicas[0]!.length
-  const wanted = replicationFactor === -1 && assignments.length === 0 ? config.defaultReplicationFactor : placed
+  const wanted =
+    replicationFactor === -1 && assignments.length === 0 ? config.defaultReplicationFactor : placed
   const configs = [...plan.configs].map(([key, value]) =>
     metadataRecord('ConfigRecord', {
       resourceType: ConfigResourceType.TOPIC,

@@ -2,7 +2,13 @@
  * Protects internal topics from harmful requests. Such a topic holds state, not events: a key is looked up in the
  * partition that its hash selects, and its last record must stay forever.
  */
-import { collisionKey, type ConfigEntries, INTERNAL_TOPICS, isInternalTopic, SCHEMAS_TOPIC } from '@millrace/metadata'
+import {
+  collisionKey,
+  type ConfigEntries,
+  INTERNAL_TOPICS,
+  isInternalTopic,
+  SCHEMAS_TOPIC,
+} from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import { type Rejection, createRejection } from './decision.ts'
 

@@ -2,10 +2,7 @@
  * A topic that is created or restored on too few brokers stores the replication factor that it should have. The entry is removed
  * when the topic has grown to it (`replica-growth.ts`), or when an operator reassigns the topic to another factor.
  */
-import {
-  type MetadataRecord,
-  pendingReplicationFactorRecord,
-} from '@millrace/metadata'
+import { type MetadataRecord, pendingReplicationFactorRecord } from '@millrace/metadata'
 import { uncordonedBrokers } from './cordon.ts'
 import type { DecisionContext } from './decision.ts'
 import { isClusterTopic } from './internal-topic-rules.ts'

@@ -45,7 +45,11 @@ export function addMissingReplicas(context: ClusterContext): Decision<AddReplica
     const { name, partitions } = topic
     if (!isClusterTopic(name) && partitions.every((partition) => settledReplicaCount(partition) >= wanted))
       finished.push(pendingReplicationFactorRecord(name, null))
-    const placement = { partitions: partitions.length, replicationFactor: Math.min(wanted, open.length), start }
+    const placement = {
+      partitions: partitions.length,
+      replicationFactor: Math.min(wanted, open.length),
+      start,
+    }
     const plan = planAddedReplicas(topic, open, placement, image)
     if (plan !== null) topics.push(plan)
     start += partitions.length

@@ -116,13 +116,16 @@ test.each([
   [3, [3], 3, '2'],
   [3, [2, 3], 1, '1'],
   [5, [], 3, '2'],
-])('of %i brokers with %j down, a topic gets %i replicas and the minimum %s', (brokers, down, factor, minimum) => {
-  const cluster = new DefaultCluster(brokers)
-  for (const id of down) cluster.stop(id)
-  const { replicationFactor, configs } = cluster.create()
-  expect(replicationFactor).toBe(factor)
-  expect(configs.find(({ name }) => name === 'min.insync.replicas').value).toBe(minimum)
-})
+])(
+  'of %i brokers with %j down, a topic gets %i replicas and the minimum %s',
+  (brokers, down, factor, minimum) => {
+    const cluster = new DefaultCluster(brokers)
+    for (const id of down) cluster.stop(id)
+    const { replicationFactor, configs } = cluster.create()
+    expect(replicationFactor).toBe(factor)
+    expect(configs.find(({ name }) => name === 'min.insync.replicas').value).toBe(minimum)
+  },
+)
 
 test('a topic and its added partitions gain replicas as brokers join, also after a snapshot, until they have three', () => {
   const cluster = new DefaultCluster(1)
@@ -208,13 +211,16 @@ test('a topic that is restored on too few brokers gains the rest', () => {
 test.each([
   ['uses the default', [DEFAULT_MIN_ISR_FEATURE], 2],
   ['may commit alone', [], 0],
-])('if a broker %s, a last in-sync replica leaves the right ones eligible (KIP-966)', (_, features, eligible) => {
-  const cluster = new DefaultCluster(2)
-  cluster.join(3, { features })
-  cluster.create({ numPartitions: 1 })
-  cluster.setIsr([cluster.partitions('t')[0]!.leader])
-  expect(cluster.partitions('t')[0]!.eligibleLeaderReplicas).toHaveLength(eligible)
-})
+])(
+  'if a broker %s, a last in-sync replica leaves the right ones eligible (KIP-966)',
+  (_, features, eligible) => {
+    const cluster = new DefaultCluster(2)
+    cluster.join(3, { features })
+    cluster.create({ numPartitions: 1 })
+    cluster.setIsr([cluster.partitions('t')[0]!.leader])
+    expect(cluster.partitions('t')[0]!.eligibleLeaderReplicas).toHaveLength(eligible)
+  },
+)
 
 test('a new replica that falls behind is not eligible, because the leader goes on without it', () => {
   const cluster = new DefaultCluster(1)

@@ -106,7 +106,8 @@ describe('a cluster in one process', () => {
     await using admin = new Admin({ bootstrap: first.listen })
     expect((await admin.describeCluster()).brokers.map(({ nodeId }) => nodeId)).toEqual([1])
     await cluster.restart(second.id)
-    const leaders = () => first.server!.quorum.image.topics.byName('t')!.partitions.map(({ leader }) => leader)
+    const leaders = () =>
+      first.server!.quorum.image.topics.byName('t')!.partitions.map(({ leader }) => leader)
     await expect.poll(() => new Set(leaders())).toEqual(new Set([1, 2]))
   })
 

@@ -99,7 +99,11 @@ export function leastInSync(replicas: number): number {
 }
 
 /** How many replicas of the topic's partition must be in sync. */
-export function minInsyncReplicas({ configs }: MetadataImage, topic: string, partition: PartitionImage): number {
+export function minInsyncReplicas(
+  { configs }: MetadataImage,
+  topic: string,
+  partition: PartitionImage,
+): number {
   const value = configs.forTopic(topic).get(MINIMUM_KEY)
   return minIsrOf(value === undefined ? null : Number(value), partition)
 }

@@ -44,11 +44,6 @@ export class StickyConsumers {
  * In a new epoch, the leader reports no end offset until its whole log is committed (KIP-207). If the ISR is too small for that,
  * the new epoch must wait, or it would hold up every other consumer.
  */
-function canCommitLog(
-  { settings, highWatermark, log }: Partition,
-  image: PartitionImage,
-): boolean {
-  return (
-    image.isr.length >= minIsrOf(settings.minInsyncReplicas, image) || highWatermark === log.logEndOffset
-  )
+function canCommitLog({ settings, highWatermark, log }: Partition, image: PartitionImage): boolean {
+  return image.isr.length >= minIsrOf(settings.minInsyncReplicas, image) || highWatermark === log.logEndOffset
 }

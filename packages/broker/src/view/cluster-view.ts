@@ -194,7 +194,9 @@ export class ClusterView {
     // A new leader's minimum depends on whether a reassignment has completed, so assume the lower one.
     const { minInsyncReplicas } = partition.settings
     const remaining = replicas.filter((id) => !partition.image.removingReplicas.includes(id))
-    const minimums = [partition.image, { replicas: remaining }].map((each) => minIsrOf(minInsyncReplicas, each))
+    const minimums = [partition.image, { replicas: remaining }].map((each) =>
+      minIsrOf(minInsyncReplicas, each),
+    )
     return absent.length >= Math.min(...minimums)
   }
 

@@ -38,7 +38,7 @@ export default defineCommand<Options>({
       .option('--json', 'print the result as JSON; --output json does that for errors too')
       .addHelpText(
         'after',
-        '\nExits with 0 if the cluster has no problem. Exits with 1 if it has one, if it is unreachable, or if a check fails. Topics that one lost disk can lose are listed, but don\'t change the exit code.',
+        "\nExits with 0 if the cluster has no problem. Exits with 1 if it has one, if it is unreachable, or if a check fails. Topics that one lost disk can lose are listed, but don't change the exit code.",
       )
     addConnectionOptions(command)
   },
@@ -70,7 +70,10 @@ export default defineCommand<Options>({
 })
 
 /** Skipped during an outage, when no reassignment could finish. @returns the verdict, and the problems of replication settings */
-async function checkReplication(admin: Admin, verdict: HealthReport): Promise<[HealthReport, HealthProblem[]]> {
+async function checkReplication(
+  admin: Admin,
+  verdict: HealthReport,
+): Promise<[HealthReport, HealthProblem[]]> {
   if (verdict.level === 'bad') return [verdict, []]
   const { findExposedTopics } = await import('../cluster/exposed-topics.ts')
   try {

@@ -68,7 +68,10 @@ export default defineCommand<Options>({
       'after',
       `\n${THROTTLE_HELP}`,
     )
-    addSelectionOptions(command, 'with --cancel: all that are moving; with --verify or --replication-factor: all partitions')
+    addSelectionOptions(
+      command,
+      'with --cancel: all that are moving; with --verify or --replication-factor: all partitions',
+    )
     addConnectionOptions(command)
   },
 
@@ -98,7 +101,10 @@ function checkOptions(options: Options): void {
   if (all === true) throw usageError('--all is for --cancel, --verify and --replication-factor only')
   if (file !== undefined) return
   if (topic === undefined || replicas === undefined) {
-    throw usageError('nothing to reassign', 'Give --topic with --replicas or --replication-factor, or --file.')
+    throw usageError(
+      'nothing to reassign',
+      'Give --topic with --replicas or --replication-factor, or --file.',
+    )
   }
 }
 

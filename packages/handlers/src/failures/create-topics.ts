@@ -1,6 +1,12 @@
 /** Creates the retry, dead-letter and state topics that don't exist yet. They are at least as durable as the topics that they serve. */
 import { messageOf } from '@millrace/base'
-import { BrokerError, createWithReplicationFloor, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
+import {
+  BrokerError,
+  createWithReplicationFloor,
+  isRetriable,
+  MillraceError,
+  PartialFailureError,
+} from '@millrace/client'
 import type {
   Admin,
   CallOptions,

@@ -77,14 +77,17 @@ test.each([
   [{ errorCode: 0, replicationFactor: 1 }, 2],
   [{ errorCode: ErrorCode.INVALID_REPLICATION_FACTOR }, 2],
   [{ errorCode: ErrorCode.POLICY_VIOLATION }, 2],
-])("if the cluster's default gives %j, a source with two replicas gives the factor %i", async (result, factor) => {
-  const { cluster, create } = await rig({ orders: [] })
-  for (const partition of cluster.topics.get('orders').partitions) partition.followers = [9]
-  cluster.intercept('CreateTopics', ({ topics: [{ name }], validateOnly }) =>
-    validateOnly ? { topics: [{ name, errorMessage: null, ...result }] } : undefined,
-  )
-  expect((await create(['orders']))[0].replicationFactor).toBe(factor)
-})
+])(
+  "if the cluster's default gives %j, a source with two replicas gives the factor %i",
+  async (result, factor) => {
+    const { cluster, create } = await rig({ orders: [] })
+    for (const partition of cluster.topics.get('orders').partitions) partition.followers = [9]
+    cluster.intercept('CreateTopics', ({ topics: [{ name }], validateOnly }) =>
+      validateOnly ? { topics: [{ name, errorMessage: null, ...result }] } : undefined,
+    )
+    expect((await create(['orders']))[0].replicationFactor).toBe(factor)
+  },
+)
 
 test('a topic that another member has just created is no error', async () => {
   const { cluster, create } = await rig({ orders: [] })

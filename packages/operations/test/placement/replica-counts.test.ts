@@ -2,8 +2,17 @@ import { expect, test } from 'vitest'
 import { planReplicationFactor } from '../../src/placement/replica-counts.ts'
 
 /** @param racks one letter for each broker, from broker 1 on; a capital letter for a closed broker */
-function plan(racks: string, assignments: number[][], factor: number, isr?: number[]): number[][] | undefined {
-  const brokers = [...racks].map((rack, at) => ({ id: at + 1, rack: rack.toLowerCase(), isClosed: rack < 'a' }))
+function plan(
+  racks: string,
+  assignments: number[][],
+  factor: number,
+  isr?: number[],
+): number[][] | undefined {
+  const brokers = [...racks].map((rack, at) => ({
+    id: at + 1,
+    rack: rack.toLowerCase(),
+    isClosed: rack < 'a',
+  }))
   const partitions = assignments.map((replicas, partition) => ({
     ...{ topic: 't', partition, bytes: 0 },
     ...{ replicas, isr: isr ?? replicas },

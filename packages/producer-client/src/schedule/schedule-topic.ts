@@ -1,6 +1,13 @@
 /** Creates a schedule topic, checks that it can't lose a call, and finds the limits that a scheduled message must keep. */
 import { SCHEDULE_PARTITIONS, scheduleTopicOf } from '@millrace/base'
-import { BrokerError, ConfigError, createTopics, createWithReplicationFloor, describeConfigs, isRetriable } from '@millrace/client'
+import {
+  BrokerError,
+  ConfigError,
+  createTopics,
+  createWithReplicationFloor,
+  describeConfigs,
+  isRetriable,
+} from '@millrace/client'
 import type { CallScope, Cluster } from '@millrace/client'
 
 export interface TopicLimits {

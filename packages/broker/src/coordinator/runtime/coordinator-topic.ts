@@ -58,8 +58,7 @@ export class CoordinatorTopic {
 
   async #sendCreateTopics(requester: Requester): Promise<void> {
     const { controller, logger, image } = this.#dependencies
-    const { name, partitions, replicationFactor, segmentBytes, batchBytesMax } =
-      this.#layout
+    const { name, partitions, replicationFactor, segmentBytes, batchBytesMax } = this.#layout
     const brokers = [...image().brokers.values()].filter(({ fenced }) => !fenced)
     const topic = {
       name,

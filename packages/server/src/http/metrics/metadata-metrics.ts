@@ -23,7 +23,8 @@ export async function countPartitions(
   maybeYield: (partitions: number) => Promise<void> | null,
 ): Promise<PartitionCounts> {
   const sources = brokerConfigSources(image, nodeId, staticEntries)
-  const configuredMinIsr = (own: ConfigEntries): number | null => resolveTopicConfig(own, sources)['min.insync.replicas']
+  const configuredMinIsr = (own: ConfigEntries): number | null =>
+    resolveTopicConfig(own, sources)['min.insync.replicas']
   const inherited = configuredMinIsr(new Map())
   const counts = {
     ...{ partitions: 0, offline: 0, imbalance: 0 },
