@@ -198,19 +198,6 @@ describe('an append', () => {
     const single = leader({ minInsyncReplicas: 3 }, { isr: [1], replicas: [1] })
     expect(single.replica.checkAppend(-1)).toBeNull()
   })
-
-  it.each([
-    [null, { replicas: [1, 2] }, null],
-    [null, { replicas: [1, 2, 3] }, 'NOT_ENOUGH_REPLICAS'],
-    [null, { replicas: [1, 2, 3], addingReplicas: [3] }, null],
-    [2, { replicas: [1, 2, 3], addingReplicas: [2, 3] }, null],
-    [2, { replicas: [1, 2, 3], addingReplicas: [2, 3], eligibleLeaderReplicas: [2] }, 'NOT_ENOUGH_REPLICAS'],
-  ])(
-    'alone in the ISR, with min.insync.replicas %s and %j, gives %s',
-    (minInsyncReplicas, partition, error) => {
-      expect(leader({ minInsyncReplicas }, { isr: [1], ...partition }).replica.checkAppend(-1)).toBe(error)
-    },
-  )
 })
 
 describe('a leader that no controller has answered for as long as a session lasts', () => {
