@@ -6,7 +6,7 @@
  * Nothing needs to be stored: a leader that restarts or is replaced ends its epoch anyway.
  * Invariant: an entry lasts no longer than its leader epoch, so there is at most one for each partition that this shard leads.
  */
-import type { LeaderEpoch, NodeId } from '@millrace/base'
+import { type LeaderEpoch, minIsrOf, type NodeId } from '@millrace/base'
 import type { MetadataImage, PartitionImage } from '@millrace/metadata'
 import type { AlterPartitionQueue, Partition } from '@millrace/partition'
 
@@ -44,11 +44,6 @@ export class StickyConsumers {
  * In a new epoch, the leader reports no end offset until its whole log is committed (KIP-207). If the ISR is too small for that,
  * the new epoch must wait, or it would hold up every other consumer.
  */
-function canCommitLog(
-  { settings, highWatermark, log }: Partition,
-  { isr, replicas }: PartitionImage,
-): boolean {
-  return (
-    isr.length >= Math.min(settings.minInsyncReplicas, replicas.length) || highWatermark === log.logEndOffset
-  )
+function canCommitLog({ settings, highWatermark, log }: Partition, image: PartitionImage): boolean {
+  return image.isr.length >= minIsrOf(settings.minInsyncReplicas, image) || highWatermark === log.logEndOffset
 }

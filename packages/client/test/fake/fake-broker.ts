@@ -76,12 +76,12 @@ function describeTopicPartitions(
   const topics = body.topics.map(({ name }) => {
     const topic = cluster.topics.get(name)
     if (topic === undefined) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name, partitions: [] }
-    const partitions = topic.partitions.map(({ leader, epoch }, partitionIndex) => ({
+    const partitions = topic.partitions.map(({ leader, followers, epoch }, partitionIndex) => ({
       partitionIndex,
       leaderId: leader,
       leaderEpoch: epoch,
-      replicaNodes: [leader],
-      isrNodes: [leader],
+      replicaNodes: [leader, ...followers],
+      isrNodes: [leader, ...followers],
       eligibleLeaderReplicas: [],
       lastKnownElr: [],
       offlineReplicas: [],
@@ -232,6 +232,7 @@ function createTopics(
     topics: body.topics.map(({ name, numPartitions }) => {
       if (cluster.topics.has(name))
         return { name, errorCode: ErrorCode.TOPIC_ALREADY_EXISTS, errorMessage: null }
+      if (body.validateOnly) return { name, errorCode: 0, numPartitions, replicationFactor: 1 }
       const { topicId, partitions } = cluster.createTopic(name, numPartitions < 0 ? 1 : numPartitions)
       return { name, topicId, errorCode: 0, numPartitions: partitions.length, replicationFactor: 1 }
     }),
