@@ -4,7 +4,6 @@ export type { Pin } from './core/roots.ts'
 export { remoteArea } from './remote-keys.ts'
 export { AmbiguousBackupError, chooseBackup, chooseBackupToRestore } from './restore/backup-choice.ts'
 export { copyBackup } from './restore/backup-copy.ts'
-export { countExpiredOffsets } from './restore/expired-offsets.ts'
 export {
   backupStatus,
   type Checkpoint,

@@ -343,6 +343,8 @@ export interface Disk {
   size(file: FileId): number
   /** Returns the wall time at which the file's content last changed. */
   modifiedMs(file: FileId): number
+  /** Changes `modifiedMs` until the next write. The file must be open for writing. A crash may undo it. */
+  setModifiedMs(file: FileId, wallMs: number): void
   /** @returns bytes read: fewer than asked for at the end of the file, or when the read is short */
   pread(file: FileId, into: Uint8Array, position: number): number
   /** @returns bytes written, in order over the chunks; may be short */

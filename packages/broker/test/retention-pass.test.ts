@@ -12,7 +12,6 @@ function shardWith(costsMs) {
     isDraining: false,
   }
   const partitions = costsMs.map((costMs, index) => ({
-    log: { takeRetentionPause: () => false },
     applyRetention() {
       nowMs += costMs
       applied.push(index)

@@ -27,7 +27,6 @@ import type {
   ConsumedTopic,
   ConsumerOptions,
   GroupMemberOptions,
-  OffsetReset,
   ReadOptions,
   ResolvedConsumerOptions,
   ResolvedGroupOptions,
@@ -95,11 +94,8 @@ export class ConsumerCore {
   readonly #clientOptions: ClientOptions
   readonly #group: ResolvedGroupOptions | null
   readonly spans: ProcessSpans | null
-  /** The values that the application passed, if any. Their defaults depend on the kind of reader, so they apply later. */
-  readonly #explicitOptions: {
-    readonly apiTimeoutMs: number | undefined
-    readonly offsetReset: OffsetReset | undefined
-  }
+  /** The application's own value. The default depends on the kind of reader. */
+  readonly #apiTimeoutMs: number | undefined
   readonly deadLetterHost: DeadLetterHost
   readonly schedulers: Schedulers
   #nextLane = 1
@@ -115,10 +111,7 @@ export class ConsumerCore {
     this.#group = given.group === undefined ? null : resolveGroupOptions(given)
     this.cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
     this.#clientOptions = options
-    this.#explicitOptions = {
-      apiTimeoutMs: options.apiTimeoutMs,
-      offsetReset: options.offsetReset && this.#options.offsetReset,
-    }
+    this.#apiTimeoutMs = options.apiTimeoutMs
     this.checkOptionNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     this.schedulers = new Schedulers(this.cluster, options, (own) => new ConsumerCore(own))
     const tracer = MessagingTracer.of(options, this.cluster.options.clientId)
@@ -167,9 +160,6 @@ export class ConsumerCore {
     serdesOf: ReaderPlan<unknown, unknown>['serdesOf'],
     isBackground = this.#options.isBackground,
   ): GroupMember {
-    const offsetReset =
-      this.#explicitOptions.offsetReset ??
-      (parseGroupStart(plan.subscribe) === 'latest' ? 'latest' : 'earliest')
     const isolationLevel = plan.work.commitSink ? 'read_committed' : this.#options.isolationLevel
     const shares = plan.work instanceof LoopWork ? 'batches' : undefined
     const groupMember = new GroupMember({
@@ -179,7 +169,7 @@ export class ConsumerCore {
       lane: `group-${this.#nextLane++}`,
       rack: this.#options.rack,
       open: (readerPlan) =>
-        this.openReader({ ...readerPlan, serdesOf, shares }, { offsetReset, isolationLevel, isBackground }),
+        this.openReader({ ...readerPlan, serdesOf, shares }, { isolationLevel, isBackground }),
     })
     for (const [member, earlier] of this.members) {
       // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
@@ -263,7 +253,6 @@ export class ConsumerCore {
       prefetchBytes: this.#options.prefetchBytes,
       maxWaitMs: this.#options.maxWaitMs,
       hasConcurrency: options.concurrency !== undefined,
-      hasOffsetReset: this.#explicitOptions.offsetReset !== undefined,
       read: (topic, read) => this.openWithoutTimeout(topic, read, STATE_RESTORE_OPTIONS),
       waitTimeout: this.createWaitTimeout(true),
       signal: options.signal,
@@ -292,7 +281,7 @@ export class ConsumerCore {
       from: parseGroupStart(options) === 'latest' ? 'latest' : 'earliest',
       process: this.#clientOptions.sharing!.process,
       isPrioritized: (options as WorkOptions).prioritized === true,
-      fetch: { ...this.#options, offsetReset: this.#explicitOptions.offsetReset ?? 'earliest' },
+      fetch: this.#options,
       giveUpMs: waitTimeout.giveUpMs,
       lane: `share-${this.#nextLane++}`,
       read: (topic, read) =>
@@ -324,7 +313,7 @@ export class ConsumerCore {
 
   createWaitTimeout(isEndless: boolean): WaitTimeout {
     return new WaitTimeout(
-      this.#explicitOptions.apiTimeoutMs ?? (isEndless ? Infinity : this.cluster.options.apiTimeoutMs),
+      this.#apiTimeoutMs ?? (isEndless ? Infinity : this.cluster.options.apiTimeoutMs),
     )
   }
 

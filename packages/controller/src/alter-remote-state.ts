@@ -70,8 +70,8 @@ function buildRemoteLogRecords(
   const startOffset =
     (isDrop && !isTiered) || asked.startOffset > present.startOffset ? asked.startOffset : present.startOffset
   const objects = isNext ? asked : { ...present, bytes: asked.bytes }
-  const origin = partition.head?.origin ?? null
-  const head = trimToStartOffset({ ...objects, startOffset, isTiered, isRestored: false, origin })
+  const { origin = null, restoredAtMs = -1 } = partition.head ?? {}
+  const head = trimToStartOffset({ ...objects, startOffset, isTiered, isRestored: false, origin, restoredAtMs })
   return [metadataRecord('RemoteLogRecord', { topicId, partitionId, head })]
 }
 

@@ -67,6 +67,8 @@ export interface TopicState {
 }
 
 export interface ReadProgress extends TopicPartition {
+  /** Committed as `CommitMetadata.since`. */
+  readonly sinceOffset?: number | undefined
   /** The offset of the next message to hand out; −1 while it is being looked up. */
   readonly position: number
   /** The offset at which reading began if the start was `latest`; −1 for any other start. */

@@ -80,6 +80,10 @@ export class GroupTopicSummaries {
     }
   }
 
+  hasTopic(topic: string): boolean {
+    return this.#entries.has(topicHash(topic))
+  }
+
   /** Whether a member started before the partition was created, or before its topic was created again. */
   isNewPartition({ topic, partition }: TopicPartition, topicId: Uuid): boolean {
     const current = idHashOf(topicId)

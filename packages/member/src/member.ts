@@ -181,14 +181,14 @@ export class Member {
 
   /** Returns the leader epoch and commit metadata that a transaction should commit with this offset. */
   commitFieldsAt(
-    read: TopicPartition & Pick<ReadProgress, 'position' | 'epochs'>,
+    read: TopicPartition & Pick<ReadProgress, 'position' | 'epochs' | 'sinceOffset'>,
     offset: number,
   ): Pick<StoredOffset, 'topicId' | 'leaderEpoch' | 'metadata'> {
     const partition = this.#owned.get(partitionName(read))!
     return {
       topicId: partition.topicId,
       leaderEpoch: partition.epochAt(offset, read),
-      metadata: formatCommitMetadata(this.#topics.commitFieldsOf(partition)),
+      metadata: formatCommitMetadata({ ...this.#topics.commitFieldsOf(partition), since: read.sinceOffset }),
     }
   }
 

@@ -84,6 +84,10 @@ export class OwnedPartition implements TopicPartition {
     return this.#progress?.position ?? -1
   }
 
+  get sinceOffset(): number | undefined {
+    return this.#progress?.sinceOffset
+  }
+
   get ownershipEnd(): OwnershipEnd {
     return {
       topicId: this.topicId,
@@ -95,7 +99,7 @@ export class OwnedPartition implements TopicPartition {
   /** @param storedOffset the group's committed offset, or −1 if it has none */
   onStarted(storedOffset: number, metadata: CommitMetadata): void {
     assert(this.state === 'assigned', 'a partition was started twice, or after it was gone')
-    this.#storedMetadata = { ...metadata, topic: undefined, known: undefined }
+    this.#storedMetadata = { ...metadata, topic: undefined, known: undefined, since: undefined }
     this.state = 'announcing'
     this.storedOffset = storedOffset
     this.#requestedOffset = storedOffset

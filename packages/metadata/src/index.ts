@@ -9,6 +9,7 @@ export {
   effectiveBrokerConfig,
   effectiveTopicConfig,
   resolveTopicConfig,
+  sourcesForTopic,
 } from './config/effective-config.ts'
 export {
   CONFIGURED_GROUPS_LIMIT,

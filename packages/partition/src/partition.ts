@@ -167,7 +167,6 @@ export class Partition implements ReplicaEvents {
       unread: this.#uncommittedBytes,
       stagedWrites,
       logger,
-      clock,
       admitProducer: (append, isKnown) => this.#dependencies.admitProducer(this, append, isKnown),
       isFenced: () =>
         remote?.store()?.topicRestores.some(({ fencedId }) => fencedId === this.topicId) === true,

@@ -317,6 +317,7 @@ export class RemoteLog implements PartitionObserver {
     const nowWallMs = expiryMs(this.#dependencies.clock)
     const kept = await computeRetention(this.#dependencies.catalog, head, {
       oldestMs: deletes && retentionMs >= 0 ? nowWallMs - retentionMs : -Infinity,
+      nowMs: this.#dependencies.clock.wallMs(),
       bytesMax: deletes && retentionBytes >= 0 ? retentionBytes - log.bytesFrom(head.endOffset) : Infinity,
     })
     changes.throwIfStopped()

@@ -4,10 +4,10 @@
  *
  * Must not know: validation, transaction coordinators, reads.
  */
-import { DiskError, looksLikeSeconds } from '@millrace/base'
-import type { Clock, Logger, Offset } from '@millrace/base'
+import { DiskError } from '@millrace/base'
+import type { Logger, Offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import { isPastRetention, REPAIR_ADVICE } from '@millrace/storage'
+import { REPAIR_ADVICE } from '@millrace/storage'
 import type { FirstSequencePolicy, Log, SequenceCheckResult } from '@millrace/storage'
 import type { ReplicaDriver } from './replica/replica-driver.ts'
 import { type FailoverGrace, RETRY_SAME_BROKER } from './failover-grace.ts'
@@ -27,7 +27,6 @@ interface StagedAppendsOptions {
   readonly unread: WrittenBytes
   readonly stagedWrites: StagedWrites
   readonly logger: Logger
-  readonly clock: Pick<Clock, 'wallMs'>
   readonly admitProducer: (append: Append, isKnown: boolean) => boolean
   /** Whether a restore is about to replace the topic, and would not carry over what is appended now. */
   isFenced(): boolean
@@ -41,7 +40,6 @@ export class StagedAppends {
   readonly #replica: ReplicaDriver
   readonly #staged: Append[] = []
   #stagedBytes = 0
-  #hasWarnedOfTimestamp = false
   #closed = false
 
   constructor(options: StagedAppendsOptions) {
@@ -73,7 +71,6 @@ export class StagedAppends {
     append.logAppendTimeMs = info.logAppendTime
     this.#options.traffic.recordsIn += append.endOffset - info.baseOffset
     this.#options.traffic.bytesIn += batch.length
-    if (!this.#hasWarnedOfTimestamp) this.#maybeWarnOfTimestamp(info.maxTimestamp)
     if (this.#staged.length === 0) this.#options.stagedWrites.add(this)
     this.#staged.push(append)
     this.#stagedBytes += batch.length
@@ -128,21 +125,6 @@ export class StagedAppends {
   #allowedFirstSequence({ sequence }: Append): FirstSequencePolicy {
     return (
       sequence?.firstSequencePolicy(this.#log.logEndOffset === 0 || this.#options.grace.isNewLeader) ?? 'zero'
-    )
-  }
-
-  /** Warns only once, because a producer whose timestamps are too old sends them in every batch. */
-  #maybeWarnOfTimestamp(timestamp: number): void {
-    const { logger, clock } = this.#options
-    const isInSeconds = looksLikeSeconds(timestamp)
-    if (!isInSeconds && !(timestamp >= 0 && isPastRetention(timestamp, this.#log.config, clock.wallMs())))
-      return
-    this.#hasWarnedOfTimestamp = true
-    logger.warn(
-      { topic: this.#replica.topic, partition: this.#replica.index, timestamp },
-      isInSeconds
-        ? 'a producer sends timestamps that look like seconds instead of milliseconds: retention.ms treats its records as decades old'
-        : "a producer sends records that are already older than retention.ms, so the next retention check can delete them. Check the producer's and this broker's clocks. To keep old records, raise the topic's retention.ms, or set message.timestamp.type=LogAppendTime",
     )
   }
 

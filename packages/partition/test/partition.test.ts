@@ -301,54 +301,6 @@ describe('a follower', () => {
   })
 })
 
-describe("a partition's warning of old timestamps", () => {
-  const NOW_MS = Date.UTC(2026, 10, 23)
-  const WEEK_MS = 7 * 86_400_000
-
-  function warningsOf(config: Record<string, string>, timestamps: number[]) {
-    const warnings: object[] = []
-    const warn = (fields: object, message: string) => void warnings.push({ ...fields, message })
-    const rig = new PartitionRig(config, IMAGE, 0, new WaitingBytes(), { ...silentLog, warn })
-    rig.time.wallNowMs = NOW_MS
-    for (const timestamp of timestamps) rig.append(batchOf(['a'], { timestamp }))
-    return warnings
-  }
-
-  it.each([{}, { 'retention.ms': '-1' }])('names timestamps in seconds once, with %o', (config) => {
-    expect(warningsOf(config, [NOW_MS, 1_797_998_655, 1_797_998_656])).toEqual([
-      {
-        topic: 'flights',
-        partition: 0,
-        timestamp: 1_797_998_655,
-        message: expect.stringContaining('look like seconds'),
-      },
-    ])
-  })
-
-  it('names records that have expired before they arrive, once', () => {
-    expect(warningsOf({}, [NOW_MS - WEEK_MS, NOW_MS - WEEK_MS - 1, 5])).toEqual([
-      {
-        topic: 'flights',
-        partition: 0,
-        timestamp: NOW_MS - WEEK_MS - 1,
-        message: expect.stringContaining('already older than retention.ms'),
-      },
-    ])
-  })
-
-  it.each([
-    { 'retention.ms': '-1' },
-    { 'cleanup.policy': 'compact' },
-    { 'message.timestamp.type': 'LogAppendTime' },
-  ])('is absent if retention keeps the records: %o', (config) => {
-    expect(warningsOf(config, [5])).toEqual([])
-  })
-
-  it('is absent for records without a timestamp', () => {
-    expect(warningsOf({}, [-1])).toEqual([])
-  })
-})
-
 describe('the watchers of fetches', () => {
   function watch(rig: PartitionRig, bytes: number): number[] {
     const changes: number[] = []

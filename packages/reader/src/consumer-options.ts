@@ -31,9 +31,9 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   /** Memory limit of each reader for records that were fetched ahead or are being fetched. Default 8,388,608. */
   readonly prefetchBytes?: number | undefined
   /**
-   * Where to continue when the next offset is not in the log. With `error`, iteration throws an OffsetOutOfRangeError.
-   * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
-   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'latest'`, else `earliest`.
+   * Where to continue when the next offset is not in the log. By default, a run or loop skips nothing, and fails with an
+   * OffsetOutOfRangeError. If the log was truncated after a failure, a group resumes at the truncation point, unless this is `error`.
+   * With `earliest` or `latest`, so do `read` and `assign`.
    */
   readonly offsetReset?: OffsetReset | undefined
   /**
@@ -73,7 +73,7 @@ export type ResolvedConsumerOptions = {
       keyof ClientOptions | keyof GroupOptions | keyof TracingOptions | 'scheduler' | 'offsetReset'
     >
   ]-?: NonNullable<ConsumerOptions[Key]>
-} & { readonly offsetReset: OffsetReset }
+} & { readonly offsetReset: OffsetReset | null }
 
 /** Options of `consumer.read`. */
 export interface ReadOptions {
@@ -127,7 +127,7 @@ const DEFAULTS: ResolvedConsumerOptions = {
   maxBytes: 2 * 1024 * 1024 - 64 * 1024,
   partitionMaxBytes: 1024 * 1024,
   prefetchBytes: 8 * 1024 * 1024,
-  offsetReset: 'error',
+  offsetReset: null,
   isolationLevel: 'read_committed',
   rack: '',
   checkCrc: true,
@@ -172,6 +172,11 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
 function parseOffsetReset(given: ConsumerOptions['offsetReset']): OffsetReset | undefined {
   if (given === undefined || ['earliest', 'latest', 'error'].includes(given)) return given
   throw new ConfigError(`offsetReset must be 'earliest', 'latest' or 'error', not ${JSON.stringify(given)}`)
+}
+
+/** Whether the application has chosen to go on if records are missing. */
+export function skipsGaps({ offsetReset }: ResolvedConsumerOptions): boolean {
+  return offsetReset === 'earliest' || offsetReset === 'latest'
 }
 
 /** Whether to wait for a missing topic to be created. @throws ConfigError if `missingTopic` is invalid */

@@ -1,9 +1,9 @@
 /** The errors specific to reading and handling. Each names topic, partition and offset. */
-import { KIND } from '@millrace/base'
+import { KIND, shellWord } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 
-/** The next record to read is not in the log: it was deleted by retention, or never written. */
+/** Records that the reader needs are not in the log: retention or compaction has deleted them, or they were lost. */
 export class OffsetOutOfRangeError extends MillraceError {
   static override readonly [KIND] = 'OffsetOutOfRangeError'
   override readonly name = 'OffsetOutOfRangeError'
@@ -11,13 +11,25 @@ export class OffsetOutOfRangeError extends MillraceError {
   readonly partition: number
   readonly offset: number
 
-  constructor({ topic, partition }: TopicPartition, offset: number) {
-    const choices = 'seek to another offset, or set offsetReset to earliest or latest'
-    super('OFFSET_OUT_OF_RANGE', `${topic}-${partition} has no offset ${offset} (any more): ${choices}`)
+  /** @param problem completes a sentence whose subject is the partition */
+  constructor(
+    { topic, partition }: TopicPartition,
+    offset: number,
+    { group, problem = `has no offset ${offset} (any more)` }: { group?: string | undefined; problem?: string | undefined } = {},
+  ) {
+    const remedy =
+      group === undefined
+        ? 'Seek to another offset'
+        : `To go on at the oldest record, stop the group and run \`${formatResetCommand(group, { topic, partition })}\``
+    super('OFFSET_OUT_OF_RANGE', `${topic}-${partition} ${problem}. ${remedy}, or set offsetReset: 'earliest'`)
     this.topic = topic
     this.partition = partition
     this.offset = offset
   }
+}
+
+export function formatResetCommand(group: string, { topic, partition }: TopicPartition): string {
+  return `millrace group reset-offsets ${shellWord(group)} --topic ${topic}:${partition} --to earliest --execute`
 }
 
 /**

@@ -6,6 +6,7 @@ import type { InProgressMessages } from './delivery/in-progress-messages.ts'
 import type { PartitionCursor } from './fetch/partition-cursor.ts'
 
 export interface PartitionSource {
+  readonly group: string
   /** Gives the source control over the reader. Called once, before any other method. */
   attach(controls: ReaderControls): void
   /** Whether this source may assign partitions of the topic to the reader. */

@@ -59,7 +59,7 @@ export interface ReaderContext {
 /**
  * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop continues where
  * the last one stopped. Iteration throws
- * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
+ * - `OffsetOutOfRangeError` when the next record is gone, unless `offsetReset` allows that,
  * - `CorruptBatchError` for a batch with a wrong checksum or structure that the broker does not repair,
  * - `UnreadableBatchError` for a compression or format that this version cannot read,
  * - `BrokerError` when a broker returns a non-retriable error; iterating again retries.
@@ -127,7 +127,7 @@ export class Reader<
       giveUpMs: plan.waitTimeout.giveUpMs,
       waitsForTopics: plan.waitsForTopics,
       onFetch: plan.onFetch,
-      onOtherTopic: source === undefined ? null : () => source.onTopicRecreated(),
+      source,
     })
     this.#endOffsetPoller = new EndOffsetPoller({
       cluster,

@@ -60,6 +60,8 @@ export interface FetchedRecords {
   readonly endOffset: Offset
   /** The start of each run of batches with one epoch. The first is at `baseOffset`. */
   readonly epochs: readonly EpochStart[]
+  /** When the leader got the records, unless that was just now. Only the driver reads it. */
+  readonly arrivedMs?: number
 }
 
 export type FetchError =

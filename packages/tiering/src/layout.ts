@@ -38,7 +38,7 @@ export interface ObjectIndex {
 
 export interface ObjectEntry extends OffsetSpan {
   readonly key: string
-  /** The wall time from which retention counts: the largest record timestamp, or the upload time if there is none. */
+  /** The wall time from which retention counts: the largest record timestamp, or the records' arrival if that is later. */
   readonly youngestMs: number
   readonly indexBytes: number
   /**

@@ -8,8 +8,10 @@
  * a sixteenth of the retention time.
  */
 import type { Offset } from '@millrace/base'
+import type { RemoteHead } from '@millrace/protocol'
 import type { LogConfig } from '@millrace/storage'
 import { type ObjectEntry, OBJECTS_PER_PAGE } from './layout.ts'
+import { expiresBeforeMs } from './retention.ts'
 
 export interface MergePolicy {
   /** Objects of this size or more are not merged. */
@@ -27,7 +29,7 @@ export interface MergePolicy {
 export interface MergePolicyInput {
   readonly objectBytes: number
   readonly config: Pick<LogConfig, 'cleanupPolicy' | 'retentionMs' | 'retentionBytes'>
-  readonly head: { readonly isTiered: boolean; readonly startOffset: Offset }
+  readonly head: Pick<RemoteHead, 'isTiered' | 'startOffset' | 'restoredAtMs'>
   readonly nowMs: number
 }
 
@@ -56,7 +58,7 @@ export function mergePolicyOf({ objectBytes, config, head, nowMs }: MergePolicyI
     // Replacing a compacted log's objects (upload-plan.ts) costs up to one more upload for each byte.
     mergesMax: config.cleanupPolicy.includes('compact') ? MERGES_MAX - 1 : MERGES_MAX,
     windowMs: Math.max(1, retentionMs / WINDOWS_PER_RETENTION),
-    oldestMs: head.isTiered ? nowMs - retentionMs : -Infinity,
+    oldestMs: head.isTiered ? expiresBeforeMs(head, nowMs - retentionMs) : -Infinity,
     nowMs,
     logStartOffset: head.startOffset,
   }

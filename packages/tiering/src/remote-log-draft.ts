@@ -21,6 +21,8 @@ export interface UploadSource {
   /** Returns at least one whole batch, with verified checksums. The memory stays valid until `addObject` has settled. */
   read(offset: Offset, endOffset: Offset, maxBytes: number): Promise<Buffer>
   abortedTransactions(from: Offset, endOffset: Offset): readonly AbortedRange[]
+  /** See `Log.arrivedMs`. Without it, the records arrive with their upload. */
+  arrivedMs?(offset: Offset): number
   /** Whether the log still remembers this producer. */
   hasProducer(producerId: ProducerId): boolean
 }
@@ -111,6 +113,7 @@ export class RemoteLogDraft {
     }
     const key = newLogKey(logKey, 'data', entropy)
     const span = mergeSpans(blocks)
+    const arrivedMs = source.arrivedMs?.((span.endOffset - 1) as Offset) ?? clock.wallMs()
     const index = encodeEnvelope(key, {
       blocks,
       aborted: source.abortedTransactions(span.startOffset, span.endOffset),
@@ -120,11 +123,10 @@ export class RemoteLogDraft {
     producers.apply(lastBatch!)
     const leaderEpoch = lastBatch!.partitionLeaderEpoch
     await catalog.store.put(key, [...chunks, index, sealedProducers])
-    const youngestMs = span.maxTimestamp >= 0 ? span.maxTimestamp : clock.wallMs()
     await this.#addToManifest({
       ...span,
       key,
-      youngestMs,
+      youngestMs: Math.max(span.maxTimestamp, Math.ceil(arrivedMs)),
       indexBytes: index.length,
       producersBytes: sealedProducers.length,
     })

@@ -11,6 +11,8 @@ import type { ObjectEntry, OffsetSpan } from './layout.ts'
 export interface RemoteRetention {
   /** An object expires if all of its records are older than this wall time; −Infinity for no limit. */
   readonly oldestMs: number
+  /** The present. An arrival time after it comes from a clock that was ahead. */
+  readonly nowMs: number
   /** `retention.bytes`, less the bytes on disk that are not uploaded; Infinity for no limit. */
   readonly bytesMax: number
 }
@@ -33,16 +35,27 @@ export async function computeRetention(
     return span.startOffset < startOffset
   }
   for await (const object of catalog.listObjects(head, startOffset, countOrDescend)) bytes += object.bytes
+  const oldestMs = expiresBeforeMs(head, limits.oldestMs)
+  // An object that seems to arrive in the future is at least as old as the next one, so it expires together with that.
+  let misdatedBytes = 0
   for await (const object of catalog.listObjects(head)) {
-    const isExpired = object.youngestMs < limits.oldestMs
-    if (!isExpired && bytes - object.bytes < limits.bytesMax) {
-      const expiredEndOffset = await findExpiredEndOffset(catalog, object, limits.oldestMs)
-      return { startOffset: Math.max(startOffset, expiredEndOffset) as Offset, bytes }
+    if (object.youngestMs < oldestMs || bytes - misdatedBytes - object.bytes >= limits.bytesMax) {
+      startOffset = object.endOffset
+      bytes -= misdatedBytes + object.bytes
+      misdatedBytes = 0
+    } else if (object.youngestMs > limits.nowMs && object.maxTimestamp < oldestMs) misdatedBytes += object.bytes
+    else {
+      const expiredEndOffset = await findExpiredEndOffset(catalog, object, oldestMs)
+      if (expiredEndOffset <= startOffset) break
+      return { startOffset: expiredEndOffset as Offset, bytes: bytes - misdatedBytes }
     }
-    startOffset = object.endOffset
-    bytes -= object.bytes
   }
   return { startOffset, bytes }
+}
+
+/** Restored objects keep their old times, so nothing expires until the restore itself is older than `oldestMs`. */
+export function expiresBeforeMs({ restoredAtMs }: Pick<RemoteHead, 'restoredAtMs'>, oldestMs: number): number {
+  return restoredAtMs >= Math.max(0, oldestMs) ? -Infinity : oldestMs
 }
 
 /** @returns 0 if no part of the object has expired */

@@ -45,6 +45,10 @@ export class ObservedDisk implements Disk {
     return this.#disk.modifiedMs(file)
   }
 
+  setModifiedMs(file: FileId, wallMs: number): void {
+    this.#disk.setModifiedMs(file, wallMs)
+  }
+
   pread(file: FileId, into: Uint8Array, position: number): number {
     return this.#disk.pread(file, into, position)
   }

@@ -9,7 +9,6 @@ import type { BackupDependencies } from '../store/backup-dependencies.ts'
 import { type Checkpoint, decodeImage, readCheckpoint } from '../store/checkpoint.ts'
 import { AmbiguousBackupError, chooseBackupToRestore } from './backup-choice.ts'
 import { isExclusiveCopy } from './backup-copy.ts'
-import { countExpiredOffsets } from './expired-offsets.ts'
 import { commitRestore } from './restore-commit.ts'
 import { RestoreSafeguards } from './restore-safeguards.ts'
 import { infiniteRetentionRecord, restoredRetentions } from './restored-retention.ts'
@@ -22,8 +21,6 @@ interface RestoredCluster {
   readonly backup: Checkpoint
   /** Each topic's retention in this cluster. */
   readonly retentions: ReadonlyMap<string, number>
-  /** For a dry run with retention on: the number of each topic's offsets that have expired. */
-  readonly expired?: ReadonlyMap<string, number> | undefined
   readonly warnings?: string[]
 }
 
@@ -51,15 +48,7 @@ export async function restoreCluster(
   const retentions = restoredRetentions(backup.image, image, context.config)
   if (validateOnly) {
     if (request.copyRecords.length > 0) return { backup, retentions }
-    const warnings = await describeSkippedRecords(store, context.env.clock, backup)
-    if (isRetentionOff) return { backup, retentions, warnings }
-    const expired = await countExpiredOffsets(store, backup, {
-      retentions,
-      nowWallMs: context.env.clock.wallMs(),
-      onLost: (topic, error) =>
-        context.env.log.warn({ topic, error }, 'the expired records of a backup could not be counted'),
-    })
-    return { backup, retentions, expired, warnings }
+    return { backup, retentions, warnings: await describeSkippedRecords(store, context.env.clock, backup) }
   }
   const overrides = isRetentionOff ? [...retentions.keys()].map(infiniteRetentionRecord) : []
   const safeguards = new RestoreSafeguards(dependencies)
@@ -70,7 +59,11 @@ export async function restoreCluster(
   // Only the broker knows which bucket it really uses, so it doesn't rely on the client's word that the backup is a copy.
   const ownsCopy = request.copyKey !== '' && (await isExclusiveCopy(store, backup))
   const takenOver = ownsCopy ? ancestors : takesOver ? [...old.takenOver, old.storeId] : []
-  const records = encodeMetadataRecords([...imageRecords(backup.image), ...overrides])
+  const restoredAtMs = Math.floor(context.env.clock.wallMs())
+  const restored = [...imageRecords(backup.image)].map((record) =>
+    record.type === 'RemoteLogRecord' ? { ...record, head: { ...record.head, restoredAtMs } } : record,
+  )
+  const records = encodeMetadataRecords([...restored, ...overrides])
   const pinStore = safeguards.storeForPin(backup.name.id)
   await commitRestore({ ...dependencies, store: pinStore }, backup, { ancestors, takenOver }, records)
   context.env.log.info({ backup: backup.name.id, takenOver, isRetentionOff }, 'a backup is being restored')

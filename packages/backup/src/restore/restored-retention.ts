@@ -1,4 +1,4 @@
-/** Predicts how `retention.ms` affects a backup's topics after a restore. */
+/** Finds and lifts the `retention.ms` of a backup's topics, for `--retention off`. */
 import {
   brokerConfigSources,
   ConfigResourceType,

@@ -143,8 +143,8 @@ export class BackupHandler {
 
   async #restore(request: Request): Promise<Response> {
     if (this.#dependencies.context.cluster.image.remoteStore === null) await this.#maintenance.configure()
-    const { backup, retentions, expired, warnings = [] } = await restoreCluster(this.#dependencies, request)
-    return { ...this.#statusWithContents(backup, retentions, expired), warnings }
+    const { backup, retentions, warnings = [] } = await restoreCluster(this.#dependencies, request)
+    return { ...this.#statusWithContents(backup, retentions), warnings }
   }
 
   async #delete({ backupId, validateOnly }: Request): Promise<Response> {
@@ -183,7 +183,6 @@ export class BackupHandler {
   #statusWithContents(
     { name, image, stale = [] }: Checkpoint,
     retentions?: NumberByTopic,
-    expired?: NumberByTopic,
   ): Response {
     const { cluster } = this.#dependencies.context
     const { credentials, acls } = image.security
@@ -194,7 +193,7 @@ export class BackupHandler {
       topics: [...image.topics.values()].map((topic) => ({
         ...describeTopic(topic, cluster.image),
         retentionMs: retentions?.get(topic.name) ?? -1,
-        expiredOffsets: expired === undefined ? -1 : (expired.get(topic.name) ?? 0),
+        expiredOffsets: -1,
       })),
       users: new Set([...credentials.values()].map((credential) => credential.name)).size,
       acls: acls.size,

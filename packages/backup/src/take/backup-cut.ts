@@ -219,6 +219,7 @@ function toHead(head: NonNullable<Response['partitions'][number]['head']>): Remo
   return {
     ...head,
     staleEndOffset: head.staleEndOffset ?? NO_OFFSET,
+    restoredAtMs: head.restoredAtMs ?? -1,
     origin: (head.origin ?? null) as RemoteHead['origin'],
     aborted: [...head.aborted] as RemoteHead['aborted'],
   }

@@ -117,6 +117,11 @@ class NodeDisk implements Disk {
     return this.#withDescriptor(id, 'stat', (descriptor) => fs.fstatSync(descriptor).mtimeMs)
   }
 
+  setModifiedMs(id: FileId, wallMs: number): void {
+    const time = new Date(wallMs)
+    this.#withDescriptor(id, 'utimes', (descriptor) => fs.futimesSync(descriptor, time, time))
+  }
+
   pread(id: FileId, into: Uint8Array, position: number): number {
     const { file } = this.#stateOf(id, 'read')
     try {

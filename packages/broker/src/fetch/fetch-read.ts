@@ -545,6 +545,7 @@ export class FetchRead implements SliceRead {
     aborted = NONE_ABORTED,
   ): PartitionResponse {
     const mayBeStaleLeader = this.#mayBeStaleLeader(partition)
+    const { config, compaction } = partition.log
     return {
       partitionIndex: request.partition,
       errorCode: ErrorCode.NONE,
@@ -555,6 +556,7 @@ export class FetchRead implements SliceRead {
         ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
         : null,
       records,
+      tombstonesStartOffset: config.cleanupPolicy.includes('compact') ? compaction.droppedTombstonesEnd : NO_OFFSET,
     }
   }
 

@@ -389,7 +389,7 @@ function toPartitionResponse(
   { replica, fetchId }: SessionFetch,
   reply: FetchReply,
   highWatermark = NO_OFFSET,
-  read?: Pick<PartitionResponse, 'records' | 'droppedTombstonesEnd'>,
+  read?: Pick<PartitionResponse, 'records' | 'droppedTombstonesEnd' | 'arrivedMs'>,
 ): PartitionResponse {
   return {
     partitionIndex: replica.index,
@@ -399,6 +399,7 @@ function toPartitionResponse(
     records: read?.records ?? NO_RECORDS,
     fetchId,
     droppedTombstonesEnd: read?.droppedTombstonesEnd,
+    arrivedMs: isCatchUp(reply) ? read?.arrivedMs : undefined,
     takesFlushReports: true,
     isTiered: replica.isTiered,
     hasComparedDeleted: reply.kind === 'records' && reply.hasComparedDeleted === true,

@@ -7,7 +7,7 @@
  * Invariant: a log that can't be opened makes only its own partition unavailable, and is retried.
  */
 import { backoffMs, type BackoffOptions, type Env, getOrInsert, type Uuid } from '@millrace/base'
-import { brokerConfigSources, MetadataImage, resolveTopicConfig } from '@millrace/metadata'
+import { brokerConfigSources, MetadataImage, resolveTopicConfig, sourcesForTopic } from '@millrace/metadata'
 import type { ConfigEntries, MetadataDelta, PartitionImage, TopicDelta } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { Log, RepairPolicy } from '@millrace/storage'
@@ -455,13 +455,13 @@ export class PartitionHost {
   #settingsOf(topic: string): TopicSettings {
     const own = this.#image.configs.forTopic(topic)
     return own.size > 0
-      ? this.#resolveSettings(own)
-      : (this.#inheritedSettings ??= this.#resolveSettings(own))
+      ? this.#resolveSettings(own, topic)
+      : (this.#inheritedSettings ??= this.#resolveSettings(own, ''))
   }
 
-  #resolveSettings(own: ConfigEntries): TopicSettings {
+  #resolveSettings(own: ConfigEntries, topic: string): TopicSettings {
     const { nodeId, staticEntries } = this.#options.config
-    const sources = brokerConfigSources(this.#image, nodeId, staticEntries)
+    const sources = sourcesForTopic(topic, brokerConfigSources(this.#image, nodeId, staticEntries))
     return topicSettings(resolveTopicConfig(own, sources), nodeId)
   }
 

@@ -9,8 +9,6 @@ const SLICE_MS = 10
 export class RetentionPass {
   readonly #context: ShardContext
   #isPaused = false
-  /** The partition to continue with, because its retention check paused while verifying timestamps. */
-  #unfinished: Partition | null = null
 
   constructor(context: ShardContext) {
     this.#context = context
@@ -29,12 +27,9 @@ export class RetentionPass {
     const endMs = env.clock.monoMs() + SLICE_MS
     this.#isPaused = false
     do {
-      const next =
-        this.#unfinished === null ? partitions.next() : { done: false as const, value: this.#unfinished }
+      const next = partitions.next()
       if (next.done === true) return
-      this.#unfinished = null
       next.value.applyRetention()
-      if (next.value.log.takeRetentionPause()) this.#unfinished = next.value
     } while (env.clock.monoMs() < endMs)
     this.#isPaused = true
     deadlines.after(SLICE_MS, () => {

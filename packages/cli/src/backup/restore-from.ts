@@ -12,7 +12,6 @@ import {
   type Checkpoint,
   chooseBackupToRestore,
   copyBackup,
-  countExpiredOffsets,
   encodeImage,
 } from '@millrace/backup'
 import { hasErrorCause } from '@millrace/protocol'
@@ -26,7 +25,6 @@ import { openTarget, TargetBucketError, withSource } from './restore-buckets.ts'
 import { askForBackup } from './restore-choice.ts'
 import type { RestoreOptions } from './restore-options.ts'
 import { sendRestoreRequest } from './restore-request.ts'
-import type { StartedRestore } from './restore-start.ts'
 
 type RestoreInvocation = Invocation<RestoreOptions>
 
@@ -45,7 +43,7 @@ const EARLIER_DELETE_DELAY_MS = 3_600_000
 export async function restoreFromCopy(
   cluster: Cluster,
   invocation: RestoreInvocation,
-): Promise<StartedRestore> {
+): Promise<BackupResponse> {
   const { options, signal } = invocation
   await describeBackups(cluster, signal).catch((error: unknown) => {
     if (!(error instanceof OperationError) || error.code !== 'NO_BUCKET') throw error
@@ -57,13 +55,13 @@ export async function restoreFromCopy(
   })
   const { plan, copy } = await withSource(options, async (source) => {
     const backup = await chooseInSource(source, invocation)
-    const planned = await requestPlan(cluster, source, backup, invocation)
+    const planned = await requestPlan(cluster, backup, invocation)
     const job = { source, backup, plan: planned, bytes: sumField(planned.topics, 'bytes') }
     await reportExpiry(job, invocation)
     if (options.dryRun === true) return { plan: planned, copy: null }
     return { plan: planned, copy: { ...backup.name, isExclusive: await copyToCluster(job, invocation) } }
   })
-  if (copy === null) return { plan, restored: plan }
+  if (copy === null) return plan
   if (!copy.isExclusive)
     invocation.output.warn(
       "the cluster's bucket is the source itself, or another cluster uses the same objects there. " +
@@ -71,7 +69,7 @@ export async function restoreFromCopy(
     )
   const fields = { backupId: copy.id, copyKey: copy.isExclusive ? copy.key : '' }
   try {
-    return { plan, restored: await sendRestoreRequest(cluster, invocation, fields) }
+    return await sendRestoreRequest(cluster, invocation, fields)
   } catch (error) {
     if (!(error instanceof OperationError)) throw error
     const hint =
@@ -94,11 +92,9 @@ async function chooseInSource(source: ObjectStore, invocation: RestoreInvocation
 /** Also finds out, before anything is copied, whether the cluster can restore the backup. */
 async function requestPlan(
   cluster: Cluster,
-  source: ObjectStore,
   backup: Checkpoint,
   invocation: RestoreInvocation,
 ): Promise<BackupResponse> {
-  const { options, output } = invocation
   const { name, image, stale = [] } = backup
   const copyRecords =
     encodeImage(image)
@@ -114,16 +110,7 @@ async function requestPlan(
       'Upgrade the cluster.',
     )
   })
-  const plan = { ...response, stale: [...stale] }
-  if (options.retention !== undefined) return plan
-  const limited = plan.topics.filter(({ retentionMs }) => retentionMs >= 0)
-  const expired = await countExpiredOffsets(source, backup, {
-    retentions: new Map(limited.map((topic) => [topic.name, topic.retentionMs])),
-    nowWallMs: Date.now(),
-    onLost: (topic, { message }) => output.warn(`${topic}: ${message}`),
-  })
-  const topics = plan.topics.map((topic) => ({ ...topic, expiredOffsets: expired.get(topic.name) ?? 0 }))
-  return { ...plan, topics }
+  return { ...response, stale: [...stale] }
 }
 
 /** A pin would be a write to the source, so the source's cluster may delete the backup during the copy. */

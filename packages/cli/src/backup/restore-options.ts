@@ -54,7 +54,7 @@ export function addRestoreOptions(command: Command): void {
     .addOption(
       new Option(
         '--retention <state>',
-        'off restores the topics with retention.ms=-1; on lets --take-over proceed although records have expired',
+        'off restores the topics with retention.ms=-1',
       ).choices(['on', 'off']),
     )
     .option('--dry-run', 'show what would be restored, and change nothing')

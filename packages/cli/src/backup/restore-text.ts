@@ -1,7 +1,6 @@
 /** Formats the output of `cluster restore`: what is restored and what is lost. */
 import { formatCount, plural } from '@millrace/base'
 import type { BackupResponse } from '@millrace/operations/backups'
-import { abbreviatedList } from '@millrace/operations/phrases'
 import type { BackupCandidate } from '@millrace/protocol'
 import { formatTimestamp } from '../records/record-format.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -70,18 +69,6 @@ export function formatCandidates(candidates: readonly BackupCandidate[], isNumbe
       note,
     ]),
   )
-}
-
-/** Names the topics that have expired records; null if there are none. */
-export function formatExpiryWarning({ topics }: BackupResponse): string | null {
-  const names = topics
-    .filter(({ expiredOffsets }) => expiredOffsets > 0)
-    .map(
-      (topic) =>
-        `${topic.name} (${formatCount(topic.expiredOffsets)} of ${formatCount(countOffsets(topic))})`,
-    )
-  if (names.length === 0) return null
-  return `records of ${abbreviatedList(names)} are older than their retention.ms, so retention may delete them right after the restore`
 }
 
 function countOffsets({ partitions }: RestoredTopic): number {

@@ -26,8 +26,8 @@ export interface PurgePlan {
 interface LaggingGroup {
   readonly group: string
   readonly unread: number
-  /** A stateful application stops at deleted records, where others skip them. */
-  readonly hasState: boolean
+  /** Whether the group's committed offset will be out of range. A share group skips deleted records. */
+  readonly stops: boolean
 }
 
 const LOOKUPS_AT_ONCE = 8
@@ -122,7 +122,7 @@ async function measureGroup(
   group: string,
   { topic, partitions }: Pick<PurgePlan, 'topic' | 'partitions'>,
 ): Promise<LaggingGroup[]> {
-  const { commits, subscribed, hasState } = await fetchApplication(admin, group, [])
+  const { commits, subscribed } = await fetchApplication(admin, group, [])
   const own = new Map(commits.filter((each) => each.topic === topic).map((each) => [each.partition, each]))
   if (own.size === 0 && !subscribed.has(topic)) return []
   const ends = await admin.listOffsets(
@@ -136,9 +136,10 @@ async function measureGroup(
     const { lag } = partitionLag(commit?.offset ?? startOffset, startOffset, end)
     return sum + sharePartitionLag(commit?.share?.lag ?? null, lag)!
   }, 0)
-  // Even if only markers and aborted records follow its offset, a stateful application can't tell what was deleted.
-  const isBehind = partitions.some(
-    ({ partition, endOffset }) => (own.get(partition)?.offset ?? endOffset) < endOffset,
-  )
-  return unread === 0 && !(hasState && isBehind) ? [] : [{ group, unread, hasState }]
+  // Even if only markers and aborted records follow its offset, a consumer can't tell what was deleted.
+  const stops = partitions.some(({ partition, endOffset }) => {
+    const commit = own.get(partition)
+    return commit !== undefined && !commit.share && commit.offset < endOffset
+  })
+  return unread === 0 && !stops ? [] : [{ group, unread, stops }]
 }

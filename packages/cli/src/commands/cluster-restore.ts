@@ -1,5 +1,5 @@
+import type { BackupResponse } from '@millrace/operations/backups'
 import { addRestoreOptions, type RestoreOptions, validateRestoreOptions } from '../backup/restore-options.ts'
-import type { StartedRestore } from '../backup/restore-start.ts'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand, type Invocation } from '../program/command.ts'
 
@@ -28,13 +28,13 @@ export default defineCommand<RestoreOptions>({
         ? (await import('../backup/restore-start.ts')).restoreFromOwnBucket
         : (await import('../backup/restore-from.ts')).restoreFromCopy
     await withCluster(options, async (cluster, admin) => {
-      const started = await start(cluster, invocation)
-      await printSummary(started, invocation)
+      const restored = await start(cluster, invocation)
+      await printSummary(restored, invocation)
       if (options.dryRun === true) return
       if (options.wait === false) return output.info(RESTORE_CONTINUES_HINT)
       try {
         await withClientErrors(options, () =>
-          awaitRestored(cluster, admin, started.restored.topics, invocation),
+          awaitRestored(cluster, admin, restored.topics, invocation),
         )
       } catch (error) {
         if (signal.aborted) return output.info(RESTORE_CONTINUES_HINT)
@@ -51,23 +51,14 @@ export default defineCommand<RestoreOptions>({
 })
 
 async function printSummary(
-  { plan, restored }: StartedRestore,
+  restored: BackupResponse,
   { options, output }: Invocation<RestoreOptions>,
 ): Promise<void> {
-  const { formatExpiryWarning, formatRestoreSummary } = await import('../backup/restore-text.ts')
+  const { formatRestoreSummary } = await import('../backup/restore-text.ts')
   const { backupId, backupAtMs, topics, users, acls, stale } = restored
   const dryRun = options.dryRun === true
   output.printResult({ backupId, backupAtMs, dryRun, topics, users, acls, stale }, () =>
     formatRestoreSummary(restored, { isDryRun: dryRun, isRetentionOff: options.retention === 'off' }),
   )
   for (const warning of restored.warnings) output.warn(warning)
-  const expiry = options.retention === undefined ? formatExpiryWarning(plan) : null
-  if (expiry === null) return
-  // Put the backup id in the suggested command. Without an id, the restore would pick the newest backup. By then, this
-  // cluster may have deleted the expired records and made a newer backup that lacks them.
-  const source = (['from', 'endpoint', 'region'] as const).map((name) =>
-    options[name] === undefined ? '' : ` --${name} ${options[name]}`,
-  )
-  const command = `millrace cluster restore${source.join('')} --backup=${backupId} --retention off`
-  output.warn(`${expiry}. To keep them, run \`${command}\` on an empty cluster.`)
 }

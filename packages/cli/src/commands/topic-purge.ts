@@ -75,9 +75,9 @@ export default defineCommand<Options>({
 })
 
 function describeConsequences({ topic, groups, hasOpenTransaction }: PurgePlan): string[] {
-  const notes = groups.map(({ group, unread, hasState }) => {
+  const notes = groups.map(({ group, unread, stops }) => {
     const reset = `millrace group reset-offsets ${shellWord(group)} --topic ${topic} --to earliest --execute`
-    const effect = hasState ? `. It has state, so it stops at the gap until you run \`${reset}\`` : ''
+    const effect = stops ? `. It may stop at the gap until you run \`${reset}\`` : ''
     return `group ${group} has not read ${unread === 0 ? 'up to the end' : plural(unread, 'record')}${effect}`
   })
   if (hasOpenTransaction)

@@ -18,10 +18,6 @@ export const CLI_ERROR_CODES = {
     'Correct what the message names.',
   ],
   BACKUP_DAMAGED: ['Objects of a backup are missing or damaged.', 'Run `millrace backup now --full`.'],
-  BACKUP_EXPIRED: [
-    'Retention would delete restored records, and `--take-over` would delete their backup.',
-    'Add `--retention off` or `--retention on`.',
-  ],
   BACKUP_PARTIAL: [
     'A backup has some partitions only in an earlier state.',
     'Correct what the message names, and run `millrace backup now`.',

@@ -29,7 +29,7 @@ test('a purge names the records and the groups that lack them, and needs a confi
     commit('done', 'orders', [3, 1]),
     commit('apart', 'other', [0]),
   ])
-  const notes = 'group slow has not read 3 records\n'
+  const notes = 'group slow has not read 3 records. It may stop at the gap until you run `millrace group reset-offsets slow --topic orders --to earliest --execute`\n'
   expect(await rig.cli('topic purge orders')).toEqual({
     code: 2,
     stdout: '',
@@ -110,5 +110,5 @@ test('a stateful application is named even if only aborted records follow its of
   await expect(aborted).rejects.toThrow('undone')
   await expect
     .poll(async () => (await rig.succeeds('topic purge sums-in --dry-run')).stdout)
-    .toContain('group sums has not read up to the end. It has state')
+    .toContain('group sums has not read up to the end. It may stop')
 })

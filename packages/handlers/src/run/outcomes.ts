@@ -55,8 +55,6 @@ export interface OutcomeSinkHost {
   readonly topics: RunTopics
   /** How long a broker may hold a fetch. */
   readonly maxWaitMs: number
-  /** Whether the application has set `offsetReset`. */
-  readonly hasOffsetReset: boolean
   /** Opens a `read_committed` reader that keeps retrying through outages. */
   readonly read: (topic: string, options: ReadOptions) => Reader<Buffer | null, Buffer | null>
   readonly offsetDetailsOf: (feed: PartitionFeed, offset: number) => OffsetDetails

@@ -31,7 +31,7 @@ import type { RunTopics } from './run-topics.ts'
 import { RunningAttempt } from './running-attempt.ts'
 import { SingleKeyWatch } from './single-key-watch.ts'
 
-export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitMs' | 'hasOffsetReset'> {
+export interface RunWorkOptions extends Pick<OutcomeSinkHost, 'read' | 'maxWaitMs'> {
   readonly cluster: Cluster
   /** The client options for a transform's transactional producer. */
   readonly clientOptions: ClientOptions

@@ -11,6 +11,7 @@ import {
   type EffectiveConfig,
   effectiveBrokerConfig,
   effectiveTopicConfig,
+  sourcesForTopic,
 } from './effective-config.ts'
 import { CONFIGURED_GROUPS_LIMIT, effectiveGroupConfig, groupConfigTable } from './group-config.ts'
 import { groupConfigAge } from './group-config-age.ts'
@@ -105,7 +106,7 @@ function describeTopic(
     return errorResult(resource, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${topic}' does not exist.`)
   }
   const own = image.configs.forTopic(topic)
-  const sources = brokerConfigSources(image, broker.id, broker.staticEntries)
+  const sources = sourcesForTopic(topic, brokerConfigSources(image, broker.id, broker.staticEntries))
   const configs = requestedKeys(resource, topicConfigTable).map(([name, key]) =>
     toConfigEntry(effectiveTopicConfig(name, key, own, sources), false, request),
   )

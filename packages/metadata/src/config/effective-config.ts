@@ -6,6 +6,7 @@
 import { type ConfigKey, formatConfigValue, NO_LIMIT, type NodeId } from '@millrace/base'
 import type { ConfigEntries } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
+import { INTERNAL_TOPICS } from '../topic-name.ts'
 import { type TopicConfig, topicConfigTable } from './topic-config-keys.ts'
 import { type TopicConfigSynonym, topicConfigSynonyms, topicDefaultKeys } from './topic-defaults.ts'
 
@@ -28,7 +29,12 @@ export interface BrokerConfigSources {
   readonly allBrokers: ConfigEntries
   /** The keys that are explicitly set in this broker's config file, flags or environment. */
   readonly static: ConfigEntries
+  /** The defaults that differ for the topic at hand. */
+  readonly topicDefaults?: ConfigEntries
 }
+
+/** Only coordinators read these topics, each time from the start. Old tombstones and markers would slow that down. */
+const INTERNAL_TOPIC_DEFAULTS: ConfigEntries = new Map([['log.cleaner.delete.retention.ms', '86400000']])
 
 interface ConfigSynonym {
   readonly name: string
@@ -58,6 +64,11 @@ export function brokerConfigSources(
   }
 }
 
+/** Adds the defaults that only this topic has. */
+export function sourcesForTopic(topic: string, sources: BrokerConfigSources): BrokerConfigSources {
+  return INTERNAL_TOPICS.has(topic) ? { ...sources, topicDefaults: INTERNAL_TOPIC_DEFAULTS } : sources
+}
+
 export function resolveTopicConfig(topic: ConfigEntries, broker: BrokerConfigSources): TopicConfig {
   const inherited = new Map<string, string>()
   for (const [name] of topicConfigTable.entries()) {
@@ -82,7 +93,7 @@ export function effectiveTopicConfig(
   if (own !== undefined) synonyms.unshift({ name, value: own, source: ConfigSource.TOPIC })
   // As in Kafka, list the default as a synonym only if the topic key falls back on exactly one broker key.
   const [primary, ...others] = topicConfigSynonyms(name)
-  if (primary !== undefined && others.length === 0) {
+  if (primary !== undefined && others.length === 0 && inherited.at(-1)?.source !== ConfigSource.DEFAULT) {
     synonyms.push({ name: primary.name, value: defaultValue, source: ConfigSource.DEFAULT })
   }
   const value = own ?? inherited[0]?.topicValue ?? defaultValue
@@ -132,6 +143,7 @@ function sourcesByPrecedence(
     { entries: sources.broker, source: ConfigSource.DYNAMIC_BROKER },
     { entries: sources.allBrokers, source: ConfigSource.DYNAMIC_DEFAULT_BROKER },
     { entries: sources.static, source: ConfigSource.STATIC_BROKER },
+    ...(sources.topicDefaults ? [{ entries: sources.topicDefaults, source: ConfigSource.DEFAULT }] : []),
   ]
 }
 

@@ -44,10 +44,10 @@ export const topicConfigKeys = {
     text: "Broker-side schema validation: whether a record is rejected unless its value is null or has a schema id of the subject TOPIC-value in this cluster's registry. Only the id is checked. A deleted schema is accepted for up to 5 more seconds. Apache Kafka does not have this key.",
   }),
   'delete.retention.ms': longKey({
-    default: DAY_MS,
+    default: 30 * DAY_MS,
     min: 0,
     unit: 'ms',
-    text: 'How long a tombstone stays readable in a compacted topic after the records that it deletes are gone. A tombstone is a record without a value; it deletes its key. A tombstone stays longer while a replica is out of sync.',
+    text: 'How long a tombstone stays readable in a compacted topic after the records that it deletes are gone. A tombstone is a record without a value; it deletes its key. A tombstone stays longer while a replica is out of sync. The default equals that of offsets.retention.minutes. In Kafka, and in __consumer_offsets and __transaction_state, it is one day.',
   }),
   'errors.deadletterqueue.group.enable': booleanKey({
     default: false,
@@ -182,7 +182,7 @@ export const topicConfigKeys = {
     default: 7 * DAY_MS,
     min: -1,
     unit: 'ms',
-    text: 'Age above which segments are removed; -1: no limit.',
+    text: 'Age above which segments are removed; -1: no limit. The age counts from the newest timestamp, or from the arrival of the records if that is later.',
   }),
   'segment.bytes': intKey({
     default: 1024 ** 3,

@@ -529,10 +529,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     }
   }
 
-  #appendFetched({ data, endOffset }: FetchedRecords): void {
+  #appendFetched({ data, endOffset, arrivedMs }: FetchedRecords): void {
     const batches = data as Buffer
     try {
-      this.log.appendAsFollower(batches, this.hasReaders)
+      this.log.appendAsFollower(batches, this.hasReaders, arrivedMs)
       this.log.writeStaged()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error

@@ -95,7 +95,7 @@ export const backup = defineApi({
         abortedTransactions: int32(),
         /** For `restore`: the topic's retention in this cluster, ignoring `isRetentionOff`; −1 if unlimited. */
         retentionMs: int64(),
-        /** The number of offsets older than `retentionMs`. Computed only for a dry run with retention on; otherwise −1. */
+        /** Always −1. The command line of 0.6.0 reads it. */
         expiredOffsets: int64(),
         /** Indexed by partition. `endOffset` includes the markers of the aborted transactions. */
         partitions: array(struct({ startOffset: int64(), endOffset: int64() })),

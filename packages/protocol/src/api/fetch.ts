@@ -229,6 +229,13 @@ export const fetch = defineApi({
             hasComparedDeleted: bool({ versions: '17+', tag: 10_005, default: false, ignorable: true }),
             /** With CORRUPT_MESSAGE: the first readable offset after the corrupt range. Not part of Kafka's schema. */
             corruptEndOffset: offset({ versions: '12+', tag: 10_030, default: NO_OFFSET, ignorable: true }),
+            /** For a follower that catches up: the leader had these records by this wall time. Not part of Kafka's schema. */
+            arrivedMs: int64({ versions: '17+', tag: 10_040, default: -1, ignorable: true }),
+            /**
+             * For consumers of a compacted topic: compaction has dropped tombstones only below this offset. −1 for other topics.
+             * Not part of Kafka's schema.
+             */
+            tombstonesStartOffset: offset({ versions: '17+', tag: 10_041, default: NO_OFFSET, ignorable: true }),
           }),
         ),
       }),

@@ -37,7 +37,7 @@ export const restorePartitions = defineApi({
     topicId: uuid(),
     /** For `copyFenced`: the id of the topic that is going to replace this one. */
     newTopicId: uuid(),
-    /** For keys: records with an earlier timestamp have expired, and are not restored. */
+    /** Always −1. A leader of 0.6.0 does not restore keys with an earlier timestamp. */
     oldestMs: int64(),
     partitions: array(
       struct({ partitionIndex: int32(), offset: offset(), heads: array(struct(remoteHeadFields)) }),

@@ -60,6 +60,7 @@ const FIELDS: { readonly [Key in FieldKey]: FieldCodec<NonNullable<CommitMetadat
   statistics: { name: 'figures', parse: parseStatistics, format: formatStatistics },
   due: { name: 'due', parse: parseNumber, format: String },
   known: { name: 'known', parse: String, format: String },
+  since: { name: 'since', parse: parseNumber, format: String },
 }
 const ENTRIES = /* @__PURE__ */ Object.entries(FIELDS) as [FieldKey, FieldCodec<unknown>][]
 

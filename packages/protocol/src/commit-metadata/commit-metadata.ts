@@ -69,6 +69,8 @@ export interface CommitMetadata {
   readonly due?: number | undefined
   /** The topics that a member with `from: 'latest'` found when it started. `member/src/known-topics.ts` has the format. */
   readonly known?: string | undefined
+  /** In a compacted topic: the log's end when the group began to read it. The group needs every tombstone from there on. */
+  readonly since?: number | undefined
   /** Unknown, malformed and repeated fields, kept verbatim so that rewriting the metadata preserves a newer release's fields. */
   readonly unknown?: readonly string[] | undefined
 }

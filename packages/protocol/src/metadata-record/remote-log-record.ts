@@ -67,6 +67,8 @@ export const remoteHeadFields = {
     },
     { tag: 30, nullable: '0+', default: null },
   ),
+  /** When a restore last brought records back; −1 if none has. `retention.ms` counts from then. */
+  restoredAtMs: int64({ tag: 40, default: -1 }),
 }
 
 export type RemoteHead = Readonly<ValueOf<typeof remoteHeadFields>>

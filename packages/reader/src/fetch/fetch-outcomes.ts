@@ -10,7 +10,7 @@ import { BrokerError, isRetriable, MillraceError, needsRefresh, partitionName } 
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
-import type { OffsetReset, ResolvedConsumerOptions } from '../consumer-options.ts'
+import { type OffsetReset, type ResolvedConsumerOptions, skipsGaps } from '../consumer-options.ts'
 import { CorruptBatchError, OffsetOutOfRangeError } from '../errors.ts'
 import { AbortedTransactions } from '@millrace/record'
 import type { ResponseMemory } from './response-memory.ts'
@@ -33,7 +33,7 @@ export class FetchOutcomes {
   readonly #queue: PrefetchQueue
   readonly #fetchStatus: FetchStatus
   readonly #onArrival: () => void
-  readonly #policy: Pick<FetcherOptions, 'giveUpMs' | 'waitsForTopics' | 'onOtherTopic'>
+  readonly #policy: Pick<FetcherOptions, 'giveUpMs' | 'waitsForTopics' | 'source'>
   readonly #refreshMetadata: (topics?: readonly string[]) => void
   /** Partitions that fail at about the same time share a start time and a jitter, so that one request retries them all. */
   #retryRound = { atMs: -Infinity, jitter: 0 }
@@ -55,7 +55,7 @@ export class FetchOutcomes {
 
   onStartFound(cursor: PartitionCursor, isBeyondEnd: boolean): void {
     this.#onSuccess(cursor)
-    if (isBeyondEnd) this.#onOutOfRange(cursor)
+    if (isBeyondEnd) this.#onOutOfRange(cursor, { isBeyondEnd })
   }
 
   /** Handles an offset lookup that has exhausted its retries. Reports the error, unless the reader waits indefinitely. */
@@ -126,11 +126,11 @@ export class FetchOutcomes {
   handleIfTopicRecreated(cursor: PartitionCursor): boolean {
     const topicId = this.learnTopicId(cursor)
     if (topicId === null || topicId === cursor.topicId) return false
-    const { onOtherTopic } = this.#policy
-    if (onOtherTopic !== null) {
+    const { source } = this.#policy
+    if (source !== undefined) {
       cursor.retryAtMs = this.#env.clock.monoMs() + MISSING_TOPIC_RETRY_MS
-      onOtherTopic()
-    } else if (this.#policy.waitsForTopics && this.#options.offsetReset !== 'error') {
+      source.onTopicRecreated()
+    } else if (this.#policy.waitsForTopics && skipsGaps(this.#options)) {
       // The recreated topic has only records newer than the reader, so start at the beginning even with `latest`.
       this.#fetchStatus.onReset(cursor, 'earliest', 'was deleted and created again')
       cursor.topicId = topicId
@@ -165,7 +165,6 @@ export class FetchOutcomes {
       this.#cluster.metadata.applyShardHint(cursor, cursor.leaderEpoch, shardPort)
     const reportedEnd = readableEnd(partitionData, this.#options)
     const nowMs = this.#env.clock.monoMs()
-    cursor.tombstones.onResponse(cursor, reportedEnd, nowMs)
     // A follower may lag behind its leader, so never let a follower lower the known end offset.
     if (!cursor.readReplica.isFollower || reportedEnd >= cursor.readableEnd) {
       cursor.onReadableEnd(reportedEnd, nowMs)
@@ -173,7 +172,9 @@ export class FetchOutcomes {
     }
     if (this.#maybeUseReadReplica(cursor, partitionData)) return
     if (divergingEpoch.endOffset >= 0) return this.#onDiverged(cursor, divergingEpoch)
+    cursor.isPositionConfirmed = true
     if (records === null || records.length === 0) return cursor.recheckEndIfCaughtUp()
+    if (this.#failIfTombstonesMissed(cursor, partitionData)) return
     const whole = scanWholeBatches(records)
     if (whole === null) {
       // Only the response's first partition is sure to get a whole batch (KIP-74). Partitions take turns at being first.
@@ -184,8 +185,6 @@ export class FetchOutcomes {
       return this.#enqueueError(cursor, new CorruptBatchError(cursor, fetchOffset, fetchOffset + 1, reason))
     }
     const { end, nextOffset, lastEpoch, hasTransactions } = whole
-    if (cursor.tombstones.mayHaveMissed(cursor.fetchOffset, records, end))
-      this.#fetchStatus.onCompactedAhead(cursor)
     const { generation } = cursor
     const bytes = records.length
     this.#queue.push({
@@ -205,6 +204,16 @@ export class FetchOutcomes {
     const { topic, partition } = cursor
     const { highWatermark } = partitionData
     this.#cluster.events.publish('fetch', { topic, partition, bytes, endOffset: nextOffset, highWatermark })
+  }
+
+  /** A reader that passed a dropped tombstone would keep its key for ever. @returns whether the partition has failed */
+  #failIfTombstonesMissed(cursor: PartitionCursor, { tombstonesStartOffset, highWatermark }: FetchedPartition): boolean {
+    if (tombstonesStartOffset < 0 || skipsGaps(this.#options)) return false
+    if (highWatermark >= 0) cursor.sinceOffset ??= highWatermark
+    if (tombstonesStartOffset <= Math.max(cursor.fetchOffset, cursor.sinceOffset ?? Infinity)) return false
+    const problem = `has dropped tombstones after offset ${cursor.fetchOffset}, which stayed unread for longer than delete.retention.ms. Any copy of its data may have deleted keys, so build it again`
+    this.#failOutOfRange(cursor, problem)
+    return true
   }
 
   /**
@@ -257,7 +266,7 @@ export class FetchOutcomes {
       )
     }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && !cursor.readReplica.isFollower)
-      return this.#onOutOfRange(cursor, logStartOffset)
+      return this.#onOutOfRange(cursor, { logStartOffset, isBeyondEnd: logStartOffset >= 0 && logStartOffset <= cursor.fetchOffset })
     const { topic, partition } = cursor
     const { leaderId: leader, leaderEpoch } = currentLeader
     if (leader >= 0) this.#cluster.metadata.applyLeaderHint({ topic, partition, leader, leaderEpoch })
@@ -267,7 +276,9 @@ export class FetchOutcomes {
   /** The leader's log has diverged from what was read: it was truncated to `endOffset` after a failure. */
   #onDiverged(cursor: PartitionCursor, { epoch, endOffset }: FetchedPartition['divergingEpoch']): void {
     if (cursor.readReplica.isFollower) return this.#onError(cursor, ErrorCode.OFFSET_OUT_OF_RANGE)
-    if (this.#options.offsetReset === 'error') return this.#onOutOfRange(cursor)
+    // Truncation skips nothing that is stored. A reader without a group may keep offsets elsewhere, so by default it is told.
+    const resumes = this.#options.offsetReset === null ? this.#policy.source !== undefined : skipsGaps(this.#options)
+    if (!resumes) return this.#failOutOfRange(cursor)
     // Continue at the truncation point, because everything from `endOffset` on is new. A reset to `latest` would skip
     // those records, and `earliest` would repeat older ones (KIP-320).
     this.#fetchStatus.onReset(
@@ -280,13 +291,23 @@ export class FetchOutcomes {
     this.#queue.prune()
   }
 
-  #onOutOfRange(cursor: PartitionCursor, logStartOffset = -1): void {
-    const offsetReset = cursor.offsetReset ?? this.#options.offsetReset
-    // The log's start moved between the lookup and the fetch. Look it up again instead of reporting an error.
-    const symbolicStart = cursor.symbolicStart
-    if (symbolicStart !== null) cursor.seek(symbolicStart)
-    else if (offsetReset !== 'error') this.#enqueueReset(cursor, offsetReset, logStartOffset)
-    else this.#enqueueError(cursor, new OffsetOutOfRangeError(cursor, cursor.fetchOffset))
+  /** @param range `logStartOffset` is −1 if the response lacks it, as on Apache Kafka */
+  #onOutOfRange(
+    cursor: PartitionCursor,
+    { logStartOffset = -1, isBeyondEnd }: { readonly logStartOffset?: number; readonly isBeyondEnd: boolean },
+  ): void {
+    const { symbolicStart, isPositionConfirmed, readsFromBeginning } = cursor
+    // The log has changed between the lookup and the fetch. A later `latest` would skip the records that were written meanwhile.
+    if (symbolicStart !== null && (isBeyondEnd || (!isPositionConfirmed && symbolicStart !== 'latest')))
+      return cursor.seek(symbolicStart)
+    if (!skipsGaps(this.#options)) return this.#failOutOfRange(cursor)
+    const isToEnd = this.#options.offsetReset === 'latest' && !readsFromBeginning
+    this.#enqueueReset(cursor, isToEnd ? 'latest' : 'earliest', logStartOffset)
+  }
+
+  #failOutOfRange(cursor: PartitionCursor, problem?: string): void {
+    const group = this.#policy.source?.group
+    this.#enqueueError(cursor, new OffsetOutOfRangeError(cursor, cursor.fetchOffset, { group, problem }))
   }
 
   /** Queues the reset behind the fetched records, so that they are still delivered: the broker may no longer have them. */

@@ -71,13 +71,6 @@ export class FetchStatus {
     for (const cause of ['outage', `topic:${cursor.topic}`, `leader:${cursor.topic}`]) warnings.clear(cause)
   }
 
-  /** Warns of tombstones that may be gone. See `TombstoneWatch`. */
-  onCompactedAhead(cursor: FetchPosition): void {
-    const { topic, partition } = cursor
-    const message = `the consumer of ${partitionName(cursor)} has lagged for more than a day, and compaction has removed records that it had not read. If the lag exceeded the topic's delete.retention.ms, it may have missed tombstones: rebuild its data from the earliest offset, and raise that config`
-    this.#cluster.warnings.warn(`tombstones:${topic}`, message, { topic, partition })
-  }
-
   onOutOfRange(cursor: FetchPosition, to: 'earliest' | 'latest'): void {
     this.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`, RESET_REMEDY)
   }

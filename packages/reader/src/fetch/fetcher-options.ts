@@ -1,5 +1,6 @@
 import type { Cluster } from '@millrace/client'
 import type { ResolvedConsumerOptions } from '../consumer-options.ts'
+import type { PartitionSource } from '../partition-source.ts'
 import type { ReaderPartitions } from '../reader-partitions.ts'
 import type { FetchStatus } from './fetch-status.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
@@ -22,8 +23,8 @@ export interface FetcherOptions {
   readonly giveUpMs: number
   /** Whether to wait for a deleted topic to be recreated. */
   readonly waitsForTopics: boolean
-  /** Called when a topic was recreated, to replace its partitions; null if the fetcher handles that itself. */
-  readonly onOtherTopic: (() => void) | null
+  /** The group that assigns the partitions, and replaces those of a recreated topic; undefined if there is none. */
+  readonly source: Pick<PartitionSource, 'group' | 'onTopicRecreated'> | undefined
   /** Called before each fetch. The function that it returns is called when the response arrives. */
   readonly onFetch?: ((leader: number) => (hasRecords: boolean) => void) | undefined
 }

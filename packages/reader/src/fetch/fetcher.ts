@@ -95,7 +95,7 @@ export class Fetcher {
   readonly #candidates: FetchCandidates
   readonly #slots: FetchSlots
   readonly #onArrival: () => void
-  readonly #policy: Pick<FetcherOptions, 'onOtherTopic' | 'onFetch' | 'discoverPartitions' | 'onStartFound'>
+  readonly #policy: Pick<FetcherOptions, 'source' | 'onFetch' | 'discoverPartitions' | 'onStartFound'>
   readonly #outcomes: FetchOutcomes
   readonly #startLookups: StartLookups
   readonly #stopping = new AbortController()
@@ -220,7 +220,7 @@ export class Fetcher {
       this.#policy.onStartFound()
     // If a partition was stopped or paused during the lookup, its result may have been discarded as obsolete. So look up the
     // offsets that are still unresolved.
-    if (this.#policy.onOtherTopic !== null && cursors.some(isCommittedOnceFound)) this.resolveSeekOffsets()
+    if (this.#policy.source !== undefined && cursors.some(isCommittedOnceFound)) this.resolveSeekOffsets()
     this.sendFetches()
   }
 

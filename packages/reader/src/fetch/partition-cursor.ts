@@ -14,7 +14,6 @@ import { BlockingTransaction } from './blocking-transaction.ts'
 import { ReadReplica } from './read-replica.ts'
 import type { RepairWait } from './repair-wait.ts'
 import { SkippedRecordCounter } from './skipped-record-counter.ts'
-import { TombstoneWatch } from './tombstone-watch.ts'
 
 const UNKNOWN = -1
 /** The lag is unknown (null) if the end offset was reported longer ago than this. */
@@ -39,7 +38,6 @@ export class PartitionCursor {
   readonly readReplica = new ReadReplica()
   readonly heldBack = new BlockingTransaction()
   readonly skippedAhead = new SkippedRecordCounter()
-  readonly tombstones = new TombstoneWatch()
   /** Increases with every seek, pause and failure. */
   generation = 0
   /** Increases whenever the position jumps: by a seek, a reset or a truncated log. */
@@ -101,8 +99,15 @@ export class PartitionCursor {
    * response.
    */
   isSparing = false
-  /** Overrides the reader's `offsetReset`. */
-  offsetReset: 'earliest' | 'error' | null = null
+  /** Whether `offsetReset: 'latest'` acts as `earliest`. */
+  readsFromBeginning = false
+  /** Whether a broker has served a fetch at the position, even without records. A seek clears it. */
+  isPositionConfirmed = false
+  /**
+   * In a compacted topic: the log's end when reading began; undefined before that. The values that earlier tombstones delete were
+   * gone by the time that those could be dropped, so the reader needs only the tombstones from here on.
+   */
+  sinceOffset: number | undefined
   /** The reader's set of changed cursors. The fetcher looks only at those. */
   changes: Set<PartitionCursor> | null = null
   #start: Position | null
@@ -285,7 +290,7 @@ export class PartitionCursor {
 
   /**
    * The requested start position, if it is `earliest`, `latest` or a time. Null if it is an offset, or once records have been
-   * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
+   * fetched.
    */
   get symbolicStart(): Position | null {
     return this.#start !== null && !(typeof this.#start === 'object' && 'offset' in this.#start)
@@ -428,6 +433,8 @@ export class PartitionCursor {
     // The request in flight is obsolete and may take long, so don't wait for it.
     this.request = null
     this.repairWait = null
+    this.isPositionConfirmed = false
+    this.sinceOffset = undefined
     const isOffset = typeof start === 'object' && 'offset' in start
     this.position = isOffset ? start.offset : UNKNOWN
     this.seekCount++

@@ -15,7 +15,7 @@ export interface GroupWork<Held extends AssignedPartition = AssignedPartition> {
   readonly commitSink?: CommitSink | null
   /** How long a close may take, apart from a few seconds for the last commit. */
   readonly drainMs?: number
-  /** Whether this topic must be read from its beginning, regardless of `from` and `offsetReset`. */
+  /** Whether this topic must be read from its beginning, even if `from` or `offsetReset` is `latest`. */
   readsFromBeginning?(topic: string): boolean
   /** Called for a newly assigned partition. The implementation must add it to `held`. */
   onPartitionAdded(start: AssignedPartitionInit): void

@@ -124,6 +124,10 @@ export class MemberDriver implements PartitionSource {
 
   /* ------------------------------------------------ for the reader */
 
+  get group(): string {
+    return this.options.group.group
+  }
+
   attach(reader: ReaderControls): void {
     this.#reader = reader
     this.options.work.attach?.(this, reader)
@@ -253,8 +257,8 @@ export class MemberDriver implements PartitionSource {
       ...work.held.values(),
     ]
     const partitions = reported.map((held) => {
-      const { topic, partition, position, startOffset, seekCount, epochs } = held.cursor
-      return { topic, partition, position, startOffset, seekCount, epochs, ...work.progress(held) }
+      const { topic, partition, position, startOffset, seekCount, epochs, sinceOffset } = held.cursor
+      return { topic, partition, position, startOffset, seekCount, epochs, sinceOffset, ...work.progress(held) }
     })
     return { kind: 'progress', partitions, busyMs: work.busyMs(), isIdle: work.isIdle?.() === true }
   }
@@ -389,7 +393,8 @@ export class MemberDriver implements PartitionSource {
     const start = chooseStartPosition(at, from, this.#cluster.env.clock.wallMs())
     const cursor = this.#reader.addPartition(partition, { start, topicId, lost: lost.signal })
     cursor.isNewcomer = this.options.group.groupProtocol === 'consumer'
-    if (readsFromBeginning) cursor.offsetReset = 'earliest'
+    cursor.readsFromBeginning = readsFromBeginning
+    cursor.sinceOffset = metadata.since
     const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
     const startsAtEnd = from === 'latest' && storedOffset < 0 && start !== 'earliest'
     cursor.startsNearEnd = from === 'latest' && storedOffset < 0

@@ -15,6 +15,7 @@ export function createProcessDisk(disk: SimDisk, owner: Incarnation, trace: Trac
     close: (file) => diskIfAlive().close(file),
     size: (file) => diskIfAlive().size(file),
     modifiedMs: (file) => diskIfAlive().modifiedMs(file),
+    setModifiedMs: (file, wallMs) => diskIfAlive().setModifiedMs(file, wallMs),
     pread: (file, into, position) => diskIfAlive().pread(file, into, position),
     pwritev(file, chunks, position) {
       const written = diskIfAlive().pwritev(file, chunks, position)

@@ -283,6 +283,12 @@ export class SimDisk implements Disk {
     return file.modifiedMs
   }
 
+  setModifiedMs(id: FileId, wallMs: number): void {
+    const { file, path } = this.#requireWritable(id, 'modifiedMs')
+    this.#beginOperation('modifiedMs', path, false)
+    file.modifiedMs = wallMs
+  }
+
   pread(id: FileId, into: Uint8Array, position: number): number {
     const { file, path } = this.#requireOpen(id, 'pread')
     this.#beginOperation('pread', path, false)

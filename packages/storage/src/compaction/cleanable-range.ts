@@ -1,6 +1,7 @@
 /** Decides how much of a log can be cleaned, and whether cleaning is due. Pure. */
-import type { Offset, TimestampMs } from '@millrace/base'
+import type { Clock, Offset, TimestampMs } from '@millrace/base'
 import type { LogConfig } from '../log/log-config.ts'
+import type { ArrivalTime } from '../segment/arrival-time.ts'
 
 export interface TimestampedSegment {
   readonly baseOffset: Offset
@@ -10,13 +11,13 @@ export interface TimestampedSegment {
   readonly maxTimestamp: TimestampMs
   /** The largest timestamp in the segment's first batch. @throws DiskError */
   firstTimestamp(): TimestampMs
-  /** @throws DiskError */
-  modifiedMs(): number
+  readonly arrival: Pick<ArrivalTime, 'read'>
 }
 
 export interface CleaningLimits {
   readonly config: LogConfig
   readonly nowWallMs: number
+  readonly clock: Clock
   /** Records from this offset on may still be truncated, or belong to an open transaction. */
   readonly stableEndOffset: Offset
   /** All records below this offset were cleaned by an earlier run. */
@@ -39,7 +40,7 @@ export function findCleanableRange(
   segments: readonly TimestampedSegment[],
   limits: CleaningLimits,
 ): CleanableRange {
-  const { config, nowWallMs, stableEndOffset, cleanedEndOffset } = limits
+  const { config, stableEndOffset, cleanedEndOffset } = limits
   if (!config.cleanupPolicy.includes('compact')) return EMPTY_RANGE
   let count = 0
   let cleanBytes = 0
@@ -48,25 +49,25 @@ export function findCleanableRange(
   for (const segment of segments.slice(0, -1)) {
     const isDirty = segment.endOffset > cleanedEndOffset
     if (segment.endOffset > stableEndOffset) break
-    if (isDirty && isWithinMinLag(segment, nowWallMs, config.minCompactionLagMs)) break
+    if (isDirty && isWithinMinLag(segment, limits, config.minCompactionLagMs)) break
     count++
     if (isDirty) dirtyBytes += segment.sizeBytes
     else cleanBytes += segment.sizeBytes
-    isOverdue ||= isDirty && exceedsMaxLag(segment, nowWallMs, config.maxCompactionLagMs)
+    isOverdue ||= isDirty && exceedsMaxLag(segment, limits, config.maxCompactionLagMs)
   }
   if (dirtyBytes === 0) return { ...EMPTY_RANGE, segments: count }
   const dirtyRatio = dirtyBytes / (cleanBytes + dirtyBytes)
   return { segments: count, dirtyRatio, isDue: isOverdue || dirtyRatio > config.minCleanableDirtyRatio }
 }
 
-function isWithinMinLag(segment: TimestampedSegment, nowWallMs: number, minLagMs: number): boolean {
+function isWithinMinLag(segment: TimestampedSegment, { nowWallMs, clock }: CleaningLimits, minLagMs: number): boolean {
   if (minLagMs <= 0) return false
-  const youngestMs = segment.maxTimestamp >= 0 ? segment.maxTimestamp : segment.modifiedMs()
+  const youngestMs = segment.maxTimestamp >= 0 ? segment.maxTimestamp : segment.arrival.read(clock)
   return youngestMs > nowWallMs - minLagMs
 }
 
-function exceedsMaxLag(segment: TimestampedSegment, nowWallMs: number, maxLagMs: number): boolean {
+function exceedsMaxLag(segment: TimestampedSegment, { nowWallMs, clock }: CleaningLimits, maxLagMs: number): boolean {
   if (maxLagMs < 0) return false
   const firstMs = segment.firstTimestamp()
-  return nowWallMs - (firstMs >= 0 ? firstMs : segment.modifiedMs()) > maxLagMs
+  return nowWallMs - (firstMs >= 0 ? firstMs : segment.arrival.read(clock)) > maxLagMs
 }

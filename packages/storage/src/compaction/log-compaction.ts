@@ -179,6 +179,7 @@ export class LogCompaction {
     const range = findCleanableRange(segments.all, {
       config: config(),
       nowWallMs,
+      clock: this.#components.options.clock,
       stableEndOffset: Math.min(lastStableOffset, log.recoveryPoint) as Offset,
       cleanedEndOffset: this.#cleanedEndOffset,
     })
@@ -328,7 +329,9 @@ export class LogCompaction {
       }
       // Flush first, so that journal replay can't write old records into the cleaned segment, which reuses the file name.
       if (flusher.isJournaled(group)) await this.#flush()
-      await syncCleanedFiles(disk, directory, base)
+      this.#throwIfLogChanged(group)
+      const arrivedMs = Math.max(...group.map(({ arrival }) => arrival.read(options.clock)))
+      await syncCleanedFiles(disk, directory, base, arrivedMs)
       this.#throwIfLogChanged(group)
       producers.transactions.aborted.beforeSwap(replaced)
     } catch (error) {

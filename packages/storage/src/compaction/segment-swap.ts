@@ -18,6 +18,7 @@ import { awaitDiskStep, catchDiskError } from '../files/disk-step.ts'
 import { FileSuffix, INDEX_SUFFIXES, segmentFileName } from '../files/file-name.ts'
 import { isOutOfDescriptors } from '../files/out-of-space.ts'
 import { syncFailureCounter, syncDirectory } from '../flush/failed-sync.ts'
+import { storeArrivalTime } from '../segment/arrival-time.ts'
 import { AbandonedCleaningError } from './cleaning-error.ts'
 
 export interface SegmentSwapOptions {
@@ -68,12 +69,16 @@ export async function swapSegments(options: SegmentSwapOptions): Promise<void> {
   }
 }
 
-/** Makes the bytes of a compacted segment durable before it is renamed. @throws DiskError */
-export async function syncCleanedFiles(disk: Disk, directory: string, base: Offset): Promise<void> {
+/**
+ * Makes the bytes of a compacted segment durable before it is renamed.
+ * @param arrivedMs of the segments that it replaces, so that compaction doesn't renew their retention. @throws DiskError
+ */
+export async function syncCleanedFiles(disk: Disk, directory: string, base: Offset, arrivedMs: number): Promise<void> {
   for (const path of segmentFilePaths(directory, base).map((each) => each + FileSuffix.cleaned)) {
     if (!disk.exists(path)) continue
     const file = disk.open(path, 'write')
     try {
+      storeArrivalTime(disk, file, arrivedMs)
       await awaitDiskStep((done) => disk.sync(file, done))
     } finally {
       disk.close(file)

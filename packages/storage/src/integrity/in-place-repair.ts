@@ -67,7 +67,9 @@ export class InPlaceRepair {
     const { options, flusher } = integrity.parts
     const segment = this.#range.segment!
     const position = offset === this.offset ? this.#start.position : this.#end.position - bytes.length
+    const arrivedMs = segment.arrival.read(options.clock)
     writeFully(options.disk, segment.file, segment.logPath, bytes, position)
+    segment.arrival.onWritten(arrivedMs, options.clock)
     flusher.markSegmentDirty(segment)
     integrity.removeCorruptRange(this.#range)
     if (offset === this.offset) this.#start = { position: position + bytes.length, offset: endOffset }

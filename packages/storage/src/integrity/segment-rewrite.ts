@@ -9,13 +9,14 @@
  */
 import { DiskError, type FileId, type Offset, type ProducerId } from '@millrace/base'
 import { buildEmptyBatch, RecordBatchView } from '@millrace/record'
-import { awaitDiskStep } from '../files/disk-step.ts'
+import { awaitDiskStep, catchDiskError } from '../files/disk-step.ts'
 import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
 import { readFully, withFile, writeFully } from '../files/transfer.ts'
 import { syncFailureCounter, syncDirectory } from '../flush/failed-sync.ts'
 import { TEMPORARY_SUFFIX } from '../flush/replace-file.ts'
 import type { LogComponents } from '../log/log-components.ts'
 import type { Log } from '../log/log.ts'
+import { storeArrivalTime } from '../segment/arrival-time.ts'
 import { transactionChangeOf } from '../transaction/transaction-table.ts'
 import type { CorruptRange } from './log-integrity.ts'
 import type { LogScanner } from './log-scanner.ts'
@@ -113,7 +114,11 @@ export class SegmentRewrite {
     await this.#copyFromOldFile(this.#range.endPosition, Infinity)
     if (this.#bytes > SEGMENT_BYTES_MAX) return false
     const { segment } = this.#range
-    if (segment !== null) compactions.onResized({ ...segment.state, sizeBytes: this.#bytes })
+    if (segment !== null) {
+      compactions.onResized({ ...segment.state, sizeBytes: this.#bytes })
+      // The old file may be unreadable, which must not stop its repair.
+      catchDiskError(() => storeArrivalTime(options.disk, this.#file!, segment.arrival.read(options.clock)))
+    }
     compactions.markTombstonesDropped(this.#droppedTombstonesEnd as Offset)
     this.#log.compaction.markDirtyFrom(this.#tombstonesAppliedBelow as Offset)
     await awaitDiskStep((done) => options.checkpoints.persistRecoveryPoint(this.#log, done))

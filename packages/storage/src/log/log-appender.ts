@@ -14,6 +14,7 @@ import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig } from './log-config.ts'
 import type { LogProducers } from '../producer/log-producers.ts'
 import type { RecentBatches } from './recent-batches.ts'
+import { expiresByTime } from './retention.ts'
 import type { SegmentList } from './segment-list.ts'
 import type { RecentWrites } from '../segment/recent-writes.ts'
 import { Segment } from '../segment/segment.ts'
@@ -24,8 +25,6 @@ export interface AppendInfo {
   readonly lastOffset: Offset
   /** The timestamp assigned to all records; −1 unless the topic uses LogAppendTime. */
   readonly logAppendTime: TimestampMs
-  /** The largest timestamp of the records; −1 if they have none. */
-  readonly maxTimestamp: TimestampMs
 }
 
 export interface LogAppenderOptions {
@@ -65,8 +64,12 @@ export class LogAppender {
   /** The number of offsets in the batches being appended, set by `#analyzeBatches`. */
   #offsetSpan = 0
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
-  /** When the active segment was started. `segment.ms` counts from this time if the first batch has no timestamp. */
-  #activeSinceMs: number
+  /** When the batches being appended arrived in the partition, in wall time. */
+  #arrivedMs = 0
+  /** When the active segment's first batch arrived; null if that was before the log was opened. */
+  #activeSinceMs: number | null = null
+  /** When the active segment was started, on the monotonic clock. `segment.ms` counts from it if the first batch has no timestamp. */
+  #rolledAtMs: number
   /** The size of the active segment when it was last compared with the free space. */
   #spaceCheckedBytes = 0
 
@@ -74,7 +77,7 @@ export class LogAppender {
     this.#options = options
     this.#segments = options.segments
     this.#staged = new StagedBatches(options.disk, options.recentWrites)
-    this.#activeSinceMs = options.clock.monoMs()
+    this.#rolledAtMs = options.clock.monoMs()
   }
 
   get hasStaged(): boolean {
@@ -91,10 +94,11 @@ export class LogAppender {
       `append in leader epoch ${leaderEpoch} after epoch ${epochs.latestEpoch}`,
     )
     this.#analyzeBatches(batches, null)
+    const arrivedMs = clock.wallMs()
     const usesLogAppendTime = settings.messageTimestampType === 'LogAppendTime'
-    const logAppendTime = usesLogAppendTime ? timestampMs(clock.wallMs()) : NO_TIMESTAMP
+    const logAppendTime = usesLogAppendTime ? timestampMs(arrivedMs) : NO_TIMESTAMP
     if (usesLogAppendTime) this.#largestTimestamp = logAppendTime
-    this.#maybeRoll(batches.length, settings)
+    this.#prepareSegment(batches.length, arrivedMs, settings)
     const baseOffset = this.#segments.active.endOffset
     this.#segments.active.fetchedFrom = null
     epochs.assign(leaderEpoch, baseOffset)
@@ -109,12 +113,15 @@ export class LogAppender {
     return this.#stage(batches, baseOffset, logAppendTime)
   }
 
-  /** Appends with the offsets and epochs that the leader assigned. @throws DiskError if rolling the segment fails */
-  appendAsFollower(batches: Buffer, hasReaders: boolean): AppendInfo {
-    const { config, epochs } = this.#options
+  /**
+   * Appends with the offsets and epochs that the leader assigned.
+   * @param arrivedMs when the leader got the batches; by default, now. @throws DiskError if rolling the segment fails
+   */
+  appendAsFollower(batches: Buffer, hasReaders: boolean, arrivedMs?: number): AppendInfo {
+    const { config, clock, epochs } = this.#options
     const settings = config()
     this.#analyzeBatches(batches, this.#segments.active.endOffset)
-    this.#maybeRoll(batches.length, settings)
+    this.#prepareSegment(batches.length, arrivedMs ?? clock.wallMs(), settings)
     const { active } = this.#segments
     // Keep a compacted log in the page cache, because the cleaner or a new coordinator will read it again.
     const isReadAgain = hasReaders || settings.cleanupPolicy.includes('compact')
@@ -154,6 +161,7 @@ export class LogAppender {
       if (error instanceof DiskError) this.#options.onWriteError(error)
       throw error
     }
+    active.arrival.onWritten(this.#arrivedMs, this.#options.clock)
     flusher.markAppended(active)
     const { segmentBytes } = this.#options.config()
     const error = catchDiskError(() => producers.onWritten(bytes, segmentBytes, this.#segments.all))
@@ -174,7 +182,7 @@ export class LogAppender {
     flusher.markSegmentDirty(previous)
     flusher.markSegmentDirty(next)
     flusher.markDirectoryDirty(directory)
-    this.#activeSinceMs = clock.monoMs()
+    this.#rolledAtMs = clock.monoMs()
   }
 
   /**
@@ -274,11 +282,20 @@ export class LogAppender {
     return baseOffset
   }
 
+  #prepareSegment(bytes: number, arrivedMs: number, settings: LogConfig): void {
+    this.#maybeRoll(bytes, arrivedMs, settings)
+    this.#arrivedMs = arrivedMs
+    if (this.#segments.active.sizeBytes === 0) this.#activeSinceMs = arrivedMs
+  }
+
   /** As in Kafka, rolls if the segment would get too large or too old, an index is full, or a relative offset would overflow. */
-  #maybeRoll(bytes: number, settings: LogConfig): void {
+  #maybeRoll(bytes: number, arrivedMs: number, settings: LogConfig): void {
     const { active } = this.#segments
     if (active.sizeBytes === 0) return
-    const isDue = this.#isFull(bytes, settings) || this.#segmentAgeMs(active) > settings.segmentMs
+    const isDue =
+      this.#isFull(bytes, settings) ||
+      this.#segmentAgeMs(active) > settings.segmentMs ||
+      this.#blocksRetention(active, arrivedMs, settings)
     const rolls = isDue && (this.#admitSegment() || this.#isFull(bytes, DEFAULT_LOG_CONFIG))
     if (rolls || this.#outgrowsFreeSpace(active)) this.roll()
   }
@@ -312,14 +329,19 @@ export class LogAppender {
 
   #segmentAgeMs(active: Segment): number {
     const first = active.firstTimestamp()
-    return first >= 0 ? this.#largestTimestamp - first : this.#options.clock.monoMs() - this.#activeSinceMs
+    return first >= 0 ? this.#largestTimestamp - first : this.#options.clock.monoMs() - this.#rolledAtMs
+  }
+
+  /** If a producer's timestamps don't advance, they never roll the segment, and each append would renew its retention. */
+  #blocksRetention(active: Segment, arrivedMs: number, settings: LogConfig): boolean {
+    const openMs = arrivedMs - (this.#activeSinceMs ?? active.firstTimestamp())
+    return openMs > Math.max(settings.segmentMs, settings.retentionMs) && expiresByTime(settings)
   }
 
   #registerBatch({ indexIntervalBytes }: LogConfig): void {
     const { active } = this.#segments
     this.#options.recentBatches.add(this.#view.baseOffset, active.sizeBytes)
     active.addBatch(this.#view, indexIntervalBytes)
-    if (active.maxTimestamp < 0) active.appendedAtMs = this.#options.clock.wallMs()
     this.#options.producers.onStaged(this.#view)
   }
 
@@ -327,7 +349,7 @@ export class LogAppender {
     this.#staged.add(batches)
     this.#view.at(NO_BYTES, 0)
     const lastOffset = (this.#segments.active.endOffset - 1) as Offset
-    return { baseOffset, lastOffset, logAppendTime, maxTimestamp: this.#largestTimestamp }
+    return { baseOffset, lastOffset, logAppendTime }
   }
 
   #rollBack(): void {

@@ -16,14 +16,12 @@ import {
   type RetentionConfig,
   type DeletionReason,
 } from './retention.ts'
-import { TimestampVerifier } from './timestamp-verifier.ts'
 
 export interface LogStartOptions extends LogComponents {
   readonly compaction: Pick<LogCompaction, 'isSwapping'>
 }
 
 export class LogStart {
-  readonly timestamps: TimestampVerifier
   #offset: Offset
   readonly #components: LogStartOptions
   /** The number of flushes that must finish before the log start offset can be checkpointed. */
@@ -32,7 +30,6 @@ export class LogStart {
 
   constructor(parts: LogStartOptions, offset: Offset) {
     this.#components = parts
-    this.timestamps = new TimestampVerifier(parts.options.disk, parts.segments.active.endOffset)
     this.#offset = offset
   }
 
@@ -104,17 +101,14 @@ export class LogStart {
 
   #findDeletableSegments(nowWallMs: number, highWatermark: Offset, rule?: RetentionConfig): DeletionReason[] {
     const { segments, options, config } = this.#components
-    const limits = {
+    return findDeletionReasons(segments.all, {
       config: { ...config(), ...rule },
       nowWallMs,
       highWatermark,
       logStartOffset: this.#offset,
       isLocal: rule !== undefined,
-      machineBehindMs: Math.max(0, nowWallMs - (options.clock.machineMs?.() ?? nowWallMs)),
-    }
-    return findDeletionReasons(segments.all, limits, (segment, oldestMs) =>
-      this.timestamps.confirmsExpiry(segment, oldestMs),
-    )
+      clock: options.clock,
+    })
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */

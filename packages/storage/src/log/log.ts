@@ -310,9 +310,9 @@ export class Log {
    * Like `append`, for a follower. The batches keep the leader's offsets and epochs, and must continue the log.
    * @param hasReaders consumers read this log, so its pages stay in the cache
    */
-  appendAsFollower(batches: Buffer, hasReaders = false): AppendInfo {
+  appendAsFollower(batches: Buffer, hasReaders = false, arrivedMs?: number): AppendInfo {
     this.#beforeAppend()
-    return this.#appender.appendAsFollower(batches, hasReaders)
+    return this.#appender.appendAsFollower(batches, hasReaders, arrivedMs)
   }
 
   /**
@@ -442,12 +442,9 @@ export class Log {
     this.#start.releaseDeletedRecords(isUrgent)
   }
 
-  /**
-   * Whether `applyRetention` stopped partway through a long scan and should be called again. Returns true only
-   * once for each such stop.
-   */
-  takeRetentionPause(): boolean {
-    return this.#start.timestamps.takePausedFlag()
+  /** A wall time by which the records of the segment with this offset had arrived in the partition. @throws DiskError */
+  arrivedMs(offset: Offset): number {
+    return this.#segments.all[this.#segments.floorIndex(offset)]!.arrival.read(this.#options.clock)
   }
 
   /** Whether the log start offset may be checkpointed. False until the producer snapshot at that offset is flushed. */

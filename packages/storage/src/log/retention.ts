@@ -1,25 +1,24 @@
 /** Decides which segments retention removes, and by which rule. */
-import { type Logger, type Offset, type TimestampMs, sumField } from '@millrace/base'
+import { type Clock, type Logger, type Offset, type TimestampMs, sumField } from '@millrace/base'
+import type { ArrivalTime } from '../segment/arrival-time.ts'
 import type { LogConfig } from './log-config.ts'
 
 export interface RetainedSegment {
   readonly sizeBytes: number
   readonly endOffset: Offset
-  /** −1 if the segment has no timestamps. The file's modification time is then used, as in Kafka. */
+  /** −1 if the segment has no timestamps. */
   readonly maxTimestamp: TimestampMs
-  /** @throws DiskError */
-  modifiedMs(): number
+  readonly arrival: Pick<ArrivalTime, 'read'>
 }
 
 export interface RetentionLimits {
   readonly config: LogConfig
   readonly nowWallMs: number
+  readonly clock: Clock
   readonly highWatermark: Offset
   readonly logStartOffset: Offset
-  /** True for local retention, where the records stay in remote storage. Future timestamps then don't block deletion. */
+  /** True for local retention, where the records stay in remote storage. Old timestamps are then enough for a deletion. */
   readonly isLocal?: boolean
-  /** How far the clock that sets file modification times is behind the cluster's time. Default 0. */
-  readonly machineBehindMs?: number
 }
 
 export type RetentionConfig = Pick<LogConfig, 'retentionMs' | 'retentionBytes'>
@@ -28,29 +27,22 @@ export type DeletionReason = 'retention.ms' | 'retention.bytes' | 'log start off
 
 /**
  * Returns the rule that removes each deletable segment at the log's start. A segment is deletable if it lies below the
- * log start offset, is entirely older than `retention.ms`, or exceeds `retention.bytes`. Segments above the high
- * watermark stay. An active segment with records is deletable too, if they have all expired or if `retention.bytes` is
- * 0.
- * @param confirmsExpiry is asked about each segment that has expired by its `maxTimestamp`
+ * log start offset, has expired, or exceeds `retention.bytes`. It expires when both its newest timestamp and its arrival are older
+ * than `retention.ms`. Segments above the high watermark stay. An active segment with records is deletable too, if they have all
+ * expired or if `retention.bytes` is 0.
+ * @throws DiskError
  */
-export function findDeletionReasons<Kept extends RetainedSegment>(
-  segments: readonly Kept[],
-  limits: RetentionLimits,
-  confirmsExpiry: (segment: Kept, oldestMs: number) => boolean = () => true,
-): DeletionReason[] {
+export function findDeletionReasons(segments: readonly RetainedSegment[], limits: RetentionLimits): DeletionReason[] {
   const { config, highWatermark } = limits
   let excessBytes = config.retentionBytes < 0 ? 0 : sumField(segments, 'sizeBytes') - config.retentionBytes
-  const hasExpired = (segment: Kept): boolean =>
-    isExpired(segment, limits) &&
-    (limits.isLocal === true || confirmsExpiry(segment, limits.nowWallMs - config.retentionMs))
+  correctArrivalTimes(segments, limits)
   const reasons: DeletionReason[] = []
   for (const segment of segments) {
     const isActive = reasons.length === segments.length - 1
     if (segment.endOffset > highWatermark || (isActive && segment.sizeBytes === 0)) break
     const isExcess = hasDeletePolicy(config) && config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
     if (isBelowStart(segment, limits, isActive)) reasons.push('log start offset')
-    else if (hasExpired(segment) || blocksExpiredSegment(segments, reasons.length, limits))
-      reasons.push('retention.ms')
+    else if (isExpired(segment, limits)) reasons.push('retention.ms')
     else if (isExcess) reasons.push('retention.bytes')
     else break
     excessBytes -= segment.sizeBytes
@@ -91,36 +83,27 @@ function isBelowStart(
   return !isActive && segment.endOffset <= logStartOffset
 }
 
-function isExpired(segment: RetainedSegment, limits: RetentionLimits): boolean {
-  const { config, nowWallMs, isLocal, machineBehindMs = 0 } = limits
-  if (!expiresByTime(config)) return false
-  const isDated = segment.maxTimestamp >= 0 && !(isLocal === true && segment.maxTimestamp > nowWallMs)
-  const youngestMs = isDated ? segment.maxTimestamp : segment.modifiedMs() + machineBehindMs
-  return isPastRetention(youngestMs, config, nowWallMs)
+function isExpired({ maxTimestamp, arrival }: RetainedSegment, limits: RetentionLimits): boolean {
+  if (limits.isLocal !== true)
+    return isPastRetention(maxTimestamp, limits) && isPastRetention(arrival.read(limits.clock), limits)
+  const isDated = maxTimestamp >= 0 && maxTimestamp <= limits.nowWallMs
+  return expiresByTime(limits.config) && isPastRetention(isDated ? maxTimestamp : arrival.read(limits.clock), limits)
 }
 
-/** Whether `retention.ms` deletes a segment whose newest record has this time. */
-export function isPastRetention(timestampMs: number, config: LogConfig, nowWallMs: number): boolean {
+/** Reading corrects a time in the future. Otherwise each such segment would begin to age only when the one before it is deleted. */
+function correctArrivalTimes(segments: readonly RetainedSegment[], limits: RetentionLimits): void {
+  for (const { sizeBytes, maxTimestamp, arrival } of segments) {
+    if (sizeBytes === 0 || !isPastRetention(maxTimestamp, limits)) return
+    arrival.read(limits.clock)
+  }
+}
+
+function isPastRetention(timestampMs: number, { config, nowWallMs }: RetentionLimits): boolean {
   return nowWallMs - timestampMs > config.retentionMs && expiresByTime(config)
 }
 
-function expiresByTime(config: LogConfig): boolean {
+export function expiresByTime(config: LogConfig): boolean {
   return hasDeletePolicy(config) && config.retentionMs >= 0
-}
-
-/**
- * Whether compaction has emptied this segment, and the next segment with timestamps has expired. An emptied segment has
- * no timestamp and a new file, so it looks young. It would otherwise block the deletion of the expired segments after
- * it.
- */
-function blocksExpiredSegment(
-  segments: readonly RetainedSegment[],
-  index: number,
-  limits: RetentionLimits,
-): boolean {
-  if (segments[index]!.maxTimestamp >= 0 || !limits.config.cleanupPolicy.includes('compact')) return false
-  const next = segments.slice(index).find(({ maxTimestamp }) => maxTimestamp >= 0)
-  return next !== undefined && isExpired(next, limits)
 }
 
 function hasDeletePolicy(config: LogConfig): boolean {

@@ -57,6 +57,9 @@ class DryRunDisk implements Disk {
     return source === null ? 0 : withFile(this.#real, source, 'read', (real) => this.#real.modifiedMs(real))
   }
 
+  /** Nothing in a dry run depends on a changed time. */
+  setModifiedMs(): void {}
+
   pread(file: FileId, into: Uint8Array, position: number): number {
     const { source, sourceBytes, size, writes } = this.#openFiles.get(file)!
     const wanted = into.subarray(0, Math.max(0, size - position)).fill(0)

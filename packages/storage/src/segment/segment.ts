@@ -12,6 +12,7 @@ import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { catchDiskError, closeOnError } from '../files/disk-step.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { isDiskFull } from '../files/out-of-space.ts'
+import { ArrivalTime } from './arrival-time.ts'
 import { InFlightRanges } from './in-flight-ranges.ts'
 import { OffsetIndex } from './offset-index.ts'
 import type { CachedWriteReader } from './recent-writes.ts'
@@ -48,13 +49,12 @@ export class Segment {
   readonly offsetIndex: OffsetIndex
   readonly timeIndex: TimeIndex
   readonly lent: InFlightRanges
+  readonly arrival: ArrivalTime
   sizeBytes = 0
   endOffset: Offset
   maxTimestamp: TimestampMs = NO_TIMESTAMP
   maxTimestampOffset: Offset
   bytesSinceIndexEntry = 0
-  /** Time of this process's last append, if the segment has no timestamps. Kept because the file's mtime may be wrong. */
-  appendedAtMs = -Infinity
   /**
    * File position of the first replicated byte that `FollowerPageEvictor` does not track yet. Null if the segment
    * should stay in the page cache.
@@ -75,6 +75,7 @@ export class Segment {
   private constructor(disk: Disk, directory: string, baseOffset: Offset, indexes: IndexSource, stage = '') {
     this.#disk = disk
     this.lent = new InFlightRanges(disk, indexes === 'new')
+    this.arrival = new ArrivalTime(disk, this)
     this.baseOffset = baseOffset
     this.path = `${directory}/${segmentFileName(baseOffset, '')}`
     this.endOffset = baseOffset
@@ -136,10 +137,6 @@ export class Segment {
     void this.file
     this.offsetIndex.file.keepOpen()
     this.timeIndex.file.keepOpen()
-  }
-
-  modifiedMs(): number {
-    return Math.max(this.appendedAtMs, this.#disk.modifiedMs(this.file))
   }
 
   get state(): SegmentState {

@@ -59,6 +59,7 @@ export function withSpaceReserve(
     mkdir: (path) => retryWithReserve(`${path}/`, 0, () => disk.mkdir(path)),
     size: (file) => disk.size(file),
     modifiedMs: (file) => disk.modifiedMs(file),
+    setModifiedMs: (file, wallMs) => disk.setModifiedMs(file, wallMs),
     pread: (file, into, position) => disk.pread(file, into, position),
     truncate: (file, bytes) => disk.truncate(file, bytes),
     sync: (file, done) => disk.sync(file, done),

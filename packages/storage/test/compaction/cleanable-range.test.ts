@@ -21,7 +21,7 @@ test.each([
   [{ times: UNDATED, minCompactionLagMs: 41 }, 1, 0, false],
   [{ times: UNDATED, maxCompactionLagMs: 40 }, 2, 0.5, false],
 ])('of a clean, a dirty and an active segment, %j leaves %i to clean', (change, count, dirtyRatio, isDue) => {
-  const times = { maxTimestamp: 0, firstTimestamp: () => 0, modifiedMs: () => 60, ...change.times }
+  const times = { maxTimestamp: 0, firstTimestamp: () => 0, arrival: { read: () => 60 }, ...change.times }
   const segments = [0, 10, 20].map((baseOffset) => ({
     baseOffset,
     endOffset: baseOffset + 10,

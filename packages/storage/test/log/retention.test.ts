@@ -27,7 +27,7 @@ function segments(...timestamps: (number | null)[]) {
     sizeBytes: timestamp === null ? 0 : 100,
     endOffset: offset(timestamp === null ? index * 10 : (index + 1) * 10),
     maxTimestamp: time(timestamp ?? -1),
-    modifiedMs: () => NOW - 3000,
+    arrival: { read: () => NOW - 3000 },
   }))
 }
 
@@ -300,11 +300,6 @@ describe('a log', () => {
     expect(again.logStartOffset).toBe(logStartOffset)
     expect(readAll(again)).toEqual(left)
   })
-})
-
-test('segments that compaction has emptied go with the expired ones behind them', () => {
-  const config = { cleanupPolicy: ['compact', 'delete'], retentionMs: 5000 } as const
-  expect(count(segments(-1, -1, NOW - 6000, -1, NOW), config)).toBe(3)
 })
 
 test('a timestamp in the future holds records up, but not on the disk of a tiered log', () => {

@@ -178,10 +178,6 @@ export class RunState implements OutcomeSink {
   open(start: AssignedPartitionInit, feedHost: FeedHost): PartitionFeed {
     const { topic, partition } = start.cursor
     const stage = this.#stageOf(topic)
-    if (!this.#host.hasOffsetReset)
-      start.cursor.offsetReset = stage.inputs.some((input) => input.topic === topic && input.upstream)
-        ? 'earliest'
-        : 'error'
     const task = this.#findOrCreateTask(stage, start.cursor, feedHost)
     const partitionsAddedError = this.#taskHost.stateTopics.checkPartitionCount(topic, partition)
     if (partitionsAddedError !== null) this.#host.stop(partitionsAddedError)
@@ -224,8 +220,7 @@ export class RunState implements OutcomeSink {
   }
 
   explainReadError(error: Error): Error {
-    const isLostInput = error instanceof OffsetOutOfRangeError && !this.#host.hasOffsetReset
-    return isLostInput ? createInputLostError(this.#host.group, error) : error
+    return error instanceof OffsetOutOfRangeError ? createInputLostError(this.#host.group, error) : error
   }
 
   #status(): StateStatus {

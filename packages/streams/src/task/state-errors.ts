@@ -3,7 +3,7 @@ import { shellWord, changelogTopicOf, targetOfScheduleTopic } from '@millrace/ba
 import { MillraceError, partitionName } from '@millrace/client'
 import { lateRedriveTopic } from '@millrace/handlers'
 import type { OutcomeSinkHost } from '@millrace/handlers'
-import type { OffsetOutOfRangeError } from '@millrace/reader'
+import { formatResetCommand, type OffsetOutOfRangeError } from '@millrace/reader'
 import { findAbandonedStores } from '../core/abandoned-stores.ts'
 import type { AbandonedStore } from '../core/abandoned-stores.ts'
 import { checkpointedOffset } from '../core/checkpoint.ts'
@@ -208,8 +208,8 @@ export function warnOfDiscardedStore(
 export function createInputLostError(group: string, error: OffsetOutOfRangeError): MillraceError {
   return createStateMismatchError(
     group,
-    `${partitionName(error)} no longer has offset ${error.offset}, which the run has not read. Retention has deleted records, or the log was truncated`,
-    "To go on without those records, set the group's offset to the start of the partition, or set offsetReset: 'earliest'",
+    `${partitionName(error)} no longer has offset ${error.offset}, which the run has not read. Records or tombstones have expired, or the log was truncated`,
+    `To go on without those records, run \`${formatResetCommand(group, error)}\`, or set offsetReset: 'earliest'`,
   )
 }
 

@@ -277,6 +277,8 @@ export class StateTopics {
         }
       : {
           'cleanup.policy': 'compact',
+          // A restore reads every tombstone and transaction marker that is left.
+          'delete.retention.ms': '86400000',
           'segment.bytes': String(SEGMENT_BYTES),
         }
   }

@@ -39,6 +39,10 @@ export class MachineDisk implements Disk {
     return this.#real.modifiedMs(file)
   }
 
+  setModifiedMs(file: FileId, wallMs: number): void {
+    this.#real.setModifiedMs(file, wallMs)
+  }
+
   pread(file: FileId, into: Uint8Array, position: number): number {
     return this.#real.pread(file, into, position)
   }

@@ -81,6 +81,7 @@ export const NO_HEAD = {
   aborted: [],
   staleEndOffset: -1,
   origin: null,
+  restoredAtMs: -1,
 } as unknown as RemoteHead
 
 export function remoteHeadOf({ image }: Pick<PartitionView, 'image'>): RemoteHead {

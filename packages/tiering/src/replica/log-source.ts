@@ -52,6 +52,10 @@ export class LogSource implements UploadSource {
       .map(({ producerId, firstOffset, lastOffset }) => ({ producerId, firstOffset, lastOffset }))
   }
 
+  arrivedMs(offset: Offset): number {
+    return this.#partition.log.arrivedMs(offset)
+  }
+
   hasProducer(producerId: ProducerId): boolean {
     return this.#partition.log.producer(producerId) !== undefined
   }

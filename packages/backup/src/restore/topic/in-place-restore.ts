@@ -40,7 +40,7 @@ export async function prependRecords(dependencies: RestoreDependencies, plan: In
  */
 export function compareKeys(
   dependencies: RestoreDependencies,
-  { live, ranges, newerWrites, config }: InPlacePlan,
+  { live, ranges, newerWrites }: InPlacePlan,
   { isDryRun, undo }: { readonly isDryRun: boolean; readonly undo: Checkpoint | null },
 ): Promise<PartitionOutcome[]> {
   const undone = undo?.image.topics.byId(live.id)
@@ -50,10 +50,8 @@ export function compareKeys(
     const offset = (newerWrites === 'revert' ? revertedEnd : 0) as Offset
     return { partitionIndex, offset, heads: ofPartition.map(({ head }) => head) }
   })
-  const expires = config['cleanup.policy'].includes('delete') && config['retention.ms'] >= 0
-  const oldestMs = expires ? Math.floor(dependencies.context.env.clock.wallMs() - config['retention.ms']) : -1
   const action = isDryRun ? PartitionRestoreAction.countKeys : PartitionRestoreAction.rewriteKeys
-  return runOnLeaders(dependencies, live, { action, partitions, oldestMs })
+  return runOnLeaders(dependencies, live, { action, partitions })
 }
 
 /** @returns false if the head has changed meanwhile */
@@ -73,7 +71,7 @@ async function tryPrepend(
   const { catalog, clock, entropy } = remote
   const logKey = { storeId: remote.store()!.storeId, topicId, partition, number: live.number + 1 }
   const target = { catalog, clock, entropy, logKey, objectBytes: remote.config.objectBytes }
-  const head = await prependToRemoteLog(target, earlier, live)
+  const head = { ...(await prependToRemoteLog(target, earlier, live)), restoredAtMs: Math.floor(clock.wallMs()) }
   const isPending = (): boolean =>
     currentHead()?.number === live.number && currentHead()?.endOffset === live.endOffset
   await changeTopic(dependencies, plan, { partitions: [{ partitionIndex: partition, head }] }, isPending)

@@ -21,8 +21,6 @@ export interface KeyRewriteOptions {
   /** The wanted values are the last ones in these remote logs. */
   readonly heads: readonly RemoteHead[]
   readonly keptFrom: Offset
-  /** Older values have expired, so their keys count as absent. */
-  readonly oldestMs: number
   readonly isDryRun: boolean
   /** Throws if the rewrite is no longer wanted. */
   check(): void
@@ -37,8 +35,6 @@ interface KeyState {
   /** The digests of the key's wanted and present records; `ABSENT` for none or a tombstone. */
   wanted: number
   present: number
-  /** The digest of the backup's record if it has expired. Retention deletes that record, so it needs no tombstone. */
-  expired: number
   /** The offset of the wanted record. */
   offset: number
   isKept: boolean
@@ -113,15 +109,13 @@ class RewritePass {
   }
 
   async #readWanted(): Promise<void> {
-    const { catalog, heads, oldestMs, check } = this.#options
+    const { catalog, heads, check } = this.#options
     for await (const chunk of remoteChunks(catalog, heads)) {
       check()
       for (const record of recordsOf(chunk)) {
         const state = this.#stateOf(record, true)
         if (state === undefined) continue
-        const isExpired = record.timestamp >= 0 && record.timestamp < oldestMs
-        state.wanted = isExpired ? ABSENT : digestOf(record)
-        state.expired = isExpired ? digestOf(record) : ABSENT
+        state.wanted = digestOf(record)
         state.offset = record.offset
       }
     }
@@ -219,14 +213,14 @@ class RewritePass {
     if (known !== undefined || !mayAdd) return known
     this.#keysBytes += key.length + KEY_OVERHEAD_BYTES
     if (this.#keysBytes > KEYS_BYTES_MAX && this.#keys.size > 0) throw new TooManyKeysError()
-    const state = { wanted: ABSENT, present: ABSENT, expired: ABSENT, offset: -1, isKept: false }
+    const state = { wanted: ABSENT, present: ABSENT, offset: -1, isKept: false }
     this.#keys.set(key, state)
     return state
   }
 }
 
-function needsCorrection({ wanted, present, expired, isKept }: KeyState): boolean {
-  return wanted !== (present === expired ? ABSENT : present) && !isKept
+function needsCorrection({ wanted, present, isKept }: KeyState): boolean {
+  return wanted !== present && !isKept
 }
 
 function appendBatch(partition: Partition, batch: Buffer): Promise<void> {

@@ -15,7 +15,6 @@ export interface LeaderJob {
   readonly action: number
   readonly partitions: Request['partitions']
   readonly newTopicId?: Uuid
-  readonly oldestMs?: number
 }
 
 const POLL_MS = { first: 2, max: 250 }

@@ -70,13 +70,14 @@ function commit(
 ): Promise<void> {
   const earlier = [source, ...later.map(({ topic }) => topic), ...(live === undefined ? [] : [live])]
   const epochs = earlier.flatMap(({ partitions }) => partitions.map(({ leaderEpoch }) => leaderEpoch))
+  const restoredAtMs = Math.floor(context.env.clock.wallMs())
   const topic = {
     ...{ name, topicId, isNew: true },
     replacedId: live?.id ?? ZERO_UUID,
     replicationFactor: targetReplicationFactor(source.partitions),
     leaderEpoch: epochs.reduce((max, epoch) => Math.max(max, epoch), 0) as LeaderEpoch,
     configs: [...entries].map(([key, value]) => ({ name: key, value })),
-    partitions: heads.map((head, partitionIndex) => ({ partitionIndex, head })),
+    partitions: heads.map((head, partitionIndex) => ({ partitionIndex, head: { ...head, restoredAtMs } })),
     replacedPartitions: live?.partitions.length ?? 0,
   }
   const restore = {

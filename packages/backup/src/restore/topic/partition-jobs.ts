@@ -115,7 +115,7 @@ export class PartitionJobs {
   }
 
   async #run(
-    { action, newTopicId, oldestMs }: Request,
+    { action, newTopicId }: Request,
     { offset, heads }: Request['partitions'][number],
     partition: Partition,
     check: () => void,
@@ -127,7 +127,7 @@ export class PartitionJobs {
         await this.#await(() => partition.lastStableOffset >= offset, check, 'the log has not caught up')
       const { catalog } = this.#remote
       return this.#rewrites.run(() =>
-        rewriteKeys({ ...common, catalog, heads, keptFrom: offset, oldestMs, isDryRun }),
+        rewriteKeys({ ...common, catalog, heads, keptFrom: offset, isDryRun }),
       )
     }
     const [base] = heads

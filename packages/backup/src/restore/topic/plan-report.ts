@@ -1,8 +1,7 @@
 /** Describes a restore's plan for the user who has to confirm it. */
-import { formatCount, plural, sumField } from '@millrace/base'
+import { plural, sumField } from '@millrace/base'
 import type { ResponseInputOf } from '@millrace/protocol'
 import { headOf, lineageOf, type RestoredGroups } from '../../core/restore-rules.ts'
-import { countExpiredOffsets } from '../expired-offsets.ts'
 import type { PartitionOutcome } from './partition-jobs.ts'
 import {
   type InPlacePlan,
@@ -48,7 +47,7 @@ export async function listWarnings(dependencies: RestoreDependencies, plan: Rest
       return `${source.name}-${partition} could not be backed up (${reason}), so the backup has ${state}`
     })
   const ofMethod = 'heads' in plan ? newTopicWarnings(plan) : await inPlaceWarnings(dependencies, plan)
-  return [...stale, ...ofMethod, ...(await expiryWarnings(dependencies, plan))]
+  return [...stale, ...ofMethod]
 }
 
 function reportNewPartitions({ heads, source, lostOffsets, liveRanges }: NewTopicPlan): PartitionReport[] {
@@ -145,26 +144,6 @@ async function inPlaceWarnings(dependencies: RestoreDependencies, plan: InPlaceP
   if (other !== undefined)
     warnings.push(
       `an earlier topic of this name was deleted. It is in ${describeBackup(other.name)}. To restore it, use --backup=${other.name.id}`,
-    )
-  return warnings
-}
-
-async function expiryWarnings(
-  dependencies: RestoreDependencies,
-  { method, config, backup, source }: RestorePlan,
-): Promise<string[]> {
-  const retentionMs = config['retention.ms']
-  if (method === 'none' || retentionMs < 0 || !config['cleanup.policy'].includes('delete')) return []
-  const warnings: string[] = []
-  const counts = await countExpiredOffsets(dependencies.store, backup, {
-    retentions: new Map([[source.name, retentionMs]]),
-    nowWallMs: dependencies.context.env.clock.wallMs(),
-    onLost: (_topic, error) => warnings.push(error.message),
-  })
-  const expired = counts.get(source.name)!
-  if (expired > 0)
-    warnings.push(
-      `${formatCount(expired)} of the backup's offsets are older than retention.ms=${retentionMs}, and will be deleted again. To keep them, add --retention off`,
     )
   return warnings
 }

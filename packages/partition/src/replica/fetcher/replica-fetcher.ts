@@ -196,10 +196,10 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       )
       return null
     }
-    const { hasComparedDeleted, isTiered } = response
+    const { hasComparedDeleted, isTiered, arrivedMs } = response
     return {
       kind: 'records',
-      records,
+      records: records !== null && arrivedMs >= 0 ? { ...records, arrivedMs } : records,
       highWatermark,
       logStartOffset,
       droppedTombstonesEnd,
