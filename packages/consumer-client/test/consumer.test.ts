@@ -150,8 +150,9 @@ it("a consumer's close resolves only when its runs have finished their messages 
   }))
 
 it.each([
-  [{}, 'earliest', [2, 3]],
-  [{}, 'latest', []],
+  [{}, 'earliest', ['OFFSET_OUT_OF_RANGE']],
+  [{}, 'latest', ['OFFSET_OUT_OF_RANGE']],
+  [{ offsetReset: 'latest' }, 'earliest', []],
   [{ offsetReset: 'earliest' }, 'latest', [2, 3]],
   [{ offsetReset: 'error' }, 'earliest', ['OFFSET_OUT_OF_RANGE']],
 ])('with %j and from: %s, a member with a deleted offset gets %j', (options, from, expected) =>
@@ -166,6 +167,6 @@ it.each([
     const seen = looping(consumer(options).subscribe('flights', { from }))
     await advance(100)
     expect(seen).toEqual(expected)
-    if (options.offsetReset !== 'error') expectWarnings('flights-0 has no offset 1')
+    if (expected[0] !== 'OFFSET_OUT_OF_RANGE') expectWarnings('flights-0 has no offset 1')
   }),
 )

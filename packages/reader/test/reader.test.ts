@@ -1040,7 +1040,7 @@ describe('failures', () => {
     const read = cluster.until(take(reader.messages(), 1))
     if (next === null) {
       await expect(read).rejects.toBeInstanceOf(OffsetOutOfRangeError)
-      await expect(read).rejects.toThrow('flights-0 has no offset 2 (any more): seek to another offset')
+      await expect(read).rejects.toThrow('flights-0 has no offset 2 (any more). Seek to another offset')
     } else {
       await cluster.advance(100)
       cluster.partition('flights').append(batchOf(['20']))

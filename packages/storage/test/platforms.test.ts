@@ -27,7 +27,7 @@ test.each(['linux', 'windows', 'macos'] as const)(
     log = openLog(disk, { config })
     expect(readRecordsOf(log)).toEqual(records)
     flush(log, disk)
-    log.applyRetention(time(1_700_000_000_000), offset(150))
+    log.applyRetention(time(1_700_000_000_002), offset(150))
     expect([flush(log, disk), log.logStartOffset]).toEqual([null, 150])
 
     write(log, undefined, 9)

@@ -12,6 +12,7 @@ import { Uploads } from './rig.ts'
 
 async function manyObjects(count) {
   const uploads = new Uploads()
+  uploads.clock.wallNow = 0
   for (let at = 0; at < count; at++) await uploads.upload({ timestamp: 10 * at })
   return uploads
 }
@@ -90,12 +91,27 @@ test('retention drops whole objects, and keeps at least its bytes', async () => 
   expect(await keep({ bytesMax: 0 })).toEqual({ startOffset: 10, bytes: 0 })
 })
 
-test('an object without timestamps ages from its upload', async () => {
+async function startAt({ catalog, head }, oldestMs, fields = {}) {
+  const limits = { oldestMs, nowMs: oldestMs + 1000, bytesMax: Infinity }
+  return (await computeRetention(catalog, { ...head, ...fields }, limits)).startOffset
+}
+
+test.each([-2, 10])('an object with the timestamp %i ages from its arrival, or from its restore', async (timestamp) => {
   const uploads = new Uploads()
-  await uploads.upload({ timestamp: -2 })
-  const startAt = async (oldestMs) =>
-    (await computeRetention(uploads.catalog, uploads.head, { oldestMs, bytesMax: Infinity })).startOffset
-  expect([await startAt(uploads.clock.wallNow), await startAt(uploads.clock.wallNow + 1)]).toEqual([0, 2])
+  await uploads.upload({ timestamp })
+  const { wallNow } = uploads.clock
+  expect([await startAt(uploads, wallNow), await startAt(uploads, wallNow + 1)]).toEqual([0, 2])
+  const restored = { restoredAtMs: wallNow + 500 }
+  expect([await startAt(uploads, wallNow + 500, restored), await startAt(uploads, wallNow + 501, restored)]).toEqual([0, 2])
+})
+
+test('an object that arrived while the clock was ahead expires with the next one', async () => {
+  const uploads = new Uploads()
+  for (const wallNow of [10 ** 12, 5000, 6000]) {
+    uploads.clock.wallNow = wallNow
+    await uploads.upload({ timestamp: 10 })
+  }
+  expect([await startAt(uploads, 5000), await startAt(uploads, 5001)]).toEqual([0, 4])
 })
 
 test('a salvage loses only the offsets of a lost page, and takes no empty bucket for a loss', async () => {

@@ -94,4 +94,12 @@ export const topicRestoreMutants: readonly Mutant[] = [
     'if (isKept) state.isKept = true',
     'if (isKept) continue',
   ),
+  mutant(
+    'restored-objects-expire',
+    'old-records',
+    'Retention deletes restored objects at once',
+    'packages/tiering/src/retention.ts',
+    'restoredAtMs >= Math.max(0, oldestMs)',
+    'false',
+  ),
 ]

@@ -424,6 +424,25 @@ const tableExpiry: ScriptedScenario = {
   },
 }
 
+const oldRecords: ScriptedScenario = {
+  id: 'topic-restore-old-records',
+  title: 'restored records of a tiered topic stay for one retention, although their objects are older',
+  shape: SHAPE,
+  script(cluster) {
+    const rig = new Rig(cluster, { ...TIERED_AT_ONCE, 'retention.ms': '8000' })
+    const { client } = rig
+    client.produce('data', ['a', 'b'])
+    const backupId = rig.backUp()
+    client.deleteTopic('data')
+    cluster.world.runFor(9000)
+    rig.restore({ backupId })
+    cluster.world.runFor(4000)
+    requireSame([...client.read('data').values()], ['a', 'b'], 'the topic')
+    cluster.world.runFor(6000)
+    requireSame(client.beginning('data'), client.end('data'), 'the start')
+  },
+}
+
 const wrongBackup: ScriptedScenario = {
   id: 'topic-restore-wrong-backup',
   title: 'a restore says so if its backup has a shorter retention, or records that it cannot put back',
@@ -513,6 +532,7 @@ export const topicRestoreScenarios = [
   groups,
   tableTombstones,
   tableExpiry,
+  oldRecords,
   wrongBackup,
   transactions,
   deleted,

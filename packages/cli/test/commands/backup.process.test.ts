@@ -418,12 +418,8 @@ test('a backup that retention would empty is taken over only on request, and can
   const hasty = { ...settings, 'log.retention.ms': 2, 'log.retention.check.interval.ms': 20 }
   await using fresh = await startEmbeddedServer({ settings: hasty })
   const cli = cliOf(fresh)
-  const stderr = expect.stringMatching(/inherited \(1 of 1\), own \(1 of 1\)[^]*--retention off/)
-  expect(await cli(`${restore} --take-over --dry-run`)).toMatchObject({ code: 0, stderr })
-  expect(await cli(`${restore} --take-over`)).toMatchObject({ code: 1, stderr })
   const kept = await cli(`${restore} --take-over --retention off`)
   expect(kept.stdout, kept.stderr).toMatch(/RETENTION.MS WAS[^]*\nlasting .* 3600000\n/)
-  expect(kept.stderr).not.toContain('--retention off')
   // Retention has run once this topic is empty.
   await cli('topic create later --partitions 1')
   await write(fresh, 'later', 1)
@@ -433,42 +429,30 @@ test('a backup that retention would empty is taken over only on request, and can
   for (const topic of Object.keys(topics)) expect(await values(topic), topic).toBe('kept\n')
 
   await using third = await startEmbeddedServer({ settings: hasty })
-  expect(await cliOf(third)(`${restore} --take-over --retention on`)).toMatchObject({ code: 0 })
+  expect(await cliOf(third)(`${restore} --take-over`)).toMatchObject({ code: 0 })
   await expect.poll(() => values('inherited', cliOf(third))).toBe('')
 })
 
-test('a restore counts the records that have expired, and its advice brings them back', async () => {
+test('restored records stay for a whole retention, however old they are', async () => {
   const { settings } = newBucket()
   const old = await startEmbeddedServer({ settings })
-  await cliOf(old)('topic create orders --partitions 2 --config retention.ms=3600000')
+  await cliOf(old)('topic create orders --partitions 1')
+  await cliOf(old)('topic create clicks --partitions 1 --config remote.storage.enable=true')
   const producer = new Producer({ bootstrap: old.bootstrap })
-  for (const hours of [3, 2, 0]) {
-    const timestamp = Date.now() - hours * 3_600_000
-    await producer.sendMany(
-      'orders',
-      [0, 1].map((partition) => ({ partition, timestamp, value: 'kept' })),
-    )
-  }
+  for (const topic of ['orders', 'clicks']) await producer.send(topic, { timestamp: 1000, value: 'kept' })
   await cliOf(old)('backup now')
   await producer.close()
   await old.close()
 
-  const first = await startEmbeddedServer({ settings })
-  const stderr = expect.stringContaining('orders (4 of 6)')
-  expect(await cliOf(first)('cluster restore --take-over')).toMatchObject({ code: 1, stderr })
-  const warned = await cliOf(first)('cluster restore')
-  expect(warned).toMatchObject({ code: 0, stderr })
-  await using admin = new Admin({ bootstrap: first.bootstrap })
-  await admin.deleteRecords([{ topic: 'orders', partition: 0, before: 2 }])
-  await cliOf(first)('backup now')
-  await first.close()
-
-  await using second = await startEmbeddedServer({ settings })
-  const advice = /`millrace (cluster restore [^`]+)`/.exec(warned.stderr)![1]!
-  expect(await cliOf(second)(advice)).toMatchObject({ code: 0 })
-  expect((await cliOf(second)('consume orders --from earliest --exit-at-end')).stdout).toBe(
-    'kept\n'.repeat(6),
-  )
+  await using fresh = await startEmbeddedServer({ settings: { ...settings, 'log.retention.check.interval.ms': 20 } })
+  const cli = cliOf(fresh)
+  expect(await cli('cluster restore --take-over')).toMatchObject({ code: 0 })
+  // Retention has run once this topic is empty.
+  await cli('topic create later --partitions 1 --config retention.ms=1')
+  await write(fresh, 'later', 1)
+  const values = async (topic: string) => (await cli(`consume ${topic} --from earliest --exit-at-end`)).stdout
+  await expect.poll(() => values('later')).toBe('')
+  expect([await values('orders'), await values('clicks')]).toEqual(['kept\n', 'kept\n'])
 })
 
 test('a cluster with topics is refused before a backup is chosen', async () => {

@@ -124,17 +124,29 @@ it("a retry is due one delay after it was written, and no later if the writer's 
     await advance(0)
   }))
 
-it('a retry topic is read from its beginning, whatever `from` and `offsetReset` say', () =>
+it('a retry topic is read from its beginning, even if `from` and `offsetReset` say latest', () =>
   watched(async ({ consumer, cluster, put, advance, expectWarnings }) => {
     cluster.createTopic(RETRY.topic)
     put([copyFrom('flights')], RETRY)
-    const run = consumer({ offsetReset: 'error' }).run('flights', () => {}, { ...DELAYED, from: 'latest' })
+    const run = consumer({ offsetReset: 'latest' }).run('flights', () => {}, { ...DELAYED, from: 'latest' })
     await advance(100)
     Object.assign(cluster.partition(RETRY.topic), { batches: [], logStartOffset: 5 })
     put([copyFrom('flights')], RETRY)
     await advance(1000)
     expect(run.status().handled).toBe(2)
     expectWarnings('has no offset 1')
+  }))
+
+it('a run stops if waiting retries were deleted', () =>
+  watched(async ({ consumer, cluster, put, advance, until, warnings }) => {
+    cluster.createTopic(RETRY.topic)
+    put([copyFrom('flights')], RETRY)
+    const stopped = consumer().run('flights', () => {}, DELAYED).done.catch((error) => error)
+    await advance(100)
+    Object.assign(cluster.partition(RETRY.topic), { batches: [], logStartOffset: 5 })
+    put([copyFrom('flights')], RETRY)
+    expect((await until(stopped)).message).toContain(`--topic ${RETRY.topic}:0 --to earliest`)
+    warnings.length = 0
   }))
 
 it('a run without retry topics starts without those of its group', () =>

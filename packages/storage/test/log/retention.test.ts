@@ -20,6 +20,7 @@ import {
 } from '../rig.ts'
 
 const NOW = 100_000
+const earlyClock = () => Object.assign(new TestClock(), { wallNow: 1000 })
 
 /** Segments of 10 offsets and 100 bytes each, by their largest timestamps; an empty one when null. */
 function segments(...timestamps: (number | null)[]) {
@@ -98,7 +99,7 @@ describe('findDeletionReasons', () => {
 describe('a log', () => {
   test('whose records are all too old rolls, and starts at its end', () => {
     const disk = simDisk()
-    const log = openLog(disk, { config: { retentionMs: 1000 } })
+    const log = openLog(disk, { clock: earlyClock(), config: { retentionMs: 1000 } })
     for (let index = 0; index < 50; index++) write(log, batch({ timestamp: 1000, valueBytes: 200 }))
     flush(log, disk)
     const before = log.segmentCount
@@ -167,7 +168,7 @@ describe('a log', () => {
   })
 
   test('whose records are all too old makes room on a full disk, and then rolls', () => {
-    const clock = new TestClock()
+    const clock = earlyClock()
     const disk = simDisk()
     const log = openLog(disk, { clock, config: { retentionMs: 50_000, segmentMs: 1000 } })
     for (let index = 0; index < 30; index++) write(log, batch({ timestamp: 1000, valueBytes: 300 }))

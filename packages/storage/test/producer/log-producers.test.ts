@@ -229,7 +229,7 @@ describe('snapshots', () => {
     const bases = segmentFiles(disk).map((name) => parseInt(name, 10))
     expect(bases.length).toBeGreaterThan(2)
     expect(snapshots(disk)).toEqual([...new Set([...bases.slice(1), 22, 24])])
-    log.updateConfig({ ...SMALL, retentionBytes: 1 })
+    log.updateConfig({ ...SMALL, retentionBytes: 0 })
     log.applyRetention(clock.wallNow, log.logEndOffset)
     flush(log, disk)
     expect(snapshots(disk)).toEqual([24])

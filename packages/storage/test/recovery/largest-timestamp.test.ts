@@ -51,13 +51,3 @@ test.each(['.index', '.timeindex'])('a rebuilt %s keeps none of its garbage', (s
   close(reopen(), disk)
   expect(disk.contentOf(PATH + suffix)).toEqual(good)
 })
-
-test('a segment with a corrupt timestamp stays until it is repaired', () => {
-  const { disk, reopen } = closedLog(0)
-  const maxTimestampPosition = 35
-  disk.replaceAtRest(`${PATH}.log`, (bytes) => flipped(bytes, 8 * (maxTimestampPosition + 2)))
-  const log = reopen()
-  expect(startsAroundExpiry(log)).toEqual([0, 0])
-  disk.replaceAtRest(`${PATH}.log`, (bytes) => flipped(bytes, 8 * (maxTimestampPosition + 2)))
-  expect(startsAroundExpiry(log)).toEqual([0, BATCHES])
-})

@@ -1,0 +1,154 @@
+/** With default settings, nothing expires before its readers had their chance, and no reader passes a gap. */
+import { Admin, string, topic } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { expect, it } from 'vitest'
+import { simulate, type SimulateOptions } from '../../src/index.ts'
+
+const DAY_MS = 86_400_000
+const ORDERS = { topic: 'orders', partition: 0 }
+const log = { debug() {}, info() {}, warn() {}, error() {} }
+/** Only makes the checks more frequent, and the cluster cheaper. */
+const config = {
+  'log.retention.check.interval.ms': 1000,
+  'log.cleaner.backoff.ms': 1000,
+  'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 1,
+}
+
+function withCluster(body, options: SimulateOptions = {}) {
+  return simulate({ seed: 1, brokers: 1, config, ...options }, async (sim) => {
+    const client = { bootstrap: sim.bootstrap, log }
+    await using admin = new Admin(client)
+    await using producer = new Producer(client)
+    await body({
+      sim,
+      admin,
+      client,
+      send: (...records) => producer.sendMany('orders', records),
+      stored: async () => (await sim.records('orders')).map(({ value }) => value && String(value)),
+      async passDays(days: number) {
+        await sim.fastForward(days * DAY_MS)
+        await sim.sleep(2000)
+      },
+      /** Runs the group for a moment. @returns what it has handled, and then the error that stopped it */
+      async consume(runOptions = {}, method = 'run') {
+        await using consumer = new Consumer({ ...client, group: 'billing' })
+        const seen = []
+        const run = consumer[method]('orders', ({ value }) => void seen.push(value && String(value)), runOptions)
+        run.done.catch((error) => seen.push(error.message))
+        await run.ready.catch(() => undefined)
+        await sim.sleep(1000)
+        return seen
+      },
+    })
+  })
+}
+
+const RESET = expect.stringContaining('`millrace group reset-offsets billing --topic orders:0 --to earliest --execute`')
+
+it('imported records stay for one retention, which compaction does not renew', () =>
+  withCluster(async ({ sim, send, stored, passDays }) => {
+    await sim.createTopic('orders', { configs: { 'cleanup.policy': 'compact,delete' } })
+    await send({ key: 'a', value: 'old', timestamp: 1000 }, { key: 'a', value: 'new', timestamp: 2000 })
+    await passDays(3)
+    await send({ key: 'b', value: 'today' })
+    await passDays(3)
+    expect(await stored()).toEqual(['new', 'today'])
+    await passDays(1.1)
+    expect(await stored()).toEqual(['today'])
+  }))
+
+it('a replica that is copied neither shortens nor renews the retention of an import', () =>
+  withCluster(
+    async ({ sim, admin, send, stored, passDays }) => {
+      await admin.createTopics([{ name: 'orders', assignments: [[1]] }])
+      await send({ value: 'old', timestamp: 1000 })
+      await passDays(5)
+      await admin.alterPartitionReassignments([{ ...ORDERS, replicas: [2] }])
+      await sim.waitFor(async () => (await admin.describeTopics(['orders']))[0].partitions[0].leader === 2)
+      await passDays(1)
+      expect(await stored()).toEqual(['old'])
+      await passDays(1.1)
+      expect(await stored()).toEqual([])
+    },
+    { brokers: 2 },
+  ))
+
+it.each(['run', 'transform'])('a %s stops at deleted records, but not at a deleted transaction marker', (method) =>
+  withCluster(async ({ admin, client, send, consume }) => {
+    await using writer = new Producer({ ...client, transactionalId: 'writer' })
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+    expect(await consume({}, method)).toEqual(['a'])
+    await admin.deleteRecords([{ ...ORDERS, before: 2 }])
+    await send({ value: 'b' })
+    expect(await consume({}, method)).toEqual(['b'])
+    await send({ value: 'c' }, { value: 'd' })
+    await admin.deleteRecords([{ ...ORDERS, before: 4 }])
+    expect(await consume({ from: 'latest' }, method)).toEqual([RESET])
+  }),
+)
+
+it.each(['earliest', 'latest'])('a reader from %s that has read nothing yet still stops at a gap', (from) =>
+  withCluster(async ({ sim, admin, client, send }) => {
+    await sim.createTopic('orders')
+    await using consumer = new Consumer(client)
+    const reader = consumer.read('orders', { from })
+    const next = reader.messages().next().catch((error) => error)
+    await sim.sleep(1000)
+    reader.pause()
+    await send({ value: 'a' }, { value: 'b' })
+    await admin.deleteRecords([{ ...ORDERS, before: 1 }])
+    reader.resume()
+    expect(await next).toMatchObject({ code: 'OFFSET_OUT_OF_RANGE', offset: 0 })
+  }),
+)
+
+it("from: 'latest' reads a partition that was added after a reset from its beginning", () =>
+  withCluster(async ({ sim, admin, send, consume }) => {
+    await send({ value: 'skipped' })
+    await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 1 }])
+    await admin.createPartitions([{ name: 'orders', totalPartitions: 2 }])
+    await sim.sleep(1000)
+    await send({ partition: 1, value: 'added' })
+    expect(await consume({ from: 'latest' })).toEqual(['added'])
+  }))
+
+it('a reader that misses a tombstone fails, and a new reader is not affected', () =>
+  withCluster(
+    async ({ sim, admin, client, send, stored, consume, passDays }) => {
+      await sim.createTopic('orders', { configs: { 'cleanup.policy': 'compact' } })
+      await send({ key: 'a', value: '1' })
+      expect(await consume()).toEqual(['1'])
+      await using consumer = new Consumer(client)
+      const paused = consumer.read(topic('orders', { key: string(), value: string() }), { from: 'earliest' })
+      const messages = paused.messages()
+      await messages.next()
+      paused.pause()
+      await send({ key: 'a', value: null })
+      await passDays(8)
+      await send({ key: 'b', value: '2' })
+      await sim.sleep(12_000)
+      await passDays(29)
+      expect(await stored()).toEqual([null, '2'])
+      await passDays(2)
+      expect(await stored()).toEqual(['2'])
+
+      expect(await consume()).toEqual([RESET])
+      paused.resume()
+      await expect(messages.next()).rejects.toThrow('has dropped tombstones after offset 1')
+      await admin.alterGroupOffsets('billing', [{ ...ORDERS, offset: 0 }])
+      expect(await consume()).toEqual(['2'])
+    },
+    // The offsets stay, as they do while a member keeps failing at one message.
+    { config: { ...config, 'offsets.retention.minutes': 100 * 1440 } },
+  ))
+
+it('tombstones stay as long as offsets, but one day in internal topics', () =>
+  withCluster(async ({ sim, admin }) => {
+    await sim.createTopic('orders')
+    await admin.listGroupOffsets('billing')
+    const resources = ['orders', '__consumer_offsets'].map((name) => ({ type: 'topic', name }))
+    const described = await admin.describeConfigs(resources, { names: ['delete.retention.ms'] })
+    expect(described.map(({ configs }) => Number(configs[0].value) / DAY_MS)).toEqual([30, 1])
+  }))
