@@ -95,8 +95,8 @@ export const CLIENT_ERROR_CODES = {
     'Start the same runs in all members, or give each service a group of its own.',
   ],
   OFFSET_OUT_OF_RANGE: [
-    'The offset is before the start or after the end of the partition.',
-    'Seek, or set `offsetReset`.',
+    'The offset is before the start or after the end of the partition, or tombstones after it have expired.',
+    "Reset the group's offsets, seek, or set `offsetReset`.",
   ],
   OUT_OF_ORDER_SEQUENCE_NUMBER: [
     'The broker is missing an earlier batch. The record may or may not be stored.',

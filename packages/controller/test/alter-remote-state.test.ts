@@ -36,7 +36,7 @@ const HEAD = {
     maxTimestamp: 5,
     leaderEpoch: 0,
   },
-  ...{ isTiered: true, isRestored: false, aborted: [], origin: null },
+  ...{ isTiered: true, isRestored: false, aborted: [], origin: null, restoredAtMs: -1 },
 }
 
 const alter = (cluster, change) =>

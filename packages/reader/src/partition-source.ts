@@ -23,6 +23,8 @@ export interface PartitionSource {
   readonly commitsAutomatically: boolean
   /** Called when a topic has a new id, which means that it was deleted and created again. */
   onTopicRecreated(): void
+  /** Called to have the partition started again at its committed offset. */
+  onPositionDeleted(cursor: PartitionCursor): void
 }
 
 export interface PartitionStart {

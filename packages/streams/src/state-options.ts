@@ -52,7 +52,7 @@ export interface StateOptions<Item> {
    */
   readonly futureMaxMs?: number | undefined
   /**
-   * The timestamp of output records that have none. With `event-time`, retention counts from the event, and can delete the output
+   * The timestamp of output records that have none. With `event-time`, Apache Kafka's retention can delete the output
    * of a replay at once. Default `write-time`.
    */
   readonly timestamps?: 'write-time' | 'event-time' | undefined

@@ -117,6 +117,8 @@ export class GroupMembers {
         clientId,
         bootstrap: this.#options.bootstrap,
         group: READERS_GROUP,
+        // The workload deletes records that nobody has read.
+        offsetReset: 'earliest',
         ...(this.#options.hasLogin && { sasl: loginOf(clientId) }),
         ...protocol.options({
           sessionTimeoutMs: SESSION_TIMEOUT_MS,

@@ -130,6 +130,8 @@ export class SimMember {
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       noBrokerTimeoutMs: NO_BROKER_MS,
       group,
+      // The workload deletes records that nobody has read.
+      offsetReset: 'earliest',
       groupInstanceId: instanceId ?? undefined,
       maxPollIntervalMs: REBALANCE_MS,
       commitIntervalMs: COMMIT_MS,

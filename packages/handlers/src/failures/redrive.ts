@@ -266,7 +266,7 @@ function headersForGroup(
   return [...headers, { key: REPORTED_HEADER, value: Buffer.from(String(reportedMs)) }]
 }
 
-/** The copy gets a new timestamp, so that retention does not delete it early. A header keeps the original one as its event time. */
+/** The copy gets a new timestamp, so that Kafka's retention does not delete it early. A header keeps the original as its event time. */
 function headersWithEventTime({ originalHeaders, failure }: DeadLetter): RecordCopy['headers'] {
   const stored = originalHeaders.findLast(({ key }) => key === TIME_HEADER)?.value?.toString()
   const header = parseTimeHeader(stored ?? '')

@@ -1,5 +1,5 @@
 /**
- * The record header that carries event time from one run to the next. The record's timestamp can't do that safely: retention would
+ * The record header that carries event time from one run to the next. The record's timestamp can't do that safely: Kafka's retention would
  * delete the output of a replay at once, and brokers may reject or overwrite a timestamp.
  *
  * Its text is `TIME`, or `TIME,WRITER_TIME,WATERMARK,GROUP_WATERMARK,TOPIC_HASH,GROUP`. The three numbers after the first are

@@ -300,9 +300,13 @@ export class FetchOutcomes {
     // The log has changed between the lookup and the fetch. A later `latest` would skip the records that were written meanwhile.
     if (symbolicStart !== null && (isBeyondEnd || (!isPositionConfirmed && symbolicStart !== 'latest')))
       return cursor.seek(symbolicStart)
-    if (!skipsGaps(this.#options)) return this.#failOutOfRange(cursor)
     const isToEnd = this.#options.offsetReset === 'latest' && !readsFromBeginning
-    this.#enqueueReset(cursor, isToEnd ? 'latest' : 'earliest', logStartOffset)
+    if (skipsGaps(this.#options)) return this.#enqueueReset(cursor, isToEnd ? 'latest' : 'earliest', logStartOffset)
+    if (!readsFromBeginning || !isPositionConfirmed) return this.#failOutOfRange(cursor)
+    // A pipeline deletes what it has read of its own topics. This member may have lost the partition without knowing it, so
+    // there is a gap only if the group's offset is out of range too.
+    cursor.fail()
+    this.#policy.source!.onPositionDeleted(cursor)
   }
 
   #failOutOfRange(cursor: PartitionCursor, problem?: string): void {

@@ -24,7 +24,7 @@ export interface FetcherOptions {
   /** Whether to wait for a deleted topic to be recreated. */
   readonly waitsForTopics: boolean
   /** The group that assigns the partitions, and replaces those of a recreated topic; undefined if there is none. */
-  readonly source: Pick<PartitionSource, 'group' | 'onTopicRecreated'> | undefined
+  readonly source: Pick<PartitionSource, 'group' | 'onTopicRecreated' | 'onPositionDeleted'> | undefined
   /** Called before each fetch. The function that it returns is called when the response arrives. */
   readonly onFetch?: ((leader: number) => (hasRecords: boolean) => void) | undefined
 }

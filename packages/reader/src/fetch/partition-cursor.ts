@@ -99,7 +99,7 @@ export class PartitionCursor {
    * response.
    */
   isSparing = false
-  /** Whether `offsetReset: 'latest'` acts as `earliest`. */
+  /** See `GroupWork.readsFromBeginning`. */
   readsFromBeginning = false
   /** Whether a broker has served a fetch at the position, even without records. A seek clears it. */
   isPositionConfirmed = false

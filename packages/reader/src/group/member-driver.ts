@@ -12,6 +12,7 @@ import type { RebalanceCallbackName, CommitPoint, MemberConfig, MemberEffect } f
 import type { AssignorInput, AssignorOffers, ExplicitOffset, MemberAssignment } from '@millrace/member'
 import type { MemberEvent, MemberIdentity, MemberNotice, MemberRequest, MemberStatus } from '@millrace/member'
 import { ErrorCode } from '@millrace/protocol'
+import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import { connectWithRetries, type WaitTimeout } from '../wait-timeout.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
@@ -152,6 +153,10 @@ export class MemberDriver implements PartitionSource {
 
   /** Dispatches in a microtask, so that the effects don't re-enter the reader, and so that many partitions cause one step. */
   readonly onTopicRecreated: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'metadata-changed' }))
+
+  onPositionDeleted(cursor: PartitionCursor): void {
+    void Promise.resolve().then(() => cursor.isRemoved || this.reread([cursor]))
+  }
 
   readonly onProgress: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'timer' }))
 

@@ -114,7 +114,7 @@ test.each([
 test('records are not read back if they have expired, or if that is switched off', async () => {
   const [expiring, trusting] = [await expired(), await expired()]
   expiring.log.updateConfig({ ...expiring.log.config, retentionMs: 0 })
-  expiring.shard.time.advance(1)
+  expiring.shard.time.wallNowMs += 1
   trusting.shard.dependencies.config.readsBack = false
   await expiring.lead()
   expect([expiring.log.logStartOffset, expiring.readBack()]).toEqual([24, []])
