@@ -149,6 +149,22 @@ it('a run stops if waiting retries were deleted', () =>
     warnings.length = 0
   }))
 
+it('a run goes on if another member has committed the retries that were deleted', () =>
+  watched(async ({ consumer, cluster, put, advance }) => {
+    cluster.createTopic(RETRY.topic)
+    put([copyFrom('flights')], RETRY)
+    const run = consumer().run('flights', () => {}, DELAYED)
+    await advance(100)
+    const partitions = [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1, metadata: '', errorCode: 0 }]
+    cluster.intercept('OffsetFetch', ({ groups: [{ groupId, topics }] }) => ({
+      groups: [{ groupId, errorCode: 0, topics: [{ ...topics[0], partitions }] }],
+    }))
+    Object.assign(cluster.partition(RETRY.topic), { batches: [], logStartOffset: 5 })
+    put([copyFrom('flights')], RETRY)
+    await advance(1000)
+    expect(run.status().handled).toBe(2)
+  }))
+
 it('a run without retry topics starts without those of its group', () =>
   watched(async ({ consumer, cluster, until }) => {
     for (const name of [RETRY.topic, 'dlq.audit']) cluster.createTopic(name)
