@@ -10,6 +10,7 @@ export {
   effectiveTopicConfig,
   resolveTopicConfig,
   withReplicationDefault,
+  sourcesForTopic,
 } from './config/effective-config.ts'
 export {
   CONFIGURED_GROUPS_LIMIT,

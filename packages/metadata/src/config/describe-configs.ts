@@ -12,6 +12,7 @@ import {
   effectiveBrokerConfig,
   effectiveTopicConfig,
   withReplicationDefault,
+  sourcesForTopic,
 } from './effective-config.ts'
 import { CONFIGURED_GROUPS_LIMIT, effectiveGroupConfig, groupConfigTable } from './group-config.ts'
 import { groupConfigAge } from './group-config-age.ts'
@@ -107,7 +108,7 @@ function describeTopic(
     return errorResult(resource, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${topic}' does not exist.`)
   }
   const own = image.configs.forTopic(topic)
-  const sources = brokerConfigSources(image, broker.id, broker.staticEntries)
+  const sources = sourcesForTopic(topic, brokerConfigSources(image, broker.id, broker.staticEntries))
   // If the partitions differ, report the highest minimum. With a lower one, a tool might stop a broker that writes depend on.
   const factor = partitions.reduce((most, partition) => Math.max(most, settledReplicaCount(partition)), 1)
   const configs = requestedKeys(resource, topicConfigTable).map(([name, key]) => {

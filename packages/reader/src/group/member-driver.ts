@@ -12,6 +12,7 @@ import type { RebalanceCallbackName, CommitPoint, MemberConfig, MemberEffect } f
 import type { AssignorInput, AssignorOffers, ExplicitOffset, MemberAssignment } from '@millrace/member'
 import type { MemberEvent, MemberIdentity, MemberNotice, MemberRequest, MemberStatus } from '@millrace/member'
 import { ErrorCode } from '@millrace/protocol'
+import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import { connectWithRetries, type WaitTimeout } from '../wait-timeout.ts'
 import { oncePerMicrotask } from '../once-per-microtask.ts'
@@ -124,6 +125,10 @@ export class MemberDriver implements PartitionSource {
 
   /* ------------------------------------------------ for the reader */
 
+  get group(): string {
+    return this.options.group.group
+  }
+
   attach(reader: ReaderControls): void {
     this.#reader = reader
     this.options.work.attach?.(this, reader)
@@ -148,6 +153,10 @@ export class MemberDriver implements PartitionSource {
 
   /** Dispatches in a microtask, so that the effects don't re-enter the reader, and so that many partitions cause one step. */
   readonly onTopicRecreated: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'metadata-changed' }))
+
+  onPositionDeleted(cursor: PartitionCursor): void {
+    void Promise.resolve().then(() => cursor.isRemoved || this.reread([cursor]))
+  }
 
   readonly onProgress: () => void = oncePerMicrotask(() => this.#dispatch({ kind: 'timer' }))
 
@@ -253,8 +262,8 @@ export class MemberDriver implements PartitionSource {
       ...work.held.values(),
     ]
     const partitions = reported.map((held) => {
-      const { topic, partition, position, startOffset, seekCount, epochs } = held.cursor
-      return { topic, partition, position, startOffset, seekCount, epochs, ...work.progress(held) }
+      const { topic, partition, position, startOffset, seekCount, epochs, sinceOffset } = held.cursor
+      return { topic, partition, position, startOffset, seekCount, epochs, sinceOffset, ...work.progress(held) }
     })
     return { kind: 'progress', partitions, busyMs: work.busyMs(), isIdle: work.isIdle?.() === true }
   }
@@ -389,7 +398,8 @@ export class MemberDriver implements PartitionSource {
     const start = chooseStartPosition(at, from, this.#cluster.env.clock.wallMs())
     const cursor = this.#reader.addPartition(partition, { start, topicId, lost: lost.signal })
     cursor.isNewcomer = this.options.group.groupProtocol === 'consumer'
-    if (readsFromBeginning) cursor.offsetReset = 'earliest'
+    cursor.readsFromBeginning = readsFromBeginning
+    cursor.sinceOffset = metadata.since
     const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
     const startsAtEnd = from === 'latest' && storedOffset < 0 && start !== 'earliest'
     cursor.startsNearEnd = from === 'latest' && storedOffset < 0

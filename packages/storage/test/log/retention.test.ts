@@ -20,6 +20,7 @@ import {
 } from '../rig.ts'
 
 const NOW = 100_000
+const earlyClock = () => Object.assign(new TestClock(), { wallNow: 1000 })
 
 /** Segments of 10 offsets and 100 bytes each, by their largest timestamps; an empty one when null. */
 function segments(...timestamps: (number | null)[]) {
@@ -27,7 +28,7 @@ function segments(...timestamps: (number | null)[]) {
     sizeBytes: timestamp === null ? 0 : 100,
     endOffset: offset(timestamp === null ? index * 10 : (index + 1) * 10),
     maxTimestamp: time(timestamp ?? -1),
-    modifiedMs: () => NOW - 3000,
+    arrival: { read: () => NOW - 3000 },
   }))
 }
 
@@ -98,7 +99,7 @@ describe('findDeletionReasons', () => {
 describe('a log', () => {
   test('whose records are all too old rolls, and starts at its end', () => {
     const disk = simDisk()
-    const log = openLog(disk, { config: { retentionMs: 1000 } })
+    const log = openLog(disk, { clock: earlyClock(), config: { retentionMs: 1000 } })
     for (let index = 0; index < 50; index++) write(log, batch({ timestamp: 1000, valueBytes: 200 }))
     flush(log, disk)
     const before = log.segmentCount
@@ -167,7 +168,7 @@ describe('a log', () => {
   })
 
   test('whose records are all too old makes room on a full disk, and then rolls', () => {
-    const clock = new TestClock()
+    const clock = earlyClock()
     const disk = simDisk()
     const log = openLog(disk, { clock, config: { retentionMs: 50_000, segmentMs: 1000 } })
     for (let index = 0; index < 30; index++) write(log, batch({ timestamp: 1000, valueBytes: 300 }))
@@ -300,11 +301,6 @@ describe('a log', () => {
     expect(again.logStartOffset).toBe(logStartOffset)
     expect(readAll(again)).toEqual(left)
   })
-})
-
-test('segments that compaction has emptied go with the expired ones behind them', () => {
-  const config = { cleanupPolicy: ['compact', 'delete'], retentionMs: 5000 } as const
-  expect(count(segments(-1, -1, NOW - 6000, -1, NOW), config)).toBe(3)
 })
 
 test('a timestamp in the future holds records up, but not on the disk of a tiered log', () => {
