@@ -31,6 +31,8 @@ const HOLDS = 'millrace_scheduled_holds_total{topic="mails",reason="user-deleted
 const DISCARDED = 'millrace_queue_discarded_messages_total{consumergroup="billing",topic="orders"}'
 const UNWRITTEN = 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{group="billing"}'
 const OVERDUE = 'millrace_scheduled_overdue_seconds{topic="orders"}'
+const RETAINED = 'millrace_retention_held_bytes{topic="orders",reason="share-group",consumergroup="billing"}'
+const RETAINED_FOR_BACKUP = 'millrace_retention_held_bytes{topic="orders",reason="backup"}'
 const UP = 'up{instance="a"}'
 /** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
 const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x1500', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
@@ -140,6 +142,9 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['a disk is full', { millrace_disk_full: '1+0x40' }, ['DiskFull']],
   ['it fills up again and again', { millrace_disk_full: '1 0 0 '.repeat(14).trim() }, ['DiskFull']],
   ['it was full a while ago', { millrace_disk_full: '1+0x5 0+0x35' }, []],
+  ['a share group holds back retention', { [ACTIVE]: '1+0x200', [RETAINED]: '9+0x200' }, ['RetentionHeld'], '3h'],
+  ['a slow backup holds it back for a while', { [RETAINED_FOR_BACKUP]: '9+0x40' }, []],
+  ['that group has caught up', { [ACTIVE]: '1+0x200', [RETAINED]: '9+0x130 stale' }, [], '3h'],
   ['a broker is demoted', { millrace_broker_demoted: '2+0x40' }, ['BrokerDemoted']],
   [
     'backups are made in time',

@@ -13,6 +13,32 @@ export function jobRetryTopic(group: string, topic: string): string {
   return `retry.${group}.jobs.${topic}`
 }
 
+/** Parses a topic name of the form `retry.GROUP.DELAY_MS`. Returns null for any other name. */
+export function parseRetryTopic(topic: string): { group: string; delayMs: number } | null {
+  const [, group, delay] = /^retry\.(.+)\.(0|[1-9]\d{0,14})$/.exec(topic) ?? []
+  return group === undefined ? null : { group, delayMs: Number(delay) }
+}
+
+/**
+ * Parses a topic name of the form `retry.GROUP.jobs.TOPIC`. Either name may contain `.jobs.` itself, so `isQueue` picks the split.
+ * Returns null for any other name.
+ */
+export function parseJobRetryTopic(
+  name: string,
+  isQueue: (group: string, topic: string) => boolean,
+): { group: string; topic: string } | null {
+  for (const { index } of name.matchAll(/(?=\.jobs\.)/g)) {
+    const [group, topic] = [name.slice('retry.'.length, index), name.slice(index + '.jobs.'.length)]
+    if (name === jobRetryTopic(group, topic) && isQueue(group, topic)) return { group, topic }
+  }
+  return null
+}
+
+/** The `retention.ms` that clients give a retry topic: a message stays for seven days after it is due. */
+export function retryRetentionMs(delayMs: number): number {
+  return delayMs + 7 * 24 * 3_600_000
+}
+
 /** How the member id of a worker begins, so that tools can tell workers from other clients. */
 export const WORKER_ID_PREFIX = 'work-'
 

@@ -4,10 +4,9 @@
  * Head changes and leader elections are both recorded in the metadata log, which orders them. So a new leader always knows the
  * latest head, and the old leader can no longer change it.
  */
-import { NO_TIMESTAMP } from '@millrace/base'
 import { type MetadataImage, topicConfigTable } from '@millrace/metadata'
-import { ErrorCode, metadataRecord } from '@millrace/protocol'
-import type { MetadataRecord, RemoteHead, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { ErrorCode, metadataRecord, trimRemoteHead } from '@millrace/protocol'
+import type { MetadataRecord, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import {
   type Decision,
   type DecisionContext,
@@ -71,13 +70,6 @@ function buildRemoteLogRecords(
     (isDrop && !isTiered) || asked.startOffset > present.startOffset ? asked.startOffset : present.startOffset
   const objects = isNext ? asked : { ...present, bytes: asked.bytes }
   const origin = partition.head?.origin ?? null
-  const head = trimToStartOffset({ ...objects, startOffset, isTiered, isRestored: false, origin })
+  const head = trimRemoteHead({ ...objects, isTiered, isRestored: false, origin }, startOffset)
   return [metadataRecord('RemoteLogRecord', { topicId, partitionId, head })]
-}
-
-function trimToStartOffset(head: RemoteHead): RemoteHead {
-  const { startOffset, endOffset } = head
-  const aborted = head.aborted.filter(({ markerOffset }) => markerOffset >= startOffset)
-  if (startOffset < endOffset) return { ...head, aborted }
-  return { ...head, aborted, manifestKey: '', endOffset: startOffset, bytes: 0, maxTimestamp: NO_TIMESTAMP }
 }

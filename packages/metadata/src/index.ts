@@ -8,6 +8,7 @@ export {
   brokerConfigSources,
   effectiveBrokerConfig,
   effectiveTopicConfig,
+  isTopicDefault,
   resolveTopicConfig,
 } from './config/effective-config.ts'
 export {

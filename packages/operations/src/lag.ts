@@ -9,7 +9,7 @@
  *
  * A share group's start offset takes the place of the committed offset, and the records that it has finished don't count.
  */
-import { jobRetryTopic, retryGroup } from '@millrace/base'
+import { jobRetryTopic, parseRetryTopic, retryGroup } from '@millrace/base'
 
 /** The result of a ListOffsets query with `read_committed`. */
 export interface RangeEnd {
@@ -57,27 +57,6 @@ export function sharePartitionLag(reported: number | null, unread: number | null
 /** A record in a retry topic with this timestamp or a later one is still waiting for its retry delay at time `wallMs`. */
 export function notDueTimestamp(wallMs: number, delayMs: number): number {
   return Math.max(0, wallMs - delayMs + 1)
-}
-
-/** Parses a topic name of the form `retry.GROUP.DELAY_MS`. Returns null for any other name. */
-export function parseRetryTopic(topic: string): { group: string; delayMs: number } | null {
-  const [, group, delay] = /^retry\.(.+)\.(0|[1-9]\d{0,14})$/.exec(topic) ?? []
-  return group === undefined ? null : { group, delayMs: Number(delay) }
-}
-
-/**
- * Parses a topic name of the form `retry.GROUP.jobs.TOPIC`. Either name may contain `.jobs.` itself, so `isQueue` picks the split.
- * Returns null for any other name.
- */
-export function parseJobRetryTopic(
-  name: string,
-  isQueue: (group: string, topic: string) => boolean,
-): { group: string; topic: string } | null {
-  for (const { index } of name.matchAll(/(?=\.jobs\.)/g)) {
-    const [group, topic] = [name.slice('retry.'.length, index), name.slice(index + '.jobs.'.length)]
-    if (name === jobRetryTopic(group, topic) && isQueue(group, topic)) return { group, topic }
-  }
-  return null
 }
 
 /** The topic whose retries the share group gets from the topic `name`; null if that is not one of its job retry topics. */

@@ -1,6 +1,7 @@
+import { parseRetryTopic } from '@millrace/base'
 import { redrivenTopic, retryTopic } from '@millrace/consumer-client'
 import { expect, test } from 'vitest'
-import { updateStall, notDueTimestamp, parseRetryTopic, partitionLag } from '../src/lag.ts'
+import { updateStall, notDueTimestamp, partitionLag } from '../src/lag.ts'
 
 const at = (offset: number, skipped = 0) => ({ offset, skipped })
 

@@ -21,6 +21,7 @@ import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './re
 import { FailoverGrace, RETRY_SAME_BROKER } from './failover-grace.ts'
 import { InternalAppends } from './internal-appends.ts'
 import type { PartitionObserver } from './partition-observer.ts'
+import { PartitionRetention, type UnfinishedJob } from './partition-retention.ts'
 import { PartitionTransactions } from './partition-transactions.ts'
 import { batchLimitsAt } from './topic-settings.ts'
 import type { TopicSettings } from './topic-settings.ts'
@@ -57,6 +58,8 @@ export interface PartitionDependencies {
   readonly remote?: RemoteLogDependencies
   /** Whether the shard has memory for one more producer. `isKnown`: the log knows the producer from an ended transaction. */
   admitProducer(partition: Partition, append: Append, isKnown: boolean): boolean
+  /** Asks the group coordinators. @returns a job at offset Infinity if all are finished; null if that is not known */
+  findUnfinishedJob(partition: Partition): Promise<UnfinishedJob | null>
 }
 
 export interface PartitionOptions {
@@ -92,6 +95,7 @@ export class Partition implements ReplicaEvents {
   readonly own: InternalAppends
   readonly transactions: PartitionTransactions
   readonly remote: RemoteLog | null
+  readonly retention: PartitionRetention
   readonly repair: ReplicaRepair
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
@@ -141,7 +145,9 @@ export class Partition implements ReplicaEvents {
     )
     this.#acknowledged = new AcknowledgedEnd(replicas.deadlines, () => this.#fetchNotifier.invalidate())
     const { remote } = options.dependencies
-    this.remote = remote === undefined ? null : new RemoteLog(this, remote)
+    const findUnfinishedJob = () => this.#dependencies.findUnfinishedJob(this)
+    this.retention = new PartitionRetention({ partition: this, clock, logger, findUnfinishedJob })
+    this.remote = remote === undefined ? null : new RemoteLog(this, remote, this.retention)
     if (this.remote !== null) this.addObserver(this.remote)
     this.replica = new ReplicaDriver({
       ...options,
@@ -343,18 +349,16 @@ export class Partition implements ReplicaEvents {
    *
    * As in Kafka, an old active segment rolls on the next append and not here. Rolling it here would leave one segment
    * behind for each import of old records.
+   * @param needsSpace whether another replica's disk is full
    */
-  applyRetention(): void {
-    const { remote } = this
-    if (this.#closed || remote?.recovery.isFilling === true) return
-    remote?.applyRetention()
-    this.deleteExpiredSegments(
-      this.isLed && remote?.isTiered !== true ? this.highWatermark : this.log.logStartOffset,
-    )
+  applyRetention(needsSpace = false): void {
+    if (this.#closed || this.remote?.recovery.isFilling === true) return
+    this.retention.apply(needsSpace || this.#dependencies.replicas.isDiskFull?.() === true)
   }
 
-  /** Deletes the segments below `endOffset` that are past local retention. */
-  deleteExpiredSegments(endOffset: Offset): void {
+  /** Deletes the segments below `limitOffset` that are past local retention, unless a running backup needs them. */
+  deleteExpiredSegments(limitOffset: Offset): void {
+    const endOffset = Math.min(limitOffset, this.remote?.keptOffset ?? Infinity) as Offset
     const nowWallMs = expiryMs(this.#dependencies.clock)
     const { logStartOffset } = this.log
     const rule = this.remote?.isTiered === true ? this.#settings.localRetention : undefined
@@ -384,7 +388,9 @@ export class Partition implements ReplicaEvents {
    * @returns an error code; NONE once neither a crash nor a leader change can bring the deleted records back
    */
   async deleteRecords(before: Offset, timeoutMs: number): Promise<number> {
-    if (this.remote?.isTiered === true) return this.remote.deleteRecords(before, timeoutMs)
+    // Raising the start in the metadata hides the records from readers, and leaves them on disk for the backup.
+    if (this.remote !== null && (this.remote.isTiered || before > this.remote.keptOffset))
+      return this.remote.deleteRecords(before, timeoutMs)
     const stored = new Promise<DiskError | null>((resolve) => this.log.advanceLogStart(before, resolve))
     const followed = new Promise<number>((resolve) => {
       const { deadlines } = this.#dependencies.replicas

@@ -3,13 +3,13 @@
  * remote retention. It does nothing in a cluster without a bucket.
  *
  * Owns: the uploader and the remote reads of the current leadership. Must not know: requests, other partitions.
- * Invariant: a tiered partition deletes a local record only if the remote log in the cluster's bucket contains that record, or
- * already starts after it.
+ * Invariants: a tiered partition deletes a local record only if the remote log in the cluster's bucket contains that record, or
+ * already starts after it. A leader keeps the records that a running backup has yet to upload, unless a disk is full.
  */
 import { expiryMs, DiskError, ObjectStoreError } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, type RemoteHead } from '@millrace/protocol'
 import type { OffsetAndTimestamp } from '@millrace/storage'
 import {
   computeRetention,
@@ -25,7 +25,7 @@ import {
   RemoteReads,
   Uploader,
 } from '@millrace/tiering'
-import type { RemoteDependencies, RemotePartition, RemoteRead, RemoteReadRequest } from '@millrace/tiering'
+import type { RemoteDependencies, RemotePartition, RemoteRead, RemoteReadRequest, RetentionResult } from '@millrace/tiering'
 import type { Deadlines } from './deadlines.ts'
 import type { PartitionObserver } from './partition-observer.ts'
 
@@ -46,6 +46,12 @@ export interface RemoteStatus {
   readonly localStartOffset: Offset
 }
 
+/** What limits the default `retention.ms`. See `PartitionRetention`. */
+interface JobLimits {
+  findFinishedEndOffset(): Promise<number>
+  findExcessEndOffset(): Offset
+}
+
 interface RetentionPass {
   isRunning: boolean
   /** The error message of the last retention pass; null if it succeeded. */
@@ -61,8 +67,11 @@ const NO_LAG = { lagBytes: 0, lagMs: 0, unsavedBytes: 0 }
 
 export class RemoteLog implements PartitionObserver {
   readonly recovery: RemoteLogRecovery
+  /** The size of the remote objects that are past the default retention, but may hold unfinished jobs. */
+  heldBytes = 0
   readonly #partition: RemotePartition
   readonly #dependencies: RemoteLogDependencies
+  readonly #jobLimits: JobLimits
   readonly #localRetention: LocalRetention
   #uploader: Uploader | null = null
   #reads: RemoteReads | null = null
@@ -75,7 +84,8 @@ export class RemoteLog implements PartitionObserver {
   /** The start offset for which this process last computed the remote log's size. */
   #countedStartOffset = 0 as Offset
 
-  constructor(partition: RemotePartition, dependencies: RemoteLogDependencies) {
+  constructor(partition: RemotePartition, dependencies: RemoteLogDependencies, jobLimits: JobLimits) {
+    this.#jobLimits = jobLimits
     this.#partition = partition
     this.#dependencies = dependencies
     this.recovery = new RemoteLogRecovery(partition, dependencies)
@@ -124,9 +134,19 @@ export class RemoteLog implements PartitionObserver {
     return this.recovery.isFilling || this.#uploader?.pausesCompaction === true
   }
 
+  /** The records from this offset on stay on disk for a running backup, even if they are deleted. Infinity if it needs none. */
+  get keptOffset(): number {
+    return Math.max(this.#uploader?.keptOffset ?? Infinity, this.#partition.log.logStartOffset)
+  }
+
+  /** Gives up the running backups of this partition if they keep records below `offset`. */
+  releaseBelow(offset: Offset): void {
+    if (this.keptOffset < offset) this.#uploader!.voidBackupPoints()
+  }
+
   /** Compaction must keep the tombstones from this offset on, so that they get backed up. Infinity without backups. */
   get backedUpEndOffset(): number {
-    return this.#isBackedUp ? remoteHeadOf(this.#partition).endOffset : Infinity
+    return this.#isBackedUp ? Math.min(remoteHeadOf(this.#partition).endOffset, this.keptOffset) : Infinity
   }
 
   /** Null unless the partition uses remote storage. A follower returns a status only if it has a fault. */
@@ -236,10 +256,17 @@ export class RemoteLog implements PartitionObserver {
   applyRetention(): void {
     if (this.#dependencies.store() === null) return
     const { uploader } = this
-    if (uploader !== null)
-      void this.#runRetentionPass(this.#retentionPasses.total, () => this.#applyRemoteRetention(uploader))
-    else if (this.recovery.isTiered && this.#partition.replica.mayDropAsFollower) this.#advanceToRemoteStart()
-    void this.#runRetentionPass(this.#retentionPasses.local, () => this.#applyLocalRetention(uploader))
+    const { total, local } = this.#retentionPasses
+    const applyLocal = () => this.#runRetentionPass(local, () => this.#applyLocalRetention(uploader))
+    if (uploader === null) {
+      if (this.recovery.isTiered && this.#partition.replica.mayDropAsFollower) this.#advanceToRemoteStart()
+      return void applyLocal()
+    }
+    const applied = this.#runRetentionPass(total, () => this.#applyRemoteRetention(uploader))
+    // Local retention reads back every record that may be an unfinished job. Those that expire now need no download.
+    const { keepsUnfinishedJobs, localRetention } = this.#partition.settings
+    const areDueTogether = keepsUnfinishedJobs && localRetention.retentionMs === this.#partition.log.config.retentionMs
+    void (areDueTogether ? applied.then(() => (uploader.isStopped ? undefined : applyLocal())) : applyLocal())
   }
 
   onLeadershipLost(): void {
@@ -248,6 +275,7 @@ export class RemoteLog implements PartitionObserver {
     this.#uploader = null
     this.#reads = null
     this.#epochs = null
+    this.heldBytes = 0
     for (const pass of Object.values(this.#retentionPasses)) pass.fault = null
   }
 
@@ -300,45 +328,70 @@ export class RemoteLog implements PartitionObserver {
 
   #advanceToRemoteStart(): void {
     const partition = this.#partition
-    const { startOffset } = remoteHeadOf(partition)
+    const startOffset = Math.min(remoteHeadOf(partition).startOffset, this.keptOffset) as Offset
     if (startOffset > partition.log.logStartOffset && startOffset <= partition.highWatermark)
       partition.advanceLocalStart(startOffset)
   }
 
   async #applyRemoteRetention({ changes }: Uploader): Promise<void> {
     const partition = this.#partition
-    const { log } = partition
+    const { settings } = partition
     const head = remoteHeadOf(partition)
     this.#advanceToRemoteStart()
-    const { retentionMs, retentionBytes, cleanupPolicy } = log.config
+    const { retentionMs, retentionBytes, cleanupPolicy } = partition.log.config
     const deletes =
       head.isTiered && cleanupPolicy.includes('delete') && (retentionMs >= 0 || retentionBytes >= 0)
+    if (!deletes) this.heldBytes = 0
     if (!deletes && head.startOffset === this.#countedStartOffset) return
-    const nowWallMs = expiryMs(this.#dependencies.clock)
-    const kept = await computeRetention(this.#dependencies.catalog, head, {
-      oldestMs: deletes && retentionMs >= 0 ? nowWallMs - retentionMs : -Infinity,
-      bytesMax: deletes && retentionBytes >= 0 ? retentionBytes - log.bytesFrom(head.endOffset) : Infinity,
-    })
+    const kept = deletes
+      ? await this.#findKeptRecords(head, changes)
+      : await computeRetention(this.#dependencies.catalog, head, { oldestMs: -Infinity, bytesMax: Infinity })
     changes.throwIfStopped()
-    if (log.config.retentionMs !== retentionMs || log.config.retentionBytes !== retentionBytes) return
-    const isEmptied = deletes && kept.startOffset >= head.endOffset
-    const local = isEmptied ? log.startAfterRetention(nowWallMs, partition.highWatermark) : 0
-    // Ignore `local` if an object was uploaded meanwhile. The newly uploaded records may already be deleted from disk, so `local`
-    // could lie above records that have not expired.
-    const isCurrent = remoteHeadOf(partition).number === head.number
-    const startOffset = Math.max(kept.startOffset, isCurrent ? local : 0) as Offset
+    if (partition.settings !== settings) return
+    const { startOffset } = kept
     await changes.updateHead((present) => {
       const bytes = present.number === head.number ? kept.bytes : present.bytes
       const isDone = present.startOffset >= startOffset && present.bytes === bytes
       return isDone || present.startOffset > startOffset ? null : { startOffset, bytes }
     })
     changes.throwIfStopped()
-    if (remoteHeadOf(partition).number === head.number) this.#countedStartOffset = startOffset
+    // An upload for a running backup counts the deleted records again.
+    if (remoteHeadOf(partition).number === head.number && this.keptOffset === Infinity)
+      this.#countedStartOffset = startOffset
     if (startOffset > head.startOffset)
       this.#dependencies.logger.info(
         { ...logFieldsOf(partition), startOffset },
         'retention raised the log start offset in object storage',
       )
     this.#advanceToRemoteStart()
+  }
+
+  /** Where a tiered log starts after retention, and the size of its objects. The size may include objects below that start. */
+  async #findKeptRecords(head: RemoteHead, changes: Uploader['changes']): Promise<RetentionResult> {
+    const partition = this.#partition
+    const { log } = partition
+    const { retentionMs, retentionBytes } = log.config
+    const nowWallMs = expiryMs(this.#dependencies.clock)
+    const bytesMax = retentionBytes >= 0 ? retentionBytes - log.bytesFrom(head.endOffset) : Infinity
+    const compute = async (oldestMs: number, findLocalStart: () => Offset): Promise<RetentionResult> => {
+      const { startOffset, bytes } = await computeRetention(this.#dependencies.catalog, head, { oldestMs, bytesMax })
+      changes.throwIfStopped()
+      // Ignore the local log if an object was uploaded meanwhile. The newly uploaded records may already be deleted from disk, so
+      // its start could lie above records that have not expired.
+      const isEmptied = startOffset >= head.endOffset && remoteHeadOf(partition).number === head.number
+      return { startOffset: Math.max(startOffset, isEmptied ? findLocalStart() : 0) as Offset, bytes }
+    }
+    const due = await compute(retentionMs >= 0 ? nowWallMs - retentionMs : -Infinity, () =>
+      log.startAfterRetention(nowWallMs, partition.highWatermark),
+    )
+    const asksCoordinators = partition.settings.keepsUnfinishedJobs && due.startOffset > head.startOffset
+    const finishedEndOffset = asksCoordinators ? await this.#jobLimits.findFinishedEndOffset() : Infinity
+    const kept =
+      finishedEndOffset >= due.startOffset
+        ? due
+        : await compute(-Infinity, () => this.#jobLimits.findExcessEndOffset())
+    this.heldBytes = kept.bytes - due.bytes
+    const startOffset = Math.max(kept.startOffset, Math.min(due.startOffset, finishedEndOffset)) as Offset
+    return { startOffset, bytes: kept.bytes }
   }
 }

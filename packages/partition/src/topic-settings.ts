@@ -35,6 +35,8 @@ export interface TopicSettings {
   readonly acceptsLoss: boolean
   /** How much of a tiered partition stays on disk. */
   readonly localRetention: RetentionConfig
+  /** Whether `retention.ms` is a default, which stops at the first job that a share group has not finished. */
+  readonly keepsUnfinishedJobs: boolean
   /** The partitions that are throttled on this broker, as leader and as follower (KIP-73). */
   readonly throttledAsLeader: ThrottledPartitions
   readonly throttledAsFollower: ThrottledPartitions
@@ -49,7 +51,7 @@ const DEFAULT_FLUSH_MS = 1000
 /** Setting `local.retention.*` to this value means "use `retention.*`". */
 const SAME_AS_RETENTION = -2
 
-export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSettings {
+export function topicSettings(config: TopicConfig, brokerId: NodeId, keepsUnfinishedJobs = false): TopicSettings {
   const flushMessages = config['flush.messages']
   // With `flush.messages=1`, Kafka flushes each append before it responds, as our `commit` policy does.
   const flushPolicy = flushMessages === 1 ? 'commit' : config['flush.policy']
@@ -98,6 +100,7 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
       retentionMs: resolveLocalRetention(config['local.retention.ms'], config['retention.ms']),
       retentionBytes: resolveLocalRetention(config['local.retention.bytes'], config['retention.bytes']),
     },
+    keepsUnfinishedJobs,
     throttledAsLeader: throttledPartitions(config['leader.replication.throttled.replicas'], brokerId),
     throttledAsFollower: throttledPartitions(config['follower.replication.throttled.replicas'], brokerId),
   }

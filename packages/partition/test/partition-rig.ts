@@ -16,6 +16,7 @@ import { SchemaValidator } from '../src/schemas/schema-validator.ts'
 import type { RegisteredIds } from '../src/schemas/subject-ids.ts'
 import { StagedWrites } from '../src/staged-writes.ts'
 import { WaitingBytes } from '../src/waiting-bytes.ts'
+import type { UnfinishedJob } from '../src/partition-retention.ts'
 import { topicSettings } from '../src/topic-settings.ts'
 import type { TopicSettings } from '../src/topic-settings.ts'
 import { NODE } from './support/node.ts'
@@ -50,7 +51,7 @@ const SILENT = {
 
 export function settingsOf(configs: Readonly<Record<string, string>>): TopicSettings {
   const sources = brokerConfigSources(MetadataImage.empty('test'), NODE, new Map())
-  return topicSettings(resolveTopicConfig(new Map(Object.entries(configs)), sources), NODE)
+  return topicSettings(resolveTopicConfig(new Map(Object.entries(configs)), sources), NODE, !('retention.ms' in configs))
 }
 
 export class PartitionRig {
@@ -69,6 +70,8 @@ export class PartitionRig {
   lingeredBatches = 0
   /** The questions to the schema registry, oldest first. */
   readonly lookUps: { readonly subject: string; answer(found: RegisteredIds | null): void }[] = []
+  /** The questions to the group coordinators, oldest first. */
+  readonly jobQueries: ((job: UnfinishedJob | null) => void)[] = []
 
   /** @param waitingBytes shared with other partitions */
   constructor(
@@ -112,6 +115,7 @@ export class PartitionRig {
         }),
         waitingBytes,
         admitProducer: () => true,
+        findUnfinishedJob: () => new Promise((answer) => this.jobQueries.push(answer)),
         repair: {
           counts: { found: 0, repaired: 0, copiedBytes: 0 },
           readReplica: () => Promise.reject(new Error('there is no other broker')),

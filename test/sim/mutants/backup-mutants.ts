@@ -3,8 +3,11 @@ import type { Mutant } from './mutant.ts'
 
 const DELETION = 'packages/backup/src/collect/backup-deletion.ts'
 const HEADS = 'packages/backup/src/take/backup-heads.ts'
+const PARTITION = 'packages/partition/src/partition.ts'
+const POINT = 'packages/tiering/src/core/backup-point.ts'
 const ROUND = 'packages/backup/src/take/backup-round.ts'
 const STALE = 'packages/backup/src/core/stale-partitions.ts'
+const UPLOADS = 'packages/tiering/src/core/upload-machine.ts'
 const VERIFIER = 'packages/backup/src/verify/backup-verifier.ts'
 
 function bug(
@@ -29,35 +32,46 @@ export const backupMutants: readonly Mutant[] = [
   ),
   bug(
     'delete-records-overtakes-backup',
-    'bucket-backup-keeps-deleted-records',
-    'DeleteRecords removes records that a running backup has yet to upload',
-    'packages/broker/src/handlers/delete-records.ts',
-    'Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX)',
-    '0',
+    'bucket-slow-backup-deleted',
+    'DeleteRecords removes records from the disk that a running backup has yet to upload',
+    PARTITION,
+    ' || before > this.remote.keptOffset',
+    '',
   ),
+  bug(
+    'retention-overtakes-backup',
+    'bucket-slow-backup-expired',
+    'Retention removes records that a running backup has yet to upload',
+    PARTITION,
+    'Math.min(limitOffset, this.remote?.keptOffset ?? Infinity)',
+    'limitOffset',
+  ),
+  {
+    id: 'backup-starts-at-its-end',
+    trap: 0,
+    foundBy: 'scenario bucket-slow-backup-tiered',
+    title: 'A backup starts where the log starts when its upload ends',
+    edits: [
+      { file: UPLOADS, find: 'kept === null || kept.startOffset >= committed.startOffset', replace: 'true' },
+      { file: POINT, find: 'uploaded.startOffset <= this.startOffset', replace: 'true' },
+      { file: POINT, find: 'trimRemoteHead(uploaded, this.startOffset)', replace: 'uploaded' },
+    ],
+  },
   bug(
     'delete-records-precedes-cut',
     'bucket-trim-at-cut',
-    "DeleteRecords does not wait between the cut of the groups' offsets and that of the topics",
+    "A backup's start offsets are chosen after the groups' offsets",
     'packages/backup/src/take/cut-backup.ts',
-    'isEarly: EARLY_STEPS.includes(step)',
-    'isEarly: false',
+    '!begun.has(uploader) && partition.logStartOffset === 0',
+    'begun.get(uploader) === undefined || (begun.get(uploader)!.isVoid = true)',
   ),
   bug(
-    'delete-records-finds-end-late',
-    'bucket-deletion-keeps-later-records',
-    'DeleteRecords up to the end also removes the records that arrive while it waits for a backup',
-    'packages/broker/src/handlers/delete-records.ts',
-    'mayDelete ? target :',
-    'mayDelete ? (requested.offset < 0 ? present.highWatermark : target) :',
-  ),
-  bug(
-    'trim-overtakes-backup',
-    'bucket-slow-backup-keeps-trimmed-records',
-    "a pipeline's deletion removes records that a slow backup has yet to upload",
-    'packages/backup/src/take/cut-backup.ts',
-    'return unfinished.length === 0',
-    'return true',
+    'backup-keeps-disk-full',
+    'bucket-slow-backup-frees-full-disk',
+    'A slow backup keeps deleted records on a full disk',
+    'packages/partition/src/partition-retention.ts',
+    'if (needsSpace) remote',
+    'if (false) remote',
   ),
   bug(
     'deletion-leaves-checkpoints',

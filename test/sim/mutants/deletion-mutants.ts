@@ -1,7 +1,42 @@
-/** Bugs that let one wrong clock or file delete data. */
+/** Bugs that let one wrong clock or file delete data, or let retention delete jobs. */
 import type { Mutant } from './mutant.ts'
 
 export const deletionMutants: readonly Mutant[] = [
+  {
+    id: 'retention-ignores-jobs',
+    trap: 0,
+    foundBy: 'scenario queue-outlives-retention',
+    title: 'The default retention deletes jobs that a share group has not finished',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/partition-host.ts',
+        find: 'hasDefaultRetention(topic, own, sources)',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    id: 'retention-skips-silent-coordinator',
+    trap: 0,
+    foundBy: 'scenario queue-retention-without-coordinator',
+    title: 'A coordinator that does not respond counts as having no share groups',
+    edits: [
+      {
+        file: 'packages/broker/src/share/unfinished-jobs.ts',
+        find: 'if (response?.errorCode !== ErrorCode.NONE) return null',
+        replace: 'if (response?.errorCode !== ErrorCode.NONE) return { groupIds: [], starts: [] }',
+      },
+    ],
+  },
+  {
+    id: 'retention-keeps-finished-jobs',
+    trap: 0,
+    foundBy: 'scenario queue-outlives-retention',
+    title: 'A share group also keeps the jobs that it has finished',
+    edits: [
+      { file: 'packages/coordinator/src/share/share-starts.ts', find: 'Math.max(0, stored)', replace: '0' },
+    ],
+  },
   {
     id: 'retention-on-machine-clock',
     trap: 37,

@@ -27,6 +27,7 @@ import { freezeScenarios } from './freeze-scenarios.ts'
 import { fullDiskScenarios } from './full-disk-scenarios.ts'
 import { groupConfigScenarios } from './group-config-scenarios.ts'
 import { groupScenarios } from './group-scenarios.ts'
+import { jobRetentionScenarios } from './job-retention-scenarios.ts'
 import { jobScenarios } from './job-scenarios.ts'
 import { journalScenarios } from './journal-scenarios.ts'
 import { logScenarios } from './log-scenarios.ts'
@@ -45,6 +46,7 @@ import type { ScriptedScenario } from './scripted-cluster.ts'
 import { securityScenarios } from './security-scenarios.ts'
 import { sendfileScenarios } from './sendfile-scenarios.ts'
 import { shardScenarios } from './shard-scenarios.ts'
+import { slowBackupScenarios } from './slow-backup-scenarios.ts'
 import { snapshotScenarios } from './snapshot-scenarios.ts'
 import { strayScenarios } from './stray-scenarios.ts'
 import { stallScenarios } from './stall-scenarios.ts'
@@ -97,11 +99,13 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...deadLetterScenarios,
   ...workerScenarios,
   ...jobScenarios,
+  ...jobRetentionScenarios,
   ...schemaScenarios,
   ...tieringScenarios,
   ...backupScenarios,
   ...cleanupScenarios,
   ...fullBucketScenarios,
+  ...slowBackupScenarios,
   ...uploadTimerScenarios,
   ...partialBackupScenarios,
   ...verificationScenarios,

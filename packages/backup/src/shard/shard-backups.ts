@@ -1,6 +1,5 @@
 /** The parts of a shard that make and restore backups. */
 import type { RequestContext } from '@millrace/net'
-import type { Partition } from '@millrace/partition'
 import { BackupAction, ErrorCode, type HandlersOf, withDefaults } from '@millrace/protocol'
 import type { BackupContext, BackupHost } from '../backup-host.ts'
 import { BackupError } from '../core/backup-error.ts'
@@ -8,7 +7,7 @@ import { PartitionJobs } from '../restore/topic/partition-jobs.ts'
 import { handleRestoreTopic } from '../restore/topic/restore-topic-handler.ts'
 import { UnfinishedRestores } from '../restore/topic/unfinished-restores.ts'
 import { RemoteState } from '../store/remote-state.ts'
-import { type DeletionWait, ShardCuts } from '../take/cut-backup.ts'
+import { ShardCuts } from '../take/cut-backup.ts'
 import { BackupHandler } from './backup-handler.ts'
 import { RemoteStoreMaintenance } from './remote-store-maintenance.ts'
 
@@ -23,12 +22,11 @@ export class ShardBackups {
   readonly #unfinishedRestores: UnfinishedRestores
   readonly #maintenance: RemoteStoreMaintenance
   readonly #backups: BackupHandler
-  readonly #cuts: ShardCuts
 
   constructor({ context, brokers, markerHold, remoteStorage }: BackupHost) {
     const remote = remoteStorage.dependencies
     const dependencies = { context, state: new RemoteState(context), store: remote.catalog.store, brokers }
-    this.#cuts = new ShardCuts(context, remoteStorage, markerHold)
+    const cuts = new ShardCuts(context, remoteStorage, markerHold)
     this.#maintenance = new RemoteStoreMaintenance(dependencies, remoteStorage)
     this.#backups = new BackupHandler(dependencies, this.#maintenance, remote.catalog)
     const backUp = (): Promise<string> => this.#backUp(context)
@@ -36,15 +34,10 @@ export class ShardBackups {
     this.#unfinishedRestores = new UnfinishedRestores(dependencies)
     this.handlers = {
       Backup: (request) => this.#backups.handle(request),
-      CutBackup: (request) => this.#cuts.handle(request),
+      CutBackup: (request) => cuts.handle(request),
       RestoreTopic: (request) => handleRestoreTopic({ ...dependencies, remote, backUp }, request),
       RestorePartitions: (request) => this.restoreJobs.handle(request),
     }
-  }
-
-  /** See `ShardCuts.whenDeletable`. */
-  whenDeletable(partition: Partition, wait: DeletionWait): Promise<boolean> | null {
-    return this.#cuts.whenDeletable(partition, wait)
   }
 
   onImage(): void {

@@ -72,7 +72,7 @@ export class BackupCut {
     )
     const asked = this.#leaders
     try {
-      // Every leader must delay deletions before any offset is cut. This step also checks that all are reachable. The backup is
+      // Every leader must keep its records before any offset is cut. This step also checks that all are reachable. The backup is
       // about to pause transaction markers, and waiting for an unreachable broker would prolong that pause.
       await this.#sendToLeaders(CutStep.prepare)
       const image = await this.#takeConsistentCut()

@@ -72,7 +72,7 @@ export class BackupHeads {
     )
     stale.giveUpOrRetry(
       findBlockers(image, (_, id) =>
-        uploaded.heads.has(id) ? null : 'it changed its leader during the backup',
+        uploaded.heads.has(id) ? null : 'it changed its leader, or had a full disk, during the backup',
       ),
     )
     const all = listHeads(withHeads(image, (id) => uploaded.heads.get(id) ?? NO_HEAD))

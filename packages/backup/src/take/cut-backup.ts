@@ -1,13 +1,13 @@
 /**
  * CutBackup v0: one shard's part in each step of a backup. `backup-cut.ts` explains why the result is consistent.
  *
- * Invariant: if the requesting broker dies, transaction markers resume and the recorded offsets are dropped after a timeout.
+ * Invariant: if the requesting broker dies, transaction markers resume and the backup points are void after a timeout.
  */
 import { mapConcurrent, ObjectStoreError, type Uuid } from '@millrace/base'
 import { GROUPS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { BackupPoint, Deadline, Partition, Uploader } from '@millrace/partition'
 import { CutStep, RepairOutcome, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { pause, remoteHeadOf } from '@millrace/tiering'
+import { remoteHeadOf } from '@millrace/tiering'
 import type { BackupContext, BackupHost } from '../backup-host.ts'
 import { objectExists } from '../store/bucket-checks.ts'
 import { idOf } from './backup-cut.ts'
@@ -17,23 +17,13 @@ type Response = ResponseInputOf<'CutBackup'>
 type UploadBlocker = NonNullable<Response['obstacles']>[number]
 
 interface ShardCut {
+  /** The points that have begun, whether they are cut or not. */
+  readonly begun: Map<Uploader, BackupPoint>
   readonly cuts: Map<Uploader, BackupPoint>
-  /** The partitions in which a deletion has stopped waiting for this backup. */
-  readonly overtaken: Set<Partition>
-  /** Whether the step `topics` is still to come. */
-  readonly isEarly: boolean
   readonly expiry: Deadline
 }
 
-export interface DeletionWait {
-  readonly timeoutMs: number
-  /** Whether the deletion is given up after the timeout. Otherwise it overtakes the backup. */
-  readonly yieldsToBackups: boolean
-}
-
 const EXPIRY_MS = 15_000
-const UPLOAD_POLL_MS = 20
-const EARLY_STEPS: readonly number[] = [CutStep.prepare, CutStep.hold, CutStep.offsets]
 /** An open transaction counts as hanging once it has blocked backups for this much longer than any transaction may last. */
 const HANGING_PADDING_MS = 60_000
 const OBSTACLES_MAX = 1000
@@ -58,12 +48,13 @@ export class ShardCuts {
   }
 
   handle({ cutId, step, isFull, listsUnmarked, omitted, lost }: Request): Response | Promise<Response> {
-    if (step === CutStep.prepare || step === CutStep.hold) this.#createOrRenewCut(cutId, step)
-    if (step === CutStep.prepare) return {}
-    if (step === CutStep.hold)
+    if (step === CutStep.prepare) return this.#recordStartOffsets(cutId)
+    if (step === CutStep.hold) {
+      this.#createOrRenewCut(cutId)
       return this.#markerHold
         .begin(cutId, listsUnmarked)
         .then(({ paused, unmarked }) => ({ ...leaderEpochsResponse(paused), unmarked }))
+    }
     if (step === CutStep.release) return leaderEpochsResponse(this.#markerHold.end(cutId))
     if (step === CutStep.collect) return this.#reportUploadProgress(cutId, new Set(omitted.map(idOf)))
     if (step === CutStep.repair) return this.#repair(lost)
@@ -73,48 +64,35 @@ export class ShardCuts {
     return {}
   }
 
-  /**
-   * Call it before records are deleted. A running backup may have a group's offset from before the group read them. Stateful
-   * applications delete what they have read from their repartition topics all the time.
-   * @returns null if no backup has yet to upload the partition. Otherwise it resolves after the upload or after `timeoutMs`, to
-   * whether the records may be deleted. Once a deletion has overtaken a backup, only those that yield wait for it again.
-   */
-  whenDeletable(partition: Partition, wait: DeletionWait): Promise<boolean> | null {
-    return this.#cutsThatNeed(partition, wait).length === 0 ? null : this.#awaitUpload(partition, wait)
-  }
-
-  async #awaitUpload(partition: Partition, wait: DeletionWait): Promise<boolean> {
-    const { clock } = this.#context.env
-    const endMs = clock.monoMs() + wait.timeoutMs
-    while (clock.monoMs() < endMs && this.#cutsThatNeed(partition, wait).length > 0)
-      await pause(this.#context, UPLOAD_POLL_MS)
-    const unfinished = this.#cutsThatNeed(partition, wait)
-    if (wait.yieldsToBackups) return unfinished.length === 0
-    for (const { overtaken } of unfinished) overtaken.add(partition)
-    return true
-  }
-
-  #cutsThatNeed(partition: Partition, { yieldsToBackups }: DeletionWait): ShardCut[] {
-    return [...this.#cutsById.values()].filter(({ cuts, overtaken, isEarly }) => {
-      const uploader = partition.remote?.uploader ?? null
-      if (uploader === null || (overtaken.has(partition) && !yieldsToBackups)) return false
-      return isEarly || cuts.get(uploader)?.isPending === true
-    })
+  #recordStartOffsets(cutId: Uuid): Response {
+    const { begun } = this.#createOrRenewCut(cutId)
+    for (const uploader of this.#remoteStorage.uploaders())
+      if (uploader.isUploadEnabled) begun.set(uploader, uploader.addBackupPoint(cutId))
+    return {}
   }
 
   #recordEndOffsets(cutId: Uuid, step: number, isFull: boolean): Response {
-    const { cuts } = this.#createOrRenewCut(cutId, step)
-    const uploaders = [...this.#remoteStorage.uploaders()].filter(
-      ({ partition, isUploadEnabled: isCopying }) => isCopying && cutStepForTopic(partition.topic) === step,
-    )
-    for (const uploader of uploaders) cuts.set(uploader, uploader.addBackupPoint(cutId, isFull))
+    const { begun, cuts } = this.#createOrRenewCut(cutId)
+    const uploaders: Uploader[] = []
+    for (const uploader of this.#remoteStorage.uploaders()) {
+      const { partition, isUploadEnabled } = uploader
+      if (!isUploadEnabled || cutStepForTopic(partition.topic) !== step) continue
+      // A partition that has come since `prepare` may have deleted records meanwhile. If so, the backup must begin again.
+      if (!begun.has(uploader) && partition.logStartOffset === 0)
+        begun.set(uploader, uploader.addBackupPoint(cutId))
+      const point = begun.get(uploader)
+      if (point === undefined) continue
+      uploader.cutBackup(point, isFull)
+      cuts.set(uploader, point)
+      uploaders.push(uploader)
+    }
     if (isFull) this.#remoteStorage.guard.fullCuts.add(cutId)
     this.#remoteStorage.uploads.cancelBackoffs(uploaders)
     return { partitions: uploaders.map((uploader) => toPartitionReport(uploader, cuts.get(uploader)!)) }
   }
 
   #reportUploadProgress(cutId: Uuid, omitted: ReadonlySet<string>): Response {
-    const all = [...this.#createOrRenewCut(cutId, CutStep.collect).cuts]
+    const all = [...this.#createOrRenewCut(cutId).cuts]
     for (const [uploader, cut] of all) if (omitted.has(idOf(partitionOf(uploader)))) cut.isVoid = true
     const cuts = all.filter(([, { isVoid }]) => !isVoid)
     this.#remoteStorage.uploads.startDueSteps(
@@ -179,14 +157,13 @@ export class ShardCuts {
     return { repairs }
   }
 
-  #createOrRenewCut(cutId: Uuid, step: number): ShardCut {
+  #createOrRenewCut(cutId: Uuid): ShardCut {
     const { deadlines } = this.#context
     const known = this.#cutsById.get(cutId)
     if (known !== undefined) deadlines.cancel(known.expiry)
     const renewed = {
       cuts: known?.cuts ?? new Map(),
-      overtaken: known?.overtaken ?? new Set(),
-      isEarly: EARLY_STEPS.includes(step),
+      begun: known?.begun ?? new Map(),
       expiry: deadlines.after(EXPIRY_MS, () => this.#discardCut(cutId)),
     }
     this.#cutsById.set(cutId, renewed)
@@ -199,7 +176,7 @@ export class ShardCuts {
     this.#cutsById.delete(cutId)
     this.#remoteStorage.guard.fullCuts.delete(cutId)
     this.#context.deadlines.cancel(known.expiry)
-    for (const cut of known.cuts.values()) cut.isVoid = true
+    for (const point of known.begun.values()) point.isVoid = true
   }
 }
 

@@ -23,6 +23,8 @@ type InterBrokerApi =
   | 'CutBackup'
   | 'RestorePartitions'
   | 'OffsetCommit'
+  | 'OffsetFetch'
+  | 'ListGroups'
   | 'ReadShareState'
   | 'WriteShareState'
   | 'DescribeSharePartitions'

@@ -3,17 +3,14 @@
  *
  * - −1 stands for the high watermark; nothing beyond it can be deleted. The request first waits until the high watermark
  *   covers all records that were acknowledged before it arrived.
- * - It then waits a while for a running backup to upload the records. Records that arrive meanwhile stay. If the wait
- *   runs out, a deletion with `yieldsToBackups` changes nothing, and reports the present start.
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
- * - Answered once the new start is durable, here and in every in-sync replica's log. For a tiered topic, the metadata
- *   log holds it instead.
+ * - Answered once the new start is durable, here and in every in-sync replica's log. For a tiered topic, and for records
+ *   that a running backup has yet to upload, the metadata log holds it instead.
  * - If a partition is named several times, the last offset wins, as in Kafka. The earlier entries are skipped, because
  *   each deletion writes a checkpoint and a request could hold hundreds of thousands of entries.
  */
-import type { ShardBackups } from '@millrace/backup/shard'
-import { type Env, NO_OFFSET, type Offset } from '@millrace/base'
+import { NO_OFFSET, type Offset } from '@millrace/base'
 import { isInternalTopic } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -29,16 +26,11 @@ type PartitionResponse = TopicResponse['partitions'][number]
 
 interface Dependencies {
   readonly topics: TopicTable
-  readonly env: Pick<Env, 'clock'>
-  readonly backups: Pick<ShardBackups, 'whenDeletable'>
 }
 
 const HIGH_WATERMARK = -1
-/** A slow bucket must not keep anybody from freeing a disk. */
-const BACKUP_WAIT_MS_MAX = 10_000
 
-export function deleteRecordsHandler(dependencies: Dependencies): Handler<'DeleteRecords', RequestContext> {
-  const { topics } = dependencies
+export function deleteRecordsHandler({ topics }: Dependencies): Handler<'DeleteRecords', RequestContext> {
   return async (request) => {
     // To save memory, only partitions that this shard leads get a promise. A request may list tens of thousands of partitions.
     const deletions: Promise<unknown>[] = []
@@ -49,7 +41,7 @@ export function deleteRecordsHandler(dependencies: Dependencies): Handler<'Delet
           leaderPartitionOrError(topics.byName(name), requested.partitionIndex)
         const known = findPartition()
         if (typeof known === 'number') return errorResponse(requested, known)
-        const deletion = deleteAfterWaits(dependencies, known, findPartition, requested, request.timeoutMs)
+        const deletion = deleteWhenReadable(known, findPartition, requested, request.timeoutMs)
         deletions.push(deletion.then((result) => (partitions[at] = result)))
         // A placeholder until the deletion finishes.
         return errorResponse(requested, ErrorCode.REQUEST_TIMED_OUT)
@@ -79,9 +71,8 @@ function dedupePartitions(partitions: PartitionRequest[]): PartitionRequest[] {
   return [...byIndex.values()]
 }
 
-/** @param findPartition looks the partition up again, because its leader may change during a wait */
-async function deleteAfterWaits(
-  { backups, env: { clock } }: Dependencies,
+/** @param findPartition looks the partition up again, because its leader may change during the wait */
+async function deleteWhenReadable(
   known: Partition,
   findPartition: () => Partition | number,
   requested: PartitionRequest,
@@ -92,23 +83,7 @@ async function deleteAfterWaits(
   const partition = wait === null ? known : findPartition()
   if (typeof partition === 'number') return errorResponse(requested, partition)
   const target = requested.offset === HIGH_WATERMARK ? partition.highWatermark : requested.offset
-  const removesRecords = target > partition.logStartOffset && validate(partition, target) === ErrorCode.NONE
-  const upload = removesRecords
-    ? backups.whenDeletable(partition, {
-        timeoutMs: Math.min(timeoutMs / 2, BACKUP_WAIT_MS_MAX),
-        yieldsToBackups: requested.yieldsToBackups,
-      })
-    : null
-  if (upload === null) return deleteInPartition(partition, requested, target, timeoutMs)
-  const endMs = clock.monoMs() + timeoutMs
-  const mayDelete = await upload
-  const present = findPartition()
-  if (typeof present === 'number') return errorResponse(requested, present)
-  // If the topic was created again meanwhile, the target is the offset of other records.
-  if (present.topicId !== partition.topicId)
-    return errorResponse(requested, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  const leftMs = Math.max(0, endMs - clock.monoMs())
-  return deleteInPartition(present, requested, mayDelete ? target : present.logStartOffset, leftMs)
+  return deleteInPartition(partition, requested, target, timeoutMs)
 }
 
 /** @returns an error code */

@@ -13,6 +13,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { Log, RepairPolicy } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
 import { hasPeers, Partition, topicSettings } from '@millrace/partition'
+import { hasDefaultRetention } from '../share/unfinished-jobs.ts'
 import type { PartitionDependencies, ReopenOptions, TopicSettings } from '@millrace/partition'
 import type { PartitionSlot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { checkpointOf, closeLog } from './log-checkpoints.ts'
@@ -455,14 +456,14 @@ export class PartitionHost {
   #settingsOf(topic: string): TopicSettings {
     const own = this.#image.configs.forTopic(topic)
     return own.size > 0
-      ? this.#resolveSettings(own)
-      : (this.#inheritedSettings ??= this.#resolveSettings(own))
+      ? this.#resolveSettings(topic, own)
+      : (this.#inheritedSettings ??= this.#resolveSettings(topic, own))
   }
 
-  #resolveSettings(own: ConfigEntries): TopicSettings {
+  #resolveSettings(topic: string, own: ConfigEntries): TopicSettings {
     const { nodeId, staticEntries } = this.#options.config
     const sources = brokerConfigSources(this.#image, nodeId, staticEntries)
-    return topicSettings(resolveTopicConfig(own, sources), nodeId)
+    return topicSettings(resolveTopicConfig(own, sources), nodeId, hasDefaultRetention(topic, own, sources))
   }
 
   #recordPlacements(placements: readonly ShardPlacement[]): void {

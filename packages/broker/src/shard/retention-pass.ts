@@ -18,13 +18,13 @@ export class RetentionPass {
 
   /**
    * Does nothing if the previous pass is still running.
-   * @param onlyReplicasOn limits the pass to the partitions that have a replica on one of these brokers
+   * @param onlyReplicasOn limits the pass to the partitions that have a replica on one of these brokers, whose disks are full
    */
   begin(partitions: Iterable<Partition>, onlyReplicasOn?: readonly NodeId[]): void {
-    if (!this.#isPaused) this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn))
+    if (!this.#isPaused) this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn), onlyReplicasOn !== undefined)
   }
 
-  #runTimeSlice(partitions: Iterator<Partition, unknown>): void {
+  #runTimeSlice(partitions: Iterator<Partition, unknown>, needsSpace: boolean): void {
     const { env, deadlines } = this.#context
     const endMs = env.clock.monoMs() + SLICE_MS
     this.#isPaused = false
@@ -33,12 +33,12 @@ export class RetentionPass {
         this.#unfinished === null ? partitions.next() : { done: false as const, value: this.#unfinished }
       if (next.done === true) return
       this.#unfinished = null
-      next.value.applyRetention()
+      next.value.applyRetention(needsSpace)
       if (next.value.log.takeRetentionPause()) this.#unfinished = next.value
     } while (env.clock.monoMs() < endMs)
     this.#isPaused = true
     deadlines.after(SLICE_MS, () => {
-      if (!this.#context.isDraining) this.#runTimeSlice(partitions)
+      if (!this.#context.isDraining) this.#runTimeSlice(partitions, needsSpace)
     })
   }
 }

@@ -6,7 +6,7 @@ import type { DurationCounts, Timers } from '@millrace/base'
 import type { Group, StoredGroup } from '@millrace/coordinator'
 import type { AuthCountsByListener } from '@millrace/login'
 import type { ApiMetrics, SentBytes } from '@millrace/net'
-import type { Partition, TopicTraffic } from '@millrace/partition'
+import type { Partition, RetentionHold, TopicTraffic } from '@millrace/partition'
 import { findLowestWatermark, parseCommitMetadata } from '@millrace/protocol'
 import type { LowestWatermark, PartitionWatermark, ThrottleReason } from '@millrace/protocol'
 import type { QuotaMetrics } from '../quotas/client-quotas.ts'
@@ -67,6 +67,8 @@ export interface PartitionTable {
   readonly held: readonly PartitionWithOpenTxn[]
   /** One entry for each topic that uses object storage and has leaders on this shard. */
   readonly uploads: readonly TopicUploadStats[]
+  /** What holds back retention, for each replica that has records past it. */
+  readonly retentionHolds: readonly (RetentionHold & { readonly topic: string })[]
 }
 
 /** Object storage statistics of one topic, aggregated over the partitions that this shard leads. */
@@ -152,6 +154,7 @@ export async function buildPartitionTable(
   const cells: number[] = []
   const held: PartitionWithOpenTxn[] = []
   const uploads = new Map<string, TopicUploadStats>()
+  const retentionHolds: PartitionTable['retentionHolds'][number][] = []
   for (const partition of partitions) {
     const { log, index, logStartOffset, highWatermark, lastStableOffset, isLed } = partition
     const { sizeBytes, logEndOffset } = log
@@ -168,9 +171,10 @@ export async function buildPartitionTable(
         oldestOpen,
       })
     addUploadStats(uploads, partition)
+    for (const hold of partition.retention.holds()) retentionHolds.push({ ...hold, topic: partition.topic })
     if (cells.length % (ROWS_PER_TURN * PARTITION_COLUMNS) === 0) await nextTurn(timers)
   }
-  return { topics: topics.all, cells: Float64Array.from(cells), held, uploads: [...uploads.values()] }
+  return { topics: topics.all, cells: Float64Array.from(cells), held, uploads: [...uploads.values()], retentionHolds }
 }
 
 function addUploadStats(byTopic: Map<string, TopicUploadStats>, { topic, remote }: Partition): void {

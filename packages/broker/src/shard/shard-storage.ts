@@ -6,7 +6,7 @@
  */
 import type { DiskError } from '@millrace/base'
 import { BatchValidator, SchemaValidator, StagedWrites, WaitingBytes } from '@millrace/partition'
-import type { RepairCounts, ReplicaDependencies } from '@millrace/partition'
+import type { PartitionDependencies, RepairCounts, ReplicaDependencies } from '@millrace/partition'
 import { Journal } from '@millrace/storage'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardRemoteStorage } from './shard-remote-storage.ts'
@@ -35,8 +35,8 @@ export class ShardStorage {
   readonly #context: ShardContext
   readonly #coordinators: () => CoordinatorHooks
 
-  /** @param coordinators returns the shard's coordinators. It is called only after this constructor has returned. */
-  constructor(context: ShardContext, replicas: ReplicaDependencies, coordinators: () => CoordinatorHooks) {
+  /** `coordinators` and `findUnfinishedJob` are called only after this constructor has returned. */
+  constructor(context: ShardContext, replicas: ReplicaDependencies, coordinators: () => CoordinatorHooks, findUnfinishedJob: PartitionDependencies['findUnfinishedJob']) {
     const { env, config } = context
     this.#context = context
     this.#coordinators = coordinators
@@ -45,7 +45,7 @@ export class ShardStorage {
     this.#journal = this.#newJournal()
     this.bucket = new ShardRemoteStorage(context, () => this.host.partitions())
     this.#replicaReader = new ReplicaReader(context)
-    this.host = this.#newHost(replicas)
+    this.host = this.#newHost(replicas, findUnfinishedJob)
     this.cleaner = new LogCleaner({ env, config, partitions: () => this.host.partitions() })
   }
 
@@ -90,7 +90,7 @@ export class ShardStorage {
     return new Journal({ env, dataDirectory, shard: start.shard, ...journal, onFailed })
   }
 
-  #newHost(replicas: ReplicaDependencies): PartitionHost {
+  #newHost(replicas: ReplicaDependencies, findUnfinishedJob: PartitionDependencies['findUnfinishedJob']): PartitionHost {
     const { start, env, topics, supervisor, deadlines } = this.#context
     const { config, startingPoints } = start
     const validator = new BatchValidator(env.jobs, config.inlineValidationBytesMax, config.jobThreads.codec)
@@ -136,6 +136,7 @@ export class ShardStorage {
           reopen: (partition, options) => this.host.reopen(partition, options),
         },
         remote: this.bucket.dependencies,
+        findUnfinishedJob,
       },
     })
   }

@@ -28,6 +28,7 @@ import { ShareRouter } from './share-router.ts'
 import { sessionKey, type ShareSession } from './share-session.ts'
 import { ShareSessions } from './share-sessions.ts'
 import { ShareStateClient } from './share-state-client.ts'
+import { UnfinishedJobs } from './unfinished-jobs.ts'
 
 export interface ShardShareGroupsOptions extends Pick<DeadLetterWriterOptions, 'quotas' | 'createTopic'> {
   readonly brokers: BrokerRequests
@@ -49,6 +50,7 @@ const INVALID_EPOCH = shareError(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
 export class ShardShareGroups {
   readonly partitions: SharePartitions
   readonly deadLetterSweep: DeadLetterSweep
+  readonly unfinishedJobs: UnfinishedJobs
   readonly handlers: HandlersOf<SessionApi, RequestContext> = {
     ShareFetch: (request, context) =>
       (this.#checkRequest(request) ??
@@ -94,6 +96,7 @@ export class ShardShareGroups {
       resume: (groupId, id, principal) => this.partitions.resume(groupId, id, principal),
       onTopicUnset: (groupId) => this.#deadLetters.counts.delete(groupId),
     })
+    this.unfinishedJobs = new UnfinishedJobs({ timers, deadlines, logger, brokers, image })
     this.partitions = new SharePartitions({
       ...{ nodeId: config.nodeId, clock, timers, deadlines, pool, topics, cluster, brokers, settingsOf },
       batches: new BatchCache(config.bufferPoolBytesMax),

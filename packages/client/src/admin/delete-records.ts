@@ -15,8 +15,6 @@ export interface DeleteRecordsTarget extends TopicPartition {
   readonly before: number | 'end' | 'latest'
   /** If the name now belongs to a topic with another id, nothing is deleted. @unpublished */
   readonly topicId?: string | null | undefined
-  /** If a running backup needs the records for longer than the broker waits, nothing is deleted. @unpublished */
-  readonly yieldsToBackups?: boolean | undefined
 }
 
 export interface DeletedRecords extends TopicPartition {
@@ -42,10 +40,9 @@ export async function deleteRecords(
     const request = {
       topics: [...Map.groupBy(current, (target) => target.topic)].map(([name, partitions]) => ({
         name,
-        partitions: partitions.map(({ partition, before, yieldsToBackups = false }) => ({
+        partitions: partitions.map(({ partition, before }) => ({
           partitionIndex: partition,
           offset: offset(isLogEnd(before) ? HIGH_WATERMARK : before),
-          yieldsToBackups,
         })),
       })),
       timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs),

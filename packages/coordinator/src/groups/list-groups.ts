@@ -3,6 +3,7 @@ import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/proto
 import { CONSUMER_PROTOCOL_TYPE, type Group } from '../group.ts'
 import type { LiveGroups } from '../live-groups.ts'
 import { SHARE_PROTOCOL_TYPE } from '../share/share-group.ts'
+import { findShareStarts } from '../share/share-starts.ts'
 import type { StoredGroup } from '../stored-group.ts'
 
 const KNOWN_STATES_AND_TYPES: ReadonlySet<string> = new Set([
@@ -28,12 +29,12 @@ export function normalizeListFilters(request: RequestOf<'ListGroups'>): RequestO
       words.add(KNOWN_STATES_AND_TYPES.has(word.toLowerCase()) ? word.toLowerCase() : 'unknown')
     return [...words]
   }
-  return { statesFilter: normalize(request.statesFilter), typesFilter: normalize(request.typesFilter) }
+  return { ...request, statesFilter: normalize(request.statesFilter), typesFilter: normalize(request.typesFilter) }
 }
 
 export function handleListGroups(
   live: LiveGroups,
-  { statesFilter, typesFilter }: RequestOf<'ListGroups'>,
+  { statesFilter, typesFilter, shareQuery }: RequestOf<'ListGroups'>,
 ): ResponseInputOf<'ListGroups'> {
   const matchesFilter = (filter: readonly string[], value: string) =>
     filter.length === 0 || filter.some((wanted) => wanted.toLowerCase() === value.toLowerCase())
@@ -41,6 +42,7 @@ export function handleListGroups(
   return {
     errorCode: ErrorCode.NONE,
     groups: groups.filter(({ groupState }) => matchesFilter(statesFilter, groupState)),
+    ...(shareQuery && { shareStarts: findShareStarts(live, shareQuery.topics) }),
   }
 }
 

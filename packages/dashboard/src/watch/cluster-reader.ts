@@ -1,5 +1,5 @@
 /** The dashboard's queries to the cluster, made as an ordinary client. */
-import { mapConcurrent } from '@millrace/base'
+import { mapConcurrent, parseRetryTopic } from '@millrace/base'
 import {
   type Admin,
   BrokerError,
@@ -20,7 +20,6 @@ import {
   type TopicDescription,
 } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
-import { parseRetryTopic } from '@millrace/operations/lag'
 import { fetchQueues, type QueueReport } from '@millrace/operations/queues'
 import { type BackupsSnapshot, summarizeUploads, type UploadsSnapshot } from './bucket-state.ts'
 import type { SecurityReports } from './node-security.ts'

@@ -1,5 +1,5 @@
 /** Creates the retry, dead-letter and state topics that don't exist yet. They are as durable as the topics that they serve. */
-import { messageOf } from '@millrace/base'
+import { messageOf, retryRetentionMs } from '@millrace/base'
 import { BrokerError, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
 import type {
   Admin,
@@ -25,8 +25,6 @@ export interface FailureTopic {
 const PARTITIONS_MAX = 16
 const OFFSETS_TOPIC = '__consumer_offsets'
 const USUAL_REPLICATION_FACTOR = 3
-/** A retry topic keeps a message for this long after it is due. */
-const RETRY_RETENTION_MS = 7 * 24 * 3_600_000
 /** Kafka's default for `max.message.bytes`. */
 const MESSAGE_BYTES_DEFAULT = 1_048_588
 /** Added to the source topic's `max.message.bytes`, to fit the headers that describe the failure. */
@@ -47,7 +45,7 @@ export async function createFailureTopics(
   const { configs, ...shape } = await deriveTopicSettings(admin, sources, options)
   for (const { delayMs, source, configs: given, ...topic } of missing) {
     const leastMs = source === undefined ? 0 : await findRetentionMs(admin, sources, options)
-    const own = retentionConfigs(Math.max(leastMs, (delayMs ?? Infinity) + RETRY_RETENTION_MS))
+    const own = retentionConfigs(Math.max(leastMs, retryRetentionMs(delayMs ?? Infinity)))
     const kind = delayMs === null ? 'dead-letter' : 'retry'
     await createTopic(admin, kind, { ...shape, ...topic, configs: { ...configs, ...own, ...given } }, options)
   }

@@ -68,6 +68,11 @@ export function resolveTopicConfig(topic: ConfigEntries, broker: BrokerConfigSou
   return topicConfigTable.resolve(topic, inherited)
 }
 
+/** Whether neither the topic nor a broker key sets the topic key. */
+export function isTopicDefault(name: string, topic: ConfigEntries, broker: BrokerConfigSources): boolean {
+  return !topic.has(name) && brokerSynonyms(name, broker).length === 0
+}
+
 /** @param topic the config overrides that are set on the topic */
 export function effectiveTopicConfig(
   name: string,

@@ -1,6 +1,5 @@
 /** The kinds of topics that our clients create for an application, and how their names tell the group. Pure. */
-import { queueControlTopic, storeOfTopic, targetOfScheduleTopic } from '@millrace/base'
-import { parseJobRetryTopic, parseRetryTopic } from '../lag.ts'
+import { queueControlTopic, storeOfTopic, targetOfScheduleTopic, parseJobRetryTopic, parseRetryTopic } from '@millrace/base'
 
 export type TopicKind =
   | 'changelog'

@@ -1,5 +1,5 @@
 /** Counts the messages of all queues, for the command line and the dashboard. A count that fails leaves the others intact. */
-import { jobRetryTopic, mapConcurrent, queueControlTopic, retryGroup } from '@millrace/base'
+import { jobRetryTopic, mapConcurrent, queueControlTopic, retryGroup, parseRetryTopic } from '@millrace/base'
 import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import {
   type Admin,
@@ -10,7 +10,7 @@ import {
 } from '@millrace/client'
 import { type Consumer, deadLetterTopic } from '@millrace/consumer-client'
 import { fetchSharePartitions, type SharePartition } from '../groups/share-partitions.ts'
-import { parseRetryTopic, partitionLag, retriedTopicOf } from '../lag.ts'
+import { partitionLag, retriedTopicOf } from '../lag.ts'
 import { fetchOffsetRanges } from '../partition-ranges.ts'
 import { overdueMsOf } from './queue-report.ts'
 import type { Queue, QueueReport, QueueTopic, TopicSchedule } from './queue-report.ts'

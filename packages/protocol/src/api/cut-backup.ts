@@ -36,7 +36,7 @@ export const CutStep = {
   cancel: 6,
   /** Asks the leaders to upload the partitions in `lost` again. */
   repair: 7,
-  /** The first step. From now on, DeleteRecords waits for the backup. */
+  /** The first step. Chooses the backup's start offsets. Leaders keep the records from there on until they are uploaded. */
   prepare: 8,
 } as const
 

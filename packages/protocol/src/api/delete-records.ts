@@ -24,7 +24,7 @@ export const deleteRecords = defineApi({
             partitionIndex: int32(),
             /** −1 stands for the high watermark. */
             offset: offset(),
-            /** Millrace only: nothing is deleted if a running backup still needs the records when the wait for it ends. */
+            /** Ignored. Released clients send it, so its tag and position stay reserved. */
             yieldsToBackups: bool({ versions: '2+', tag: 10_000, default: false, ignorable: true }),
           }),
         ),

@@ -1,7 +1,7 @@
 /** ListGroups: lists the groups that the receiving broker coordinates, filtered by state (KIP-518) and type (KIP-848). */
 import { defineApi } from '../schema/define-api.ts'
-import { array, int16, int32, string, struct } from '../schema/field.ts'
-import { clusterAction, groupActions } from '../schema/resource.ts'
+import { array, int16, int32, offset, string, struct, uuid } from '../schema/field.ts'
+import { clusterAction, clusterActions, groupActions } from '../schema/resource.ts'
 
 export const listGroups = defineApi({
   key: 16,
@@ -16,6 +16,15 @@ export const listGroups = defineApi({
     statesFilter: array(string(), { versions: '4+', default: [] }),
     /** Empty means all. */
     typesFilter: array(string(), { versions: '5+', default: [] }),
+    /** A partition's leader asks for `shareStarts` before it applies the default retention. Not part of Kafka's schema. */
+    shareQuery: struct(
+      {
+        /** The partitions of `__consumer_offsets` that must respond. The request fails unless this broker has loaded them all. */
+        coordinators: array(int32()),
+        topics: array(struct({ topicId: uuid(), partitions: array(int32()) })),
+      },
+      { versions: '5+', tag: 10_000, nullable: '5+', default: null, ignorable: true },
+    ),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),
@@ -28,14 +37,29 @@ export const listGroups = defineApi({
         groupType: string({ versions: '5+', default: '', ignorable: true }),
       }),
     ),
+    /**
+     * For each coordinator, the lowest start offset that its share groups have in each partition of `shareQuery`. Null if the request
+     * has no query, or the broker doesn't know that field. Not part of Kafka's schema.
+     */
+    shareStarts: array(struct({ topicId: uuid(), partition: int32(), groupId: string(), offset: offset() }), {
+      versions: '5+',
+      tag: 10_000,
+      nullable: '5+',
+      default: null,
+      ignorable: true,
+    }),
   },
   route: {
+    split: (request) => request.shareQuery && new Map(request.shareQuery.coordinators.map((at) => [at, request])),
     merge: (responses) => ({
       errorCode: responses.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
       groups: responses.flatMap(({ groups }) => groups),
+      ...(responses.some(({ shareStarts }) => shareStarts) && {
+        shareStarts: responses.flatMap(({ shareStarts }) => shareStarts ?? []),
+      }),
     }),
   },
-  resources: () => groupActions('Describe', null),
+  resources: ({ shareQuery }) => (shareQuery ? clusterActions('ClusterAction') : groupActions('Describe', null)),
   permissions: {
     visible: (response, permit) => ({
       ...response,

@@ -1,4 +1,4 @@
-import { NO_OFFSET } from '@millrace/base'
+import { NO_OFFSET, NO_TIMESTAMP, type Offset } from '@millrace/base'
 import { defineRecord } from '../schema/define-record.ts'
 import type { ValueOf } from '../schema/field.ts'
 import {
@@ -70,6 +70,14 @@ export const remoteHeadFields = {
 }
 
 export type RemoteHead = Readonly<ValueOf<typeof remoteHeadFields>>
+
+/** The head without the records below `startOffset`. If none is left, it has no manifest, and ends at `startOffset`. */
+export function trimRemoteHead(head: RemoteHead, startOffset: Offset): RemoteHead {
+  const aborted = head.aborted.filter(({ markerOffset }) => markerOffset >= startOffset)
+  const trimmed = { ...head, startOffset, aborted }
+  if (startOffset < head.endOffset) return trimmed
+  return { ...trimmed, manifestKey: '', endOffset: startOffset, bytes: 0, maxTimestamp: NO_TIMESTAMP }
+}
 
 /** Replaces a partition's remote log head, which is the summary of its records in object storage. Kafka has no such record. */
 export const remoteLogRecord = defineRecord({

@@ -62,11 +62,14 @@ export interface Route<Request, Response, Partitions = PartitionFields> {
   readonly slice?: (slice: Request) => Request
   /** Returns the coordinator key, such as the group id. Null if this version has several keys and needs `split`. */
   readonly key?: (request: Request, version: number) => string | null
-  /** Splits a request with several coordinator keys into sub-requests, by partition of the coordinator's topic. */
+  /**
+   * Splits a request with several coordinator keys into sub-requests, by partition of the coordinator's topic. Null sends it to every
+   * coordinator on this broker.
+   */
   readonly split?: (
     request: Request,
     partitionOf: (key: string) => number,
-  ) => Iterable<readonly [number, Request]>
+  ) => Iterable<readonly [number, Request]> | null
   readonly merge?: (responses: readonly Response[]) => Response
 }
 

@@ -23,14 +23,7 @@ export class InputTrimmer {
     for (const [at, { topic, upstream }] of stage.inputs.entries()) {
       // A source topic may be created again while the run goes on. The same offsets are then those of unread records.
       const topicId = upstream === null ? account.topicIdOf(at) : null
-      // A running backup may have the group's earlier offsets. The records then stay until a later commit.
-      const target = {
-        topic,
-        topicId,
-        partition,
-        before: account.committed!.offsets[at]!,
-        yieldsToBackups: true,
-      }
+      const target = { topic, topicId, partition, before: account.committed!.offsets[at]! }
       const isInternal = upstream !== null || plan.policy.trimsSources
       if (isInternal && target.before > 0) this.#trimOffsets.set(partitionName(target), target)
     }

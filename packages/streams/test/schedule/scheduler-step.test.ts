@@ -302,7 +302,6 @@ volumeTest(
   'messages survive expired offsets and added partitions, and the calls that were read are deleted',
   () =>
     withSchedules(async ({ sim, admin, producer, schedule, startScheduler, scheduled, values }) => {
-      using trims = vi.spyOn(Admin.prototype, 'deleteRecords')
       const first = await startScheduler()
       await schedule('sent', { delayMs: 0 })
       await sim.sleep(1000)
@@ -319,8 +318,6 @@ volumeTest(
       await sim.sleep(12_000)
       expect((await values()).slice(9)).toEqual(['d'])
       expect(await sim.records(SCHEDULE_TOPIC)).toEqual([])
-      const yields = trims.mock.calls.flatMap(([targets]) => targets.map((target) => target.yieldsToBackups))
-      expect(new Set(yields)).toEqual(new Set([true]))
     }),
 )
 

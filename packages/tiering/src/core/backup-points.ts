@@ -1,16 +1,18 @@
-/** One leader's pending backup points, and how many of its uploaded bytes the newest backup lacks. */
+/** One leader's pending backup points, the remote log that they need, and how many of its uploaded bytes the newest backup lacks. */
 import type { Offset } from '@millrace/base'
-import type { RemoteHead } from '@millrace/protocol'
+import { type RemoteHead, trimRemoteHead } from '@millrace/protocol'
 import type { BackupPoint } from './backup-point.ts'
-import type { ShardView } from './partition-view.ts'
+import { NO_HEAD, type ShardView } from './partition-view.ts'
 
 /** How many completed backup points are remembered, because any of them may still become the newest backup. */
 const COMPLETED_POINTS_MAX = 4
 
 export class BackupPoints {
   readonly #shard: ShardView
-  /** In the order of their end offsets. */
+  /** In the order of their start offsets. */
   #points: BackupPoint[] = []
+  /** The head when the first of the pending points began, with this leader's uploads since then, and without its deletions. */
+  #keptHead = NO_HEAD
   /**
    * The total bytes of new records that this leader has uploaded. `#completed` and `#backedUpBytes` store the values that this
    * counter had when backups were completed.
@@ -25,9 +27,21 @@ export class BackupPoints {
     this.#shard = shard
   }
 
-  /** The end offset of the first pending backup point; null if none is pending. */
+  /** The lowest end offset of the pending backup points that are cut; null if there is none. */
   get nextEndOffset(): Offset | null {
-    return this.#points.find(({ isPending }) => isPending)?.endOffset ?? null
+    let next = Infinity
+    for (const { isPending, endOffset } of this.#points) if (isPending) next = Math.min(next, endOffset)
+    return next === Infinity ? null : (next as Offset)
+  }
+
+  get awaitsCut(): boolean {
+    return this.#points.some(({ isPending, endOffset }) => isPending && endOffset === Infinity)
+  }
+
+  /** The head that the partition would have if nothing had been deleted since the pending points began; null if none is pending. */
+  get keptHead(): RemoteHead | null {
+    const first = this.#points.find(({ isPending }) => isPending)
+    return first === undefined ? null : trimRemoteHead(this.#keptHead, first.startOffset)
   }
 
   /** Bytes uploaded since the newest backup, not counting uploads by earlier leaders. */
@@ -42,7 +56,8 @@ export class BackupPoints {
     return this.#backedUpBytes < this.#bytesAtRepair
   }
 
-  add(point: BackupPoint): void {
+  add(point: BackupPoint, head: RemoteHead): void {
+    this.#keptHead = this.keptHead ?? head
     this.#points = [...this.#points.filter(({ isPending }) => isPending), point]
   }
 
@@ -62,7 +77,9 @@ export class BackupPoints {
     for (const point of this.#points) if (point.isPending) point.isVoid = true
   }
 
-  onUploaded(bytes: number): void {
+  /** @param changeOf returns how the upload changes a head */
+  onUploaded(bytes: number, changeOf: (head: RemoteHead) => Partial<RemoteHead>): void {
+    this.#keptHead = { ...this.#keptHead, ...changeOf(this.#keptHead) }
     this.#uploadedBytes += bytes
   }
 

@@ -50,6 +50,7 @@ export interface PartitionView {
     readonly acceptsLoss: boolean
     readonly minInsyncReplicas: number
     readonly localRetention: RetentionConfig
+    readonly keepsUnfinishedJobs: boolean
   }
   readonly isOnlyReplica: boolean
   readonly highWatermark: Offset

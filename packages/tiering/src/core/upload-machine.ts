@@ -5,14 +5,18 @@
  * Owns: the running plan, pending backup points. Must not know: scheduling, other partitions, the bytes of objects.
  * Invariants: one step runs at a time. Only records below the last stable offset are uploaded. No object spans a pending backup
  * point. A draft is committed only onto the head that it was planned from.
+ *
+ * A deletion takes effect in the metadata at once, even if a pending backup needs the records. Uploads then continue the head as it
+ * would be without the deletion (`head`). Each is still committed, so both heads have the same number and objects. The controller
+ * trims the one in the metadata to its start offset, and the backup gets the other.
  */
 import { assert, ObjectStoreError, type Offset, unreachable } from '@millrace/base'
 import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
-import type { RemoteHead } from '@millrace/protocol'
+import { type RemoteHead, trimRemoteHead } from '@millrace/protocol'
 import { BackupPoint } from './backup-point.ts'
 import { BackupPoints } from './backup-points.ts'
 import { InterruptedError, StaleUploadError } from './errors.ts'
-import { isHeadOutdated } from './head-changes.ts'
+import { changeHead, isHeadOutdated } from './head-changes.ts'
 import { hasBackups, NO_HEAD, type PartitionView, remoteHeadOf, type ShardView } from './partition-view.ts'
 import { canReuploadAll, canReuploadSome, hasMissedTombstones } from './reupload.ts'
 import type { DraftedHead, PlanView, UploadEffect, UploadEvent, UploadStep } from './upload-events.ts'
@@ -104,6 +108,27 @@ export class UploadMachine<Plan extends PlanView> {
     return this.isBackedUp || (settings.isTiered && !settings.isCopyDisabled)
   }
 
+  /** The head that uploads continue. It starts below the one in the metadata if a pending backup needs deleted records. */
+  get head(): RemoteHead {
+    const committed = this.#committedHead
+    const kept = this.backupPoints.keptHead
+    return kept === null || kept.startOffset >= committed.startOffset
+      ? committed
+      : { ...kept, isTiered: committed.isTiered }
+  }
+
+  /** The records from this offset on must stay on disk, because a pending backup may upload them. Infinity if none is pending. */
+  get keptOffset(): number {
+    const kept = this.backupPoints.keptHead
+    if (kept === null || !this.isBackedUp) return Infinity
+    const mayUploadAll =
+      this.backupPoints.awaitsCut ||
+      this.#isFullUploadRequested ||
+      this.#plan?.isFullUpload === true ||
+      hasMissedTombstones(this.#partition, kept.endOffset, 0 as Offset)
+    return mayUploadAll ? kept.startOffset : kept.endOffset
+  }
+
   /** Compaction must wait if it could remove records that a pending backup needs, or tombstones that a full upload needs. */
   pausesCompaction(nowMs: number): boolean {
     const isDrafting = this.#plan?.isFullUpload === true && nowMs - this.#progressAtMs <= DRAFT_STALL_MS
@@ -114,7 +139,7 @@ export class UploadMachine<Plan extends PlanView> {
   sampleLag(nowMs: number): { readonly lagBytes: number; readonly lagMs: number } {
     if (!this.isUploadEnabled) return { lagBytes: 0, lagMs: 0 }
     const { log } = this.#partition
-    const endOffset = Math.max(this.#head.endOffset, log.logStartOffset) as Offset
+    const endOffset = Math.max(this.head.endOffset, log.logStartOffset) as Offset
     const lagMs = this.#lag.sampleLagMs(nowMs, endOffset, log.logEndOffset)
     return { lagBytes: log.bytesFrom(endOffset), lagMs: Math.round(lagMs) }
   }
@@ -131,12 +156,18 @@ export class UploadMachine<Plan extends PlanView> {
     return this.#plan?.isFullUpload === true || number < this.#fullUploadHeadNumber
   }
 
-  /** Marks the log end offset as the end of a backup. @param isFull whether to upload the records on disk again */
-  addBackupPoint(cutId: string, isFull: boolean): BackupPoint {
-    const backupPoint = new BackupPoint(cutId, this.#partition.replica.leaderEpoch, this.#partition.log)
-    this.backupPoints.add(backupPoint)
-    this.#isFullUploadRequested ||= isFull
+  /** Begins a backup of the records from the log start offset on. They stay on disk until they are uploaded, or the point is void. */
+  addBackupPoint(cutId: string): BackupPoint {
+    const { startOffset } = changeHead(this.#partition, {})
+    const backupPoint = new BackupPoint(cutId, this.#partition.replica.leaderEpoch, startOffset)
+    this.backupPoints.add(backupPoint, this.#committedHead)
     return backupPoint
+  }
+
+  /** Marks the log end offset as the end of the backup. @param isFull whether to upload the records on disk again */
+  cutBackup(backupPoint: BackupPoint, isFull: boolean): void {
+    backupPoint.cut(this.#partition.log)
+    this.#isFullUploadRequested ||= isFull
   }
 
   /** Requests that the local records be uploaded again, unless a full upload has already replaced the given head's objects. */
@@ -153,11 +184,14 @@ export class UploadMachine<Plan extends PlanView> {
   /** Completes the backup points that the head has reached. @returns the step that is due, if any. @throws DiskError */
   nextStep(nowMs: number): UploadStep | null {
     assert(this.#state.name === 'idle', 'an upload step is already running')
-    const head = this.#head
+    const committed = this.#committedHead
     const { objectBytes, uploadIntervalMs } = this.#shard.config
-    const keepsHead = this.isUploadEnabled || this.#isTiered(head)
-    if (this.#shouldDropHead(head) || (keepsHead && isHeadOutdated(this.#partition))) return { kind: 'head' }
+    const keepsHead = this.isUploadEnabled || this.#isTiered(committed)
+    if (this.#shouldDropHead(committed) || (keepsHead && isHeadOutdated(this.#partition)))
+      return { kind: 'head' }
     if (!this.isUploadEnabled) return (this.#plan = null)
+    if (!hasSameObjects(this.head, committed)) this.backupPoints.voidAll()
+    const { head } = this
     if (head.manifestKey === '') this.#plan = null
     const isFullUpload = this.#needsFullUpload(head) || this.#plan !== null
     if (!isFullUpload) this.backupPoints.completeUpTo(head)
@@ -210,24 +244,15 @@ export class UploadMachine<Plan extends PlanView> {
   /** The change that the running step proposes; null if none is needed any more. The driver asks again before each attempt. */
   headChange(): Partial<RemoteHead> | null {
     const state = this.#state
-    const head = this.#head
-    if (state.name === 'committing') {
-      const { plan, drafted } = state
-      if (head.number !== plan.base.number) return null
-      // The new objects' indexes list the transactions that a restore aborted, so the head need not list them any more.
-      const aborted = head.aborted.filter(
-        ({ firstOffset, markerOffset }) =>
-          firstOffset < plan.keptEndOffset || markerOffset >= drafted.endOffset,
-      )
-      return { ...drafted, aborted }
-    }
+    const head = this.#committedHead
+    if (state.name === 'committing') return head.number === state.plan.base.number ? changeOf(head, state) : null
     assert(state.name === 'updating-head', 'no change of the head was requested')
     if (!this.#shouldDropHead(head)) return isHeadOutdated(this.#partition) ? {} : null
     return head.startOffset === state.dropAtOffset ? { ...NO_HEAD, number: head.number + 1 } : null
   }
 
   #startHeadStep(): UploadEffect<Plan> {
-    const head = this.#head
+    const head = this.#committedHead
     if (!this.#shouldDropHead(head)) return this.#updateHead(null)
     const { startOffset } = head
     if (startOffset === 0) return this.#updateHead(startOffset)
@@ -248,7 +273,7 @@ export class UploadMachine<Plan extends PlanView> {
   }
 
   #startObjectStep(nowMs: number): UploadEffect<Plan> {
-    const head = this.#head
+    const { head } = this
     const running = this.#plan
     if (running?.base.number === head.number && running.draft.endOffset >= head.startOffset)
       return this.#onPlanned(running, nowMs)
@@ -267,7 +292,7 @@ export class UploadMachine<Plan extends PlanView> {
     if (this.#isStopped) return this.#onFailed(new InterruptedError(), nowMs)
     const { draft } = plan
     // An earlier attempt at this full upload has already uploaded all objects, so only writing the manifest is retried.
-    if (plan.isFullUpload && draft.bytes > 0 && draft.endOffset >= this.#head.endOffset)
+    if (plan.isFullUpload && draft.bytes > 0 && draft.endOffset >= this.head.endOffset)
       return this.#writeManifest(plan, 0)
     const limitOffset = this.#uploadEndOffset
     if (draft.endOffset >= limitOffset) return this.#onFailed(new StaleUploadError(), nowMs)
@@ -290,22 +315,23 @@ export class UploadMachine<Plan extends PlanView> {
     if (this.#isStopped) return this.#onFailed(new InterruptedError(), nowMs)
     assert(draft.endOffset <= limitOffset, 'an object ends above the last stable offset or a backup point')
     this.#progressAtMs = nowMs
-    const isReplaceable = canReuploadAll(this.#partition, this.#head) || plan.isFullUpload
+    const isReplaceable = canReuploadAll(this.#partition, this.head) || plan.isFullUpload
     if (isReplaceable && hasMissedTombstones(this.#partition, from, plan.droppedTombstonesEnd)) {
       this.#plan = null
       return this.#end()
     }
-    if (draft.endOffset < this.#head.endOffset) return this.#end()
+    if (draft.endOffset < this.head.endOffset) return this.#end()
     return this.#writeManifest(plan, from >= plan.base.endOffset ? draft.bytes - bytesBefore : 0)
   }
 
   #writeManifest(plan: Plan, newBytes: number): UploadEffect<Plan> {
-    assert(plan.draft.endOffset >= this.#head.endOffset, 'a draft must not shorten the remote log')
+    assert(plan.draft.endOffset >= this.head.endOffset, 'a draft must not shorten the remote log')
     this.#state = { name: 'writing-manifest', plan, newBytes }
-    return { kind: 'write-manifest', plan, startOffset: this.#head.startOffset }
+    return { kind: 'write-manifest', plan, startOffset: this.head.startOffset }
   }
 
-  #onCommitted({ plan, drafted, newBytes }: Committing<Plan>): UploadEffect<Plan> {
+  #onCommitted(state: Committing<Plan>): UploadEffect<Plan> {
+    const { plan, drafted, newBytes } = state
     this.#plan = null
     this.#corruptSinceMs = Infinity
     if (plan.isFullUpload) {
@@ -314,7 +340,7 @@ export class UploadMachine<Plan extends PlanView> {
       if (this.#isRepairing) this.backupPoints.onRepaired(plan.draft.addedBytes)
       this.#isRepairing = false
     }
-    this.backupPoints.onUploaded(newBytes)
+    this.backupPoints.onUploaded(newBytes, (head) => changeOf(head, state))
     return this.#end()
   }
 
@@ -344,7 +370,7 @@ export class UploadMachine<Plan extends PlanView> {
     return { kind: 'fail', error }
   }
 
-  get #head(): RemoteHead {
+  get #committedHead(): RemoteHead {
     return remoteHeadOf(this.#partition)
   }
 
@@ -369,4 +395,19 @@ export class UploadMachine<Plan extends PlanView> {
     this.#isFullUploadRequested &&= canReuploadSome(this.#partition, head)
     return this.#isFullUploadRequested || (isBorrowed && canReuploadAll(this.#partition, head))
   }
+}
+
+function changeOf(head: RemoteHead, { plan, drafted }: Committing<PlanView>): Partial<RemoteHead> {
+  // The new objects' indexes list the transactions that a restore aborted, so the head need not list them any more.
+  const aborted = head.aborted.filter(
+    ({ firstOffset, markerOffset }) => firstOffset < plan.keptEndOffset || markerOffset >= drafted.endOffset,
+  )
+  return { ...drafted, aborted }
+}
+
+/** False if the committed head has dropped its objects, as when tiering is enabled on a log that was compacted. */
+function hasSameObjects(head: RemoteHead, committed: RemoteHead): boolean {
+  if (head === committed) return true
+  const { number, manifestKey } = trimRemoteHead(head, committed.startOffset)
+  return number === committed.number && manifestKey === committed.manifestKey
 }

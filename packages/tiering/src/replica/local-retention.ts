@@ -122,7 +122,11 @@ export class LocalRetention {
   #rangeToVerify(range: OffsetRange, verifiedByLeader: OffsetRange | null): VerifyRange | null {
     const { clock, config } = this.#dependencies
     if (!config.readsBack) return null
-    const expiredEndOffset = this.#partition.log.startAfterRetention(expiryMs(clock), this.#uploadedEndOffset)
+    const { log, settings } = this.#partition
+    // Records that are past the default retention may be unfinished jobs. Only the head's start offset shows that they are not.
+    const expiredEndOffset = settings.keepsUnfinishedJobs
+      ? 0
+      : log.startAfterRetention(expiryMs(clock), this.#uploadedEndOffset)
     let from = Math.max(range.from, expiredEndOffset) as Offset
     let { endOffset } = range
     if (verifiedByLeader !== null && verifiedByLeader.endOffset >= endOffset)

@@ -58,6 +58,8 @@ export interface RemotePartition extends PartitionView {
   readonly log: Log
   readonly replica: RemoteReplica
   readonly isLed: boolean
+  /** The first offset that clients see. */
+  readonly logStartOffset: Offset
   /** @returns an error code */
   deleteRecords(before: Offset, timeoutMs: number): Promise<number>
   writeStaged(): void

@@ -3,7 +3,6 @@ import { unreachable } from '@millrace/base'
 import { ErrorCode, type RemoteHead } from '@millrace/protocol'
 import { awaitDiskStep } from '@millrace/storage'
 import type { BackupPoint } from '../core/backup-point.ts'
-import { remoteHeadOf } from '../core/partition-view.ts'
 import type { UploadEvent, UploadStep, UploadTask } from '../core/upload-events.ts'
 import { UploadMachine } from '../core/upload-machine.ts'
 import { HeadUpdater } from './head-updater.ts'
@@ -41,6 +40,11 @@ export class Uploader {
     return this.#machine.pausesCompaction(this.#nowMs)
   }
 
+  /** See `UploadMachine.keptOffset`. */
+  get keptOffset(): number {
+    return this.#machine.keptOffset
+  }
+
   /** @throws DiskError */
   get lag(): { readonly lagBytes: number; readonly lagMs: number } {
     return this.#machine.sampleLag(this.#nowMs)
@@ -60,9 +64,18 @@ export class Uploader {
     return this.#machine.sampleStableOffsetAgeMs(this.#nowMs)
   }
 
-  addBackupPoint(cutId: string, isFull: boolean): BackupPoint {
+  addBackupPoint(cutId: string): BackupPoint {
+    return this.#machine.addBackupPoint(cutId)
+  }
+
+  cutBackup(point: BackupPoint, isFull: boolean): void {
     this.partition.writeStaged()
-    return this.#machine.addBackupPoint(cutId, isFull)
+    this.#machine.cutBackup(point, isFull)
+  }
+
+  /** Gives up the pending backups of this partition. They begin again, or are partial. */
+  voidBackupPoints(): void {
+    this.#machine.backupPoints.voidAll()
   }
 
   requestReupload(head: RemoteHead): void {
@@ -115,7 +128,7 @@ export class Uploader {
     const dependencies = this.#dependencies
     switch (task.kind) {
       case 'plan': {
-        const head = remoteHeadOf(partition)
+        const { head } = this.#machine
         const producers = this.#producers?.manifestKey === head.manifestKey ? this.#producers.bytes : null
         return {
           kind: 'planned',

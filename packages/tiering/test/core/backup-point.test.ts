@@ -10,7 +10,8 @@ const producers = [0, -1, 7].map((currentTxnFirstOffset, producerId) => ({
 const log = { logEndOffset: 10, oldestOpenTransaction: {}, producers }
 
 test('a backup aborts the transactions that were open at its point, with markers after its records', () => {
-  const point = new BackupPoint('a', 5, log)
+  const point = new BackupPoint('a', 5, 0)
+  point.cut(log)
   const earlier = { producerId: 9, producerEpoch: 0, firstOffset: 1, markerOffset: 2 }
   point.complete({ ...NO_HEAD, manifestKey: 'm', endOffset: 10, aborted: [earlier] })
   expect(point.head.isRestored).toBe(true)
@@ -22,7 +23,8 @@ test('a backup aborts the transactions that were open at its point, with markers
 })
 
 test('a backup without records aborts nothing', () => {
-  const point = new BackupPoint('a', 5, log)
+  const point = new BackupPoint('a', 5, 0)
+  point.cut(log)
   point.complete(NO_HEAD)
   expect(point.head).toEqual({ ...NO_HEAD, isRestored: true })
   expect(NO_HEAD).toMatchObject({ isTiered: false, isRestored: false })

@@ -3,12 +3,16 @@
  *
  *   next                       asks for the due step
  *   step                       also starts it
- *   backup ID [full] | reupload HEAD_NUMBER | stop
+ *   prepare ID | cut ID [full] | reupload HEAD_NUMBER | stop
+ *   backup ID [full]           short for prepare and cut
+ *   delete OFFSET              raises the start offset of the head in the metadata
+ *   kept | show ID             prints what must stay on disk, or the records of a backup
  *   planned append|full|none|tail OFFSET [FIELD=VALUE…]
  *   uploaded END_OFFSET | written | done | deleted true|false | fail FAILURE|stale
  *   commit                     applies the proposed change of the head
  *   append END_OFFSET          short for step, planned append, uploaded, written and commit; prints only the last
  */
+import { trimRemoteHead } from '@millrace/protocol'
 import { InterruptedError, StaleUploadError } from '../../src/core/errors.ts'
 import { changeHead } from '../../src/core/head-changes.ts'
 import { remoteHeadOf } from '../../src/core/partition-view.ts'
@@ -77,8 +81,22 @@ export class ScriptedUploads {
           this.#send({ kind: 'failed', error: first === 'stale' ? new StaleUploadError() : errorOf(first) }),
         ]
       case 'backup':
-        this.#points.push(machine.addBackupPoint(first, second === 'full'))
+        this.#run(['prepare', first])
+        return this.#run(['cut', ...words])
+      case 'prepare':
+        this.#points.push(machine.addBackupPoint(first))
         return []
+      case 'cut':
+        machine.cutBackup(this.#points.find(({ id }) => id === first), second === 'full')
+        return []
+      case 'kept':
+        return [`the disk keeps the records from ${machine.keptOffset}`]
+      case 'delete':
+        return [this.#setHead(changeHead(this.#world.partition, { startOffset: Number(first) }))]
+      case 'show': {
+        const { head } = this.#points.find(({ id }) => id === first)
+        return [`backup ${first} has ${head.startOffset}..${head.endOffset}`]
+      }
       case 'reupload':
         machine.requestReupload({ number: Number(first) })
         return []
@@ -94,7 +112,7 @@ export class ScriptedUploads {
   #newPlan(words) {
     const [kind, offset] = words
     if (kind === 'none') return null
-    const base = remoteHeadOf(this.#world.partition)
+    const base = this.#machine.head
     const endOffset = { append: base.endOffset, full: base.startOffset, tail: Number(offset) }[kind]
     const draft = {
       endOffset,
@@ -114,10 +132,12 @@ export class ScriptedUploads {
   }
 
   #commit() {
-    const { partition } = this.#world
     const fields = this.#machine.headChange()
-    if (fields === null) return 'the head stays'
-    const head = (partition.image.head = changeHead(partition, fields))
+    return fields === null ? 'the head stays' : this.#setHead(changeHead(this.#world.partition, fields))
+  }
+
+  #setHead(asked) {
+    const head = (this.#world.partition.image.head = trimRemoteHead(asked, asked.startOffset))
     const aborted = head.aborted.map(
       ({ firstOffset, markerOffset }) => ` aborted ${firstOffset}..${markerOffset}`,
     )

@@ -24,7 +24,8 @@ test('the objects hold the bytes of the log, and the uploader downloads none of 
 test('a backup point includes the staged batches, and ends with the leadership', () => {
   const { uploader, log } = new TestPartition()
   log.append(batch({ records: 2, valueBytes: 100 }), 1)
-  const point = uploader.addBackupPoint('a', false)
+  const point = uploader.addBackupPoint('a')
+  uploader.cutBackup(point, false)
   expect([point.endOffset, uploader.lag.lagBytes, uploader.pausesCompaction]).toEqual([2, BATCH_BYTES, true])
   uploader.stop()
   expect([point.isVoid, uploader.isStopped]).toEqual([true, true])

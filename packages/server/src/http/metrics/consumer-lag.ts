@@ -4,10 +4,10 @@
  *
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
-import { isPastEnd, targetOfScheduleTopic, retryGroup } from '@millrace/base'
+import { isPastEnd, targetOfScheduleTopic, retryGroup, parseRetryTopic } from '@millrace/base'
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { MetadataImage } from '@millrace/metadata'
-import { updateStall, parseRetryTopic, partitionLag, retryDelayMs } from '@millrace/operations/lag'
+import { updateStall, partitionLag, retryDelayMs } from '@millrace/operations/lag'
 import type { RangeEnd, OffsetStall } from '@millrace/operations/lag'
 import { type PrometheusWriter, formatLabels } from './prometheus-writer.ts'
 import { groupMetrics } from './metric-table.ts'

@@ -191,6 +191,11 @@ export const logMetrics = {
     '1 while the disk of the data directory is full, so that this node takes no records.',
   ),
   freeBytes: gauge('millrace_disk_free_bytes', 'Free space on the disk of the data directory.'),
+  retentionHeld: gauge(
+    'millrace_retention_held_bytes',
+    'Bytes that are past their retention or deleted, but kept. `reason` says [what keeps them](../operate/operations.md#what-holds-back-retention), and `consumergroup` names the share group that is furthest behind. Reported by leaders, and by all replicas of tiered topics.',
+    ['topic', 'reason', 'consumergroup'],
+  ),
   strays: gauge(
     'millrace_stray_directories',
     'Directories that this broker keeps although it has no such replica, because the metadata log shows no deletion of their topic. Updated at each retention check.',

@@ -241,6 +241,12 @@ export class NodeMetrics {
         }
       }
     }
+    const holds = [...shards.values()].flatMap(({ partitions }) => partitions.retentionHolds)
+    const byLabels = Map.groupBy(holds, ({ topic, reason, groupId: consumergroup }) =>
+      formatLabels({ topic, reason, consumergroup }),
+    )
+    out.begin(logMetrics.retentionHeld)
+    for (const [text, same] of byLabels) out.add(logMetrics.retentionHeld, sumField(same, 'bytes'), text)
     const flushes = new DurationHistogram()
     for (const { flushTimes } of shards.values()) flushes.addAll(flushTimes)
     out.begin(logMetrics.flushes)

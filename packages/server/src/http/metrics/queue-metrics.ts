@@ -5,10 +5,10 @@
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { SCHEDULE_STORES, sumField, targetOfScheduleTopic } from '@millrace/base'
+import { SCHEDULE_STORES, sumField, targetOfScheduleTopic, parseJobRetryTopic } from '@millrace/base'
 import type { ShardMetrics } from '@millrace/broker'
 import { type OffsetStall, partitionLag, sharePartitionLag, updateStall } from '@millrace/operations/lag'
-import { parseJobRetryTopic, retriedTopicOf } from '@millrace/operations/lag'
+import { retriedTopicOf } from '@millrace/operations/lag'
 import { ErrorCode } from '@millrace/protocol'
 import type { NodeView } from '../../node/node.ts'
 import { formatLabels, type LabelText, type PrometheusWriter } from './prometheus-writer.ts'

@@ -6,10 +6,10 @@
  * Invariant: connecting, and each of the two rounds of requests, takes at most `TIMEOUT_MS`.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { getOrInsert, type Logger, NO_NODE, type NodeId, type Offset } from '@millrace/base'
+import { getOrInsert, type Logger, NO_NODE, type NodeId, type Offset, parseRetryTopic } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { BrokerChannel, type DialNode } from '@millrace/net'
-import { notDueTimestamp, parseRetryTopic } from '@millrace/operations/lag'
+import { notDueTimestamp } from '@millrace/operations/lag'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { NodeView } from '../../node/node.ts'
 
