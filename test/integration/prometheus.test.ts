@@ -142,7 +142,12 @@ const CASES: [when: string, changes: Record<string, string>, firing: string[], t
   ['a disk is full', { millrace_disk_full: '1+0x40' }, ['DiskFull']],
   ['it fills up again and again', { millrace_disk_full: '1 0 0 '.repeat(14).trim() }, ['DiskFull']],
   ['it was full a while ago', { millrace_disk_full: '1+0x5 0+0x35' }, []],
-  ['a share group holds back retention', { [ACTIVE]: '1+0x200', [RETAINED]: '9+0x200' }, ['RetentionHeld'], '3h'],
+  [
+    'a share group holds back retention',
+    { [ACTIVE]: '1+0x200', [RETAINED]: '9+0x200' },
+    ['RetentionHeld'],
+    '3h',
+  ],
   ['a slow backup holds it back for a while', { [RETAINED_FOR_BACKUP]: '9+0x40' }, []],
   ['that group has caught up', { [ACTIVE]: '1+0x200', [RETAINED]: '9+0x130 stale' }, [], '3h'],
   ['a broker is demoted', { millrace_broker_demoted: '2+0x40' }, ['BrokerDemoted']],

@@ -25,7 +25,13 @@ import {
   RemoteReads,
   Uploader,
 } from '@millrace/tiering'
-import type { RemoteDependencies, RemotePartition, RemoteRead, RemoteReadRequest, RetentionResult } from '@millrace/tiering'
+import type {
+  RemoteDependencies,
+  RemotePartition,
+  RemoteRead,
+  RemoteReadRequest,
+  RetentionResult,
+} from '@millrace/tiering'
 import type { Deadlines } from './deadlines.ts'
 import type { PartitionObserver } from './partition-observer.ts'
 
@@ -265,7 +271,8 @@ export class RemoteLog implements PartitionObserver {
     const applied = this.#runRetentionPass(total, () => this.#applyRemoteRetention(uploader))
     // Local retention reads back every record that may be an unfinished job. Those that expire now need no download.
     const { keepsUnfinishedJobs, localRetention } = this.#partition.settings
-    const areDueTogether = keepsUnfinishedJobs && localRetention.retentionMs === this.#partition.log.config.retentionMs
+    const areDueTogether =
+      keepsUnfinishedJobs && localRetention.retentionMs === this.#partition.log.config.retentionMs
     void (areDueTogether ? applied.then(() => (uploader.isStopped ? undefined : applyLocal())) : applyLocal())
   }
 
@@ -374,7 +381,10 @@ export class RemoteLog implements PartitionObserver {
     const nowWallMs = expiryMs(this.#dependencies.clock)
     const bytesMax = retentionBytes >= 0 ? retentionBytes - log.bytesFrom(head.endOffset) : Infinity
     const compute = async (oldestMs: number, findLocalStart: () => Offset): Promise<RetentionResult> => {
-      const { startOffset, bytes } = await computeRetention(this.#dependencies.catalog, head, { oldestMs, bytesMax })
+      const { startOffset, bytes } = await computeRetention(this.#dependencies.catalog, head, {
+        oldestMs,
+        bytesMax,
+      })
       changes.throwIfStopped()
       // Ignore the local log if an object was uploaded meanwhile. The newly uploaded records may already be deleted from disk, so
       // its start could lie above records that have not expired.

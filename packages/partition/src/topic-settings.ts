@@ -51,7 +51,11 @@ const DEFAULT_FLUSH_MS = 1000
 /** Setting `local.retention.*` to this value means "use `retention.*`". */
 const SAME_AS_RETENTION = -2
 
-export function topicSettings(config: TopicConfig, brokerId: NodeId, keepsUnfinishedJobs = false): TopicSettings {
+export function topicSettings(
+  config: TopicConfig,
+  brokerId: NodeId,
+  keepsUnfinishedJobs = false,
+): TopicSettings {
   const flushMessages = config['flush.messages']
   // With `flush.messages=1`, Kafka flushes each append before it responds, as our `commit` policy does.
   const flushPolicy = flushMessages === 1 ? 'commit' : config['flush.policy']

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { batchOf, IMAGE, PartitionRig } from './partition-rig.ts'
+import { IMAGE, PartitionRig } from './partition-rig.ts'
+import { batchOf } from './support/batches.ts'
 
 const DAY_MS = 86_400_000
 
@@ -13,7 +14,7 @@ function expiredRig(configs = {}, ageMs = 8 * DAY_MS) {
     rig.flushed()
     rig.partition.log.maybeRoll(Number.MAX_SAFE_INTEGER)
   }
-  rig.time.advance(ageMs)
+  rig.time.wallNowMs += ageMs
   return rig
 }
 
@@ -70,12 +71,14 @@ it('an explicit retention.ms asks nobody', () => {
 })
 
 it.each([
-  ['clock', (rig) => (rig.time.expiryMs = () => rig.time.wallMs() - 2 * DAY_MS)],
+  ['clock', (rig) => (rig.time.earliestMs = () => rig.time.wallMs() - 2 * DAY_MS)],
   ['log-failure', (rig) => rig.partition.log.markCorrupt({ path: '', position: 0, offset: 2, reason: '' })],
-])('records that the %s keeps are reported', (reason, cause) => {
+])('records that are held for the reason %s are reported', (reason, cause) => {
   const rig = expiredRig({ 'retention.ms': String(7 * DAY_MS) })
   cause(rig)
   rig.partition.applyRetention()
   rig.partition.applyRetention()
-  expect(rig.partition.retention.holds()).toEqual([{ reason, groupId: '', bytes: rig.partition.log.sizeBytes }])
+  expect(rig.partition.retention.holds()).toEqual([
+    { reason, groupId: '', bytes: rig.partition.log.sizeBytes },
+  ])
 })

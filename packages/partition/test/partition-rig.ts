@@ -51,7 +51,11 @@ const SILENT = {
 
 export function settingsOf(configs: Readonly<Record<string, string>>): TopicSettings {
   const sources = brokerConfigSources(MetadataImage.empty('test'), NODE, new Map())
-  return topicSettings(resolveTopicConfig(new Map(Object.entries(configs)), sources), NODE, !('retention.ms' in configs))
+  return topicSettings(
+    resolveTopicConfig(new Map(Object.entries(configs)), sources),
+    NODE,
+    !('retention.ms' in configs),
+  )
 }
 
 export class PartitionRig {

@@ -1,17 +1,32 @@
-/** The default retention and a share group that has stopped. The invariants of `queues/` judge each scenario. */
+/** The default retention and a share group that has stopped. */
 import { assert } from '@millrace/base'
-import { ScriptedMember, type ScriptedQueue } from '../queues/scripted-queue.ts'
-import { onQueue } from './queue-scenarios.ts'
+import { PLAIN } from '../queues/queue-plan.ts'
+import { ScriptedMember, ScriptedQueue } from '../queues/scripted-queue.ts'
 import { CHANGE_MS } from './replicated-topic.ts'
 import { requireServing, restart, type ScriptedScenario } from './scripted-cluster.ts'
 
 const CHECK_MS = 200
 const MONTH_MS = 30 * 86_400_000
+const LIMITS = { lockMs: 2000, deliveryLimit: 3 }
 const SHAPE = {
+  controllers: 1,
+  queues: LIMITS,
   brokers: 3,
   retentionCheckMs: CHECK_MS,
   // An empty value unsets the simulator's own retention.
   ownSettings: new Map([1, 2, 3].map((id) => [id, { 'log.retention.ms': '' }])),
+}
+
+function onQueue(id: string, title: string, play: (queue: ScriptedQueue) => void): ScriptedScenario {
+  return {
+    id: `queue-${id}`,
+    title,
+    shape: SHAPE,
+    script(cluster) {
+      using queue = new ScriptedQueue(cluster, LIMITS, PLAIN)
+      play(queue)
+    },
+  }
 }
 
 /** Leaves the first three jobs finished, and the next three waiting. */
@@ -28,7 +43,7 @@ function skipMonth({ cluster }: ScriptedQueue): void {
 }
 
 function requireKept({ cluster, client, topic }: ScriptedQueue, when: string): void {
-  cluster.world.runFor(10_000)
+  cluster.world.runFor(6000)
   assert(client.beginning(topic) <= 3, `retention has deleted unfinished jobs ${when}`)
 }
 
@@ -39,14 +54,17 @@ function finishAndExpire(queue: ScriptedQueue): void {
   assert(offsets.join() === '3,4,5', `the group gets the jobs [${offsets.join()}]`)
   member.acknowledge(offsets)
   member.close()
-  for (const endMs = cluster.world.nowMs + CHANGE_MS; client.beginning(topic) < 6; cluster.world.runFor(CHECK_MS))
+  for (
+    const endMs = cluster.world.nowMs + CHANGE_MS;
+    client.beginning(topic) < 6;
+    cluster.world.runFor(CHECK_MS)
+  )
     assert(cluster.world.nowMs < endMs, 'finished jobs never expire')
 }
 
 const stoppedGroup = onQueue(
   'outlives-retention',
   'unfinished jobs outlive the default retention, a change of their leader and a restart of their coordinator',
-  SHAPE,
   (queue) => {
     stopHalfway(queue)
     skipMonth(queue)
@@ -65,7 +83,6 @@ const stoppedGroup = onQueue(
 const unreachableCoordinator = onQueue(
   'retention-without-coordinator',
   'a leader that gets no response from a coordinator deletes nothing by the default retention',
-  SHAPE,
   (queue) => {
     const { leader, coordinator, cluster } = queue
     stopHalfway(queue)

@@ -48,7 +48,10 @@ function keepsRecords(
       const { heal, awaitBackup } = cutNewRecords(rig)
       remove(rig)
       rig.world.runFor(1000)
-      const reasons = rig.leader('data').partition.retention.holds().map(({ reason }) => reason)
+      const reasons = rig
+        .leader('data')
+        .partition.retention.holds()
+        .map(({ reason }) => reason)
       assert(reasons.join() === 'backup', `the records are held by [${reasons.join()}]`)
       heal()
       awaitBackup()
@@ -73,20 +76,22 @@ function expireAll({ client }: WatchedBucket): void {
 
 const lostLeader: ScriptedScenario = {
   id: 'bucket-slow-backup-loses-leader',
-  title: 'records that were kept for a backup stay deleted under a new leader, and the backup begins again',
+  title: 'records that were kept for a backup stay deleted under a new leader, and in the next backup',
   shape: { ...SHAPE, brokers: 2 },
   script(cluster) {
     using rig = new WatchedBucket(cluster)
     const { world, client, raw } = rig
     const [requester, leader] = cluster.brokers
-    raw.perform(({ admin }) => admin.createTopics([{ name: 'data', assignments: [[leader!.id, requester!.id]] }]))
-    const { heal, awaitBackup } = cutNewRecords(rig)
+    raw.perform(({ admin }) =>
+      admin.createTopics([{ name: 'data', assignments: [[leader!.id, requester!.id]] }]),
+    )
+    const { heal } = cutNewRecords(rig)
     deleteAll(rig)
     leader!.powerCut('all')
     world.runFor(5000)
     assert(client.beginning('data') === 4, 'the new leader serves deleted records')
     heal()
-    awaitBackup()
+    rig.backUpSoon()()
     assert(backedUpRange(rig) === '4..4', `the backup has ${backedUpRange(rig)}`)
     awaitFreeDisk(rig)
   },

@@ -21,7 +21,8 @@ export class RetentionPass {
    * @param onlyReplicasOn limits the pass to the partitions that have a replica on one of these brokers, whose disks are full
    */
   begin(partitions: Iterable<Partition>, onlyReplicasOn?: readonly NodeId[]): void {
-    if (!this.#isPaused) this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn), onlyReplicasOn !== undefined)
+    if (!this.#isPaused)
+      this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn), onlyReplicasOn !== undefined)
   }
 
   #runTimeSlice(partitions: Iterator<Partition, unknown>, needsSpace: boolean): void {

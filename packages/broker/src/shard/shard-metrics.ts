@@ -174,7 +174,13 @@ export async function buildPartitionTable(
     for (const hold of partition.retention.holds()) retentionHolds.push({ ...hold, topic: partition.topic })
     if (cells.length % (ROWS_PER_TURN * PARTITION_COLUMNS) === 0) await nextTurn(timers)
   }
-  return { topics: topics.all, cells: Float64Array.from(cells), held, uploads: [...uploads.values()], retentionHolds }
+  return {
+    topics: topics.all,
+    cells: Float64Array.from(cells),
+    held,
+    uploads: [...uploads.values()],
+    retentionHolds,
+  }
 }
 
 function addUploadStats(byTopic: Map<string, TopicUploadStats>, { topic, remote }: Partition): void {

@@ -36,7 +36,12 @@ export class ShardStorage {
   readonly #coordinators: () => CoordinatorHooks
 
   /** `coordinators` and `findUnfinishedJob` are called only after this constructor has returned. */
-  constructor(context: ShardContext, replicas: ReplicaDependencies, coordinators: () => CoordinatorHooks, findUnfinishedJob: PartitionDependencies['findUnfinishedJob']) {
+  constructor(
+    context: ShardContext,
+    replicas: ReplicaDependencies,
+    coordinators: () => CoordinatorHooks,
+    findUnfinishedJob: PartitionDependencies['findUnfinishedJob'],
+  ) {
     const { env, config } = context
     this.#context = context
     this.#coordinators = coordinators
@@ -90,7 +95,10 @@ export class ShardStorage {
     return new Journal({ env, dataDirectory, shard: start.shard, ...journal, onFailed })
   }
 
-  #newHost(replicas: ReplicaDependencies, findUnfinishedJob: PartitionDependencies['findUnfinishedJob']): PartitionHost {
+  #newHost(
+    replicas: ReplicaDependencies,
+    findUnfinishedJob: PartitionDependencies['findUnfinishedJob'],
+  ): PartitionHost {
     const { start, env, topics, supervisor, deadlines } = this.#context
     const { config, startingPoints } = start
     const validator = new BatchValidator(env.jobs, config.inlineValidationBytesMax, config.jobThreads.codec)

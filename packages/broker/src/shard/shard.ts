@@ -65,7 +65,12 @@ export class Shard implements ShardControl {
     this.#retention = new RetentionPass(context)
     this.#replication = new ShardReplication(context)
     const replicas = this.#replication.replicaDependencies()
-    this.#storage = new ShardStorage(context, replicas, () => this.#requests.coordinators, (partition) => this.#requests.shareGroups.unfinishedJobs.findFirst(partition))
+    this.#storage = new ShardStorage(
+      context,
+      replicas,
+      () => this.#requests.coordinators,
+      (partition) => this.#requests.shareGroups.unfinishedJobs.findFirst(partition),
+    )
     this.#requests = new ShardRequests(context, this.#storage, this.#replication.serving)
     this.dispatch = this.#requests.dispatch
   }

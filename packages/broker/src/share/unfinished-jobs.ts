@@ -165,7 +165,10 @@ export class UnfinishedJobs {
     return starts
   }
 
-  async #findDelayedJob(groupId: string, { topic, topicId, index }: AskedPartition): Promise<UnfinishedJob | null> {
+  async #findDelayedJob(
+    groupId: string,
+    { topic, topicId, index }: AskedPartition,
+  ): Promise<UnfinishedJob | null> {
     const reader = retryGroup(groupId)
     const groups = [{ groupId: reader, topics: [{ name: topic, topicId, partitionIndexes: [index] }] }]
     const broker = coordinatorOf(this.#options.image(), reader)

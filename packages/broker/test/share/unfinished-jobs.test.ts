@@ -13,7 +13,10 @@ async function findFirst(partitions, respond, leaders = [1, 2, 1]) {
   const timeouts = new Set()
   const jobs = new UnfinishedJobs({
     timers: { endOfTurn: queueMicrotask },
-    deadlines: { after: (_, onDue) => timeouts.add(onDue) && onDue, cancel: (onDue) => timeouts.delete(onDue) },
+    deadlines: {
+      after: (_, onDue) => timeouts.add(onDue) && onDue,
+      cancel: (onDue) => timeouts.delete(onDue),
+    },
     logger: silentLog,
     brokers: { send: async (...call) => (requests.push(call.slice(0, 3)), respond(...call)) },
     image: () => ({
@@ -28,12 +31,22 @@ async function findFirst(partitions, respond, leaders = [1, 2, 1]) {
 }
 
 test('partitions share one request to each broker, and get the lowest start offset of all', async () => {
-  const { found, requests } = await findFirst([['jobs', 0], ['jobs', 1], ['restoring', 0]], (broker) => ({
-    ...NO_GROUPS,
-    shareStarts: [{ topicId: 'jobs', partition: 0, groupId: `of-${broker}`, offset: 10 - broker }],
-  }))
+  const { found, requests } = await findFirst(
+    [
+      ['jobs', 0],
+      ['jobs', 1],
+      ['restoring', 0],
+    ],
+    (broker) => ({
+      ...NO_GROUPS,
+      shareStarts: [{ topicId: 'jobs', partition: 0, groupId: `of-${broker}`, offset: 10 - broker }],
+    }),
+  )
   expect(found).toEqual([{ groupId: 'of-2', offset: 8 }, FINISHED, null])
-  expect(requests.map(([broker, , { shareQuery }]) => [broker, shareQuery.coordinators])).toEqual([[1, [0, 2]], [2, [1]]])
+  expect(requests.map(([broker, , { shareQuery }]) => [broker, shareQuery.coordinators])).toEqual([
+    [1, [0, 2]],
+    [2, [1]],
+  ])
 })
 
 test.each([
@@ -42,22 +55,37 @@ test.each([
   ['hangs', () => new Promise(() => {})],
   ['has no leader', () => NO_GROUPS, [1, -1]],
 ])('nothing is known while one coordinator %s', async (_, respond, leaders) => {
-  const { found } = await findFirst([['jobs', 0]], (broker) => (broker === 1 ? NO_GROUPS : respond()), leaders)
+  const { found } = await findFirst(
+    [['jobs', 0]],
+    (broker) => (broker === 1 ? NO_GROUPS : respond()),
+    leaders,
+  )
   expect(found).toEqual([null])
 })
 
 test("a broker of the last release describes its share groups' offsets instead", async () => {
   const partitions = [{ partitionIndex: 0, startOffset: 7 }]
-  const { found } = await findFirst([['jobs', 0], ['jobs', 1], ['other', 0]], (_, api) =>
-    api === 'ListGroups'
-      ? { errorCode: 0, groups: [{ groupId: 'g' }], shareStarts: null }
-      : { groups: [{ groupId: 'g', errorCode: 0, topics: [{ topicId: 'jobs', partitions }] }] },
+  const { found } = await findFirst(
+    [
+      ['jobs', 0],
+      ['jobs', 1],
+      ['other', 0],
+    ],
+    (_, api) =>
+      api === 'ListGroups'
+        ? { errorCode: 0, groups: [{ groupId: 'g' }], shareStarts: null }
+        : { groups: [{ groupId: 'g', errorCode: 0, topics: [{ topicId: 'jobs', partitions }] }] },
   )
   expect(found).toEqual([{ groupId: 'g', offset: 7 }, { groupId: 'g', offset: 0 }, FINISHED])
 })
 
 test("a queue's retry topics are kept from the first job that its workers have not taken", async () => {
-  const asked = [['retry.g.jobs.mails', 0], ['retry.g.5000', 0], ['retry.g.5000', 1], ['retry.run.5000', 0]]
+  const asked = [
+    ['retry.g.jobs.mails', 0],
+    ['retry.g.5000', 0],
+    ['retry.g.5000', 1],
+    ['retry.run.5000', 0],
+  ]
   const { found } = await findFirst(asked, (_, api, request) => {
     if (api === 'ListGroups') return { ...NO_GROUPS, groups: [{ groupId: 'g' }] }
     const [{ groupId, topics }] = request.groups

@@ -29,7 +29,11 @@ export function normalizeListFilters(request: RequestOf<'ListGroups'>): RequestO
       words.add(KNOWN_STATES_AND_TYPES.has(word.toLowerCase()) ? word.toLowerCase() : 'unknown')
     return [...words]
   }
-  return { ...request, statesFilter: normalize(request.statesFilter), typesFilter: normalize(request.typesFilter) }
+  return {
+    ...request,
+    statesFilter: normalize(request.statesFilter),
+    typesFilter: normalize(request.typesFilter),
+  }
 }
 
 export function handleListGroups(

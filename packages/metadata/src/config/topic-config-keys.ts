@@ -182,7 +182,7 @@ export const topicConfigKeys = {
     default: 7 * DAY_MS,
     min: -1,
     unit: 'ms',
-    text: 'Age above which segments are removed; -1: no limit.',
+    text: 'Age above which segments are removed; -1: no limit. Unless a value is set, the jobs that a share group has not finished stay.',
   }),
   'segment.bytes': intKey({
     default: 1024 ** 3,

@@ -1,5 +1,11 @@
 /** The kinds of topics that our clients create for an application, and how their names tell the group. Pure. */
-import { queueControlTopic, storeOfTopic, targetOfScheduleTopic, parseJobRetryTopic, parseRetryTopic } from '@millrace/base'
+import {
+  queueControlTopic,
+  storeOfTopic,
+  targetOfScheduleTopic,
+  parseJobRetryTopic,
+  parseRetryTopic,
+} from '@millrace/base'
 
 export type TopicKind =
   | 'changelog'

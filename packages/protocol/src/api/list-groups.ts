@@ -50,7 +50,8 @@ export const listGroups = defineApi({
     }),
   },
   route: {
-    split: (request) => request.shareQuery && new Map(request.shareQuery.coordinators.map((at) => [at, request])),
+    split: (request) =>
+      request.shareQuery && new Map(request.shareQuery.coordinators.map((at) => [at, request])),
     merge: (responses) => ({
       errorCode: responses.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
       groups: responses.flatMap(({ groups }) => groups),
@@ -59,7 +60,8 @@ export const listGroups = defineApi({
       }),
     }),
   },
-  resources: ({ shareQuery }) => (shareQuery ? clusterActions('ClusterAction') : groupActions('Describe', null)),
+  resources: ({ shareQuery }) =>
+    shareQuery ? clusterActions('ClusterAction') : groupActions('Describe', null),
   permissions: {
     visible: (response, permit) => ({
       ...response,

@@ -1,4 +1,3 @@
-import { Admin } from '@millrace/client'
 import { Consumer, json, string, topic } from '@millrace/consumer-client'
 import { hashPartition, Producer } from '@millrace/producer-client'
 import { firstDueMs } from '@millrace/producer-client/scheduling'

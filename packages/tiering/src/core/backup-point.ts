@@ -41,7 +41,10 @@ export class BackupPoint {
    * @param uploaded must end at this backup point, or be empty
    */
   complete(uploaded: RemoteHead): void {
-    assert(uploaded.startOffset <= this.startOffset, 'a backup lacks records that were deleted after it began')
+    assert(
+      uploaded.startOffset <= this.startOffset,
+      'a backup lacks records that were deleted after it began',
+    )
     const head = trimRemoteHead(uploaded, this.startOffset)
     const open = head.manifestKey === '' ? [] : this.#openTxnProducers
     const aborted = open.map(({ producerId, producerEpoch, currentTxnFirstOffset: firstOffset }, at) => ({

@@ -245,7 +245,8 @@ export class UploadMachine<Plan extends PlanView> {
   headChange(): Partial<RemoteHead> | null {
     const state = this.#state
     const head = this.#committedHead
-    if (state.name === 'committing') return head.number === state.plan.base.number ? changeOf(head, state) : null
+    if (state.name === 'committing')
+      return head.number === state.plan.base.number ? changeOf(head, state) : null
     assert(state.name === 'updating-head', 'no change of the head was requested')
     if (!this.#shouldDropHead(head)) return isHeadOutdated(this.#partition) ? {} : null
     return head.startOffset === state.dropAtOffset ? { ...NO_HEAD, number: head.number + 1 } : null

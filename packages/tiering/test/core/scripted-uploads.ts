@@ -87,7 +87,10 @@ export class ScriptedUploads {
         this.#points.push(machine.addBackupPoint(first))
         return []
       case 'cut':
-        machine.cutBackup(this.#points.find(({ id }) => id === first), second === 'full')
+        machine.cutBackup(
+          this.#points.find(({ id }) => id === first),
+          second === 'full',
+        )
         return []
       case 'kept':
         return [`the disk keeps the records from ${machine.keptOffset}`]

@@ -190,7 +190,8 @@ export const alerts: readonly Alert[] = [
   {
     name: 'RetentionHeld',
     // A broker reports a hold only from its second retention check on, so the range bridges a change of the leader.
-    expression: 'sum by (topic, reason, consumergroup) (max_over_time(millrace_retention_held_bytes[15m])) > 0',
+    expression:
+      'sum by (topic, reason, consumergroup) (max_over_time(millrace_retention_held_bytes[15m])) > 0',
     lasts: '1h',
     text: 'Records are past their retention, but are kept, so disks or the bucket fill up. If the reason is share-group, start or resume its workers, or run millrace group delete. For other reasons, see What holds back retention in the manual.',
   },
