@@ -38,6 +38,9 @@ interface RetentionOptions {
   findUnfinishedJob(): Promise<UnfinishedJob | null>
 }
 
+/** Healthy tiered storage takes this long: 15 minutes until an upload, and as long again until a follower stops waiting for its leader. */
+const UPLOAD_WAIT_MS = 30 * 60_000
+
 export class PartitionRetention {
   readonly #options: RetentionOptions
   /** The coordinators' last response; null if they gave none, and undefined if the last check didn't need one. */
@@ -47,6 +50,8 @@ export class PartitionRetention {
   #dueOffset = 0 as Offset
   /** `#dueOffset` of the check before. Deleting may be asynchronous, so only the records below it count as held. */
   #overdueOffset = 0 as Offset
+  /** The earliest `#dueOffset` that the log's start has not reached, and the time of its check. */
+  #oldestDue = { offset: 0, sinceMs: 0 }
 
   constructor(options: RetentionOptions) {
     this.#options = options
@@ -54,11 +59,13 @@ export class PartitionRetention {
 
   /** @param needsSpace whether a replica's disk is full. A running backup then no longer keeps records. */
   apply(needsSpace: boolean): void {
-    const { partition, logger } = this.#options
+    const { partition, clock, logger } = this.#options
     const { remote, log } = partition
     try {
       this.#overdueOffset = this.#dueOffset
       this.#dueOffset = this.#findDueOffset()
+      if (this.#oldestDue.offset <= log.logStartOffset && this.#dueOffset > log.logStartOffset)
+        this.#oldestDue = { offset: this.#dueOffset, sinceMs: clock.monoMs() }
       if (needsSpace) remote?.releaseBelow(this.#dueOffset)
       remote?.applyRetention()
       if (!partition.isLed || remote?.isTiered === true) partition.deleteExpiredSegments(log.logStartOffset)
@@ -152,7 +159,8 @@ export class PartitionRetention {
     if (highWatermark < endOffset) return because('replication')
     if (Math.max(this.#expiredEndOffset(expiryMs(clock)), partition.logStartOffset) < endOffset)
       return because('clock')
-    if (!isTiered) return null
+    const { offset, sinceMs } = this.#oldestDue
+    if (!isTiered || offset <= log.logStartOffset || clock.monoMs() - sinceMs < UPLOAD_WAIT_MS) return null
     const stopsUploads = lastStableOffset < endOffset && remoteHeadOf(partition).endOffset >= lastStableOffset
     return because(stopsUploads ? 'transaction' : 'upload')
   }
