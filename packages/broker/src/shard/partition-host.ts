@@ -13,6 +13,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { Log, RepairPolicy } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
 import { hasPeers, Partition, topicSettings } from '@millrace/partition'
+import { hasDefaultRetention } from '../share/unfinished-jobs.ts'
 import type { PartitionDependencies, ReopenOptions, TopicSettings } from '@millrace/partition'
 import type { PartitionSlot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { checkpointOf, closeLog } from './log-checkpoints.ts'
@@ -462,7 +463,7 @@ export class PartitionHost {
   #resolveSettings(own: ConfigEntries, topic: string): TopicSettings {
     const { nodeId, staticEntries } = this.#options.config
     const sources = sourcesForTopic(topic, brokerConfigSources(this.#image, nodeId, staticEntries))
-    return topicSettings(resolveTopicConfig(own, sources), nodeId)
+    return topicSettings(resolveTopicConfig(own, sources), nodeId, hasDefaultRetention(topic, own, sources))
   }
 
   #recordPlacements(placements: readonly ShardPlacement[]): void {

@@ -16,24 +16,25 @@ export class RetentionPass {
 
   /**
    * Does nothing if the previous pass is still running.
-   * @param onlyReplicasOn limits the pass to the partitions that have a replica on one of these brokers
+   * @param onlyReplicasOn limits the pass to the partitions that have a replica on one of these brokers, whose disks are full
    */
   begin(partitions: Iterable<Partition>, onlyReplicasOn?: readonly NodeId[]): void {
-    if (!this.#isPaused) this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn))
+    if (!this.#isPaused)
+      this.#runTimeSlice(withReplicaOn(partitions, onlyReplicasOn), onlyReplicasOn !== undefined)
   }
 
-  #runTimeSlice(partitions: Iterator<Partition, unknown>): void {
+  #runTimeSlice(partitions: Iterator<Partition, unknown>, needsSpace: boolean): void {
     const { env, deadlines } = this.#context
     const endMs = env.clock.monoMs() + SLICE_MS
     this.#isPaused = false
     do {
       const next = partitions.next()
       if (next.done === true) return
-      next.value.applyRetention()
+      next.value.applyRetention(needsSpace)
     } while (env.clock.monoMs() < endMs)
     this.#isPaused = true
     deadlines.after(SLICE_MS, () => {
-      if (!this.#context.isDraining) this.#runTimeSlice(partitions)
+      if (!this.#context.isDraining) this.#runTimeSlice(partitions, needsSpace)
     })
   }
 }

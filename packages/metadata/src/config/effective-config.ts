@@ -91,6 +91,11 @@ export function withReplicationDefault(name: string, key: ConfigKey, replicasMax
   return { ...key, default: Math.max(1, Math.min(Number(key.default), replicasMax)) }
 }
 
+/** Whether neither the topic nor a broker key sets the topic key. */
+export function isTopicDefault(name: string, topic: ConfigEntries, broker: BrokerConfigSources): boolean {
+  return !topic.has(name) && brokerSynonyms(name, broker).length === 0
+}
+
 /** @param topic the config overrides that are set on the topic */
 export function effectiveTopicConfig(
   name: string,

@@ -182,7 +182,7 @@ export const topicConfigKeys = {
     default: 7 * DAY_MS,
     min: -1,
     unit: 'ms',
-    text: 'Age above which segments are removed; -1: no limit. The age counts from the newest timestamp, or from the arrival of the records if that is later.',
+    text: 'Age above which segments are removed; -1: no limit. The age counts from the newest timestamp, or from the arrival of the records if that is later. Unless a value is set, the jobs that a share group has not finished stay.',
   }),
   'segment.bytes': intKey({
     default: 1024 ** 3,
