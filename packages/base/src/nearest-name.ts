@@ -1,9 +1,13 @@
 /** Suggests the known name that is closest to a mistyped one. */
 
-/** @returns null if no candidate is within an edit distance of max(2, a third of the name's length) */
-export function nearestName(name: string, candidates: Iterable<string>): string | null {
+/** @returns null if no candidate is within an edit distance of `distanceMax` */
+export function nearestName(
+  name: string,
+  candidates: Iterable<string>,
+  distanceMax: number = Math.max(2, Math.floor(name.length / 3)),
+): string | null {
   let nearest: string | null = null
-  let nearestDistance = Math.max(2, Math.floor(name.length / 3)) + 1
+  let nearestDistance = distanceMax + 1
   for (const candidate of candidates) {
     if (Math.abs(candidate.length - name.length) >= nearestDistance) continue
     const distance = editDistance(name.toLowerCase(), candidate.toLowerCase())

@@ -1,5 +1,6 @@
 /** Validates each setting, and keeps the one with the highest priority for each key. */
 import { existsSync } from 'node:fs'
+import { mistakenKeyProblem } from './foreign-keys.ts'
 import { type KeyGuard, kafkaKeyRule, kafkaValueRule } from './kafka-keys.ts'
 import { usesProtocol } from './listener-scopes.ts'
 import { placeholderPasswordProblem, placeholderWarning } from './placeholders.ts'
@@ -92,7 +93,8 @@ async function resolveSetting(
   const setting = { ...written, value }
   const rule = keyRule ?? kafkaValueRule(key, value)
   if (rule !== null) return { ...setting, rule }
-  const problem = configTable.validateEntry(key, value) ?? findTypingMistake(setting)
+  const mistake = configTable.key(key) === undefined ? mistakenKeyProblem(key) : null
+  const problem = mistake ?? configTable.validateEntry(key, value) ?? findTypingMistake(setting)
   return problem ?? { ...setting, written, files }
 }
 

@@ -1,16 +1,27 @@
 /**
  * Filters the keys of a `server.properties` that are unknown to both Millrace and Apache Kafka. Most of them belong to plugins,
- * and are ignored. A key is rejected if ignoring it could leave the node unsecured, or could make the node use another node's
- * data.
+ * and are ignored. A key is rejected if it is near a known key, or if ignoring it could leave the node unsecured.
  */
 import { nearestName } from '@millrace/base'
-import { kafkaKeyRule } from './kafka-keys.ts'
+import { correctTypo, kafkaKeyRule } from './kafka-keys.ts'
 import { configAliases, configTable } from './server-config.ts'
 import type { Setting } from './setting.ts'
 
 const SECURITY_KEY =
   /(?:^|[._-])(?:ssl|tls|sasl|security|authorizer|principal|acls?|super|jaas|password|secret|keystore|truststore|listeners?|reauth|authentication|policy\.class|initial\.user)(?:[._-]|$)/i
 const KEY_NAME = /^[a-z][\w-]*(?:\.[\w-]+)+$/i
+/** Consumers' keys and common variables, which only happen to be near a broker's key. */
+const LOOKALIKES: readonly string[] = ['fetch.max.wait.ms', 'fetch.min.bytes', 'broker.ip', 'cluster.ip']
+const SHARDS_REMEDY = 'A broker chooses its number of shards at startup: remove the key, and see `shards`'
+/** Ignoring one of these would change what the node does without notice. */
+const REMOVED_KEYS: ReadonlyMap<string, string> = new Map([
+  [
+    'max.connections.scope',
+    'max.connections and max.connections.per.ip count for the whole broker: set them for all shards together, and remove the key',
+  ],
+  ['shards.scale.up.ms', SHARDS_REMEDY],
+  ['shards.scale.down.ms', SHARDS_REMEDY],
+])
 
 export interface ClassifiedProperties {
   /** The settings to check and use. They include the unknown keys that must be rejected. */
@@ -30,7 +41,8 @@ export function classifyProperties(all: readonly Setting[]): ClassifiedPropertie
       classified.problems.push(
         `${origin}: this line does not begin with a key.${configTable.formatSuggestion(key)} ${remedy}`,
       )
-    } else if (isUnsafeToIgnore(setting)) classified.settings.push(setting)
+    } else if (mistakenKeyProblem(key) !== null || isUnsafeToIgnore(setting))
+      classified.settings.push(setting)
     else classified.ignored.push(key)
   }
   return classified
@@ -38,6 +50,23 @@ export function classifyProperties(all: readonly Setting[]): ClassifiedPropertie
 
 export function isKnownKey(key: string): boolean {
   return configAliases.has(key) || configTable.key(key) !== undefined
+}
+
+/** For a key that neither Millrace nor Kafka has. @returns null unless it was removed, or is near a known key */
+export function mistakenKeyProblem(key: string): string | null {
+  const remedy = REMOVED_KEYS.get(key)
+  if (remedy !== undefined) return `${key} no longer exists. ${remedy}`
+  const meant = LOOKALIKES.includes(key) ? null : (correctTypo(key) ?? findVariant(key))
+  return meant === null ? null : `Unknown configuration ${key}. Did you mean ${meant}?`
+}
+
+/** Finds the key for a topic's name of it, such as `retention.ms`, or for another ending, as in `log.retention.days`. */
+function findVariant(key: string): string | null {
+  if (isKnownKey(`log.${key}`) && key.includes('.')) return `log.${key}`
+  // Plugins borrow the endings of Kafka's keys, but not their first two words. Listener keys have a rule of their own.
+  const start = /^(?!listener)[^.]+\.[^.]+/.exec(key)?.[0]
+  const family = configTable.names.filter((name) => start !== undefined && `${name}.`.startsWith(`${start}.`))
+  return nearestName(key, family)
 }
 
 export function isSecurityRelated(key: string): boolean {

@@ -2,11 +2,11 @@
  * Lists the broker keys of Apache Kafka 2.8 to 4.4 that are not in `configTable`. Harmless keys are ignored. A key that
  * protects data, access or a limit has a guard, which fails startup if Millrace can't honour the value.
  */
-import { INT_MAX } from '@millrace/base'
+import { INT_MAX, nearestName } from '@millrace/base'
 import { serverLimitsArea } from '@millrace/net'
 import { isLoopback, parseEndpoint } from './listener.ts'
 import { usesProtocol } from './listener-scopes.ts'
-import type { ServerValues } from './server-config.ts'
+import { configAliases, configTable, type ServerValues } from './server-config.ts'
 
 interface GuardContext {
   readonly values: ServerValues
@@ -146,9 +146,19 @@ export function kafkaKeyRule(key: string): 'harmless' | KeyGuard | null {
     // For a key with a listener prefix, match only the `sasl.` wildcards. Others, such as `remote.log.*`, could match part of the
     // listener's name.
     const fitting = families.filter((family) => starts[0] === 0 || family.startsWith('sasl.'))
-    if ([name.join('.'), ...fitting].some((entry) => HARMLESS_NAMES.has(entry))) return 'harmless'
+    if (HARMLESS_NAMES.has(name.join('.'))) return 'harmless'
+    // Some of Millrace's keys are in these families too.
+    const family = fitting.find((each) => HARMLESS_NAMES.has(each))
+    if (family !== undefined && correctTypo(key, family.slice(0, -1)) === null) return 'harmless'
   }
   return null
+}
+
+/** Returns the key with an effect or a guard that is at most two keystrokes away; null if there is none. */
+export function correctTypo(key: string, prefix = ''): string | null {
+  const names = [...configTable.names, ...configAliases.keys(), ...GUARDED_KEYS.keys()]
+  const candidates = names.filter((name) => name.startsWith(prefix))
+  return nearestName(key, candidates, 2)
 }
 
 /**

@@ -130,18 +130,18 @@ async function jaasSettings(
   }
 }
 
-/** @param unknown the keys in the config file that neither Millrace nor Kafka has */
+/** @param ofPlugins the keys in the config file that are not even near one of Millrace or Kafka */
 function ignoredKeysWarning(
   configFile: string | null,
-  unknown: readonly string[],
+  ofPlugins: readonly string[],
   foreign: readonly Setting[],
 ): string[] {
   // Shows `key=value` when Millrace supports the key and ignores only this particular value.
   const names = foreign.map(({ key, value }) => (configTable.key(key) ? `${key}=${value.trim()}` : key))
-  if (unknown.length + names.length === 0) return []
+  if (ofPlugins.length + names.length === 0) return []
   const location = foreign.every(({ isProperty }) => isProperty) ? `${configFile}: ` : ''
   return [
-    `${location}Millrace does not have these keys, and ignores them: ${[...names, ...unknown].join(', ')}`,
+    `${location}Millrace does not have these keys, and ignores them: ${[...names, ...ofPlugins].join(', ')}`,
   ]
 }
 

@@ -84,8 +84,8 @@ a bad value, and says where you set it. It also rejects quotation marks and unus
 and files that are neither UTF-8 nor UTF-16. Otherwise it could misread a directory's name and start with a new, empty directory.
 
 Kafka's other keys are ignored and named in one warning, unless they
-[protect something](../operate/security.md#keys-that-prevent-startup). In a \`.properties\` file, so are unknown keys that don't concern
-security. \`millrace config check --config FILE\` prints the resulting configuration without starting anything.
+[protect something](../operate/security.md#keys-that-prevent-startup). In a \`.properties\` file, so are the keys of plugins: unknown
+keys that are not near a known one, and don't concern security. \`millrace config check --config FILE\` prints the resulting configuration without starting anything.
 
 The Docker image also reads [the \`KAFKA_…\` variables of \`apache/kafka\`](../../docker/README.md#in-place-of-apachekafka).
 

@@ -136,9 +136,9 @@ test('variables without a meaning are named in one warning', async () => {
 test.each([
   ['KAFKA_PRINCIPAL_BUILDER_CLASS', 'hunter2', "can't run Java classes"],
   ['KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME', 'hunter2', "can't run Java classes"],
-  ['KAFKA_SSL_KEYSTORE_PASWORD', 'hunter2', 'could weaken security'],
+  ['KAFKA_SSL_KEYSTORE_PASWORD', 'hunter2', 'Did you mean ssl.keystore.password?'],
   ['KAFKA_OPTS', '-Djavax.net.ssl.keyStorePassword=hunter2', 'could weaken security'],
-  ['KAFKA_CFG_SSL_KEYSTORE_PASWORD', 'hunter2', 'could weaken security'],
+  ['KAFKA_CFG_SSL_VAULT_TOKEN', 'hunter2', 'could weaken security'],
   ['KAFKA_LISTENER_SECURITY_PROTOCOL', 'SASL_SSL', 'could weaken security'],
   ['KAFKA_ADVERTISED_LISTENERS', 'PLAINTEXT://_{HOSTNAME_COMMAND}:9092', 'is not filled in'],
   ['KAFKA_ZOOKEEPER_CONNECT', 'hunter2:2181', 'list the controllers'],

@@ -6,7 +6,7 @@ import { MetadataImage } from '@millrace/metadata'
 import { afterAll, expect, test } from 'vitest'
 import { isKnownKey } from '../../src/config/foreign-keys.ts'
 import { kafkaKeyRule } from '../../src/config/kafka-keys.ts'
-import { loadConfig } from '../../src/config/load-config.ts'
+import { type ConfigSources, loadConfig } from '../../src/config/load-config.ts'
 import { nodeConfig } from '../../src/config/node-config.ts'
 import { configTable } from '../../src/config/server-config.ts'
 import { temporaryFolder } from '../security/secured-node.ts'
@@ -52,6 +52,51 @@ test('a harmless key never stops the start, wherever it is set', async () => {
     expect(warnings).toEqual([expect.stringMatching(/zookeeper.set.acl/i)])
     expect(warnings[0]).not.toContain('canary')
   }
+})
+
+/** The ways to set a key. The first two also take the keys of other programs. */
+function everySource(key: string): (() => ConfigSources)[] {
+  const name = key.toUpperCase().replaceAll('.', '_')
+  return [
+    () => properties(`\ufeff# Saved on Windows\r\n${key} = 1\r\n`),
+    () => ({
+      environment: { KAFKA_NODE_ID: '1', [`KAFKA_${name}`]: '1' },
+      kafkaImage: { root: folder.path },
+    }),
+    () => ({ environment: { [`MILLRACE_${name}`]: '1' } }),
+    () => ({ flags: [{ key, value: '1', origin: '--set' }] }),
+  ]
+}
+
+test.each([
+  ['log.retention.hour', 'Did you mean log.retention.hours?'],
+  ['logretention.hours', 'Did you mean log.retention.hours?'],
+  ['log.retention.days', 'Did you mean log.retention.'],
+  ['retention.ms', 'Did you mean log.retention.ms?'],
+  ['min.insync.replica', 'Did you mean min.insync.replicas?'],
+  ['advertised.listener', 'Did you mean advertised.listeners?'],
+  ['group.share.delivery.count.limt', 'Did you mean group.share.delivery.count.limit?'],
+  ['remote.log.storage.system.enabled', 'Did you mean remote.log.storage.system.enable?'],
+  ['quota.producer.defualt', 'Did you mean quota.producer.default?'],
+  ['max.connections.scope', 'count for the whole broker'],
+  ['shards.scale.up.ms', 'no longer exists'],
+  ['shards.scale.down.ms', 'no longer exists'],
+])('%s stops the start wherever it is set: %s', async (key, problem) => {
+  for (const sources of everySource(key)) await expect(loadConfig(sources())).rejects.toThrow(problem)
+})
+
+test("the keys of plugins, clients and images' scripts don't stop the start", async () => {
+  const keys = `confluent.license.topic.replication.factor confluent.metadata.topic.replication.factor
+    confluent.balancer.topic.replication.factor confluent.tier.metadata.replication.factor confluent.schema.registry.url
+    confluent.log.placement.constraints cruise.control.metrics.topic.replication.factor strimzi.authorization.client.id
+    max.request.size max.partition.fetch.bytes fetch.message.max.bytes max.message.bytes fetch.min.bytes fetch.max.wait.ms
+    bootstrap.servers group.id session.timeout.ms heartbeat.interval.ms transaction.timeout.ms replication.factor
+    offset.storage.replication.factor offset.flush.interval.ms log.cleanup.interval.mins controller.message.queue.size
+    create.topics enable.kraft volume.dir min.id broker.id.command broker.rack.command broker.list broker.ip cluster.name
+    schema.registry.url`.split(/\s+/)
+  for (const key of keys)
+    for (const sources of everySource(key).slice(0, 2))
+      expect((await loadConfig(sources())).warnings, key).toEqual([expect.stringContaining('ignore')])
 })
 
 test.for(['*', '/data'])('the cordon %s in a file is ignored with a warning', async (value) => {

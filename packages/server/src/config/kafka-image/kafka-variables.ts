@@ -9,6 +9,7 @@ import {
   isSecurityRelated,
   isKnownKey,
   isUnsafeToIgnore,
+  mistakenKeyProblem,
   type ClassifiedProperties,
 } from '../foreign-keys.ts'
 import { kafkaKeyRule } from '../kafka-keys.ts'
@@ -100,9 +101,8 @@ export function classifyVariables(variables: readonly KafkaVariable[], root: str
       classified.ignored.push(name)
     else {
       const risk = "ignoring it could weaken security, or select another node's data"
-      classified.problems.push(
-        `${origin}: Millrace has no ${key}, and ${risk}. Correct or remove the variable`,
-      )
+      const problem = `Millrace has no ${key}, and ${risk}. Correct or remove the variable`
+      classified.problems.push(`${origin}: ${mistakenKeyProblem(key) ?? problem}`)
     }
   }
   return { ...classified, settings: [...classified.settings, ...derived] }
@@ -110,7 +110,9 @@ export function classifyVariables(variables: readonly KafkaVariable[], root: str
 
 function isSafeToIgnore(setting: Setting): boolean {
   const { key, value } = setting
-  if (CLIENT_KEYS.has(key) || OTHER_PROGRAMS_KEY.test(key) || !isUnsafeToIgnore(setting)) return true
+  if (CLIENT_KEYS.has(key) || OTHER_PROGRAMS_KEY.test(key)) return true
+  if (mistakenKeyProblem(key) !== null) return false
+  if (!isUnsafeToIgnore(setting)) return true
   const rest = key.replaceAll(LISTENER_WORDS, '')
   return rest !== key && !isSecurityRelated(rest) && !/ssl|sasl|tls|auth|connection/i.test(`${rest}=${value}`)
 }
