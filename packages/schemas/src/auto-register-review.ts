@@ -1,4 +1,5 @@
-/** Keeps a serde from registering a version under which records would be misread. */
+/** Keeps a serde from registering a version under which records would be misread, or which would move keys. */
+import { shellWord } from '@millrace/base'
 import { coveredVersions } from '@millrace/registry'
 import type { SubjectSchema } from './subject-options.ts'
 import { flattenImports } from './flatten-imports.ts'
@@ -16,15 +17,15 @@ import { type PlannedSchema, storedSchemaOf } from './subject-planner.ts'
 /**
  * Only values that are certain to be wrong stop the registration, because the application's own records may be unaffected by the rest.
  * @returns the warnings
- * @throws Error if values would be misread; RegistryError
+ * @throws Error if values would be misread, or if a key would get another schema id; RegistryError
  */
 export async function reviewAutoRegistration(
   api: RegistryApi,
-  { subject, schema, normalize, allowMisreads }: SubjectSchema,
+  { subject, field, schema, normalize, allowMisreads }: SubjectSchema,
   { planned, latest }: { readonly planned: PlannedSchema; readonly latest: SchemaVersion | null },
   signal: AbortSignal,
 ): Promise<string[]> {
-  if (allowMisreads === true) return []
+  if (allowMisreads === true && (field === 'value' || latest === null)) return []
   const warnings: string[] = []
   const earlier: EarlierVersion[] = []
   let compatibility = 'BACKWARD'
@@ -33,6 +34,12 @@ export async function reviewAutoRegistration(
     const stored = storedSchemaOf(planned)
     if (stored !== null && (await nullIfNotFound(api.lookUp(subject, stored, { normalize, signal }))))
       return []
+    if (field === 'key')
+      throw new Error(
+        `${subject} has another schema, so this one was not registered. Its id would change the bytes of every key, and move keys to other partitions. ` +
+          `Undo the change, keep the bytes with the serde's option useSchemaId: ${latest.id}, or write to a new topic. ` +
+          `If the earlier keys don't matter, first run: millrace schema delete ${shellWord(subject)}`,
+      )
     // Some registries show their config only to administrators. Registries default to BACKWARD.
     compatibility =
       (await unlessRefused(fetchCompatibilityRules(api, subject, { signal })))?.compatibility ?? compatibility

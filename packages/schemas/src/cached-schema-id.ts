@@ -102,9 +102,10 @@ export class CachedSchemaId {
    * forgotten, and the next send looks it up again.
    */
   async #verify(target: WriteTarget): Promise<void> {
-    const { subject, useLatestVersion, useSchemaId } = this.#subjectSchema
+    const { subject, field, useLatestVersion, useSchemaId } = this.#subjectSchema
     this.#checkedAtMs = this.#session.nowMs
-    const isOutdated = await (useLatestVersion === true && useSchemaId === undefined
+    // A key keeps its id, which is part of its bytes.
+    const isOutdated = await (useLatestVersion === true && useSchemaId === undefined && field === 'value'
       ? this.#session.hasOtherLatestVersion(target.id, subject)
       : this.#session.isSchemaDeleted(target.id, subject))
     if (isOutdated && this.#cached?.outcome === target) this.#cached = null

@@ -66,7 +66,7 @@ export interface RecordEncoder extends PartEncoder {
 interface EncoderOptions {
   /** Default: `TOPIC-key` or `TOPIC-value`. */
   readonly subject?: string | undefined
-  /** Default: the latest. */
+  /** Default: the latest. A key's subject has no default if it has several versions. */
   readonly version?: number | undefined
   /** For Protobuf, the name of the message type to encode. Default: the schema's first message. */
   readonly message?: string | undefined
@@ -153,6 +153,8 @@ export class RecordSchemas {
     const source = await this.#api.fetchSource(stored, { signal })
     const payloadOf = tools.jsonEncoder(source, message, this.#onWarning)
     const prefix = encodeIdPrefix(schemaId)
+    const isKeyOfLatest = part === 'key' && choice.version === undefined && version > 1
+    const isAmbiguous = isKeyOfLatest && (await this.#api.versions(subject, { signal })).length > 1
     return {
       subject,
       version,
@@ -160,6 +162,11 @@ export class RecordSchemas {
       schemaType,
       shape: tools.shapes(source).ofMessage(message),
       encode(json) {
+        // Fail only now, because the input may have no keys to encode.
+        if (isAmbiguous)
+          throw new Error(
+            "the subject has several versions, and each gives a key other bytes. Choose that of the topic's keys with --key-schema-version on the command line",
+          )
         requireNoWriterRules(schemaId, stored.ruleSet)
         return Buffer.concat([prefix, payloadOf(json)])
       },

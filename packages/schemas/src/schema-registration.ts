@@ -65,7 +65,7 @@ export class SchemaRegistration<Out, In> implements SerdeRegistration<Out, In> {
     if (schema === null) return null
     const { subject: strategy = 'topic', normalize = false, autoRegister = true } = this.#options
     const subject = subjectOf(strategy, { topic, field, recordName })
-    return { ...this.#options, subject, schema, recordName, normalize, autoRegister }
+    return { ...this.#options, subject, field, schema, recordName, normalize, autoRegister }
   }
 
   writerAt({ cluster, topic, field, like }: SerdeSite): SchemaWriter<Out, In> {

@@ -25,7 +25,8 @@ export interface SubjectOptions {
   readonly allowMisreads?: boolean | undefined
   /**
    * If true, records are written with the subject's latest version, and nothing is registered. A value that this version can't hold
-   * exactly is rejected. An active producer looks for a newer version every minute. Default false.
+   * exactly is rejected. An active producer looks for a newer version of its values' schema every minute. A key's subject must
+   * have only one version. Default false.
    */
   readonly useLatestVersion?: boolean | undefined
   /** Like `useLatestVersion`, but writes with the schema that has this id. */
@@ -102,6 +103,7 @@ export interface SubjectSchema extends Pick<
   'useLatestVersion' | 'useSchemaId' | 'latestCompatibilityStrict'
 > {
   readonly subject: string
+  readonly field: SubjectPlace['field']
   readonly schema: LocalSchema
   readonly recordName: string | null
   readonly normalize: boolean

@@ -45,6 +45,14 @@ export async function fetchWriteTarget(
         )
       : new RegistryError(`useSchemaId is set, but the registry has no schema ${useSchemaId}`, 404, 40_403)
   const { id, schemaType, ruleSet } = stored
+  if (
+    wanted.field === 'key' &&
+    useSchemaId === undefined &&
+    (await api.versions(subject, { signal })).length > 1
+  )
+    throw new ConfigError(
+      `${subject} has several versions, and useLatestVersion would move the keys that have an earlier one to other partitions. Set useSchemaId to the id that the topic's keys have. The latest is ${id}`,
+    )
   requireNoWriterRules(id, ruleSet)
   const name = useSchemaId === undefined ? `schema ${id}, the latest version of ${subject}` : `schema ${id}`
   const source = await api.fetchSource(stored, { signal })

@@ -102,7 +102,8 @@ it('a GUID in a header names the schema, and is not passed on with a new value',
 it('a table finds a key under any id, and takes tombstones', () =>
   withRig(async ({ producer, consumer }) => {
     const older = topic('in', { key: count, value: nullable(count) })
-    const newer = topic('in', { key: registry.avro({ ...COUNT, doc: 'new' }), value: nullable(count) })
+    const key = registry.avro({ ...COUNT, doc: 'new' }, { subject: () => 'other' })
+    const newer = topic('in', { key, value: nullable(count) })
     await producer.sendMany(
       older,
       numbered(2).map(({ value }) => ({ key: value, value })),

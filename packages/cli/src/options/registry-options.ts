@@ -17,6 +17,7 @@ export interface RecordSchemaOptions extends RegistryOptions {
 export interface EncodingOptions extends RecordSchemaOptions {
   readonly subject?: string
   readonly schemaVersion?: number
+  readonly keySchemaVersion?: number
   readonly message?: string
 }
 
@@ -57,9 +58,19 @@ export function addEncodingOptions(command: Command, preferred = ''): Command {
       `encode values with this version (default: ${preferred}the latest)`,
       parseSchemaVersion,
     )
+    .option(
+      '--key-schema-version <number>',
+      `encode keys with this version (default: ${preferred}the only one)`,
+      parseSchemaVersion,
+    )
     .option('--message <name>', `encode values as this Protobuf message (default: ${preferred}the first)`)
     .addOption(
-      new Option('--raw', 'store the input as it is').conflicts(['subject', 'schemaVersion', 'message']),
+      new Option('--raw', 'store the input as it is').conflicts([
+        'subject',
+        'schemaVersion',
+        'keySchemaVersion',
+        'message',
+      ]),
     )
 }
 
@@ -85,7 +96,7 @@ async function applyRegistryConfig(command: Command): Promise<void> {
 
 /** Whether this invocation needs a schema registry. A command that does not offer a `--raw` option always needs one. */
 function needsSchemas(command: Command): boolean {
-  const flags = ['registry', 'decode', 'subject', 'schemaVersion', 'message']
+  const flags = ['registry', 'decode', 'subject', 'schemaVersion', 'keySchemaVersion', 'message']
   return (
     !command.options.some(({ long }) => long === '--raw') ||
     flags.some((name) => command.getOptionValue(name) !== undefined) ||

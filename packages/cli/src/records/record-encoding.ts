@@ -46,7 +46,7 @@ export async function resolveEncoders(
 ): Promise<RecordEncoders> {
   if (options.raw === true || options.encoding === 'binary') return NO_ENCODERS
   const tools = await import('@millrace/schemas/tools')
-  const { subject, schemaVersion: version, message } = options
+  const { subject, schemaVersion: version, keySchemaVersion, message } = options
   const isRequested = isSchemaRequested(options)
   using connection = new RegistryConnection(options)
   try {
@@ -63,16 +63,18 @@ export async function resolveEncoders(
             throw new CliError('SCHEMA_NOT_FOUND', messageOf(error))
           })
     const own = {
-      key: await resolveOriginalEncoder('key'),
+      key: keySchemaVersion === undefined ? await resolveOriginalEncoder('key') : null,
       value: isRequested ? null : await resolveOriginalEncoder('value'),
     }
     const [key, value] = await Promise.all([
-      own.key ?? schemas.encoderFor(topic, 'key', { signal }),
+      own.key ?? schemas.encoderFor(topic, 'key', { version: keySchemaVersion, signal }),
       own.value ?? schemas.encoderFor(topic, 'value', { subject, version, message, signal }),
     ])
     const [doubt] = problems
     if (doubt !== undefined && isRequested) throw new CliError('REGISTRY_UNAVAILABLE', doubt)
     if (doubt !== undefined) output.warn(`the input is stored as it is, because ${doubt}`)
+    if (key === null && keySchemaVersion !== undefined)
+      throw new CliError('SCHEMA_NOT_FOUND', `there is no subject ${topic}-key`)
     if (value !== null || !isRequested) return { key, value }
   } catch (error) {
     const failure = await convertRegistryError(error, options)

@@ -14,6 +14,7 @@ export interface ProposalOptions extends FileOptions {
   readonly topic?: string
   readonly normalize?: true
   readonly allowMisreads?: true
+  readonly force?: true
 }
 
 export interface ProposedSchema {
@@ -21,8 +22,12 @@ export interface ProposedSchema {
   readonly schema: LocalSchema
   readonly normalize: boolean
   readonly allowMisreads?: boolean | undefined
+  /** Whether the subject must not get a second version, because it is a key's. */
+  readonly isFixed: boolean
   readonly file: string
 }
+
+type FoundSchema = Omit<ProposedSchema, 'file' | 'isFixed'> & { readonly field?: 'key' | 'value' }
 
 const MODULE_EXTENSION = /\.[cm]?[jt]sx?$/i
 /** Limits how deep a module's exports are searched, because getters can make an object infinitely deep. */
@@ -44,7 +49,7 @@ export async function readProposedSchemas(
   for (const file of paths) {
     if (!isFile(file))
       throw usageError(`there is no file ${file}`, 'Name files, and their subject with --subject or --topic.')
-    const found: Omit<ProposedSchema, 'file'>[] = MODULE_EXTENSION.test(file)
+    const found: FoundSchema[] = MODULE_EXTENSION.test(file)
       ? await findExportedSchemas(file)
       : [
           {
@@ -53,14 +58,19 @@ export async function readProposedSchemas(
             normalize: false,
           },
         ]
-    for (const { subject, schema, normalize, allowMisreads = false } of found)
-      proposals.set(`${subject}\n${JSON.stringify(flattenImports(schema))}`, {
+    for (const { subject, schema, normalize, allowMisreads = false, field } of found) {
+      const id = `${subject}\n${JSON.stringify(flattenImports(schema))}`
+      // Keys and values may share a subject.
+      const isOfKey = field === 'key' || subject.endsWith('-key') || proposals.get(id)?.isFixed === true
+      proposals.set(id, {
         subject,
         schema,
         file,
         normalize: options.normalize ?? normalize,
         allowMisreads: options.allowMisreads ?? allowMisreads,
+        isFixed: isOfKey && options.force !== true,
       })
+    }
   }
   return [...proposals.values()]
 }
@@ -74,7 +84,7 @@ function subjectFromFileName(file: string): string {
   )
 }
 
-async function findExportedSchemas(file: string): Promise<Omit<ProposedSchema, 'file'>[]> {
+async function findExportedSchemas(file: string): Promise<FoundSchema[]> {
   // Breadth-first search of the exports: iterating a Map also visits the entries added during the loop.
   const depths = new Map<unknown, number>([[await importUserModule(file), 0]])
   for (const [value, depth] of depths)

@@ -23,7 +23,7 @@ export interface SchemaCheckResult {
   readonly subject: string
   /** The file on the command line that has or imports this schema. */
   readonly file: string
-  readonly status: 'new' | 'unchanged' | 'compatible' | 'incompatible'
+  readonly status: 'new' | 'unchanged' | 'compatible' | 'incompatible' | 'moves-keys'
   /** The matching version if the schema is unchanged, otherwise the subject's latest version; null for a new subject. */
   readonly version: number | null
   /** The compatibility level that was checked; null if there was no check. */
@@ -34,6 +34,10 @@ export interface SchemaCheckResult {
 }
 
 const OVERRIDE_HINT = 'If no record is affected, add --allow-misreads.'
+const KEY_REASONS = [
+  "A schema's id is part of each key's bytes, so keys would move to other partitions, and tables would keep outdated values.",
+  "Undo the change, or use a new topic. If the earlier keys don't matter, add --force.",
+]
 
 /** In the results, each imported schema comes before the schemas that import it. */
 export async function checkSchemas(
@@ -59,7 +63,9 @@ export async function checkSchemas(
     for (const each of planned.imports) await visit(root, each.planned)
     const { subject, schema } = planned
     const key = `${subject}\n${hash('sha256', JSON.stringify(flattenImports(schema)))}`
-    if (!verdicts.has(key)) verdicts.set(key, await checkAndRecord({ ...root, subject, schema }, planned))
+    const isFixed = root.isFixed && subject === root.subject
+    if (!verdicts.has(key))
+      verdicts.set(key, await checkAndRecord({ ...root, subject, schema, isFixed }, planned))
   }
   const planner = new SubjectPlanner(api, loadFormat)
   for (const proposal of proposals)
@@ -96,6 +102,8 @@ async function checkSchema(
   }
   const versions = (await nullIfNotFound(api.versions(subject))) ?? []
   format.canonical(newer, normalize)
+  if (proposal.isFixed && versions.length + earlier.length > 0)
+    return { ...fresh, status: 'moves-keys', version: versions.at(-1) ?? null, reasons: KEY_REASONS }
   const rules = versions.length + earlier.length > 0 ? await fetchCompatibilityRules(api, subject) : null
   const level = rules?.compatibility ?? 'NONE'
   const covered: EarlierVersion[] = []
@@ -159,6 +167,7 @@ export function formatCheckResult({ subject, status, version, compatibility }: S
       compatibility === 'NONE'
         ? 'changed, and the level NONE allows any change'
         : `compatible with version ${version} (${compatibility})`,
+    'moves-keys': "NOT allowed, because it changes a key's schema",
     incompatible: compatibility === null ? 'NOT valid' : `NOT compatible (${compatibility})`,
   }
   return escapeControls(`${subject}: ${texts[status]}`)
@@ -172,15 +181,15 @@ export function requireCompatible(
 ): void {
   for (const { subject, warnings } of verdicts)
     for (const text of warnings) output.warn(escapeControls(`${subject}: ${text}`))
-  const lines = verdicts.flatMap(({ status, subject, file, compatibility, reasons }) =>
-    status === 'incompatible'
-      ? [
-          compatibility === null || compatibility === 'NONE'
-            ? `${file} has a bad default for ${subject}`
-            : `${file} would break ${compatibility} compatibility of ${subject}`,
-          ...reasons.map((reason) => `  ${reason}`),
-        ]
-      : [],
-  )
+  const lines = verdicts.flatMap(({ status, subject, file, compatibility, reasons }) => {
+    if (status !== 'incompatible' && status !== 'moves-keys') return []
+    const problem =
+      status === 'moves-keys'
+        ? 'would add a version to'
+        : compatibility === null || compatibility === 'NONE'
+          ? 'has a bad default for'
+          : `would break ${compatibility} compatibility of`
+    return [`${file} ${problem} ${subject}`, ...reasons.map((reason) => `  ${reason}`)]
+  })
   if (lines.length > 0) throw new CliError('INCOMPATIBLE_SCHEMA', lines.join('\n'), hint)
 }

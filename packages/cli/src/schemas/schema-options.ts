@@ -60,5 +60,6 @@ export function addProposalOptions(command: Command): Command {
     )
     .option('--normalize', 'ignore differences in order that have no meaning')
     .option('--allow-misreads', 'only warn if values would be misread, as after string becomes decimal')
+    .option('--force', "allow another version of a key's schema, which moves keys to other partitions")
   return addFileOptions(command)
 }

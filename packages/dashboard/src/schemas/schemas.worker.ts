@@ -72,7 +72,11 @@ async function encode(
   }
   const encoder = await ('like' in schema
     ? schemas.encoderForRecord(topic, schema.like, part)
-    : schemas.encoderFor(topic, part, { version: schema.version, message: schema.message ?? undefined }))
+    : schemas.encoderFor(topic, part, {
+        // The page always names the latest version, which must not count as a choice for a key.
+        version: part === 'key' ? undefined : schema.version,
+        message: schema.message ?? undefined,
+      }))
   if (encoder === null) return { refusal: `the registry has no schema for the ${part}` }
   try {
     return encoder.encode(json)
