@@ -74,7 +74,7 @@ describe('millrace topic', () => {
     await cli('topic create states')
     await cli('produce states', 'no key\n')
     expect(await json('topic describe states')).toMatchObject({ partitions: [{ compactions: [] }] })
-    expect(await cli('topic alter states --set cleanup.policy=compact')).toMatchObject({
+    expect(await cli('topic alter states --set cleanup.policy=compact --force')).toMatchObject({
       code: 0,
       stderr: expect.stringContaining('compaction removes the existing ones'),
     })

@@ -5,7 +5,7 @@ import { watermarkMetadata } from '../../../test/rig/committed-watermark.ts'
 import { Admin } from '../../client/src/index.ts'
 import { Consumer } from '../../consumer-client/src/index.ts'
 import { Producer } from '../../producer-client/src/index.ts'
-import { callCli, inTerminal, jsonLines } from './run-cli.ts'
+import { callCli, jsonLines } from './run-cli.ts'
 
 const STORES = ['_by', '_checkpoint', 'sums']
 const NOTES = [
@@ -167,7 +167,7 @@ export function stateCases(bootstrapOf: () => string): void {
       'topic alter store.kept.sums --partitions 3',
       'topic alter store.kept.sums --set cleanup.policy=delete --set retention.ms=1',
     ])
-      expect(await inTerminal(() => cli(line))).toMatchObject(rejection)
+      expect(await cli(line)).toMatchObject(rejection)
     expect(await cli('topic delete store.kept.sums --force')).toMatchObject({ code: 0 })
     await expect.poll(left).toEqual({ stores: 2, offsets: 2 })
   })

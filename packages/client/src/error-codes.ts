@@ -66,6 +66,10 @@ export const CLIENT_ERROR_CODES = {
     'The topic was deleted and created again.',
     'Start a new reader, or set `offsetReset`. Groups and tables continue automatically.',
   ],
+  KEYS_WOULD_MOVE: [
+    '`createPartitions` was called for a [compacted topic](../build/compaction.md) that has records, or without the permission to read its configs. No partition was added.',
+    'Copy the records into a new topic, or pass `force: true`.',
+  ],
   LETTERS_HELD: [
     'A [redrive to the source](../build/dead-letters.md) has left the dead letters in `held`, because the group is not known to read their topics. It has sent the others.',
     'Check those topics; the message says how to send the rest.',

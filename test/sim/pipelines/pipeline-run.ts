@@ -249,7 +249,9 @@ class PipelineDirector {
       if (sendMs > clock.wallMs()) await sleep(this.#env, sendMs - clock.wallMs())
       if (grownSource !== null && sendMs >= GROWTH_MS) {
         const grown = [{ name: grownSource, totalPartitions: partitions + 2 }]
-        await this.#disturb(0, () => Promise.all([producer.close(), this.#admin.createPartitions(grown)]))
+        await this.#disturb(0, () =>
+          Promise.all([producer.close(), this.#admin.createPartitions(grown, { force: true })]),
+        )
         // Only a new producer uses the new partitions at once.
         producer = new Producer(this.#client)
         grownSource = null

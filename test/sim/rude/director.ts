@@ -149,7 +149,9 @@ class Director {
     const { plan, topic, judge, stage } = this.#run
     if (plan.topicChange === 'grow') {
       this.#partitions += 2
-      await this.#admin.createPartitions([{ name: topic, totalPartitions: this.#partitions }])
+      await this.#admin.createPartitions([{ name: topic, totalPartitions: this.#partitions }], {
+        force: true,
+      })
     } else if (plan.topicChange === 'recreate') {
       judge.generation += 1
       judge.acknowledged = []

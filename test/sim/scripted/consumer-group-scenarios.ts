@@ -121,7 +121,7 @@ const grown = watched('grown-topic', 'new partitions get an owner', (cluster) =>
   member.awaitPartitions(PARTITIONS)
   const totalPartitions = PARTITIONS + 1
   new RawClient(cluster, 'operator').perform(({ admin }) =>
-    admin.createPartitions([{ name: TOPIC, totalPartitions }]),
+    admin.createPartitions([{ name: TOPIC, totalPartitions }], { force: true }),
   )
   member.awaitPartitions(totalPartitions)
 })

@@ -228,7 +228,7 @@ class StateDirector {
     const { admin } = this.#operator
     const name = this.#plan.inputs.at(-1)!
     this.#hasGrown = true
-    await admin.createPartitions([{ name, totalPartitions: this.#plan.partitions + 1 }])
+    await admin.createPartitions([{ name, totalPartitions: this.#plan.partitions + 1 }], { force: true })
     await sleep(this.#env, 100)
     const env = this.#env
     await using producer = new Producer({ bootstrap: this.#cluster.bootstrap, env, log: quietLog(() => {}) })

@@ -132,7 +132,9 @@ export class SimClient {
         await admin.deleteTopics([operation.topic])
         return null
       case 'grow':
-        await admin.createPartitions([{ name: operation.topic, totalPartitions: operation.partitions }])
+        await admin.createPartitions([{ name: operation.topic, totalPartitions: operation.partitions }], {
+          force: true,
+        })
         return null
       case 'alter': {
         const set = { [RETENTION_KEY]: operation.value }

@@ -11,7 +11,7 @@ export interface Change {
 /** Changes that one request makes. A step without changes is not run. */
 export interface PlanStep {
   readonly changes: readonly Change[]
-  /** Set if the step changes a topic that exists, and that may belong to an application. */
+  /** Set if the step changes a topic that exists, and so may need --force. */
   readonly guarded?: TopicChange
   readonly run: () => Promise<unknown>
 }

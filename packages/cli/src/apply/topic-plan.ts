@@ -114,10 +114,13 @@ async function planPartitionCount(admin: Admin, topic: TopicSpec, found: TopicDe
     warnings.push(`topic ${name} keeps ${count} partitions, because none can be removed`)
   if (partitions <= count) return { steps: [], warnings }
   const growth = [{ name, totalPartitions: partitions }]
-  await admin.createPartitions(growth, { validateOnly: true })
+  await admin.createPartitions(growth, { validateOnly: true, force: true })
   const changes = [topicChange(name, `grow from ${count} to ${partitions} partitions`)]
   const guarded = { action: 'add-partitions', topic: name, count: partitions } as const
-  return { steps: [{ changes, guarded, run: () => admin.createPartitions(growth) }], warnings }
+  return {
+    steps: [{ changes, guarded, run: () => admin.createPartitions(growth, { force: true }) }],
+    warnings,
+  }
 }
 
 function configsToSet({ configs }: TopicSpec): [key: string, value: string][] {

@@ -115,7 +115,7 @@ function describeChanges(topic: string, plan: RestoreReport): Change[] {
     configs.flatMap(({ name, after }) => (after === null ? [] : [[name, after]])),
   )
   const remove = configs.flatMap(({ name, after }) => (after === null ? name : []))
-  return [restore, { action: 'configure', topic, set, remove }]
+  return [restore, { action: 'configure', topic, set, remove, acceptsLoss: true }]
 }
 
 /** After a failure or Ctrl-C, names the command that finishes the restore. A relative `--at` would choose another backup by then. */

@@ -93,7 +93,7 @@ function requirePurgeable({ name, isInternal }: TopicDescription, policies: read
   throw new CliError(
     'POLICY_VIOLATION',
     `topic ${name} is compacted, and brokers delete records only if cleanup.policy includes delete`,
-    `To remove a key, produce a tombstone (a null value) for it. To remove all, run \`millrace topic alter ${name} --set cleanup.policy=compact,delete\`, purge the topic, and set cleanup.policy=compact again.`,
+    `To remove a key, produce a tombstone (a null value) for it. To remove all, run \`millrace topic alter ${name} --set cleanup.policy=compact,delete --force\`, purge the topic, and set cleanup.policy=compact again.`,
   )
 }
 

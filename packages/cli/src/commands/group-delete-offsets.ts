@@ -1,10 +1,15 @@
 import { plural, shellWord } from '@millrace/base'
-import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import {
+  addConnectionOptions,
+  type ConnectionOptions,
+  type ForceOption,
+  forceOption,
+} from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends ConnectionOptions, ForceOption {
   readonly topic: readonly string[]
   readonly yes?: true
 }
@@ -17,6 +22,7 @@ export default defineCommand<Options>({
       .argument('<group>', 'name of the group; only a share group must have no members')
       .requiredOption('--topic <name...>', 'topics to which no member subscribes')
       .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
+      .addOption(forceOption())
     addConnectionOptions(command)
   },
 

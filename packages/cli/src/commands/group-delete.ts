@@ -2,7 +2,7 @@ import type { DeletionOptions } from '../groups/group-deletion.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
-import { addConnectionOptions } from '../options/options.ts'
+import { addConnectionOptions, forceOption } from '../options/options.ts'
 
 export default defineCommand<DeletionOptions>({
   examples: [
@@ -17,7 +17,7 @@ export default defineCommand<DeletionOptions>({
       .option('--yes', 'do not ask for confirmation (it is only asked for in a terminal)')
       .option('--keep-config', "keep the groups' configs, for groups that will be used again")
       .option('--delete-retry-topics', 'also delete their retry topics, but not their dead letters')
-      .option('--force', 'delete the retry topics even if they have unfinished messages')
+      .addOption(forceOption())
     addConnectionOptions(command)
   },
 
@@ -41,6 +41,10 @@ export default defineCommand<DeletionOptions>({
       }
       const choices = []
       for (const group of groups) choices.push({ group, ...(await steps.chooseRetryTopics(deletion, group)) })
+      const chosen = choices.flatMap(({ topics, isChosen }) => (isChosen ? topics : []))
+      // Check before the groups are deleted, because only their offsets tell which retries are finished.
+      const deletions = chosen.map((topic) => ({ action: 'delete', topic }) as const)
+      await guardApplications(admin, deletions, options, output)
       const failures = await steps.deleteGroupsAndConfigs(deletion, groups)
       const left = choices.filter(({ group, topics }) => !failures.has(group) && topics.length > 0)
       const deletedTopics = left.flatMap(({ topics, isChosen }) => (isChosen ? topics : []))
@@ -57,7 +61,7 @@ export default defineCommand<DeletionOptions>({
       )
       for (const { group, topics } of left.filter(({ isChosen }) => !isChosen))
         output.info(
-          `group ${group} leaves its retry topics. To delete them with any unfinished messages, run \`millrace topic delete ${topics.join(' ')}\``,
+          `group ${group} leaves its retry topics. To delete them with any unfinished messages, run \`millrace topic delete ${topics.join(' ')} --force\``,
         )
     })
   },

@@ -1,12 +1,17 @@
 import { targetOfScheduleTopic } from '@millrace/base'
 import type { ResetPlan } from '@millrace/operations/groups'
-import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import {
+  addConnectionOptions,
+  type ConnectionOptions,
+  type ForceOption,
+  forceOption,
+} from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatBytes } from '../terminal/units.ts'
 
-interface Options extends ConnectionOptions {
+interface Options extends ConnectionOptions, ForceOption {
   readonly execute?: true
 }
 
@@ -22,6 +27,7 @@ export default defineCommand<Options>({
     command
       .argument('<group>', 'name of the group, which must have no members')
       .option('--execute', 'delete the stores and the offsets; without this option, only show the plan')
+      .addOption(forceOption())
     addConnectionOptions(command)
   },
 
@@ -30,6 +36,7 @@ export default defineCommand<Options>({
     const executed = options.execute === true
     const [{ withAdmin }, { hasCheckpoints, nonEmptyGroupError, planApplicationReset, resetApplication }] =
       await Promise.all([import('../connection/client-session.ts'), import('@millrace/operations/groups')])
+    const { guardApplications } = await import('../groups/application-guard.ts')
     await withAdmin(options, async (admin) => {
       const plan = await planApplicationReset(admin, group)
       const { exists, ...shown } = plan
@@ -45,11 +52,10 @@ export default defineCommand<Options>({
         output.warn(
           `group ${group} has no checkpoint topic. Unless an earlier reset was interrupted, these topics may only be named like its stores`,
         )
-      const target = targetOfScheduleTopic(group)
-      if (target !== null)
-        output.warn(
-          `the reset deletes the scheduled messages of ${target}, for good. To remove only some, use \`millrace schedule cancel\``,
-        )
+      // Other state is computed again from the input, but a scheduler's is the only copy of its messages.
+      const lost = targetOfScheduleTopic(group) === null ? [] : plan.topics
+      const changes = lost.map(({ topic }) => ({ action: 'delete', topic }) as const)
+      await guardApplications(admin, changes, { ...options, dryRun: !executed }, output)
       if (executed)
         await resetApplication(admin, plan, signal).catch((error: unknown) => {
           output.info('the reset is not complete: the same command does the rest')

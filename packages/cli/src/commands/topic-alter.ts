@@ -1,7 +1,6 @@
 import { plural } from '@millrace/base'
 import { KEYLESS_RECORDS_NOTE, requireKnownConfigs } from '../cluster/topic-configs.ts'
 import { usageError } from '../program/cli-error.ts'
-import { maybeWarnOfCleanupPolicy } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
 import {
   addConnectionOptions,
@@ -43,7 +42,6 @@ export default defineCommand<Options>({
     if (partitions === undefined && set.size === 0 && unset.length === 0) {
       throw usageError('nothing to change', 'Give --partitions, --set or --unset.')
     }
-    maybeWarnOfCleanupPolicy(name, { set, remove: unset }, output)
     const [{ withAdmin }, { guardApplications }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/application-guard.ts'),
@@ -51,10 +49,12 @@ export default defineCommand<Options>({
     const changes = await withAdmin(options, async (admin) => {
       const done: string[] = []
       const growth = partitions === undefined ? [] : [{ name, totalPartitions: partitions }]
-      // Validate the new partition count first, so that the configs stay unchanged if the count is rejected.
-      if (growth.length > 0) await admin.createPartitions(growth, { validateOnly: true })
+      // Validate both changes first, so that neither is made if the other is invalid, and --force is asked only for valid ones.
+      if (growth.length > 0) await admin.createPartitions(growth, { validateOnly: true, force: true })
       if (unset.length > 0) await requireKnownConfigs(admin, name, unset)
       const configs = { set: Object.fromEntries(set), remove: unset }
+      const alterations = set.size + unset.length === 0 ? [] : [{ type: 'topic', name, ...configs } as const]
+      if (alterations.length > 0) await admin.alterConfigs(alterations, { validateOnly: true })
       const added = growth.map(
         ({ totalPartitions: count }) => ({ action: 'add-partitions', topic: name, count }) as const,
       )
@@ -64,13 +64,13 @@ export default defineCommand<Options>({
         options,
         output,
       )
-      if (set.size > 0 || unset.length > 0) {
-        await admin.alterConfigs([{ type: 'topic', name, ...configs }])
+      if (alterations.length > 0) {
+        await admin.alterConfigs(alterations)
         for (const [key, value] of set) done.push(`${key} = ${value}`)
         for (const key of unset) done.push(`${key} at its default`)
       }
       if (partitions !== undefined) {
-        await admin.createPartitions(growth)
+        await admin.createPartitions(growth, { force: true })
         done.push(plural(partitions, 'partition'))
       }
       return done

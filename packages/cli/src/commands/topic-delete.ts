@@ -1,5 +1,4 @@
 import { usageError } from '../program/cli-error.ts'
-import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import { defineCommand } from '../program/command.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
 import {
@@ -26,7 +25,6 @@ export default defineCommand<Options>({
 
   async run({ args, options, output, signal }) {
     const names = [...new Set(args)]
-    maybeWarnOfDeletion(names, output)
     const [{ withAdmin, PartialFailureError }, { guardApplications }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/application-guard.ts'),

@@ -8,7 +8,6 @@ import {
 } from '../options/options.ts'
 import { CliError, ExitCode, usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
-import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import { confirm, isInteractive } from '../terminal/confirm.ts'
 import { joinLines } from '../terminal/output.ts'
 
@@ -37,7 +36,6 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [topic = ''], options, output, signal }) {
-    maybeWarnOfDeletion([topic], output)
     const [{ withAdmin }, { guardApplications }, { planPurge }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../groups/application-guard.ts'),

@@ -1,12 +1,10 @@
 /** The steps of `group delete` beyond DeleteGroups, which keeps a group's config and knows nothing of its retry topics. */
-import { groupAlterCommand, plural } from '@millrace/base'
+import { groupAlterCommand } from '@millrace/base'
 import { type Admin, BrokerError, MillraceError, PartialFailureError } from '@millrace/client'
 import { findRetryTopics, groupExists } from '@millrace/operations/applications'
 import type { ConnectionOptions, ForceOption } from '../options/options.ts'
-import { CliError } from '../program/cli-error.ts'
 import { askYesOrNo, isInteractive } from '../terminal/confirm.ts'
 import type { Output } from '../terminal/output.ts'
-import { withCheckClients } from './application-guard.ts'
 
 export interface DeletionOptions extends ConnectionOptions, ForceOption {
   readonly yes?: true
@@ -24,32 +22,21 @@ export interface Deletion {
 /** The errors of brokers that have no configs of groups. */
 const TOO_OLD_CODES: readonly string[] = ['INVALID_REQUEST', 'UNSUPPORTED_VERSION']
 
-/**
- * Finds the group's retry topics, and decides by the flag or a question whether to delete them.
- * @throws CliError BREAKS_APPLICATION if the flag alone would lose messages
- */
+/** Finds the group's retry topics, and decides by the flag or a question whether to delete them. */
 export async function chooseRetryTopics(
   { admin, options, signal }: Deletion,
   group: string,
 ): Promise<{ readonly topics: readonly string[]; readonly isChosen: boolean }> {
   const isRequested = options.deleteRetryTopics === true
-  const found = await findRetryTopics(admin, group).catch((error: unknown) => {
+  const topics = await findRetryTopics(admin, group).catch((error: unknown) => {
     // Deleting a group needs neither the permissions nor the brokers that this lookup needs.
     if (isRequested || !(error instanceof MillraceError)) throw error
-    return null
+    return []
   })
-  const topics = found?.topics ?? []
-  if (found === null || topics.length === 0) return { topics, isChosen: false }
-  if (isRequested ? options.force === true : options.yes === true || !isInteractive())
+  if (isRequested || topics.length === 0 || options.yes === true || !isInteractive())
     return { topics, isChosen: isRequested }
-  const count = await withCheckClients(admin, options, (clients) => found.countUnfinished(clients))
-  const contents =
-    count === null ? 'may have unfinished messages' : `have ${plural(count, 'unfinished message')}`
-  const summary = `retry topics of group ${group} (${topics.join(', ')}) ${contents}`
-  if (!isRequested) return { topics, isChosen: await askYesOrNo(`The ${summary}. Delete them too?`, signal) }
-  if (count === 0) return { topics, isChosen: true }
-  const hint = 'Nothing was deleted. Let the application finish them first, or run the command with --force.'
-  throw new CliError('BREAKS_APPLICATION', `the ${summary}`, hint)
+  const question = `Delete the retry topics of group ${group} too (${topics.join(', ')})?`
+  return { topics, isChosen: await askYesOrNo(question, signal) }
 }
 
 /** Deletes the groups and their configs. A group that has only a config counts as deleted with it. @returns the errors by group */

@@ -4,7 +4,6 @@ import type { Admin, Cluster, ConfigEntry, ConfigSource, QuotaEntity } from '@mi
 import { guardApplications } from '../groups/application-guard.ts'
 import { listConfigurableGroups } from '../groups/group-configs.ts'
 import { usageError } from '../program/cli-error.ts'
-import { maybeWarnOfCleanupPolicy } from '../schemas/loss-warning.ts'
 import { parseConnection, parseGuardOptions, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import { parseChoice, parseKeyValues, type ToolArguments, parseWholeNumber } from './tool-arguments.ts'
 
@@ -36,8 +35,8 @@ export const configs: KafkaTool = {
         if (change === null) return await printConfigs(admin, cluster, type, name, args.has('all'))
         const edits = { set: Object.fromEntries(change.set), remove: change.remove }
         if (type === 'topic') {
-          maybeWarnOfCleanupPolicy(name ?? '', change, output)
-          const changes = [{ action: 'configure', topic: name ?? '', ...edits }] as const
+          // Scripts for Kafka empty a topic by shortening its retention.
+          const changes = [{ action: 'configure', topic: name ?? '', ...edits, acceptsLoss: true }] as const
           await guardApplications(admin, changes, parseGuardOptions(args), output)
         }
         await admin.alterConfigs([{ type, name: name ?? '', ...edits }])

@@ -42,7 +42,7 @@ export const consumerGroups: KafkaTool = {
       if (plan !== null) return await resetOffsets(admin, groups, plan, args, output)
       if (action === 'delete') {
         const changes = groups.map((group) => ({ action: 'delete-offsets', group, topics: null }) as const)
-        await guardApplications(admin, changes, connection, output)
+        await guardApplications(admin, changes, parseGuardOptions(args), output)
         if (groups.length > 0) await admin.deleteGroups(groups)
         return print(`Deletion of requested consumer groups ('${groups.join("', '")}') was successful.`)
       }

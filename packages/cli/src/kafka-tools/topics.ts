@@ -9,7 +9,6 @@ import {
 import type { PartitionDescription, TopicDescription, TopicListing } from '@millrace/client'
 import { guardApplications } from '../groups/application-guard.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
-import { maybeWarnOfDeletion } from '../schemas/loss-warning.ts'
 import type { Output } from '../terminal/output.ts'
 import { parseConnection, parseGuardOptions, type KafkaTool, print, withCluster } from './kafka-tool.ts'
 import { type ToolArguments, parseTopicPattern, parseWholeNumber } from './tool-arguments.ts'
@@ -148,17 +147,16 @@ async function alter(admin: Admin, args: ToolArguments, output: Output): Promise
   )
   await guardApplications(admin, changes, parseGuardOptions(args), output)
   for (const { name, partitions } of found)
-    await admin.createPartitions([
-      { name, totalPartitions, assignments: parseAssignments(args)?.slice(partitions) },
-    ])
+    await admin.createPartitions(
+      [{ name, totalPartitions, assignments: parseAssignments(args)?.slice(partitions) }],
+      { force: true },
+    )
 }
 
 async function deleteTopics(admin: Admin, args: ToolArguments, output: Output): Promise<void> {
   const names = (await requireMatchingTopics(admin, args)).map(({ name }) => name)
-  maybeWarnOfDeletion(names, output)
   const changes = names.map((topic) => ({ action: 'delete', topic }) as const)
-  // This tool never asks for a confirmation.
-  await guardApplications(admin, changes, { ...parseGuardOptions(args), yes: true }, output)
+  await guardApplications(admin, changes, parseGuardOptions(args), output)
   if (names.length > 0) await admin.deleteTopics(names)
 }
 

@@ -157,5 +157,8 @@ export interface ForceOption {
 
 /** For the commands that `guardApplications` can stop. */
 export function forceOption(): Option {
-  return new Option('--force', "go on even if that loses an application's data, or stops it")
+  return new Option(
+    '--force',
+    "go on even if that loses data or stops an application, or if the check can't tell",
+  )
 }

@@ -29,7 +29,7 @@ export const CLI_ERROR_CODES = {
   BAD_ENCODING: ["The input's text encoding is not supported.", 'Convert it to UTF-8.'],
   BAD_LINE: ['A line of the input is not a valid record.', 'Correct the line that the message names.'],
   BREAKS_APPLICATION: [
-    "The change would lose an application's data, or stop it. Nothing was changed.",
+    "The change [would lose data or stop an application](../operate/application-topics.md#what-needs---force), or the check can't tell. Nothing was changed.",
     'Run the command that the hint names, or add `--force`.',
   ],
   BROKER_RUNNING: ['The broker to unregister is still running.', 'Stop it, and repeat the command.'],

@@ -373,7 +373,7 @@ test('tiering does not bring back what compaction has removed', async () => {
   await cli('topic alter table --set max.compaction.lag.ms=1')
   await expect.poll(values).toBe('new\n')
   await cli(
-    'topic alter table --set cleanup.policy=delete --set remote.storage.enable=true --set local.retention.ms=1',
+    'topic alter table --set cleanup.policy=delete --set remote.storage.enable=true --set local.retention.ms=1 --force',
   )
   await cli('backup now')
   await expect

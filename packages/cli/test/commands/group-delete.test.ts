@@ -106,7 +106,7 @@ test("only the flag deletes a script's retry topics, and never a neighbor's or d
   await rig.create(...others)
   await createGroup('pay', 'retry.pay.5000')
   expect((await rig.succeeds('group delete pay --yes')).stderr).toContain(
-    '`millrace topic delete retry.pay.5000`',
+    '`millrace topic delete retry.pay.5000 --force`',
   )
   await createGroup('pay', 'retry.pay.5000')
   const { stdout } = await rig.succeeds('group delete pay --delete-retry-topics --output json')
@@ -127,14 +127,21 @@ test("a queue's waiting retry is lost only with --force, which also deletes its 
   ])
 })
 
-test.for([false, true])('a person is told of unfinished messages, and answers %s', async (answer) => {
-  await createGroup('asked', 'retry.asked.5000')
-  if (!answer) await rig.producer.send('retry.asked.5000', { value: 'retry' })
-  const input = new PassThrough()
-  const answers = ['y', answer ? 'y' : 'n']
-  input.on('resume', () => input.write(`${answers.shift()}\r`))
-  vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as never)
-  const { stderr } = await inTerminal(() => rig.succeeds('group delete asked'))
-  expect(stderr).toContain('(retry.asked.5000) have 1 unfinished message')
-  expect(await rig.topics('.asked')).toHaveLength(answer ? 0 : 1)
-})
+test.for([
+  { answer: 'n', isWaiting: false, code: 0, left: 1 },
+  { answer: 'y', isWaiting: false, code: 0, left: 0 },
+  { answer: 'y', isWaiting: true, code: 1, left: 1 },
+])(
+  'a person may delete the retry topics too, unless a message waits: %o',
+  async ({ answer, isWaiting, code, left }) => {
+    await createGroup('asked', 'retry.asked.5000')
+    if (isWaiting) await rig.producer.send('retry.asked.5000', { value: 'retry' })
+    const input = new PassThrough()
+    const answers = ['y', answer]
+    input.on('resume', () => input.write(`${answers.shift()}\r`))
+    vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as never)
+    const result = await inTerminal(() => rig.cli('group delete asked'))
+    expect(result).toMatchObject({ code, stderr: expect.stringContaining('(retry.asked.5000)?') })
+    expect(await rig.topics('.asked')).toHaveLength(left)
+  },
+)

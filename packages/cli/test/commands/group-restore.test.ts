@@ -9,7 +9,6 @@ import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { sampledTests, volumeTest } from '../../../../test/rig/volume.ts'
 import { ApplicationRig } from '../application-rig.ts'
 import { awaitFirstBackup } from '../first-backup.ts'
-import { inTerminal } from '../run-cli.ts'
 
 const bucket = mkdtempSync(join(tmpdir(), 'millrace-bucket-'))
 const server = await startEmbeddedServer({
@@ -180,15 +179,17 @@ volumeTest(
 )
 
 volumeTest(
-  "a script can restore a scheduler's topics in turn, before or after it has deleted the group",
+  "a scheduler's topics can be restored in turn, by force or after its group is deleted",
   async () => {
     const group = 'millrace-schedule.texts'
     await rig.schedule('texts', 'stored')
     const backup = await backUp()
     await rig.schedule('texts', 'later')
     const stores = await rig.topics(`store.${group}.`)
-    await rig.succeeds(`topic delete store.${group}._messages`)
-    expect((await rig.succeeds(`topic restore ${stores[0]} ${backup}`)).stderr).toContain('group restore')
+    await rig.succeeds(`topic delete store.${group}._messages --force`)
+    expect((await rig.succeeds(`topic restore ${stores[0]} ${backup} --force`)).stderr).toContain(
+      'group restore',
+    )
     await rig.succeeds(`group delete ${group}`)
     for (const topic of stores.slice(1)) await rig.succeeds(`topic restore ${topic} ${backup}`)
     await rig.schedule('texts', 'last')
@@ -213,7 +214,7 @@ volumeTest(
     await rig.admin.deleteTopics([`store.${group}._messages`])
     await call('later')
     await rig.follow(
-      (await inTerminal(() => rig.cli(`topic restore store.${group}._messages ${backup}`))).stderr,
+      (await rig.cli(`topic restore store.${group}._messages ${backup}`)).stderr,
       'group restore',
     )
     await rig.schedule('mails', 'last')

@@ -277,14 +277,11 @@ test('messages can be scheduled, replaced, listed, cancelled and sent early', as
     expect((await add(...args)).stderr).toContain(reason)
 })
 
-test('a cancellation for a misspelled topic fails, and deleting stored messages causes a warning', async () => {
+test('a cancellation for a misspelled topic fails', async () => {
   expect((await cli('schedule', 'cancel', 'mials', 'a', '--timeout', '2000')).stderr).toContain(
     'does not exist',
   )
   expect((await cli('topic', 'list')).stdout).not.toContain('mials')
-  expect((await cli('topic', 'delete', 'store.millrace-schedule.mials._timers')).stderr).toContain(
-    'the only copy',
-  )
 })
 
 volumeTest('overdue messages cause a warning everywhere, even if no worker has ever run', async () => {

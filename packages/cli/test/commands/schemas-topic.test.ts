@@ -1,4 +1,4 @@
-import { startCluster } from '@millrace/server'
+import { startCluster, startEmbeddedServer } from '@millrace/server'
 import { expect, test } from 'vitest'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
@@ -52,15 +52,37 @@ test.each([
   },
 )
 
-test('commands that lose the schemas warn that records become undecodable', async () => {
+test("a key's subject gets a second version only with --force, and produce then needs to be told the version", async () => {
+  const schema = (doc: string) =>
+    file(
+      'items-key.avsc',
+      JSON.stringify({ type: 'record', name: 'Item', doc, fields: [{ name: 'id', type: 'int' }] }),
+    )
+  await using own = await startEmbeddedServer({ settings: PATIENT })
+  const run = (line: string) => callCli([...line.split(' '), '--bootstrap', own.bootstrap])
+  const produce = `produce items --key-separator = --file ${file('items', '{"id":1}=x')}`
+  for (const line of [`schema register ${schema('old')}`, `schema register ${schema('old')}`, produce])
+    expect(await run(line)).toMatchObject({ code: 0 })
+  for (const command of ['check', 'register'])
+    expect(await run(`schema ${command} ${schema('new')}`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/would add a version to items-key[^]*--force/),
+    })
+  expect(await run(`schema register ${schema('new')} --force`)).toMatchObject({ code: 0 })
+  expect((await run(produce)).stderr).toContain('--key-schema-version')
+  expect(await run(`${produce} --key-schema-version 1`)).toMatchObject({ code: 0 })
+  const records = (await run('consume items -e --raw --format key-value')).stdout.trimEnd().split('\n')
+  expect(records).toEqual([records[0], records[0]])
+})
+
+test('commands that lose the schemas need --force', async () => {
+  await succeeds(`produce _schemas --raw --key-separator = --file ${file('in', 'key=value')}`)
   expect((await cli('topic alter _schemas --set segment.ms=3600000')).stderr).toBe('')
   for (const line of [
     'topic alter _schemas --set cleanup.policy=compact,delete',
     'topic alter _schemas --unset cleanup.policy',
-    'topic delete _schemas --yes --output json',
+    'topic delete _schemas --yes',
   ])
-    expect(await cli(line)).toMatchObject({
-      code: 0,
-      stderr: expect.stringMatching(/warning.*no longer be decoded/),
-    })
+    expect(await fails(1, line)).toContain('with --force')
+  expect((await cli('topic delete _schemas --force')).stderr).toMatch(/warning.*no longer be decoded/)
 })

@@ -87,7 +87,7 @@ test('acl add allows scheduling, and rejects an ACL that would open a topic thro
   )
   for (const line of ['acl delete planner --execute', 'acl delete planner --deny --execute'])
     await succeeds(line)
-  await succeeds('topic delete later.mails millrace-schedule.later.mails --yes')
+  await succeeds('topic delete later.mails millrace-schedule.later.mails --force')
 })
 
 volumeTest(
@@ -152,7 +152,7 @@ volumeTest(
     expect(await list('')).toEqual(['cron.a User:tucker', 'cron.b User:tucker'])
     expect(JSON.parse(await succeeds('user delete tucker --output json')).schedules).toHaveLength(2)
     for (const name of ['ticker', 'tocker']) await succeeds(`acl delete ${name} --execute`)
-    await succeeds('topic delete cron.a cron.b millrace-schedule.cron.a millrace-schedule.cron.b --yes')
+    await succeeds('topic delete cron.a cron.b millrace-schedule.cron.a millrace-schedule.cron.b --force')
   },
 )
 
@@ -180,7 +180,7 @@ volumeTest(
     })
     expect(await succeeds('schedule list cron.c --output json')).toBe('')
     for (const name of ['first', 'second', 'third']) await succeeds(`acl delete ${name} --execute`)
-    await succeeds('topic delete cron.c millrace-schedule.cron.c --yes')
+    await succeeds('topic delete cron.c millrace-schedule.cron.c --force')
   },
 )
 

@@ -3,7 +3,6 @@ import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, test } from 'vitest'
 import { PATIENT } from '../../../../test/rig/patient-settings.ts'
 import { ApplicationRig } from '../application-rig.ts'
-import { inTerminal } from '../run-cli.ts'
 
 const server = await startEmbeddedServer({ settings: PATIENT })
 const rig = new ApplicationRig(server.bootstrap)
@@ -81,7 +80,7 @@ test("an application's unfinished retries and its state are protected", async ()
     ['retry.audit.3600000', '1 unfinished message would be lost'],
     ['store.counter.counts', 'millrace group reset counter'],
   ] as const) {
-    const { code, stderr } = await inTerminal(() => rig.cli(`topic purge ${topic}`))
+    const { code, stderr } = await rig.cli(`topic purge ${topic} --yes`)
     expect([code, stderr]).toEqual([1, expect.stringContaining(problem)])
   }
   expect((await rig.succeeds('topic purge retry.audit.3600000 --force -y')).stderr).toContain('warning:')

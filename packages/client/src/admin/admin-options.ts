@@ -28,7 +28,7 @@ export type OwnOptionsByMethod<Client> = {
 
 export const ADMIN_OPTIONS = {
   createTopics: { validateOnly: true, ifNotExists: true },
-  createPartitions: { validateOnly: true },
+  createPartitions: { validateOnly: true, force: true },
   alterPartitionReassignments: { allowReplicationFactorChange: true },
   describeConfigs: { names: true, includeSynonyms: true },
   alterConfigs: { validateOnly: true },

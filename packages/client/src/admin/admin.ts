@@ -43,7 +43,8 @@ import { listPartitionReassignments, alterPartitionReassignments } from './reass
 import type { OngoingReassignment, PartitionReassignment } from './reassignment-operations.ts'
 import { toTopicNames, withTopicNames, type WithTopicRef } from './require-list.ts'
 import { DESCRIBE_SCRUB, requestScrub, type ScrubDescription } from './scrub-operations.ts'
-import { createPartitions, createTopics, deleteTopics, listTopics } from './topic-operations.ts'
+import { createPartitions } from './create-partitions.ts'
+import { createTopics, deleteTopics, listTopics } from './topic-operations.ts'
 import type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './topic-operations.ts'
 import { deleteScramUsers, describeScramUsers, setScramUsers } from './user-operations.ts'
 import type { ScramMechanism, ScramPassword, ScramUser } from './user-operations.ts'
@@ -120,14 +121,16 @@ export class Admin {
     return describeTopics(this.#cluster, toTopicNames(names), this.#scope('describeTopics', options))
   }
 
-  /** Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions. */
+  /**
+   * Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions.
+   * @throws MillraceError KEYS_WOULD_MOVE for a compacted topic that has records, unless `force` is true
+   */
   createPartitions(
     topics: readonly WithTopicRef<NewPartitions, 'name'>[],
-    options: ValidateOptions = {},
+    options: ValidateOptions & { readonly force?: boolean | undefined } = {},
   ): Promise<void> {
     const scope = this.#scope('createPartitions', options)
-    const named = withTopicNames(topics, 'name')
-    return createPartitions(this.#cluster, named, options.validateOnly ?? false, scope)
+    return createPartitions(this.#cluster, withTopicNames(topics, 'name'), options, scope)
   }
 
   /**

@@ -247,19 +247,12 @@ export async function deleteTopics(
   })
 }
 
-export async function createPartitions(
+export async function requestPartitions(
   cluster: Cluster,
   topics: readonly NewPartitions[],
   validateOnly: boolean,
   scope: CallScope,
 ): Promise<void> {
-  requireList('createPartitions', topics, { name: 'orders', totalPartitions: 6 })
-  warnOfUnknownFields(cluster.warnings, 'createPartitions', topics, {
-    ...TYPED_TOPIC_FIELDS,
-    name: true,
-    totalPartitions: true,
-    assignments: true,
-  })
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   const names = topics.map((topic) => topic.name)
   const inDoubt = new InDoubtTopics()

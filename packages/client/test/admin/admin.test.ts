@@ -107,7 +107,9 @@ describe('admin client', () => {
       code: 'UNKNOWN_TOPIC_OR_PARTITION',
       message: expect.stringContaining('may have deleted it'),
     })
-    const growth = fake.until(admin.createPartitions([{ name: 'flights', totalPartitions: 6 }]))
+    const growth = fake.until(
+      admin.createPartitions([{ name: 'flights', totalPartitions: 6 }], { force: true }),
+    )
     await expect(growth).rejects.toMatchObject({
       code: 'INVALID_PARTITIONS',
       message: expect.stringContaining('may have added them'),

@@ -39,7 +39,7 @@ describe('on brokers that take seconds to hear of a change', () => {
     fake.createTopic('flights', 1)
     fake.intercept('CreatePartitions', () => ({ results: [{ name: 'flights', errorCode: 0 }] }))
     fake.env.timers.after(3000, () => fake.createTopic('flights', 2))
-    await fake.until(admin.createPartitions([{ name: 'flights', totalPartitions: 2 }]))
+    await fake.until(admin.createPartitions([{ name: 'flights', totalPartitions: 2 }], { force: true }))
     expect(seconds()).toBe(3)
   })
 

@@ -1,4 +1,4 @@
-/** Stops an action that would break an application. Only the command line can override that. */
+/** Stops an action that needs --force, which only the command line has. */
 import { HttpError } from '@millrace/http'
 import { OperationError } from '@millrace/operations'
 import { type Change, checkChanges } from '@millrace/operations/applications'
@@ -8,7 +8,7 @@ import type { Clients } from '../clients.ts'
 export async function guardApplications(clients: Clients, change: Change): Promise<string> {
   try {
     const consumer = () => Promise.resolve(clients.consumer)
-    const warnings = await checkChanges({ admin: clients.admin, consumer }, [change], 'all')
+    const warnings = await checkChanges({ admin: clients.admin, consumer }, [change])
     return warnings.map((warning) => `. Warning: ${warning.replace(/\.$/, '')}`).join('')
   } catch (error) {
     if (!(error instanceof OperationError)) throw error

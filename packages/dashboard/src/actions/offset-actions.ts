@@ -61,7 +61,8 @@ export const alterOffsets: Action<AlterOffsetsRequest> = {
         throw stalePlanError(`partition ${partition} has no offset ${to}`)
     }
     const moves = changes.map((change) => ({ ...change, topic }))
-    const warnings = await guardApplications(clients, { action: 'move-offsets', group, moves })
+    const acceptsLoss = request.kind === 'skip'
+    const warnings = await guardApplications(clients, { action: 'move-offsets', group, moves, acceptsLoss })
     const { partition, to } = changes[0]!
     const offsets = changes.map((change) => ({
       topic,

@@ -158,6 +158,6 @@ export async function createPartitions(
     totalPartitions: parseOptionalInt(count) ?? count,
     assignments: assignments?.length === 0 ? undefined : assignments,
   }))
-  await client.createPartitions(wanted, { validateOnly: Boolean(validateOnly) })
+  await client.createPartitions(wanted, { validateOnly: Boolean(validateOnly), force: true })
   return undefined as never
 }

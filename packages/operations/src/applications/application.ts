@@ -1,5 +1,5 @@
 /** Finds out what the cluster shows of an application: its group, its inputs, and which topics are its own. */
-import { changelogTopicOf, storeOfTopic, targetOfScheduleTopic } from '@millrace/base'
+import { storeOfTopic, targetOfScheduleTopic } from '@millrace/base'
 import type { Admin, CommittedOffset, TopicListing } from '@millrace/client'
 import { parseCommitMetadata } from '@millrace/protocol'
 import { ignoreErrorCodes } from '../ignore-error-codes.ts'
@@ -91,11 +91,6 @@ export function storeNamesOf(commits: readonly Commit[]): string[] | null {
 export function isKnownStore(group: string, topic: string, commits: readonly Commit[]): boolean {
   const store = storeOfTopic(group, topic)
   return store === null || store.startsWith('_') || storeNamesOf(commits)?.includes(store) === true
-}
-
-/** Without its checkpoints, the rest of an application's state is unusable. */
-export function hasCheckpointTopic({ group, topics }: Application): boolean {
-  return topics.some(({ topic }) => topic === changelogTopicOf(group, '_checkpoint'))
 }
 
 /** @returns nothing if ACLs hide the configs. `isCreated` tells whether they are those that a run gives its topics. */

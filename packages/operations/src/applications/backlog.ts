@@ -1,13 +1,12 @@
-/** Counts what an application would lose with one of its topics. */
+/** Counts what would be lost with a topic, or with a shorter retention. */
 import { retryGroup, scheduleTopicOf, sumField } from '@millrace/base'
-import { type Admin, MillraceError, partitionName } from '@millrace/client'
+import { type Admin, type CommittedOffset, MillraceError, partitionName } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
-import { ignoreErrorCodes } from '../ignore-error-codes.ts'
 import { partitionLag, sharePartitionLag } from '../lag.ts'
 import { fetchOffsetRanges } from '../partition-ranges.ts'
 import type { Application } from './application.ts'
 import type { TopicClaim } from './topic-kinds.ts'
-import type { TopicPolicy } from './topic-policy.ts'
+import type { Retention } from './topic-policy.ts'
 
 export interface CheckClients {
   readonly admin: Admin
@@ -22,61 +21,54 @@ export interface Backlog {
   readonly expiring: number
 }
 
-/** A stopped application has this long to start again before a shorter retention counts as a loss. */
+/** A shorter retention counts as a loss if it deletes a record within this time. */
 export const EXPIRY_MARGIN_MS = 3_600_000
 
 const RANGES_TIMEOUT_MS = 30_000
 
-/**
- * @param policy the topic's policy after the change; null if it is deleted
- * @returns null if ACLs or an outage prevent the count
- */
+/** @param retention the limits that the change lowers; null if the topic is deleted @throws MillraceError */
 export async function countBacklog(
   clients: CheckClients,
-  application: Application,
-  claim: TopicClaim,
-  {
-    policy,
-    existing,
-  }: { readonly policy: TopicPolicy | null; readonly existing: ReadonlyMap<string, unknown> },
-): Promise<Backlog | null> {
-  const all = (waiting: number): Backlog => ({ waiting, expiring: waiting })
-  const countScheduled = async (target: string): Promise<number> =>
-    (await (await clients.consumer()).scheduled(target).status()).count
-  const { group, target, inputs } = application
-  try {
-    if (target !== null && claim.kind !== 'dead-letters') return all(await countScheduled(target))
-    if (claim.kind === 'changelog' || claim.kind === 'checkpoint') return null
-    if (claim.kind === 'control') {
-      const consumer = await clients.consumer()
-      const pauses = await Promise.all(inputs.map((topic) => consumer.jobs(topic, { group }).isPaused()))
-      return all(pauses.filter((isPaused) => isPaused).length)
-    }
-    const unread = await countUnread(clients.admin, application, claim, policy)
-    // A retry that is not due yet is a scheduled message for its job retry topic.
-    const hasSchedule = claim.kind === 'job-retries' && existing.has(scheduleTopicOf(claim.topic))
-    if (unread === null || policy !== null || !hasSchedule) return unread
-    return all(unread.waiting + (await countScheduled(claim.topic)))
-  } catch (error) {
-    // The rules warn of what they can't count.
-    if (error instanceof MillraceError) return null
-    throw error
-  }
-}
-
-/** The group has no offsets in a topic that it does not read, so all records of such a topic count. */
-async function countUnread(
-  admin: Admin,
-  { group, type, commits }: Application,
+  { group, type, target, inputs, commits }: Application,
   { topic, kind }: TopicClaim,
-  policy: TopicPolicy | null,
-): Promise<Backlog | null> {
+  {
+    retention,
+    existing,
+  }: { readonly retention: Retention | null; readonly existing: ReadonlyMap<string, unknown> },
+): Promise<Backlog> {
+  const all = (waiting: number): Backlog => ({ waiting, expiring: waiting })
+  const countScheduled = async (name: string): Promise<number> =>
+    (await (await clients.consumer()).scheduled(name).status()).count
+  if (target !== null && kind !== 'dead-letters') return all(await countScheduled(target))
+  // State is no backlog. The rules protect it whatever it holds.
+  if (kind === 'changelog' || kind === 'checkpoint') return all(0)
+  if (kind === 'control') {
+    const consumer = await clients.consumer()
+    const pauses = await Promise.all(inputs.map((input) => consumer.jobs(input, { group }).isPaused()))
+    return all(pauses.filter((isPaused) => isPaused).length)
+  }
   const read =
     kind === 'retry' && type === 'share'
-      ? await admin.listGroupOffsets(retryGroup(group), { type: 'consumer' })
+      ? await clients.admin.listGroupOffsets(retryGroup(group), { type: 'consumer' })
       : commits
-  const commitByName = new Map(read.map((commit) => [partitionName(commit), commit]))
-  const keptMs = (policy?.retentionMs ?? 0) - EXPIRY_MARGIN_MS
+  const unread = await countRecords(clients.admin, topic, retention, read)
+  // A retry that is not due yet is a scheduled message for its job retry topic.
+  const hasSchedule = kind === 'job-retries' && existing.has(scheduleTopicOf(topic))
+  return retention === null && hasSchedule ? all(unread.waiting + (await countScheduled(topic))) : unread
+}
+
+/**
+ * Counts the records after a group's offsets, or else all. Those of open transactions count too.
+ * @throws MillraceError
+ */
+export async function countRecords(
+  admin: Admin,
+  topic: string,
+  retention: Retention | null = null,
+  commits: readonly CommittedOffset[] = [],
+): Promise<Backlog> {
+  const commitByName = new Map(commits.map((commit) => [partitionName(commit), commit]))
+  const keptMs = (retention?.retentionMs ?? 0) - EXPIRY_MARGIN_MS
   const [described] = await admin.describeTopics([topic])
   const queries = described!.partitions.map((each) => ({
     ...each,
@@ -86,28 +78,33 @@ async function countUnread(
     delayMs: keptMs > 0 && keptMs < Infinity ? keptMs : null,
   }))
   const ranges = await fetchOffsetRanges(admin, queries, RANGES_TIMEOUT_MS)
-  if (ranges.size < queries.length) return null
-  const tooLarge = await findLargerPartitions(admin, topic, policy?.retentionBytes ?? Infinity)
   const partitions = queries.map((query) => {
     const name = partitionName(query)
-    const { startOffset, endOffset, skipped = 0, dueEnd } = ranges.get(name)!
-    const { lag, delayed } = partitionLag(
-      query.readOffset,
-      startOffset,
-      { offset: endOffset, skipped },
-      dueEnd,
-    )
-    const waiting = sharePartitionLag(commitByName.get(name)?.share?.lag ?? null, lag + delayed)!
-    const tooOld = keptMs === Infinity ? 0 : Math.min(lag, waiting)
-    return { waiting, expiring: tooLarge.has(name) ? waiting : tooOld }
+    const range = ranges.get(name)
+    if (range === undefined) throw new MillraceError('LEADER_NOT_AVAILABLE', `no leader responds for ${name}`)
+    const { startOffset, endOffset, skipped = 0, held = 0, dueEnd } = range
+    const end = { offset: endOffset, skipped }
+    const { lag, delayed } = partitionLag(query.readOffset, startOffset, end, dueEnd)
+    const waiting = sharePartitionLag(commitByName.get(name)?.share?.lag ?? null, lag + delayed)! + held
+    const tooOld = keptMs <= 0 ? waiting : keptMs === Infinity ? 0 : Math.min(lag, waiting)
+    return { name, waiting, tooOld }
   })
-  return { waiting: sumField(partitions, 'waiting'), expiring: sumField(partitions, 'expiring') }
+  const waiting = sumField(partitions, 'waiting')
+  const bytesMax = retention?.retentionBytes ?? Infinity
+  const fitting = waiting === 0 || bytesMax === Infinity ? null : await findFitting(admin, topic, bytesMax)
+  const expiring = partitions.map((each) => ({
+    count: fitting?.has(each.name) === false ? each.waiting : each.tooOld,
+  }))
+  return { waiting, expiring: sumField(expiring, 'count') }
 }
 
-/** Sizes need a permission on the cluster. Without it, no partition counts as larger. */
-async function findLargerPartitions(admin: Admin, topic: string, bytesMax: number): Promise<Set<string>> {
-  if (bytesMax === Infinity) return new Set()
-  const described = await ignoreErrorCodes(['CLUSTER_AUTHORIZATION_FAILED'], admin.describeReplicas([topic]))
-  const larger = described?.replicas.filter(({ sizeBytes }) => (sizeBytes ?? 0) > bytesMax)
-  return new Set(larger?.map((replica) => partitionName(replica)))
+/** The partitions that are known to have at most `bytesMax`, with their remote segments. */
+async function findFitting(admin: Admin, topic: string, bytesMax: number): Promise<Set<string>> {
+  const { replicas } = await admin.describeReplicas([topic])
+  const measured = replicas.filter(({ sizeBytes }) => sizeBytes !== null)
+  const fitting = new Set(measured.map((replica) => partitionName(replica)))
+  for (const { sizeBytes, remote, ...partition } of measured)
+    if (sizeBytes! + (remote?.isTiered === true ? remote.bytes : 0) > bytesMax)
+      fitting.delete(partitionName(partition))
+  return fitting
 }

@@ -1,6 +1,8 @@
 /**
- * The one check of every command that deletes, purges, restores or reconfigures a topic, or changes a group's offsets. It looks up the
- * applications that the changes concern, and asks the rules. It uses only Kafka's APIs, and changes nothing.
+ * The one check of every command that deletes, purges, restores or reconfigures a topic, or changes a group's offsets. It looks up
+ * what the changes concern, and asks the rules. It uses only Kafka's APIs, and changes nothing.
+ *
+ * Invariants: the verdict is the same for every caller, and a lookup that fails rejects the change.
  */
 import {
   belongsToScheduler,
@@ -11,64 +13,62 @@ import {
   sumField,
 } from '@millrace/base'
 import { MillraceError, type TopicListing } from '@millrace/client'
+import { ignoreErrorCodes } from '../ignore-error-codes.ts'
 import { OperationError } from '../operation-error.ts'
 import { type Application, fetchApplication, isKnownStore, storeNamesOf } from './application.ts'
-import { type Backlog, type CheckClients, countBacklog } from './backlog.ts'
+import { type Backlog, type CheckClients, countBacklog, countRecords } from './backlog.ts'
 import {
   type Change,
   type Harm,
   type OffsetDeletion,
   type OffsetMove,
+  rejection,
   type TopicChange,
   warning,
 } from './change.ts'
-import { judgeInputGrowth, judgeOffsetDeletion, judgeOffsetMove } from './offset-rules.ts'
+import { isRetryTopic, judgeInputGrowth, judgeOffsetDeletion, judgeOffsetMove } from './offset-rules.ts'
+import { judgeCompactedGrowth, judgeInternalDeletion, judgeOrdinaryPolicy } from './ordinary-rules.ts'
+import { isInternalTopic } from './owners.ts'
 import { claimsOf, fitsGroup, isState, type TopicClaim } from './topic-kinds.ts'
-import { fetchPolicyChange, retainsLess, type TopicPolicy, touchesPolicy } from './topic-policy.ts'
 import {
-  isInUse,
+  fetchPolicyChange,
+  loweredLimits,
+  retainsLess,
+  type Retention,
+  startsCompaction,
+  touchesPolicy,
+} from './topic-policy.ts'
+import {
   judgeDeletion,
   judgePolicy,
   judgePurge,
   judgeRestore,
   judgeStoreGrowth,
   type Situation,
-  warnOfScheduleLoss,
 } from './topic-rules.ts'
-
-/**
- * Which applications a rejection protects. The others get a warning. A script protects only `running` ones, because it may be
- * removing, resetting or restoring a stopped application in several commands, of which the first looks like a mistake.
- */
-type Protection = 'all' | 'running' | 'none'
 
 const LOOKUPS_AT_ONCE = 8
 const PROBLEMS_SHOWN_MAX = 5
 /** A purge loses the same records as a topic that retains nothing. */
-const PURGED: TopicPolicy = {
-  deletes: true,
-  compacts: false,
-  retentionMs: 0,
-  retentionBytes: Infinity,
-  hasBrokerTime: false,
-}
+const PURGED: Retention = { retentionMs: 0, retentionBytes: Infinity }
 
 /**
- * Judges the changes of one command together, because deleting all of an application's topics is harmless.
+ * Judges the changes of one command together, because an empty scheduler's topics may be deleted only all at once.
+ * @param isForced turns the rejections into warnings
  * @returns the warnings
  * @throws OperationError BREAKS_APPLICATION; MillraceError if the topics can't be listed
  */
 export async function checkChanges(
   clients: CheckClients,
   changes: readonly Change[],
-  protection: Protection,
+  isForced = false,
 ): Promise<string[]> {
   const relevant = changes.filter((change) => change.action !== 'configure' || touchesPolicy(change))
   if (relevant.length === 0) return []
-  const check = new ChangeCheck(clients, relevant, await clients.admin.listTopics(), protection)
+  const check = new ChangeCheck(clients, relevant, await clients.admin.listTopics())
   const harms = (await mapConcurrent(relevant, LOOKUPS_AT_ONCE, (change) => check.judge(change))).flat()
   const rejected = harms.filter(({ isRejected }) => isRejected)
-  if (rejected.length === 0)
+  if (rejected.length === 0 || isForced)
     return [
       ...new Set(harms.map(({ problem, remedy }) => (remedy === null ? problem : `${problem}. ${remedy}`))),
     ]
@@ -88,62 +88,77 @@ class ChangeCheck {
   readonly #listed: readonly TopicListing[]
   readonly #existing: ReadonlyMap<string, number>
   readonly #deleted: ReadonlySet<string>
-  readonly #protection: Protection
   readonly #applications = new Map<string, Promise<Application>>()
 
-  constructor(
-    clients: CheckClients,
-    changes: readonly Change[],
-    listed: readonly TopicListing[],
-    protection: Protection,
-  ) {
-    this.#protection = protection
+  constructor(clients: CheckClients, changes: readonly Change[], listed: readonly TopicListing[]) {
     this.#clients = clients
     this.#listed = listed
     this.#existing = new Map(listed.map(({ name, partitions }) => [name, partitions]))
     this.#deleted = new Set(changes.flatMap((change) => (change.action === 'delete' ? change.topic : [])))
   }
 
-  async judge(change: Change): Promise<Harm[]> {
-    if ('group' in change) return await this.#attempt(change.group, () => this.#judgeOffsets(change))
+  judge(change: Change): Promise<Harm[]> {
+    return 'group' in change
+      ? attempt(`group ${change.group}`, () => this.#judgeOffsets(change))
+      : attempt(`topic ${change.topic}`, () => this.#judgeTopic(change))
+  }
+
+  async #judgeTopic(change: TopicChange): Promise<Harm[]> {
     const { topic, action } = change
     const claims = claimsOf(topic)
-    if (action !== 'restore' && !this.#existing.has(topic))
-      // ACLs may hide the topic from the list. Otherwise the command fails by itself.
-      return action === 'delete' && belongsToScheduler(topic) ? claims.map(warnOfScheduleLoss) : []
+    if (action !== 'restore' && !this.#existing.has(topic)) {
+      // Unless ACLs hide the topic, the command fails by itself. Without Describe, it can't delete records or add partitions either.
+      if (action !== 'configure' || (change.acceptsLoss === true && claims.length === 0)) return []
+      if (!(await this.#exists(topic))) return []
+    }
     if (action === 'add-partitions' && change.count <= this.#existing.get(topic)!) return []
-    const harms: Harm[] = []
-    for (const claim of claims)
-      harms.push(
-        ...(await this.#attempt(
-          claim.group,
-          () => this.#judgeOwnTopic(change, claim),
-          isNeverAStep(change, claim),
-        )),
-      )
+    const harms: (Harm | null)[] = []
+    for (const claim of claims) {
+      const application = await this.#applicationOf(claim.group)
+      if (!this.#owns(application, claim)) continue
+      const [existing, deleted] = [this.#existing, this.#deleted]
+      const queue = await this.#queueOf(application)
+      harms.push(await this.#judgeOwnTopic(change, { application, claim, existing, deleted, queue }))
+    }
+    if (harms.length === 0) harms.push(await this.#judgeOrdinaryTopic(change))
     if (action === 'add-partitions') harms.push(...(await this.#judgeReaders(topic)))
-    if (action === 'delete') harms.push(...this.#warnOfLeftSchedule(topic))
-    return harms
+    if (action === 'delete') harms.push(this.#warnOfLeftSchedule(topic))
+    return harms.filter((harm) => harm !== null)
   }
 
-  async #judgeOwnTopic(change: TopicChange, claim: TopicClaim): Promise<Harm[]> {
-    const application = await this.#applicationOf(claim.group)
-    if (!this.#owns(application, claim)) return []
-    const [existing, deleted] = [this.#existing, this.#deleted]
-    const situation = { application, claim, existing, deleted, queue: await this.#queueOf(application) }
-    const harm = await this.#applyRule(change, situation)
-    if (harm === null) return []
-    // Only a reset still helps once the records are deleted.
-    const isTooLate =
-      (change.action === 'delete' || change.action === 'purge') &&
-      !(isState(claim) && application.target === null)
-    return [isTooLate && !(await this.#isProtected(claim.group)) ? warning(harm.problem) : harm]
+  async #exists(topic: string): Promise<boolean> {
+    const described = this.#clients.admin.describeTopics([topic])
+    return (await ignoreErrorCodes(['UNKNOWN_TOPIC_OR_PARTITION'], described)) !== null
   }
 
-  async #applyRule(change: TopicChange, situation: Situation): Promise<Harm | null> {
+  async #judgeOrdinaryTopic(change: TopicChange): Promise<Harm | null> {
+    const { admin } = this.#clients
+    const { topic } = change
+    const isInternal = this.#listed.some((each) => each.name === topic && isInternalTopic(each))
+    switch (change.action) {
+      case 'delete':
+      case 'purge':
+        return isInternal ? judgeInternalDeletion(topic, await countRecords(admin, topic)) : null
+      case 'configure': {
+        if (change.acceptsLoss === true && !isInternal) return null
+        const policies = await fetchPolicyChange(admin, change)
+        if (!startsCompaction(policies) && !retainsLess(policies)) return null
+        return judgeOrdinaryPolicy(topic, policies, await countRecords(admin, topic, loweredLimits(policies)))
+      }
+      case 'add-partitions': {
+        const { before } = await fetchPolicyChange(admin, { topic, set: {}, remove: [] })
+        return before.compacts ? judgeCompactedGrowth(topic, await countRecords(admin, topic)) : null
+      }
+      case 'restore':
+        // The broker backs up what it overwrites.
+        return null
+    }
+  }
+
+  async #judgeOwnTopic(change: TopicChange, situation: Situation): Promise<Harm | null> {
     const { application, claim, existing } = situation
-    const count = async (policy: TopicPolicy | null): Promise<Backlog | null> =>
-      isInUse(situation) ? await countBacklog(this.#clients, application, claim, { policy, existing }) : null
+    const count = (retention: Retention | null): Promise<Backlog> =>
+      countBacklog(this.#clients, application, claim, { retention, existing })
     switch (change.action) {
       case 'delete':
         return judgeDeletion(situation, await count(null))
@@ -151,7 +166,8 @@ class ChangeCheck {
         return judgePurge(situation, await count(PURGED))
       case 'configure': {
         const policies = await fetchPolicyChange(this.#clients.admin, change)
-        return judgePolicy(situation, policies, retainsLess(policies) ? await count(policies.after) : null)
+        const backlog = retainsLess(policies) ? await count(loweredLimits(policies)) : null
+        return judgePolicy(situation, policies, backlog)
       }
       case 'restore':
         return judgeRestore(situation, change)
@@ -182,7 +198,7 @@ class ChangeCheck {
       .flatMap(({ name }) => (belongsToScheduler(name) ? [] : claimsOf(name)))
       .flatMap(({ kind, group }) => (kind === 'checkpoint' ? group : []))
     const harms = await mapConcurrent([...new Set(stateful)], LOOKUPS_AT_ONCE, (group) =>
-      this.#attempt(group, async () => {
+      attempt(`group ${group}`, async () => {
         const harm = judgeInputGrowth(await this.#applicationOf(group), topic)
         return harm === null ? [] : [harm]
       }),
@@ -190,43 +206,41 @@ class ChangeCheck {
     return harms.flat()
   }
 
-  #warnOfLeftSchedule(target: string): Harm[] {
+  #warnOfLeftSchedule(target: string): Harm | null {
     const group = scheduleTopicOf(target)
-    if (!this.#existing.has(group)) return []
+    if (!this.#existing.has(group)) return null
     const left = [...this.#existing.keys()].filter(
       (topic) => !this.#deleted.has(topic) && claimsOf(topic).some((claim) => claim.group === group),
     )
-    if (left.length === 0) return []
-    return [
-      warning(
-        `the scheduled messages for ${target} stay, and are sent if a topic with that name is created again`,
-        `To remove them, run \`millrace topic delete ${left.join(' ')}\`.`,
-      ),
-    ]
+    if (left.length === 0) return null
+    return warning(
+      `the scheduled messages for ${target} stay, and are sent if a topic with that name is created again`,
+      `To remove them, run \`millrace topic delete ${left.join(' ')} --force\`.`,
+    )
   }
 
   async #judgeOffsets(change: OffsetMove | OffsetDeletion): Promise<Harm[]> {
     const application = await this.#applicationOf(change.group)
     if (change.action === 'delete-offsets') return judgeOffsetDeletion(application, change)
-    const { target } = application
-    return judgeOffsetMove(
-      application,
-      change,
-      target === null ? 0 : await this.#countSkipped(target, change),
-    )
+    return judgeOffsetMove(application, change, await this.#countSkipped(application, change))
   }
 
-  async #countSkipped(target: string, { moves }: OffsetMove): Promise<number> {
-    const { admin } = this.#clients
-    const starts = await admin.listOffsets(
-      moves.map(({ topic, partition }) => ({ topic, partition, at: 'earliest' })),
+  /** Counts the retries, or a scheduler's unread calls, that the move passes. */
+  async #countSkipped({ group, target }: Application, { moves, acceptsLoss }: OffsetMove): Promise<number> {
+    const guarded = moves.filter(
+      ({ topic }) => target !== null || (acceptsLoss !== true && isRetryTopic(group, topic)),
     )
-    const passed = moves.map(({ from, to }, at) => ({
+    if (guarded.length === 0) return 0
+    const starts = await this.#clients.admin.listOffsets(
+      guarded.map(({ topic, partition }) => ({ topic, partition, at: 'earliest' })),
+    )
+    const passed = guarded.map(({ from, to }, at) => ({
       count: Math.max(0, to - Math.max(from ?? 0, starts[at]!.offset)),
     }))
-    if (sumField(passed, 'count') === 0) return 0
+    const count = sumField(passed, 'count')
+    if (count === 0 || target === null) return count
     const { unread } = await (await this.#clients.consumer()).scheduled(target).status()
-    return Math.min(unread, sumField(passed, 'count'))
+    return Math.min(unread, count)
   }
 
   #applicationOf(group: string): Promise<Application> {
@@ -234,29 +248,15 @@ class ChangeCheck {
       fetchApplication(this.#clients.admin, group, this.#listed),
     )
   }
-
-  async #isProtected(group: string): Promise<boolean> {
-    if (this.#protection !== 'running') return this.#protection === 'all'
-    const application = await this.#applicationOf(group)
-    return application.memberCount > 0 || ((await this.#queueOf(application))?.memberCount ?? 0) > 0
-  }
-
-  async #attempt(group: string, judge: () => Promise<Harm[]>, protectsStopped = false): Promise<Harm[]> {
-    try {
-      const harms = await judge()
-      return (protectsStopped && this.#protection !== 'none') || (await this.#isProtected(group))
-        ? harms
-        : harms.map(({ problem, remedy }) => warning(problem, remedy))
-    } catch (error) {
-      // The command may need neither the permission nor the broker that this lookup needs.
-      if (!(error instanceof MillraceError)) throw error
-      return [warning(`can't tell if this harms an application with the group ${group}: ${error.message}`)]
-    }
-  }
 }
 
-/** Whether no later command makes this change useful. A reset deletes these topics, and only a scheduler's can be restored in turn. */
-function isNeverAStep({ action }: TopicChange, { kind, topic }: TopicClaim): boolean {
-  const holdsState = kind === 'changelog' || kind === 'checkpoint'
-  return holdsState && action !== 'delete' && !(action === 'restore' && belongsToScheduler(topic))
+async function attempt(what: string, judge: () => Promise<Harm[]>): Promise<Harm[]> {
+  try {
+    return await judge()
+  } catch (error) {
+    // The command itself may need neither the permission nor the broker that a lookup needs, so --force must get past it.
+    if (!(error instanceof MillraceError)) throw error
+    const remedy = 'Repeat the command when that lookup works.'
+    return [rejection(`can't tell if ${what} would lose data: ${error.message}`, remedy)]
+  }
 }

@@ -1,4 +1,4 @@
-/** What a command is about to do, and what that would do to an application. */
+/** What a command is about to do, and what harm that would do. */
 import type { TopicPartition } from '@millrace/client'
 
 interface Deletion {
@@ -17,6 +17,8 @@ export interface ConfigChange {
   readonly topic: string
   readonly set: Readonly<Record<string, string>>
   readonly remove: readonly string[]
+  /** Whether an ordinary topic may lose records, as with Kafka's script, or after a backup of them. */
+  readonly acceptsLoss?: boolean
 }
 
 interface Growth {
@@ -41,6 +43,8 @@ export interface OffsetMove {
   readonly action: 'move-offsets'
   readonly group: string
   readonly moves: readonly (TopicPartition & { readonly from: number | null; readonly to: number })[]
+  /** Whether retries may be skipped, because the user has chosen that very record. */
+  readonly acceptsLoss?: boolean
 }
 
 export interface OffsetDeletion {
@@ -56,9 +60,9 @@ export type TopicChange = Deletion | Purge | ConfigChange | Growth | Restore
 export type Change = TopicChange | OffsetMove | OffsetDeletion
 
 export interface Harm {
-  /** True if results would be wrong, or data would be lost that the command does not name. Otherwise the harm is a warning. */
+  /** True if the change needs --force. Otherwise it loses nothing, and the harm is a warning. */
   readonly isRejected: boolean
-  /** Names the application, and what it would lose. It has no full stop. */
+  /** Names what would be lost. It has no full stop. */
   readonly problem: string
   /** Whole sentences that say how to do the whole job. */
   readonly remedy: string | null

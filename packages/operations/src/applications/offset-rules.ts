@@ -1,7 +1,7 @@
 /**
  * Decides what a change of a group's offsets, or of the partitions that it reads, does to the application. Pure.
  *
- * Most changes of offsets are only warned of: a stateful run stops before it counts anything twice, and its error names the offsets
+ * Earlier or missing offsets lose nothing, and are only warned of: a stateful run stops before it counts anything twice, and its error names the offsets
  * that undo the change.
  */
 import { changelogTopicOf, plural, shellWord } from '@millrace/base'
@@ -13,28 +13,27 @@ import { type Application, storeNamesOf } from './application.ts'
 import { type Harm, type OffsetDeletion, type OffsetMove, rejection, warning } from './change.ts'
 import { repartitionRemedy } from './topic-rules.ts'
 
-/** @param skippedCalls for a scheduler: how many unread calls the move passes */
+/** @param skipped how many waiting retries the move passes, or for a scheduler, how many unread calls */
 export function judgeOffsetMove(
   { group, target, hasState }: Application,
   { moves }: OffsetMove,
-  skippedCalls: number,
+  skipped: number,
 ): Harm[] {
   // A scheduler resumes from its checkpoint, so earlier or missing offsets do it no harm.
   if (target !== null) {
-    if (skippedCalls === 0) return []
+    if (skipped === 0) return []
     const problem = `with later offsets, messages that were scheduled for ${target} are lost, and cancelled ones are sent`
     return [rejection(problem, 'To remove messages, use `millrace schedule cancel`.')]
   }
-  const ofRetries = moves.filter(
-    ({ topic, from, to }) => isRetryTopic(group, topic) && from !== null && from !== to,
-  )
-  const retries = [...Map.groupBy(ofRetries, ({ topic }) => topic)].map(([topic, inTopic]) =>
-    warning(
-      `${topic} holds retries. Group ${group} ${movesBack(inTopic) ? 'runs finished ones again' : 'loses those that it skips'}`,
-      'To move only its inputs, name them with --topic.',
-    ),
-  )
-  return hasState && movesBack(moves) ? [warnOfStores(group, 'with earlier offsets'), ...retries] : retries
+  const harms = hasState && movesBack(moves) ? [warnOfStores(group, 'with earlier offsets')] : []
+  const remedy = 'To move only its inputs, name them with --topic.'
+  if (skipped > 0)
+    harms.push(
+      rejection(`group ${group} would skip ${plural(skipped, 'message')} in its retry topics`, remedy),
+    )
+  if (movesBack(moves.filter(({ topic }) => isRetryTopic(group, topic))))
+    harms.push(warning(`group ${group} runs finished retries again`, remedy))
+  return harms
 }
 
 export function judgeOffsetDeletion(
@@ -70,7 +69,7 @@ export function judgeInputGrowth(application: Application, topic: string): Harm 
   const isKeyed = hasKeyedState(application, topic)
   if (isKeyed === false) return null
   const problem = `${isKeyed === null ? 'if ' : ''}group ${group} keeps state for the keys of ${topic}${isKeyed === null ? ',' : ', and'} more partitions would move keys away from their state. The application would stop with STATE_MISMATCH, and partitions can't be removed`
-  return { isRejected: isKeyed === true, problem, remedy: repartitionRemedy(group) }
+  return rejection(problem, repartitionRemedy(group))
 }
 
 /** @returns null if the commits don't tell */
@@ -111,7 +110,7 @@ function hasKeyedStore(names: readonly string[]): boolean {
   )
 }
 
-function isRetryTopic(group: string, topic: string): boolean {
+export function isRetryTopic(group: string, topic: string): boolean {
   return retryDelayMs(group, topic) !== null || retriedTopicOf(group, topic) !== null
 }
 

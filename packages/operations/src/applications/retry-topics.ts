@@ -2,18 +2,14 @@
 import { scheduleTopicOf } from '@millrace/base'
 import { type Admin, MillraceError } from '@millrace/client'
 import { type Application, fetchApplication } from './application.ts'
-import { type CheckClients, countBacklog } from './backlog.ts'
 import { claimsOf, isState, type TopicClaim } from './topic-kinds.ts'
 
-interface RetryTopics {
-  /** The retry topics, the control topic of a queue, and the topics that hold its retries until they are due. */
-  readonly topics: readonly string[]
-  /** Counts the messages that would be lost with them. @returns null if ACLs or an outage prevent that */
-  countUnfinished(clients: CheckClients): Promise<number | null>
-}
-
-/** Call it before the group is deleted, because only its offsets tell which retries are finished. @throws MillraceError */
-export async function findRetryTopics(admin: Admin, group: string): Promise<RetryTopics> {
+/**
+ * The retry topics, the control topic of a queue, and the topics that hold its retries until they are due. Call it before the
+ * group is deleted.
+ * @throws MillraceError
+ */
+export async function findRetryTopics(admin: Admin, group: string): Promise<string[]> {
   const listed = await admin.listTopics()
   const application = await fetchApplication(admin, group, listed)
   const own: TopicClaim[] = []
@@ -25,19 +21,7 @@ export async function findRetryTopics(admin: Admin, group: string): Promise<Retr
   const ofSchedulers = listed
     .flatMap(({ name }) => claimsOf(name))
     .filter((claim) => schedulers.includes(claim.group) && (isState(claim) || claim.kind === 'schedule'))
-  const existing = new Map(listed.map(({ name, partitions }) => [name, partitions]))
-  return {
-    topics: [...own, ...ofSchedulers].map(({ topic }) => topic).sort(),
-    async countUnfinished(clients) {
-      let count = 0
-      for (const claim of own.filter(({ kind }) => kind !== 'control')) {
-        const backlog = await countBacklog(clients, application, claim, { policy: null, existing })
-        if (backlog === null) return null
-        count += backlog.waiting
-      }
-      return count
-    },
-  }
+  return [...own, ...ofSchedulers].map(({ topic }) => topic).sort()
 }
 
 /** @throws MillraceError, for example if ACLs hide the group */

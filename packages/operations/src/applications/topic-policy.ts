@@ -2,13 +2,16 @@
 import type { Admin, ConfigEntry } from '@millrace/client'
 import type { ConfigChange } from './change.ts'
 
-export interface TopicPolicy {
-  readonly deletes: boolean
-  readonly compacts: boolean
+export interface Retention {
   /** Infinity if nothing is deleted for its age. */
   readonly retentionMs: number
   /** Infinity if nothing is deleted for the partition's size. */
   readonly retentionBytes: number
+}
+
+interface TopicPolicy extends Retention {
+  readonly deletes: boolean
+  readonly compacts: boolean
   readonly hasBrokerTime: boolean
 }
 
@@ -35,13 +38,23 @@ export function touchesPolicy({ set, remove }: ConfigChange): boolean {
   return [...Object.keys(set), ...remove].some((key) => Object.hasOwn(DEFAULTS, key))
 }
 
-export function retainsLess({ before, after }: PolicyChange): boolean {
-  return after.retentionMs < before.retentionMs || after.retentionBytes < before.retentionBytes
+/** The limits that a change lowers. The others are Infinity. */
+export function loweredLimits({ before, after }: PolicyChange): Retention {
+  const lowered = (key: keyof Retention): number => (after[key] < before[key] ? after[key] : Infinity)
+  return { retentionMs: lowered('retentionMs'), retentionBytes: lowered('retentionBytes') }
+}
+
+export function retainsLess(change: PolicyChange): boolean {
+  return Object.values(loweredLimits(change)).some((limit) => limit < Infinity)
+}
+
+export function startsCompaction({ before, after }: PolicyChange): boolean {
+  return after.compacts && !before.compacts
 }
 
 export async function fetchPolicyChange(
   admin: Admin,
-  { topic, set, remove }: ConfigChange,
+  { topic, set, remove }: Pick<ConfigChange, 'topic' | 'set' | 'remove'>,
 ): Promise<PolicyChange> {
   const [described] = await admin.describeConfigs([{ type: 'topic', name: topic }], {
     names: Object.keys(DEFAULTS),

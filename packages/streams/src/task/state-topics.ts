@@ -213,7 +213,8 @@ export class StateTopics {
   async #tryAddPartitions(name: string, totalPartitions: number, signal: AbortSignal): Promise<boolean> {
     if (!(await mayAlterTopic(this.#cluster, name, signal))) return false
     try {
-      await this.#topics.admin.createPartitions([{ name, totalPartitions }], { signal })
+      // A task writes to its own partition, so no key moves.
+      await this.#topics.admin.createPartitions([{ name, totalPartitions }], { signal, force: true })
       return true
     } catch (error) {
       if (!(error instanceof BrokerError) || isRetriable(error)) throw error

@@ -10,7 +10,8 @@ const counting = source()
   .keyBy('k', () => 'a')
   .aggregate('w', listing(WINDOW))
   .to(results)
-const grow = (admin, name, totalPartitions) => admin.createPartitions([{ name, totalPartitions }])
+const grow = (admin, name, totalPartitions) =>
+  admin.createPartitions([{ name, totalPartitions }], { force: true })
 const sendTo = (producer, partitions, valueOf, input = events, key = 'a') =>
   producer.sendMany(
     input,

@@ -276,7 +276,9 @@ class HandlerDirector {
     const { plan, topic, judge, stage } = this.#scene
     if (plan.topicChange === 'grow') {
       this.#partitions += 2
-      await this.#admin.createPartitions([{ name: topic, totalPartitions: this.#partitions }])
+      await this.#admin.createPartitions([{ name: topic, totalPartitions: this.#partitions }], {
+        force: true,
+      })
     } else if (plan.topicChange === 'recreate') {
       judge.isRecreating = true
       judge.onTopicDeleted()
