@@ -10,8 +10,13 @@ import { events } from '../state-rig.ts'
 
 const registry = new SchemaRegistry()
 const IDS = range(6)
-const avroKey = (namespace, more = []) =>
-  registry.avro({ type: 'record', name: 'Key', namespace, fields: [{ name: 'id', type: 'int' }, ...more] })
+const avroKey = (namespace, more = [], options = {}) =>
+  registry.avro(
+    { type: 'record', name: 'Key', namespace, fields: [{ name: 'id', type: 'int' }, ...more] },
+    options,
+  )
+/** A second schema id in one topic. The topic's own subject would reject it. */
+const laterKey = avroKey('a', [NOTE], { subject: () => 'later' })
 const protobufKey = (name) => registry.protobuf(messageOf(proto3(`message ${name} { int32 id = 1; }`), name))
 const NOTE = { name: 'note', type: 'string', default: '' }
 const [same, text, withId] = [(id) => id, (id) => `c${id}`, (id) => ({ id })]
@@ -95,12 +100,7 @@ const CONFLICTS = [
     [registry.generic(), withId, [avroKey('a')]],
     [registry.generic(), withId, [avroKey('b')]],
   ],
-  [
-    'a new schema id',
-    'warning',
-    [avroKey('a'), withId],
-    [avroKey('a'), withId, [avroKey('a')], [avroKey('a', [NOTE])]],
-  ],
+  ['a new schema id', 'warning', [avroKey('a'), withId], [avroKey('a'), withId, [avroKey('a')], [laterKey]]],
   ['digits as strings and JSON', 'warning', [string(), String], [json(), String]],
   ['a custom serde', 'warning', [string(), text], [prefixed, text]],
   [
@@ -252,11 +252,7 @@ sampledTests(0, [
     ],
     (left, right) => stream(left).merge(stream(right)),
   ],
-  [
-    'a new schema id',
-    [[avroKey('a'), withId, [avroKey('a')], [avroKey('a', [NOTE])]]],
-    (left) => stream(left),
-  ],
+  ['a new schema id', [[avroKey('a'), withId, [avroKey('a')], [laterKey]]], (left) => stream(left)],
   [
     'two orders of properties',
     [[json(), null, [json(), (id) => ({ id, a: 1 })], [json(), (id) => ({ a: 1, id })]]],
