@@ -107,9 +107,9 @@ class ChangeCheck {
     const { topic, action } = change
     const claims = claimsOf(topic)
     if (action !== 'restore' && !this.#existing.has(topic)) {
-      // Unless ACLs hide the topic, the command fails by itself. Without Describe, it can't delete records or add partitions either.
-      if (action !== 'configure' || (change.acceptsLoss === true && claims.length === 0)) return []
-      if (!(await this.#exists(topic))) return []
+      const isNamedLoss = action === 'configure' ? change.acceptsLoss === true : action !== 'add-partitions'
+      // The lookup throws if ACLs hide the topic. If it is missing, the command fails by itself.
+      if ((isNamedLoss && claims.length === 0) || !(await this.#exists(topic))) return []
     }
     if (action === 'add-partitions' && change.count <= this.#existing.get(topic)!) return []
     const harms: (Harm | null)[] = []

@@ -15,10 +15,10 @@ const avroKey = (namespace, more = [], options = {}) =>
     { type: 'record', name: 'Key', namespace, fields: [{ name: 'id', type: 'int' }, ...more] },
     options,
   )
-/** A second schema id in one topic. The topic's own subject would reject it. */
-const laterKey = avroKey('a', [NOTE], { subject: () => 'later' })
 const protobufKey = (name) => registry.protobuf(messageOf(proto3(`message ${name} { int32 id = 1; }`), name))
 const NOTE = { name: 'note', type: 'string', default: '' }
+/** A second schema id in one topic. The topic's own subject would reject it. */
+const laterKey = avroKey('a', [NOTE], { subject: () => 'later' })
 const [same, text, withId] = [(id) => id, (id) => `c${id}`, (id) => ({ id })]
 const prefixed = { encode: (key) => `user:${key}`, decode: (bytes) => String(bytes).slice(5) }
 
