@@ -1,5 +1,4 @@
 export { fetchApplication } from './application.ts'
-export type { CheckClients } from './backlog.ts'
 export type { Change } from './change.ts'
 export { checkChanges } from './change-check.ts'
 export { ApplicationIndex, findGroupOwners, findTopicOwners, isInternalTopic, userTopics } from './owners.ts'
