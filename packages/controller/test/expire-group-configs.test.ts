@@ -34,7 +34,7 @@ function reportOf({ image }: TestCluster, coordinatorEpoch = -1) {
     coordinatorEpoch,
     ...groupConfigAge(image, groupId),
   }))
-  return { retentionMs, usedGroups: [], missingGroups }
+  return { retentionMs, usedGroups: [], missingGroups, startedSteps: [] }
 }
 
 /** @returns the number of steps until the config of `g` was expired */

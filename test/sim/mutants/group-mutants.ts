@@ -118,8 +118,13 @@ export const groupMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/coordinator/src/offsets/offset-expiry.ts',
-        find: '    if (group === undefined) {\n      if (!this.#live.idle.isIdle(groupId, monoMs, offsetsRetentionMs)) return null\n',
+        find: '    if (group === undefined) {\n',
         replace: '    if (group !== null) {\n',
+      },
+      {
+        file: 'packages/coordinator/src/offsets/offset-expiry.ts',
+        find: 'const { wallMs, settledMs = wallMs, monoMs } = turn.now',
+        replace: 'const { wallMs: settledMs, monoMs } = turn.now',
       },
     ],
   },

@@ -1,6 +1,6 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
-import { GroupDriver } from '../group-driver.ts'
+import { DAY_MS, GroupDriver } from '../group-driver.ts'
 import { commit, committed } from '../members.ts'
 
 /** The group is at 50 in three partitions. In the backup, they end at 30, at 70, and where the group's offsets were cut. */
@@ -36,4 +36,14 @@ test('no offset is served or committed until the rewind is written', () => {
   driver.appendError = null
   driver.advance(1000)
   expect(offsetsOf(driver)).toEqual([30, 50, 50])
+})
+
+test('the offsets of an old backup get a whole retention after its restore', () => {
+  const driver = new GroupDriver()
+  for (let group = 0; group <= 10_000; group++) commit(driver, 1, { groupId: `g${group}` })
+  driver.wallMs = driver.settledMs += 100 * DAY_MS
+  driver.isRestored = true
+  driver.failOver()
+  driver.advance(60_000)
+  expect([committed(driver, 'g0'), committed(driver, 'g10000'), driver.core.store.size]).toEqual([1, 1, 10_001])
 })

@@ -79,6 +79,7 @@ export class LogStart {
     // Check this only after the purge, because a paused flusher may be waiting for the disk space that the purge frees.
     if (flusher.isPaused || compaction.isSwapping) return 0
     producers.removeExpired()
+    if (!appender.hasStaged) producers.maybeSaveTimes()
     // Skip retention until the log start offset is checkpointed. On a slow disk, more deletions could delay that for ever.
     if (!this.canCheckpoint) return 0
     const deletionReasons = this.#findDeletableSegments(nowWallMs, highWatermark, rule)

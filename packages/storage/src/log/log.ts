@@ -249,6 +249,10 @@ export class Log {
     return this.#producers.table.get(producerId)
   }
 
+  get producerTransfer(): Pick<LogProducers, 'listBefore' | 'adopt'> {
+    return this.#producers
+  }
+
   /** The number of tracked producers, excluding those that can be evicted because their transaction has ended. */
   get producerCount(): number {
     return this.#producers.table.unevictableSize

@@ -450,13 +450,27 @@ describe('an idle producer', () => {
     },
   )
 
+  test.each([true, false])('is forgotten although the log never stays open for long; clean: %s', (isClean) => {
+    const [disk, clock] = [simDisk(), new TestClock()]
+    let log = openLog(disk, { clock })
+    write(log, sent(0, 2, 60))
+    flush(log, disk)
+    const counts = Array.from({ length: 50 }, () => {
+      log = isClean ? restarted(disk, log, clock) : openLog(disk, { clock, recoveryPoint: log.recoveryPoint })
+      return pass(log, clock, HOUR_MS / 2)
+    })
+    expect(counts.indexOf(0)).toBe(47)
+  })
+
   test.each([
-    { jumpMs: 1000 * HOUR_MS, keptMs: HOUR_MS },
+    { jumpMs: 1000 * HOUR_MS, keptMs: 24 * HOUR_MS },
     { jumpMs: -1000 * HOUR_MS, keptMs: 24 * HOUR_MS },
   ])(
     'stays for $keptMs ms after a restart at which the wall clock jumps by $jumpMs ms',
     ({ jumpMs, keptMs }) => {
       const [disk, clock] = [simDisk(), new TestClock()]
+      const beforeJumpMs = clock.wallNow
+      Object.assign(clock, { settledMs: () => Math.min(beforeJumpMs, clock.wallNow) })
       const former = openLog(disk, { clock })
       write(former, sent(0, 2, 60))
       const log = restarted(disk, former, clock, jumpMs)
@@ -466,7 +480,7 @@ describe('an idle producer', () => {
 
   test("stays for its whole expiration if a snapshot has an earlier release's monotonic time", () => {
     const clock = new TestClock()
-    expect(fromStoredTime(clock, 24 * HOUR_MS)(5)).toBe(clock.monoNow)
+    expect(fromStoredTime(clock)(5)).toBe(clock.monoNow)
   })
 })
 
