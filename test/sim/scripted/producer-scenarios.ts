@@ -105,6 +105,7 @@ const deletedBeforeFetch: ScriptedScenario = {
       cluster.world.runUntil(() => leaderOf(cluster) === follower, CHANGE_MS, 'the follower to lead')
       follower.powerCut('none')
       follower.start()
+      assert(client.beginning('data') === offset + 1, 'the deleted record is back')
       const again = producer.append('data', batch)
       assert(again === offset, `stored at ${offset}, and when it is sent again, at ${again}`)
       leader.start()

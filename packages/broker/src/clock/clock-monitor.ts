@@ -116,7 +116,7 @@ export class ClockMonitor {
       delayMs: monoMs - sentAtMs,
       nodeCount: others.length + 1,
     })
-    this.#settle(monoMs, estimate.time.earliestOffsetMs)
+    this.#settle(monoMs, estimate)
     this.#publishIfChanged(this.#timeOf(estimate))
     this.#logStateChange(estimate, ownOffsetMs)
     const hasJumped = (estimate.jump ?? this.#settled?.jump ?? null) !== null
@@ -139,16 +139,19 @@ export class ClockMonitor {
     directory.onLogFailed(error)
   }
 
-  #settle(monoMs: number, offsetMs: number): void {
-    if (offsetMs === -Infinity) return
-    // Follow a jump back at once. What is stamped from now on looks old when the clocks are set right, so that needs the wait too.
-    if (this.#settled === null || offsetMs < this.#settled.time.earliestOffsetMs)
-      this.#settled = new TimeEstimate(this.#settledConfig, offsetMs)
-    this.#settled.handleSamples({ monoMs, ownOffsetMs: offsetMs, peerOffsetsMs: [], delayMs: 0, nodeCount: 1 })
+  #settle(monoMs: number, { time: { earliestOffsetMs, latestOffsetMs } }: TimeEstimate): void {
+    if (earliestOffsetMs === -Infinity) return
+    // Follow the timestamps back at once. They will look old when the clocks are set right, so that correction needs the wait too.
+    if (this.#settled === null || latestOffsetMs < this.#settled.time.earliestOffsetMs)
+      this.#settled = new TimeEstimate(this.#settledConfig, earliestOffsetMs)
+    const ownOffsetMs = Math.max(earliestOffsetMs, this.#settled.time.earliestOffsetMs)
+    this.#settled.handleSamples({ monoMs, ownOffsetMs, peerOffsetsMs: [], delayMs: 0, nodeCount: 1 })
   }
 
   #timeOf({ time }: TimeEstimate): ClusterTime {
-    return { ...time, settledOffsetMs: this.#settled?.time.earliestOffsetMs ?? -Infinity }
+    const settledOffsetMs = this.#settled?.time.earliestOffsetMs ?? -Infinity
+    const limitMs = time.earliestOffsetMs === -Infinity ? Infinity : time.earliestOffsetMs
+    return { ...time, settledOffsetMs: Math.min(settledOffsetMs, limitMs) }
   }
 
   #restoreEstimate(config: ClockConfig, { trustedMs, jump }: SavedClock): TimeEstimate {

@@ -40,10 +40,14 @@ test('no offset is served or committed until the rewind is written', () => {
 
 test('the offsets of an old backup get a whole retention after its restore', () => {
   const driver = new GroupDriver()
-  for (let group = 0; group <= 10_000; group++) commit(driver, 1, { groupId: `g${group}` })
+  commit(driver, 1)
+  const [{ record }] = driver.log
+  driver.checksRecords = false
+  for (let at = 1; at <= 10_000; at++)
+    driver.log.push({ offset: at, record: { ...record, key: { ...record.key, group: `g${at}` } } })
   driver.wallMs = driver.settledMs += 100 * DAY_MS
   driver.isRestored = true
   driver.failOver()
   driver.advance(60_000)
-  expect([committed(driver, 'g0'), committed(driver, 'g10000'), driver.core.store.size]).toEqual([1, 1, 10_001])
+  expect([committed(driver), committed(driver, 'g10000'), driver.core.store.size]).toEqual([1, 1, 10_001])
 })
