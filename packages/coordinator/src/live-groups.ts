@@ -54,11 +54,7 @@ export class LiveGroups {
   readonly #pendingByPrincipal = new PrincipalUsage()
   #bytes = 0
 
-  constructor(
-    config: GroupCoordinatorConfig,
-    store: GroupStore,
-    { budget, cluster }: CoordinatorHost,
-  ) {
+  constructor(config: GroupCoordinatorConfig, store: GroupStore, { budget, cluster }: CoordinatorHost) {
     this.cluster = cluster
     this.config = config
     this.store = store

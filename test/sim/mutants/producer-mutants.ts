@@ -73,7 +73,9 @@ export const producerMutants: readonly Mutant[] = [
     trap: 43,
     foundBy: 'scenario deleted-before-fetched',
     title: "A follower whose log is empty joins the ISR without the leader's producers",
-    edits: [{ file: 'packages/replication/src/roles/follower.ts', find: 'mayLackProducers || ', replace: '' }],
+    edits: [
+      { file: 'packages/replication/src/roles/follower.ts', find: 'mayLackProducers || ', replace: '' },
+    ],
   },
   {
     id: 'active-producer-expires',

@@ -7,7 +7,13 @@ import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { GROUPS_TOPIC } from '../workload/group-history.ts'
 import { RawClient } from './raw-client.ts'
 import { ScriptedClient } from './scripted-client.ts'
-import { requireActive, requireServing, restart, type ScriptedScenario, separate } from './scripted-cluster.ts'
+import {
+  requireActive,
+  requireServing,
+  restart,
+  type ScriptedScenario,
+  separate,
+} from './scripted-cluster.ts'
 
 const RETENTION_MS = 12_000
 /** Steps take longer than their share of the retention, because each begins at a check. */
@@ -144,4 +150,9 @@ const lastMoment: ScriptedScenario = {
   },
 }
 
-export const groupConfigScenarios: readonly ScriptedScenario[] = [onlyMissing, frequentRestarts, briefGroup, lastMoment]
+export const groupConfigScenarios: readonly ScriptedScenario[] = [
+  onlyMissing,
+  frequentRestarts,
+  briefGroup,
+  lastMoment,
+]

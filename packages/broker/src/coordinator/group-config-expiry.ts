@@ -121,7 +121,11 @@ export class GroupConfigExpiry {
       // A start in the future is from a wrong clock.
       if (startMs === null || startMs > wallMs + this.#stepMs) startedSteps.push({ groupId, startMs: wallMs })
       else if (settledMs(env.clock) - startMs >= this.#stepMs)
-        missingGroups.push({ groupId, coordinatorEpoch: presence.coordinatorEpoch, ...groupConfigAge(image(), groupId) })
+        missingGroups.push({
+          groupId,
+          coordinatorEpoch: presence.coordinatorEpoch,
+          ...groupConfigAge(image(), groupId),
+        })
     }
     return { missingGroups, startedSteps }
   }

@@ -33,8 +33,18 @@ test('a broker that has restarted applies retention before a check interval has 
   const applyRetention = vi.fn<() => void>()
   const slots = [{ callQueued: async (call: (shard: object) => void) => call({ applyRetention }) }]
   const { defaults } = brokerArea
-  const config = { ...defaults, checkpointIntervalMs: 60_000, cleaner: { ...defaults.cleaner, isEnabled: false } }
-  const housekeeping = new Housekeeping({ timers: time, log: silentLog }, config, slots as never, {} as never, { purge() {} })
+  const config = {
+    ...defaults,
+    checkpointIntervalMs: 60_000,
+    cleaner: { ...defaults.cleaner, isEnabled: false },
+  }
+  const housekeeping = new Housekeeping(
+    { timers: time, log: silentLog },
+    config,
+    slots as never,
+    {} as never,
+    { purge() {} },
+  )
   housekeeping.start(true)
   time.advance(30_000)
   housekeeping.stop()

@@ -16,11 +16,7 @@ import { toCoordinatorError, groupErrorResponse } from '../error-responses.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import { NO_COMMIT_WAIT, type CoordinatorStep } from '../coordinator-step.ts'
 import { CommitMemory } from './commit-memory.ts'
-import {
-  toCommittedOffset,
-  validateCommitPartition,
-  failAcceptedPartitions,
-} from './commit-rules.ts'
+import { toCommittedOffset, validateCommitPartition, failAcceptedPartitions } from './commit-rules.ts'
 import { requestedTopic } from './requested-topic.ts'
 
 /** An unchanged offset is written again after this time, or after a thousandth of the retention, which counts from that write. */
@@ -166,6 +162,7 @@ function isRedundantCommit(before: CommittedOffset, value: CommittedOffset, rete
     before.topicId === value.topicId &&
     before.expireTimestamp === NO_TIMESTAMP &&
     value.expireTimestamp === NO_TIMESTAMP &&
-    Math.abs(value.commitTimestamp - before.commitTimestamp) < Math.min(REWRITE_INTERVAL_MS, retentionMs / 1000)
+    Math.abs(value.commitTimestamp - before.commitTimestamp) <
+      Math.min(REWRITE_INTERVAL_MS, retentionMs / 1000)
   )
 }

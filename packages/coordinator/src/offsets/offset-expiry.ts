@@ -111,7 +111,8 @@ export class OffsetExpiry {
         const since = start(topic, offset)
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
         // Also expire the offsets of deleted topics, in case they were missed when the topic was deleted.
-        const isOrphan = (topicId === undefined || !matchesTopicId(offset, topicId)) && isDeleted(offset.topicId)
+        const isOrphan =
+          (topicId === undefined || !matchesTopicId(offset, topicId)) && isDeleted(offset.topicId)
         if (!isOrphan && (since === null || settledMs < endMs)) kept++
         else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }

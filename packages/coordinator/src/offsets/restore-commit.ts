@@ -49,7 +49,8 @@ export function handleRestoreCommit(commit: CommitContext): void {
   turn.write({
     records,
     isAtomic: true,
-    onAppended: (nextTurn: CoordinatorStep, endOffset) => nextTurn.respond(requestId, responseWith(ErrorCode.NONE), endOffset),
+    onAppended: (nextTurn: CoordinatorStep, endOffset) =>
+      nextTurn.respond(requestId, responseWith(ErrorCode.NONE), endOffset),
     onRefused: (nextTurn, error) =>
       nextTurn.respond(requestId, responseWith(toCoordinatorError('OffsetCommit', error))),
   })

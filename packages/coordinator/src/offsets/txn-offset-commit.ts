@@ -127,15 +127,12 @@ function commitPartition(
  * Writes the marker even if the producer has no pending offsets. The partition must learn the producer's new epoch, to
  * reject late commits. The response has the partition's own error codes, as for a marker of any other topic.
  */
-export function handleMarker(
-  turn: CoordinatorStep,
-  requestId: number,
-  marker: TransactionMarker,
-): void {
+export function handleMarker(turn: CoordinatorStep, requestId: number, marker: TransactionMarker): void {
   turn.write({
     records: [],
     marker,
-    onAppended: (nextTurn, endOffset) => nextTurn.respond(requestId, { errorCode: ErrorCode.NONE }, endOffset),
+    onAppended: (nextTurn, endOffset) =>
+      nextTurn.respond(requestId, { errorCode: ErrorCode.NONE }, endOffset),
     onRefused: (nextTurn, errorCode) => nextTurn.respond(requestId, { errorCode }),
   })
 }

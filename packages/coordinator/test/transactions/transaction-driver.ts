@@ -206,7 +206,10 @@ export class TransactionDriver {
   }
 
   #run(event: TransactionEvent): void {
-    for (const effect of this.core.step({ monoMs: this.monoMs, wallMs: this.wallMs, settledMs: this.wallMs - this.unsettledMs }, event)) {
+    for (const effect of this.core.step(
+      { monoMs: this.monoMs, wallMs: this.wallMs, settledMs: this.wallMs - this.unsettledMs },
+      event,
+    )) {
       if (effect.kind === 'append') this.#append(effect.records)
       else if (effect.kind === 'reload') this.load()
       else if (effect.kind === 'timer') {

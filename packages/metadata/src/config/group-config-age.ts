@@ -37,7 +37,10 @@ export function isSameAge(one: GroupConfigAge, other: GroupConfigAge): boolean {
 }
 
 /** @returns the wall time at which the current step began; null if it has not begun */
-export function groupConfigStepStartMs(image: Pick<MetadataImage, 'configs'>, groupId: string): number | null {
+export function groupConfigStepStartMs(
+  image: Pick<MetadataImage, 'configs'>,
+  groupId: string,
+): number | null {
   const value = image.configs.forResource(ConfigHistoryType.GROUP, groupId).get(STEP_START)
   const [missingMs, startMs] = value?.split(' ').map(Number) ?? []
   return missingMs === groupConfigAge(image, groupId).missingMs ? startMs! : null

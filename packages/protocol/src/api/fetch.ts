@@ -239,7 +239,12 @@ export const fetch = defineApi({
                 coordinatorEpoch: int32(),
                 idleMs: int64(),
                 batches: array(
-                  struct({ lastSequence: int32(), lastOffset: offset(), offsetDelta: int32(), timestamp: timestampMs() }),
+                  struct({
+                    lastSequence: int32(),
+                    lastOffset: offset(),
+                    offsetDelta: int32(),
+                    timestamp: timestampMs(),
+                  }),
                 ),
               }),
               { versions: '17+', nullable: '17+', tag: 10_031, default: null, ignorable: true },

@@ -296,10 +296,7 @@ export class Follower {
     return logStartOffset === logEndOffset ? !this.#hasResetLog : leaderLogStartOffset === logEndOffset
   }
 
-  #onRecords(
-    response: FetchResult & { readonly kind: 'records' },
-    isLogCommitted: boolean,
-  ): void {
+  #onRecords(response: FetchResult & { readonly kind: 'records' }, isLogCommitted: boolean): void {
     const { records, highWatermark, logStartOffset, isTiered = false, producers = null } = response
     const replica = this.#replica
     const isUnverified = !isLogCommitted && this.#isLogEndUnverified(logStartOffset)

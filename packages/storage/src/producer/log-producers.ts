@@ -192,11 +192,13 @@ export class LogProducers {
   /** The producers' batches below `offset`, for a replica whose log begins there. */
   listBefore(offset: Offset): EarlierProducer[] {
     const nowMs = this.#options.clock.monoMs()
-    return this.table.entries.flatMap(({ producerId, producerEpoch, coordinatorEpoch, lastSeenMs, ...entry }) => {
-      const batches = entry.batches.filter(({ lastOffset }) => lastOffset < offset)
-      const idleMs = Math.floor(nowMs - lastSeenMs)
-      return batches.length === 0 ? [] : { producerId, producerEpoch, coordinatorEpoch, batches, idleMs }
-    })
+    return this.table.entries.flatMap(
+      ({ producerId, producerEpoch, coordinatorEpoch, lastSeenMs, ...entry }) => {
+        const batches = entry.batches.filter(({ lastOffset }) => lastOffset < offset)
+        const idleMs = Math.floor(nowMs - lastSeenMs)
+        return batches.length === 0 ? [] : { producerId, producerEpoch, coordinatorEpoch, batches, idleMs }
+      },
+    )
   }
 
   /** Adds the producers from the leader's `listBefore` that this empty log doesn't know, and starts a flush. */

@@ -36,7 +36,10 @@ export interface ProducerEntry {
  * What a log needs in order to recognize retries of a producer's batches below its start. In such a log, an open transaction
  * begins with its next batch.
  */
-export interface EarlierProducer extends Pick<ProducerEntry, 'producerId' | 'producerEpoch' | 'coordinatorEpoch' | 'batches'> {
+export interface EarlierProducer extends Pick<
+  ProducerEntry,
+  'producerId' | 'producerEpoch' | 'coordinatorEpoch' | 'batches'
+> {
   readonly idleMs: number
 }
 

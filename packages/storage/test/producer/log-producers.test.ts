@@ -450,17 +450,22 @@ describe('an idle producer', () => {
     },
   )
 
-  test.each([true, false])('is forgotten although the log never stays open for long; clean: %s', (isClean) => {
-    const [disk, clock] = [simDisk(), new TestClock()]
-    let log = openLog(disk, { clock })
-    write(log, sent(0, 2, 60))
-    flush(log, disk)
-    const counts = Array.from({ length: 50 }, () => {
-      log = isClean ? restarted(disk, log, clock) : openLog(disk, { clock, recoveryPoint: log.recoveryPoint })
-      return pass(log, clock, HOUR_MS / 2)
-    })
-    expect(counts.indexOf(0)).toBe(47)
-  })
+  test.each([true, false])(
+    'is forgotten although the log never stays open for long; clean: %s',
+    (isClean) => {
+      const [disk, clock] = [simDisk(), new TestClock()]
+      let log = openLog(disk, { clock })
+      write(log, sent(0, 2, 60))
+      flush(log, disk)
+      const counts = Array.from({ length: 50 }, () => {
+        log = isClean
+          ? restarted(disk, log, clock)
+          : openLog(disk, { clock, recoveryPoint: log.recoveryPoint })
+        return pass(log, clock, HOUR_MS / 2)
+      })
+      expect(counts.indexOf(0)).toBe(47)
+    },
+  )
 
   test.each([
     { jumpMs: 1000 * HOUR_MS, keptMs: 24 * HOUR_MS },
@@ -621,4 +626,20 @@ describe('a truncation at or above the end', () => {
     const again = openLog(disk, { recoveryPoint: log.recoveryPoint })
     expect(again.leaderEpochs).toEqual([{ epoch: 3, startOffset: 0 }])
   })
+})
+
+test('a log whose records were all deleted keeps its producers in a power cut just after it rolls', () => {
+  const disk = simDisk()
+  const log = openLog(disk)
+  write(log, sent(0, 2, 60))
+  flush(log, disk)
+  log.advanceLogStart(offset(2))
+  disk.settle()
+  log.releaseDeletedRecords(false)
+  const rolled = segmentFiles(disk).at(-1)!
+  disk.crash({ mode: 'none' })
+  // Of what the roll wrote, only the new segment's name has reached the disk.
+  disk.close(disk.open(`${DIRECTORY}/${rolled}`, 'create'))
+  const recovered = openLog(disk, { recoveryPoint: offset(2), logStartOffset: offset(2) })
+  expect([segmentFiles(disk), recovered.checkProducers(sent(0, 2, 60)).kind]).toEqual([[rolled], 'duplicate'])
 })

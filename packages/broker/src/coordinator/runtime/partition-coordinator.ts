@@ -215,7 +215,12 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const core = this.#core
     if (core === null) return
     const { clock } = this.#dependencies
-    const now = { monoMs: clock.monoMs(), wallMs: clock.wallMs(), expiryMs: expiryMs(clock), settledMs: settledMs(clock) }
+    const now = {
+      monoMs: clock.monoMs(),
+      wallMs: clock.wallMs(),
+      expiryMs: expiryMs(clock),
+      settledMs: settledMs(clock),
+    }
     try {
       for (const effect of core.step(now, event)) {
         this.#runEffect(effect)
