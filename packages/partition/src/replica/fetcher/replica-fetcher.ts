@@ -196,7 +196,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       )
       return null
     }
-    const { hasComparedDeleted, isTiered, arrivedMs } = response
+    const { hasComparedDeleted, isTiered, arrivedMs, producers } = response
     return {
       kind: 'records',
       records: records !== null && arrivedMs >= 0 ? { ...records, arrivedMs } : records,
@@ -205,6 +205,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       droppedTombstonesEnd,
       hasComparedDeleted,
       isTiered,
+      ...(producers !== null && { producers }),
     }
   }
 }
