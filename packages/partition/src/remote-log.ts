@@ -352,7 +352,11 @@ export class RemoteLog implements PartitionObserver {
     if (!deletes && head.startOffset === this.#countedStartOffset) return
     const kept = deletes
       ? await this.#findKeptRecords(head, changes)
-      : await computeRetention(this.#dependencies.catalog, head, { oldestMs: -Infinity, nowMs: Infinity, bytesMax: Infinity })
+      : await computeRetention(this.#dependencies.catalog, head, {
+          oldestMs: -Infinity,
+          nowMs: Infinity,
+          bytesMax: Infinity,
+        })
     changes.throwIfStopped()
     if (partition.settings !== settings) return
     const { startOffset } = kept

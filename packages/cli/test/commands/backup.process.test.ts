@@ -444,7 +444,9 @@ test('restored records stay for a whole retention, however old they are', async 
   await producer.close()
   await old.close()
 
-  await using fresh = await startEmbeddedServer({ settings: { ...settings, 'log.retention.check.interval.ms': 20 } })
+  await using fresh = await startEmbeddedServer({
+    settings: { ...settings, 'log.retention.check.interval.ms': 20 },
+  })
   const cli = cliOf(fresh)
   expect(await cli('cluster restore --take-over')).toMatchObject({ code: 0 })
   // Retention has run once this topic is empty.

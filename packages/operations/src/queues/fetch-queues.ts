@@ -1,5 +1,12 @@
 /** Counts the messages of all queues, for the command line and the dashboard. A count that fails leaves the others intact. */
-import { groupTopicName, jobRetryTopic, mapConcurrent, parseRetryTopic, queueControlTopic, retryGroup } from '@millrace/base'
+import {
+  groupTopicName,
+  jobRetryTopic,
+  mapConcurrent,
+  parseRetryTopic,
+  queueControlTopic,
+  retryGroup,
+} from '@millrace/base'
 import { scheduleTopicOf, targetOfScheduleTopic } from '@millrace/base'
 import {
   type Admin,

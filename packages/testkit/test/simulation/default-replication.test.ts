@@ -5,7 +5,9 @@ import { Producer } from '../../../producer-client/src/index.ts'
 import { simulate } from '../../src/index.ts'
 
 async function minimumOf(admin: Admin, name: string): Promise<string | null> {
-  const [{ configs }] = await admin.describeConfigs([{ type: 'topic', name }], { names: ['min.insync.replicas'] })
+  const [{ configs }] = await admin.describeConfigs([{ type: 'topic', name }], {
+    names: ['min.insync.replicas'],
+  })
   return configs[0].value
 }
 
@@ -56,5 +58,8 @@ it('two brokers accept records and commits while either is down', () =>
     const [{ configs }] = await admin.describeConfigs([{ type: 'broker', name: '1' }], {
       names: ['default.replication.factor', 'min.insync.replicas'],
     })
-    expect(Object.fromEntries(configs.map(({ name, value }) => [name, value]))).toEqual({ 'default.replication.factor': '2', 'min.insync.replicas': '1' })
+    expect(Object.fromEntries(configs.map(({ name, value }) => [name, value]))).toEqual({
+      'default.replication.factor': '2',
+      'min.insync.replicas': '1',
+    })
   }))

@@ -5,7 +5,13 @@
  * Owns: the start time of each stall. It is only in memory, so a new coordinator counts from 0.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { groupTopicName, parseJobRetryTopic, SCHEDULE_STORES, sumField, targetOfScheduleTopic } from '@millrace/base'
+import {
+  groupTopicName,
+  parseJobRetryTopic,
+  SCHEDULE_STORES,
+  sumField,
+  targetOfScheduleTopic,
+} from '@millrace/base'
 import type { ShardMetrics } from '@millrace/broker'
 import { type OffsetStall, partitionLag, sharePartitionLag, updateStall } from '@millrace/operations/lag'
 import { retriedTopicOf } from '@millrace/operations/lag'
