@@ -407,6 +407,8 @@ interface Disk {
   size(file: FileId): number;
   /** Returns the wall time at which the file's content last changed. */
   modifiedMs(file: FileId): number;
+  /** Changes `modifiedMs` until the next write. The file must be open for writing. A crash may undo it. */
+  setModifiedMs(file: FileId, wallMs: number): void;
   /** @returns bytes read: fewer than asked for at the end of the file, or when the read is short */
   pread(file: FileId, into: Uint8Array, position: number): number;
   /** @returns bytes written, in order over the chunks; may be short */
@@ -946,6 +948,20 @@ declare const apis: {
         isTiered: boolean;
         hasComparedDeleted: boolean;
         corruptEndOffset: Offset;
+        arrivedMs: number;
+        tombstonesStartOffset: Offset;
+        producers: {
+          producerId: ProducerId;
+          producerEpoch: ProducerEpoch;
+          coordinatorEpoch: number;
+          idleMs: number;
+          batches: {
+            lastSequence: number;
+            lastOffset: Offset;
+            offsetDelta: number;
+            timestamp: TimestampMs;
+          }[];
+        }[] | null;
       }[];
     }[], readonly {
       readonly partitions: readonly {
@@ -953,6 +969,7 @@ declare const apis: {
           readonly firstOffset: Offset;
           readonly producerId: number;
         }[] | null | undefined;
+        readonly arrivedMs?: number | undefined;
         readonly corruptEndOffset?: Offset | undefined;
         readonly currentLeader?: {
           readonly leaderEpoch?: LeaderEpoch | undefined;
@@ -972,6 +989,18 @@ declare const apis: {
         readonly logStartOffset?: Offset | undefined;
         readonly partitionIndex: number;
         readonly preferredReadReplica?: NodeId | undefined;
+        readonly producers?: readonly {
+          readonly batches: readonly {
+            readonly lastOffset: Offset;
+            readonly lastSequence: number;
+            readonly offsetDelta: number;
+            readonly timestamp: TimestampMs;
+          }[];
+          readonly coordinatorEpoch: number;
+          readonly idleMs: number;
+          readonly producerEpoch: number;
+          readonly producerId: number;
+        }[] | null | undefined;
         readonly records: Chunk | null;
         readonly shardPort?: number | undefined;
         readonly snapshotId?: {
@@ -979,6 +1008,7 @@ declare const apis: {
           readonly epoch?: LeaderEpoch | undefined;
         } | undefined;
         readonly takesFlushReports?: boolean | undefined;
+        readonly tombstonesStartOffset?: Offset | undefined;
       }[];
       readonly topic?: string | undefined;
       readonly topicId?: Uuid | undefined;
@@ -1421,6 +1451,19 @@ declare const apis: {
   readonly ListGroups: Api<"ListGroups", MessageTypes<{
     statesFilter: Field$1<string[], readonly string[], true>;
     typesFilter: Field$1<string[], readonly string[], true>;
+    shareQuery: Field$1<{
+      coordinators: number[];
+      topics: {
+        topicId: Uuid;
+        partitions: number[];
+      }[];
+    } | null, {
+      readonly coordinators: readonly number[];
+      readonly topics: readonly {
+        readonly partitions: readonly number[];
+        readonly topicId: Uuid;
+      }[];
+    } | null, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, false>;
@@ -1435,6 +1478,17 @@ declare const apis: {
       readonly groupType?: string | undefined;
       readonly protocolType: string;
     }[], false>;
+    shareStarts: Field$1<{
+      topicId: Uuid;
+      partition: number;
+      groupId: string;
+      offset: Offset;
+    }[] | null, readonly {
+      readonly groupId: string;
+      readonly offset: Offset;
+      readonly partition: number;
+      readonly topicId: Uuid;
+    }[] | null, true>;
   }>, {
     readonly broker: "group-coordinator";
   }>;
@@ -3292,6 +3346,7 @@ declare const apis: {
       readonly brokerId: NodeId;
       readonly fault: number;
     }[], true>;
+    enforcedOffset: Field$1<Offset, Offset, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -3971,6 +4026,7 @@ declare const apis: {
           deliveryCompleteCount: number;
           discardedCount: number;
           archivingCount: number;
+          isUnfetched: boolean;
         }[];
       }[];
       errorCode: number;
@@ -3989,6 +4045,7 @@ declare const apis: {
           readonly errorCode?: number | undefined;
           readonly errorMessage?: string | null | undefined;
           readonly inFlightEndOffset?: Offset | undefined;
+          readonly isUnfetched?: boolean | undefined;
           readonly lag?: number | undefined;
           readonly leaderEpoch?: LeaderEpoch | undefined;
           readonly partitionIndex: number;
@@ -4342,6 +4399,7 @@ declare const apis: {
           replacedId: Uuid;
           nextOffset: Offset;
         } | null;
+        restoredAtMs: number;
       } | null;
     }[], readonly {
       readonly head?: {
@@ -4365,6 +4423,7 @@ declare const apis: {
           readonly replacedId: Uuid;
           readonly topicIds: readonly Uuid[];
         } | null | undefined;
+        readonly restoredAtMs?: number | undefined;
         readonly staleEndOffset?: Offset | undefined;
         readonly startOffset: Offset;
       } | null | undefined;
@@ -4437,6 +4496,7 @@ declare const apis: {
           replacedId: Uuid;
           nextOffset: Offset;
         } | null;
+        restoredAtMs: number;
       };
     } | null, {
       readonly head: {
@@ -4460,6 +4520,7 @@ declare const apis: {
           readonly replacedId: Uuid;
           readonly topicIds: readonly Uuid[];
         } | null | undefined;
+        readonly restoredAtMs?: number | undefined;
         readonly staleEndOffset?: Offset | undefined;
         readonly startOffset: Offset;
       };
@@ -4616,6 +4677,7 @@ declare const apis: {
             replacedId: Uuid;
             nextOffset: Offset;
           } | null;
+          restoredAtMs: number;
         };
       }[];
     } | null, {
@@ -4648,6 +4710,7 @@ declare const apis: {
             readonly replacedId: Uuid;
             readonly topicIds: readonly Uuid[];
           } | null | undefined;
+          readonly restoredAtMs?: number | undefined;
           readonly staleEndOffset?: Offset | undefined;
           readonly startOffset: Offset;
         };
@@ -4908,6 +4971,7 @@ declare const apis: {
           replacedId: Uuid;
           nextOffset: Offset;
         } | null;
+        restoredAtMs: number;
       }[];
     }[], readonly {
       readonly heads: readonly {
@@ -4931,6 +4995,7 @@ declare const apis: {
           readonly replacedId: Uuid;
           readonly topicIds: readonly Uuid[];
         } | null | undefined;
+        readonly restoredAtMs?: number | undefined;
         readonly staleEndOffset?: Offset | undefined;
         readonly startOffset: Offset;
       }[];
@@ -4969,6 +5034,7 @@ declare const apis: {
           replacedId: Uuid;
           nextOffset: Offset;
         } | null;
+        restoredAtMs: number;
       } | null;
       restoredKeys: number;
       deletedKeys: number;
@@ -4997,6 +5063,7 @@ declare const apis: {
           readonly replacedId: Uuid;
           readonly topicIds: readonly Uuid[];
         } | null | undefined;
+        readonly restoredAtMs?: number | undefined;
         readonly staleEndOffset?: Offset | undefined;
         readonly startOffset: Offset;
       } | null | undefined;
@@ -5114,12 +5181,14 @@ declare const apis: {
         id: number;
         partitionIndex: number;
         groupId: string;
+        isArchiving: boolean;
       }[];
     }[], readonly {
       readonly name: string;
       readonly partitions: readonly {
         readonly groupId: string;
         readonly id: number;
+        readonly isArchiving?: boolean | undefined;
         readonly partitionIndex: number;
         readonly rangesFrom?: number | undefined;
         readonly rangesMax?: number | undefined;
@@ -5186,6 +5255,13 @@ declare const apis: {
       readonly isExpired: boolean;
       readonly missingMs: number;
     }[], false>;
+    startedSteps: Field$1<{
+      groupId: string;
+      startMs: number;
+    }[], readonly {
+      readonly groupId: string;
+      readonly startMs: number;
+    }[], true>;
   }, {
     errorCode: Field$1<number, number, true>;
     removedCount: Field$1<number, number, true>;
@@ -5598,7 +5674,7 @@ type ClientEvent<Name extends ClientEventName = ClientEventName> = { [Each in Na
   readonly name: Each;
   readonly client: ClientIdentity;
 } & ClientEventFields[Each]; }[Name];
-/** Any logger with pino's methods. An error is in the field `err`, where pino prints its message and stack. */
+/** Any logger with pino's methods. The field `err` has a copy of an error, with only its name, message and stack. */
 interface Logger {
   /** Logs a detail for debugging. */
   debug(fields: object, message: string): void;
@@ -6197,7 +6273,7 @@ interface CommittedOffset extends TopicPartition {
     readonly lag: number | null;
     /** The records of the lag that members have acquired. Only Millrace reports this. */
     readonly acquiredCount: number | null;
-    /** The records that were rejected, or reached the delivery limit, since the last reset. Only Millrace reports this. */
+    /** The records that were rejected or reached the delivery limit, and got no dead letter, since the last reset. Only Millrace reports this. */
     readonly discardedCount: number | null;
     /** The records of the lag that wait for the broker to write their dead letters; absent if none does. Only Millrace reports this. */
     readonly archivingCount?: number;
@@ -6624,8 +6700,13 @@ export declare class Admin {
   listTopics(options?: CallOptions): Promise<TopicListing[]>;
   /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
   describeTopics(names: readonly TopicRef[], options?: CallOptions): Promise<TopicDescription[]>;
-  /** Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions. */
-  createPartitions(topics: readonly WithTopicRef<NewPartitions, 'name'>[], options?: ValidateOptions): Promise<void>;
+  /**
+   * Adds partitions. Keys then hash differently, so one key's old and new records may be in different partitions.
+   * @throws MillraceError KEYS_WOULD_MOVE for a compacted topic that has records, unless `force` is true
+   */
+  createPartitions(topics: readonly WithTopicRef<NewPartitions, 'name'>[], options?: ValidateOptions & {
+    readonly force?: boolean | undefined;
+  }): Promise<void>;
   /**
    * Size of each replica and, if known, its lag and compaction state. `topics`: null for all.
    *
@@ -6908,6 +6989,7 @@ declare const CLIENT_ERROR_CODES: {
   HANDLER_FAILED: [string, string];
   INCONSISTENT_GROUP_PROTOCOL: [string, string];
   INCONSISTENT_TOPIC_ID: [string, string];
+  KEYS_WOULD_MOVE: [string, string];
   LETTERS_HELD: [string, string];
   LOCK_LOST: [string, string];
   MESSAGE_TOO_LARGE: [string, string];
@@ -7269,9 +7351,9 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   /** Memory limit of each reader for records that were fetched ahead or are being fetched. Default 8,388,608. */
   readonly prefetchBytes?: number | undefined;
   /**
-   * Where to continue when the next offset is not in the log. With `error`, iteration throws an OffsetOutOfRangeError.
-   * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
-   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'latest'`, else `earliest`.
+   * Where to continue when the next offset is not in the log. By default, a run or loop skips nothing, and fails with an
+   * OffsetOutOfRangeError. If the log was truncated after a failure, a group resumes at the truncation point, unless this is `error`.
+   * With `earliest` or `latest`, so do `read` and `assign`.
    */
   readonly offsetReset?: OffsetReset | undefined;
   /**
@@ -7605,14 +7687,18 @@ declare class WriterSchemas<Key, Value> {
   /** Fetches the collected schemas from the registry. For the errors, see `SchemaReader.lookUp`. */
   lookUp(wait: SchemaWait): Promise<void>;
 }
-/** The next record to read is not in the log: it was deleted by retention, or never written. */
+/** Records that the reader needs are not in the log: retention or compaction has deleted them, or they were lost. */
 export declare class OffsetOutOfRangeError extends MillraceError {
   static readonly [KIND] = "OffsetOutOfRangeError";
   readonly name = "OffsetOutOfRangeError";
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  constructor({ topic, partition }: TopicPartition, offset: number);
+  /** @param problem completes a sentence whose subject is the partition */
+  constructor({ topic, partition }: TopicPartition, offset: number, { group, problem }?: {
+    group?: string | undefined;
+    problem?: string | undefined;
+  });
 }
 /**
  * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
@@ -7679,19 +7765,6 @@ declare class SkippedRecordCounter {
   countFrom(position: number): number;
   clear(): void;
 }
-interface FetchProgress {
-  readonly fetchOffset: number;
-  readonly readableEnd: number;
-  readonly readableEndAtMs: number;
-  readonly seekCount: number;
-}
-declare class TombstoneWatch {
-  #private;
-  /** Call it for each response, before the cursor is updated. @param endOffset the end of the readable records in the response */
-  onResponse(cursor: FetchProgress, endOffset: number, nowMs: number): void;
-  /** @param end the byte position after the last whole batch in `records` */
-  mayHaveMissed(fetchOffset: number, records: Buffer, end: number): boolean;
-}
 /** What keeps a cursor for a fetch, or for several fetches of one session. */
 interface CursorHolder {
   /** The time of the last response. It has confirmed the end offsets of the partitions that it omitted. */
@@ -7708,7 +7781,6 @@ declare class PartitionCursor {
   readonly readReplica: ReadReplica;
   readonly heldBack: BlockingTransaction;
   readonly skippedAhead: SkippedRecordCounter;
-  readonly tombstones: TombstoneWatch;
   /** Increases with every seek, pause and failure. */
   generation: number;
   /** Increases whenever the position jumps: by a seek, a reset or a truncated log. */
@@ -7770,8 +7842,15 @@ declare class PartitionCursor {
    * response.
    */
   isSparing: boolean;
-  /** Overrides the reader's `offsetReset`. */
-  offsetReset: 'earliest' | 'error' | null;
+  /** See `GroupWork.readsFromBeginning`. */
+  readsFromBeginning: boolean;
+  /** Whether a broker has served a fetch at the position, even without records. A seek clears it. */
+  isPositionConfirmed: boolean;
+  /**
+   * In a compacted topic: the log's end when reading began; undefined before that. The values that earlier tombstones delete were
+   * gone by the time that those could be dropped, so the reader needs only the tombstones from here on.
+   */
+  sinceOffset: number | undefined;
   /** The reader's set of changed cursors. The fetcher looks only at those. */
   changes: Set<PartitionCursor> | null;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
@@ -7818,7 +7897,7 @@ declare class PartitionCursor {
   onLogTruncated(offset: number, epoch: LeaderEpoch): void;
   /**
    * The requested start position, if it is `earliest`, `latest` or a time. Null if it is an offset, or once records have been
-   * fetched. After OFFSET_OUT_OF_RANGE, this position is looked up again.
+   * fetched.
    */
   get symbolicStart(): Position | null;
   /** Drops the fetched records, to free their memory for other partitions. Resuming fetches them again. */
@@ -7850,44 +7929,6 @@ declare class PartitionCursor {
    */
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
-}
-/** The result of a reader's `status()`. */
-interface ReaderStatus {
-  /** When the reader last got a fetch response or a response from the coordinator; null before the first one. */
-  readonly lastAnswerAt: number | null;
-  /** The same as `lag()`. */
-  readonly lag: number | null;
-  /** What the reader is waiting for, other than new records. Empty when all is well. */
-  readonly waiting: readonly ReaderWait[];
-  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
-  readonly lastReset: ReaderReset | null;
-}
-/** The result of `status()` for a reader in a group. */
-interface GroupReaderStatus extends ReaderStatus {
-  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
-  readonly joined: boolean;
-  /** Null while the member has no id. */
-  readonly memberId: string | null;
-  /** The time at which the group last stored offsets of this member; null before the first commit. */
-  readonly lastCommitAt: number | null;
-}
-/** What a reader waits for, and since when. */
-interface ReaderWait {
-  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction' | 'registry';
-  readonly since: number;
-  readonly message: string;
-  readonly topic?: string | undefined;
-  readonly partition?: number | undefined;
-}
-/** An offset reset that a reader made because its offset was no longer in the log. */
-interface ReaderReset {
-  readonly at: number;
-  readonly topic: string;
-  readonly partition: number;
-  /** The offset that was no longer in the log. */
-  readonly offset: number;
-  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
-  readonly to: 'earliest' | 'latest' | number;
 }
 /** The data needed to reopen a batch. */
 interface StoredBatch {
@@ -7936,6 +7977,44 @@ declare class OpenBatch<Key, Value> {
   useSchemas(schemas: WriterSchemas<Key, Value>): void;
   /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void>;
+}
+/** The result of a reader's `status()`. */
+interface ReaderStatus {
+  /** When the reader last got a fetch response or a response from the coordinator; null before the first one. */
+  readonly lastAnswerAt: number | null;
+  /** The same as `lag()`. */
+  readonly lag: number | null;
+  /** What the reader is waiting for, other than new records. Empty when all is well. */
+  readonly waiting: readonly ReaderWait[];
+  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
+  readonly lastReset: ReaderReset | null;
+}
+/** The result of `status()` for a reader in a group. */
+interface GroupReaderStatus extends ReaderStatus {
+  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
+  readonly joined: boolean;
+  /** Null while the member has no id. */
+  readonly memberId: string | null;
+  /** The time at which the group last stored offsets of this member; null before the first commit. */
+  readonly lastCommitAt: number | null;
+}
+/** What a reader waits for, and since when. */
+interface ReaderWait {
+  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction' | 'registry';
+  readonly since: number;
+  readonly message: string;
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+}
+/** An offset reset that a reader made because its offset was no longer in the log. */
+interface ReaderReset {
+  readonly at: number;
+  readonly topic: string;
+  readonly partition: number;
+  /** The offset that was no longer in the log. */
+  readonly offset: number;
+  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
+  readonly to: 'earliest' | 'latest' | number;
 }
 /** @example for await (const batch of reader.batches()) for (const { value } of batch) console.log(value.delay) */
 export declare class MessageBatch<Key, Value, Name extends string = string> implements Iterable<Message<Key, Value, Name>> {
@@ -8006,7 +8085,7 @@ type PartitionRef = number | TopicPartition;
 /**
  * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop continues where
  * the last one stopped. Iteration throws
- * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
+ * - `OffsetOutOfRangeError` when the next record is gone, unless `offsetReset` allows that,
  * - `CorruptBatchError` for a batch with a wrong checksum or structure that the broker does not repair,
  * - `UnreadableBatchError` for a compression or format that this version cannot read,
  * - `BrokerError` when a broker returns a non-retriable error; iterating again retries.
@@ -8489,9 +8568,9 @@ export declare class DeadLetters {
     readonly discarded: number;
   }>;
   /**
-   * Has the brokers write a dead letter to this topic for each record that a member of the share group rejects, or that reaches the
-   * delivery limit (KIP-1191). It creates the topic if it is missing, and sets the configs of the topic and the group. It needs
-   * Millrace 0.6 or Apache Kafka 4.4. Without the option `topic`, a group that names a topic already keeps it.
+   * Names this topic as the one to which brokers write a share group's dead letters (KIP-1191), with this client's permissions. Apache
+   * Kafka 4.4 writes none without that, and Millrace uses `dlq.GROUP`. It creates the topic if it is missing, and sets the configs of
+   * the topic and the group. Without the option `topic`, a group that names a topic already keeps it.
    * @throws ConfigError if the topic is compacted, or would validate the schemas of copied records
    */
   enable(options?: EnableDeadLettersOptions): Promise<{
@@ -9270,7 +9349,7 @@ interface StateOptions<Item> {
    */
   readonly futureMaxMs?: number | undefined;
   /**
-   * The timestamp of output records that have none. With `event-time`, retention counts from the event, and can delete the output
+   * The timestamp of output records that have none. With `event-time`, Apache Kafka's retention can delete the output
    * of a replay at once. Default `write-time`.
    */
   readonly timestamps?: 'write-time' | 'event-time' | undefined;
