@@ -312,9 +312,7 @@ export class ConsumerCore {
   }
 
   createWaitTimeout(isEndless: boolean): WaitTimeout {
-    return new WaitTimeout(
-      this.#apiTimeoutMs ?? (isEndless ? Infinity : this.cluster.options.apiTimeoutMs),
-    )
+    return new WaitTimeout(this.#apiTimeoutMs ?? (isEndless ? Infinity : this.cluster.options.apiTimeoutMs))
   }
 
   checkOptionNames<Options>(what: string, options: Options, known: KnownOptions<NoInfer<Options>>): void {

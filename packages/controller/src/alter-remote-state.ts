@@ -71,7 +71,14 @@ function buildRemoteLogRecords(
     (isDrop && !isTiered) || asked.startOffset > present.startOffset ? asked.startOffset : present.startOffset
   const objects = isNext ? asked : { ...present, bytes: asked.bytes }
   const { origin = null, restoredAtMs = -1 } = partition.head ?? {}
-  const head = trimToStartOffset({ ...objects, startOffset, isTiered, isRestored: false, origin, restoredAtMs })
+  const head = trimToStartOffset({
+    ...objects,
+    startOffset,
+    isTiered,
+    isRestored: false,
+    origin,
+    restoredAtMs,
+  })
   return [metadataRecord('RemoteLogRecord', { topicId, partitionId, head })]
 }
 

@@ -270,7 +270,11 @@ export class Commits {
     const offsets = [...sent].map(([owned, { offset, leaderEpoch, metadata: fields, sequence }]) => {
       assert(owned.isStarted, 'a commit names a partition that the member does not read')
       assert(sequence > owned.settledSequence, 'an older commit would replace a newer one')
-      const metadata = formatCommitMetadata({ ...fields, ...this.#topics.commitFieldsOf(owned), since: owned.sinceOffset })
+      const metadata = formatCommitMetadata({
+        ...fields,
+        ...this.#topics.commitFieldsOf(owned),
+        since: owned.sinceOffset,
+      })
       return { ...toTopicPartition(owned), topicId: owned.topicId, offset, leaderEpoch, metadata }
     })
     this.#send(

@@ -60,7 +60,8 @@ export class EarlierOffsets {
     if (known === null) return 'default'
     if (this.#summaries.isNewPartition(partition, topicId) || this.#isNewMatch(topic)) return 'earliest'
     // `from` places only a new group. A reset or another client leaves offsets without a summary. kafkajs has its own rules.
-    if (this.#hasOffsets(topic) && !this.#summaries.hasTopic(topic) && config.warnsOfSkipIn === undefined) return 'earliest'
+    if (this.#hasOffsets(topic) && !this.#summaries.hasTopic(topic) && config.warnsOfSkipIn === undefined)
+      return 'earliest'
     if (known.size > 0 && !this.#hasOffsets(topic) && config.warnsOfSkipIn?.(topic))
       this.#outbox.warn(
         'unknown-topic',

@@ -15,13 +15,19 @@ export class OffsetOutOfRangeError extends MillraceError {
   constructor(
     { topic, partition }: TopicPartition,
     offset: number,
-    { group, problem = `has no offset ${offset} (any more)` }: { group?: string | undefined; problem?: string | undefined } = {},
+    {
+      group,
+      problem = `has no offset ${offset} (any more)`,
+    }: { group?: string | undefined; problem?: string | undefined } = {},
   ) {
     const remedy =
       group === undefined
         ? 'Seek to another offset'
         : `To go on at the oldest record, stop the group and run \`${formatResetCommand(group, { topic, partition })}\``
-    super('OFFSET_OUT_OF_RANGE', `${topic}-${partition} ${problem}. ${remedy}, or set offsetReset: 'earliest'`)
+    super(
+      'OFFSET_OUT_OF_RANGE',
+      `${topic}-${partition} ${problem}. ${remedy}, or set offsetReset: 'earliest'`,
+    )
     this.topic = topic
     this.partition = partition
     this.offset = offset

@@ -15,7 +15,12 @@ export {
 export { checkUnfinishedOption, type Unfinished } from './delivery/unfinished.ts'
 export { needsValidation, createValidatedMessage } from './delivery/validated-messages.ts'
 export { WriterSchemas } from './delivery/writer-schemas.ts'
-export { CorruptBatchError, formatResetCommand, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
+export {
+  CorruptBatchError,
+  formatResetCommand,
+  OffsetOutOfRangeError,
+  UnreadableBatchError,
+} from './errors.ts'
 export type { PartitionCursor } from './fetch/partition-cursor.ts'
 export {
   GROUP_OPTION_NAMES,

@@ -554,7 +554,10 @@ describe('trap 36: the log start goes back after a crash', () => {
 
 describe('trap 37: time that jumps', () => {
   test('a clock that went back expires nothing, and records from the future stay', () => {
-    const { log } = filled(100, { config: { retentionMs: 1000 }, clock: { monoMs: () => 0, wallMs: () => 1000 } })
+    const { log } = filled(100, {
+      config: { retentionMs: 1000 },
+      clock: { monoMs: () => 0, wallMs: () => 1000 },
+    })
     expect(log.applyRetention(-1e12, offset(100))).toBe(0)
     expect(log.applyRetention(1500, offset(100))).toBe(0)
     expect(log.applyRetention(2050, offset(100))).toBeGreaterThan(0)

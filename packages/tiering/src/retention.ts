@@ -43,7 +43,8 @@ export async function computeRetention(
       startOffset = object.endOffset
       bytes -= misdatedBytes + object.bytes
       misdatedBytes = 0
-    } else if (object.youngestMs > limits.nowMs && object.maxTimestamp < oldestMs) misdatedBytes += object.bytes
+    } else if (object.youngestMs > limits.nowMs && object.maxTimestamp < oldestMs)
+      misdatedBytes += object.bytes
     else {
       const expiredEndOffset = await findExpiredEndOffset(catalog, object, oldestMs)
       if (expiredEndOffset <= startOffset) break
@@ -54,7 +55,10 @@ export async function computeRetention(
 }
 
 /** Restored objects keep their old times, so nothing expires until the restore itself is older than `oldestMs`. */
-export function expiresBeforeMs({ restoredAtMs }: Pick<RemoteHead, 'restoredAtMs'>, oldestMs: number): number {
+export function expiresBeforeMs(
+  { restoredAtMs }: Pick<RemoteHead, 'restoredAtMs'>,
+  oldestMs: number,
+): number {
   return restoredAtMs >= Math.max(0, oldestMs) ? -Infinity : oldestMs
 }
 

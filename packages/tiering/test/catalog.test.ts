@@ -96,14 +96,20 @@ async function startAt({ catalog, head }, oldestMs, fields = {}) {
   return (await computeRetention(catalog, { ...head, ...fields }, limits)).startOffset
 }
 
-test.each([-2, 10])('an object with the timestamp %i ages from its arrival, or from its restore', async (timestamp) => {
-  const uploads = new Uploads()
-  await uploads.upload({ timestamp })
-  const { wallNow } = uploads.clock
-  expect([await startAt(uploads, wallNow), await startAt(uploads, wallNow + 1)]).toEqual([0, 2])
-  const restored = { restoredAtMs: wallNow + 500 }
-  expect([await startAt(uploads, wallNow + 500, restored), await startAt(uploads, wallNow + 501, restored)]).toEqual([0, 2])
-})
+test.each([-2, 10])(
+  'an object with the timestamp %i ages from its arrival, or from its restore',
+  async (timestamp) => {
+    const uploads = new Uploads()
+    await uploads.upload({ timestamp })
+    const { wallNow } = uploads.clock
+    expect([await startAt(uploads, wallNow), await startAt(uploads, wallNow + 1)]).toEqual([0, 2])
+    const restored = { restoredAtMs: wallNow + 500 }
+    expect([
+      await startAt(uploads, wallNow + 500, restored),
+      await startAt(uploads, wallNow + 501, restored),
+    ]).toEqual([0, 2])
+  },
+)
 
 test('an object that arrived while the clock was ahead expires with the next one', async () => {
   const uploads = new Uploads()

@@ -180,10 +180,7 @@ export class BackupHandler {
     }
   }
 
-  #statusWithContents(
-    { name, image, stale = [] }: Checkpoint,
-    retentions?: NumberByTopic,
-  ): Response {
+  #statusWithContents({ name, image, stale = [] }: Checkpoint, retentions?: NumberByTopic): Response {
     const { cluster } = this.#dependencies.context
     const { credentials, acls } = image.security
     return {

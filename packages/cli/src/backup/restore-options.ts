@@ -52,10 +52,10 @@ export function addRestoreOptions(command: Command): void {
     )
     .option('--force', 'with --take-over: skip the check that the old cluster has stopped')
     .addOption(
-      new Option(
-        '--retention <state>',
-        'off restores the topics with retention.ms=-1',
-      ).choices(['on', 'off']),
+      new Option('--retention <state>', 'off restores the topics with retention.ms=-1').choices([
+        'on',
+        'off',
+      ]),
     )
     .option('--dry-run', 'show what would be restored, and change nothing')
     .option('--no-wait', 'return before the partitions are online')

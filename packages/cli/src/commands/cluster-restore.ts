@@ -33,9 +33,7 @@ export default defineCommand<RestoreOptions>({
       if (options.dryRun === true) return
       if (options.wait === false) return output.info(RESTORE_CONTINUES_HINT)
       try {
-        await withClientErrors(options, () =>
-          awaitRestored(cluster, admin, restored.topics, invocation),
-        )
+        await withClientErrors(options, () => awaitRestored(cluster, admin, restored.topics, invocation))
       } catch (error) {
         if (signal.aborted) return output.info(RESTORE_CONTINUES_HINT)
         if (!(error instanceof CliError)) throw error

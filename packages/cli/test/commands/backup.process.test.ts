@@ -397,7 +397,7 @@ test('without backups, deleted records stay deleted after the end of tiering', a
   expect((await cli('consume clicks --from earliest --exit-at-end')).stdout).toBe('record 2\nrecord 0\n')
 })
 
-test('a backup that retention would empty is taken over only on request, and can be kept', async () => {
+test('a restore with --retention off keeps records beyond their retention', async () => {
   const { settings } = newBucket()
   await using old = await startEmbeddedServer({ settings })
   const topics = {
@@ -444,7 +444,9 @@ test('restored records stay for a whole retention, however old they are', async 
   await producer.close()
   await old.close()
 
-  await using fresh = await startEmbeddedServer({ settings: { ...settings, 'log.retention.check.interval.ms': 20 } })
+  await using fresh = await startEmbeddedServer({
+    settings: { ...settings, 'log.retention.check.interval.ms': 20 },
+  })
   const cli = cliOf(fresh)
   expect(await cli('cluster restore --take-over')).toMatchObject({ code: 0 })
   // Retention has run once this topic is empty.

@@ -29,7 +29,8 @@ test('a purge names the records and the groups that lack them, and needs a confi
     commit('done', 'orders', [3, 1]),
     commit('apart', 'other', [0]),
   ])
-  const notes = 'group slow has not read 3 records. It may stop at the gap until you run `millrace group reset-offsets slow --topic orders --to earliest --execute`\n'
+  const notes =
+    'group slow has not read 3 records. It may stop at the gap until you run `millrace group reset-offsets slow --topic orders --to earliest --execute`\n'
   expect(await rig.cli('topic purge orders')).toEqual({
     code: 2,
     stdout: '',

@@ -141,7 +141,9 @@ it('a run stops if waiting retries were deleted', () =>
   watched(async ({ consumer, cluster, put, advance, until, warnings }) => {
     cluster.createTopic(RETRY.topic)
     put([copyFrom('flights')], RETRY)
-    const stopped = consumer().run('flights', () => {}, DELAYED).done.catch((error) => error)
+    const stopped = consumer()
+      .run('flights', () => {}, DELAYED)
+      .done.catch((error) => error)
     await advance(100)
     Object.assign(cluster.partition(RETRY.topic), { batches: [], logStartOffset: 5 })
     put([copyFrom('flights')], RETRY)
@@ -155,7 +157,9 @@ it('a run goes on if another member has committed the retries that were deleted'
     put([copyFrom('flights')], RETRY)
     const run = consumer().run('flights', () => {}, DELAYED)
     await advance(100)
-    const partitions = [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1, metadata: '', errorCode: 0 }]
+    const partitions = [
+      { partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1, metadata: '', errorCode: 0 },
+    ]
     cluster.intercept('OffsetFetch', ({ groups: [{ groupId, topics }] }) => ({
       groups: [{ groupId, errorCode: 0, topics: [{ ...topics[0], partitions }] }],
     }))

@@ -28,7 +28,13 @@ export function readForFollower(
     const read = reads.read(leaderEpoch, range, pool)
     if (read.kind === 'ok') {
       const { droppedTombstonesEnd } = log.compaction
-      return { kind: 'ok', records: read.records, droppedTombstonesEnd, arrivedMs, release: () => read.release() }
+      return {
+        kind: 'ok',
+        records: read.records,
+        droppedTombstonesEnd,
+        arrivedMs,
+        release: () => read.release(),
+      }
     }
     if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
   } catch (error) {

@@ -17,7 +17,11 @@ export const CHECKPOINT_TOPIC_PREFIX = 'millrace-outbox.'
 const CHECKPOINT_KEY = 'checkpoint'
 const FORMAT_VERSION = 1
 /** Segments are kept small, because compaction leaves the active segment alone. */
-const CONFIGS = { 'cleanup.policy': 'compact', 'delete.retention.ms': '86400000', 'segment.bytes': String(32 * 1024 * 1024) }
+const CONFIGS = {
+  'cleanup.policy': 'compact',
+  'delete.retention.ms': '86400000',
+  'segment.bytes': String(32 * 1024 * 1024),
+}
 /** The number of offsets that the search for a checkpoint reads first, and the factor by which it widens. */
 const SEARCH_STEP = 8
 

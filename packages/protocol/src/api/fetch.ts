@@ -235,7 +235,12 @@ export const fetch = defineApi({
              * For consumers of a compacted topic: compaction has dropped tombstones only below this offset. −1 for other topics.
              * Not part of Kafka's schema.
              */
-            tombstonesStartOffset: offset({ versions: '17+', tag: 10_041, default: NO_OFFSET, ignorable: true }),
+            tombstonesStartOffset: offset({
+              versions: '17+',
+              tag: 10_041,
+              default: NO_OFFSET,
+              ignorable: true,
+            }),
           }),
         ),
       }),

@@ -207,7 +207,10 @@ export class FetchOutcomes {
   }
 
   /** A reader that passed a dropped tombstone would keep its key for ever. @returns whether the partition has failed */
-  #failIfTombstonesMissed(cursor: PartitionCursor, { tombstonesStartOffset, highWatermark }: FetchedPartition): boolean {
+  #failIfTombstonesMissed(
+    cursor: PartitionCursor,
+    { tombstonesStartOffset, highWatermark }: FetchedPartition,
+  ): boolean {
     if (tombstonesStartOffset < 0 || skipsGaps(this.#options)) return false
     if (highWatermark >= 0) cursor.sinceOffset ??= highWatermark
     if (tombstonesStartOffset <= Math.max(cursor.fetchOffset, cursor.sinceOffset ?? Infinity)) return false
@@ -266,7 +269,10 @@ export class FetchOutcomes {
       )
     }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && !cursor.readReplica.isFollower)
-      return this.#onOutOfRange(cursor, { logStartOffset, isBeyondEnd: logStartOffset >= 0 && logStartOffset <= cursor.fetchOffset })
+      return this.#onOutOfRange(cursor, {
+        logStartOffset,
+        isBeyondEnd: logStartOffset >= 0 && logStartOffset <= cursor.fetchOffset,
+      })
     const { topic, partition } = cursor
     const { leaderId: leader, leaderEpoch } = currentLeader
     if (leader >= 0) this.#cluster.metadata.applyLeaderHint({ topic, partition, leader, leaderEpoch })
@@ -277,7 +283,8 @@ export class FetchOutcomes {
   #onDiverged(cursor: PartitionCursor, { epoch, endOffset }: FetchedPartition['divergingEpoch']): void {
     if (cursor.readReplica.isFollower) return this.#onError(cursor, ErrorCode.OFFSET_OUT_OF_RANGE)
     // Truncation skips nothing that is stored. A reader without a group may keep offsets elsewhere, so by default it is told.
-    const resumes = this.#options.offsetReset === null ? this.#policy.source !== undefined : skipsGaps(this.#options)
+    const resumes =
+      this.#options.offsetReset === null ? this.#policy.source !== undefined : skipsGaps(this.#options)
     if (!resumes) return this.#failOutOfRange(cursor)
     // Continue at the truncation point, because everything from `endOffset` on is new. A reset to `latest` would skip
     // those records, and `earliest` would repeat older ones (KIP-320).
@@ -301,7 +308,8 @@ export class FetchOutcomes {
     if (symbolicStart !== null && (isBeyondEnd || (!isPositionConfirmed && symbolicStart !== 'latest')))
       return cursor.seek(symbolicStart)
     const isToEnd = this.#options.offsetReset === 'latest' && !readsFromBeginning
-    if (skipsGaps(this.#options)) return this.#enqueueReset(cursor, isToEnd ? 'latest' : 'earliest', logStartOffset)
+    if (skipsGaps(this.#options))
+      return this.#enqueueReset(cursor, isToEnd ? 'latest' : 'earliest', logStartOffset)
     if (!readsFromBeginning || !isPositionConfirmed) return this.#failOutOfRange(cursor)
     // A pipeline deletes what it has read of its own topics. This member may have lost the partition without knowing it, so
     // there is a gap only if the group's offset is out of range too.

@@ -263,7 +263,16 @@ export class MemberDriver implements PartitionSource {
     ]
     const partitions = reported.map((held) => {
       const { topic, partition, position, startOffset, seekCount, epochs, sinceOffset } = held.cursor
-      return { topic, partition, position, startOffset, seekCount, epochs, sinceOffset, ...work.progress(held) }
+      return {
+        topic,
+        partition,
+        position,
+        startOffset,
+        seekCount,
+        epochs,
+        sinceOffset,
+        ...work.progress(held),
+      }
     })
     return { kind: 'progress', partitions, busyMs: work.busyMs(), isIdle: work.isIdle?.() === true }
   }

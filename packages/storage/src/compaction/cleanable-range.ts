@@ -60,13 +60,21 @@ export function findCleanableRange(
   return { segments: count, dirtyRatio, isDue: isOverdue || dirtyRatio > config.minCleanableDirtyRatio }
 }
 
-function isWithinMinLag(segment: TimestampedSegment, { nowWallMs, clock }: CleaningLimits, minLagMs: number): boolean {
+function isWithinMinLag(
+  segment: TimestampedSegment,
+  { nowWallMs, clock }: CleaningLimits,
+  minLagMs: number,
+): boolean {
   if (minLagMs <= 0) return false
   const youngestMs = segment.maxTimestamp >= 0 ? segment.maxTimestamp : segment.arrival.read(clock)
   return youngestMs > nowWallMs - minLagMs
 }
 
-function exceedsMaxLag(segment: TimestampedSegment, { nowWallMs, clock }: CleaningLimits, maxLagMs: number): boolean {
+function exceedsMaxLag(
+  segment: TimestampedSegment,
+  { nowWallMs, clock }: CleaningLimits,
+  maxLagMs: number,
+): boolean {
   if (maxLagMs < 0) return false
   const firstMs = segment.firstTimestamp()
   return nowWallMs - (firstMs >= 0 ? firstMs : segment.arrival.read(clock)) > maxLagMs

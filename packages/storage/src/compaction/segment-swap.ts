@@ -73,7 +73,12 @@ export async function swapSegments(options: SegmentSwapOptions): Promise<void> {
  * Makes the bytes of a compacted segment durable before it is renamed.
  * @param arrivedMs of the segments that it replaces, so that compaction doesn't renew their retention. @throws DiskError
  */
-export async function syncCleanedFiles(disk: Disk, directory: string, base: Offset, arrivedMs: number): Promise<void> {
+export async function syncCleanedFiles(
+  disk: Disk,
+  directory: string,
+  base: Offset,
+  arrivedMs: number,
+): Promise<void> {
   for (const path of segmentFilePaths(directory, base).map((each) => each + FileSuffix.cleaned)) {
     if (!disk.exists(path)) continue
     const file = disk.open(path, 'write')

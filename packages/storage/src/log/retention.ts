@@ -32,7 +32,10 @@ export type DeletionReason = 'retention.ms' | 'retention.bytes' | 'log start off
  * expired or if `retention.bytes` is 0.
  * @throws DiskError
  */
-export function findDeletionReasons(segments: readonly RetainedSegment[], limits: RetentionLimits): DeletionReason[] {
+export function findDeletionReasons(
+  segments: readonly RetainedSegment[],
+  limits: RetentionLimits,
+): DeletionReason[] {
   const { config, highWatermark } = limits
   let excessBytes = config.retentionBytes < 0 ? 0 : sumField(segments, 'sizeBytes') - config.retentionBytes
   correctArrivalTimes(segments, limits)
@@ -87,7 +90,10 @@ function isExpired({ maxTimestamp, arrival }: RetainedSegment, limits: Retention
   if (limits.isLocal !== true)
     return isPastRetention(maxTimestamp, limits) && isPastRetention(arrival.read(limits.clock), limits)
   const isDated = maxTimestamp >= 0 && maxTimestamp <= limits.nowWallMs
-  return expiresByTime(limits.config) && isPastRetention(isDated ? maxTimestamp : arrival.read(limits.clock), limits)
+  return (
+    expiresByTime(limits.config) &&
+    isPastRetention(isDated ? maxTimestamp : arrival.read(limits.clock), limits)
+  )
 }
 
 /** Reading corrects a time in the future. Otherwise each such segment would begin to age only when the one before it is deleted. */

@@ -35,7 +35,7 @@ async function repaired(history: string, { flipAt = 65, keepsLastOpen = false } 
   }
   const trial = createDryRunDisk(disk)
   const end = offset(words.length)
-  const log = openLog(trial, { recoveryPoint: end })
+  const log = openLog(trial, { recoveryPoint: end, config: { retentionMs: -1 } })
   await acceptLoss(trial, log, findLoss(trial, log, end, true, keepsLastOpen)!)
   expect(findLoss(trial, log, end, true)).toBeNull()
   const committed: number[] = []

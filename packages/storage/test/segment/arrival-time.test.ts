@@ -8,7 +8,11 @@ const START_MS = 1_700_000_000_000
 
 /** A log with the default retention. The machine's clock, which dates the files, is `skewMs` ahead of the cluster's. */
 function rigOf(skewMs = 0) {
-  const clock = Object.assign(new TestClock(), { wallNow: START_MS, skewMs, machineMs: () => clock.wallNow + clock.skewMs })
+  const clock = Object.assign(new TestClock(), {
+    wallNow: START_MS,
+    skewMs,
+    machineMs: () => clock.wallNow + clock.skewMs,
+  })
   const disk = simDisk({ wallMs: clock.machineMs })
   const rig = {
     clock,
@@ -32,14 +36,17 @@ test.each([
   [-1, 0],
   [1000, 365 * DAY_MS],
   [1000, -365 * DAY_MS],
-])('a record of time %i stays one retention, across a restart that corrects a skew of %i', (timestamp, skewMs) => {
-  const rig = rigOf(skewMs)
-  write(rig.log, batch({ timestamp }))
-  expect(rig.startAfter(DAY_MS)).toBe(0)
-  rig.clock.skewMs = 0
-  rig.restart()
-  expect([rig.startAfter(WEEK_MS), rig.startAfter(WEEK_MS + 1)]).toEqual([0, 1])
-})
+])(
+  'a record of time %i stays one retention, across a restart that corrects a skew of %i',
+  (timestamp, skewMs) => {
+    const rig = rigOf(skewMs)
+    write(rig.log, batch({ timestamp }))
+    expect(rig.startAfter(DAY_MS)).toBe(0)
+    rig.clock.skewMs = 0
+    rig.restart()
+    expect([rig.startAfter(WEEK_MS), rig.startAfter(WEEK_MS + 1)]).toEqual([0, 1])
+  },
+)
 
 test('a file that was written while the clock was behind keeps its records', () => {
   const rig = rigOf(-365 * DAY_MS)
@@ -73,12 +80,15 @@ test("a follower that catches up keeps the leader's arrival time", () => {
   expect([follower.startAfter(WEEK_MS), follower.startAfter(WEEK_MS + 1)]).toEqual([0, 1])
 })
 
-test.each([false, true])('a producer whose clock stands still does not stop retention (restarts: %s)', (restarts) => {
-  const rig = rigOf()
-  for (let day = 0; day <= 14; day++) {
-    rig.clock.wallNow = START_MS + day * DAY_MS
-    write(rig.log)
-    if (restarts) rig.restart()
-  }
-  expect(rig.startAfter(14 * DAY_MS + 1)).toBe(8)
-})
+test.each([false, true])(
+  'a producer whose clock stands still does not stop retention (restarts: %s)',
+  (restarts) => {
+    const rig = rigOf()
+    for (let day = 0; day <= 14; day++) {
+      rig.clock.wallNow = START_MS + day * DAY_MS
+      write(rig.log)
+      if (restarts) rig.restart()
+    }
+    expect(rig.startAfter(14 * DAY_MS + 1)).toBe(8)
+  },
+)

@@ -35,7 +35,11 @@ function withCluster(body, options: SimulateOptions = {}) {
       async consume(runOptions = {}, method = 'run') {
         await using consumer = new Consumer({ ...client, group: 'billing' })
         const seen = []
-        const run = consumer[method]('orders', ({ value }) => void seen.push(value && String(value)), runOptions)
+        const run = consumer[method](
+          'orders',
+          ({ value }) => void seen.push(value && String(value)),
+          runOptions,
+        )
         run.done.catch((error) => seen.push(error.message))
         await run.ready.catch(() => undefined)
         await sim.sleep(1000)
@@ -45,7 +49,9 @@ function withCluster(body, options: SimulateOptions = {}) {
   })
 }
 
-const RESET = expect.stringContaining('`millrace group reset-offsets billing --topic orders:0 --to earliest --execute`')
+const RESET = expect.stringContaining(
+  '`millrace group reset-offsets billing --topic orders:0 --to earliest --execute`',
+)
 
 it('imported records stay for one retention, which compaction does not renew', () =>
   withCluster(async ({ sim, send, stored, passDays }) => {
@@ -75,18 +81,20 @@ it('a replica that is copied neither shortens nor renews the retention of an imp
     { brokers: 2 },
   ))
 
-it.each(['run', 'transform'])('a %s stops at deleted records, but not at a deleted transaction marker', (method) =>
-  withCluster(async ({ admin, client, send, consume }) => {
-    await using writer = new Producer({ ...client, transactionalId: 'writer' })
-    await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
-    expect(await consume({}, method)).toEqual(['a'])
-    await admin.deleteRecords([{ ...ORDERS, before: 2 }])
-    await send({ value: 'b' })
-    expect(await consume({}, method)).toEqual(['b'])
-    await send({ value: 'c' }, { value: 'd' })
-    await admin.deleteRecords([{ ...ORDERS, before: 4 }])
-    expect(await consume({ from: 'latest' }, method)).toEqual([RESET])
-  }),
+it.each(['run', 'transform'])(
+  'a %s stops at deleted records, but not at a deleted transaction marker',
+  (method) =>
+    withCluster(async ({ admin, client, send, consume }) => {
+      await using writer = new Producer({ ...client, transactionalId: 'writer' })
+      await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+      expect(await consume({}, method)).toEqual(['a'])
+      await admin.deleteRecords([{ ...ORDERS, before: 2 }])
+      await send({ value: 'b' })
+      expect(await consume({}, method)).toEqual(['b'])
+      await send({ value: 'c' }, { value: 'd' })
+      await admin.deleteRecords([{ ...ORDERS, before: 4 }])
+      expect(await consume({ from: 'latest' }, method)).toEqual([RESET])
+    }),
 )
 
 it.each(['earliest', 'latest'])('a reader from %s that has read nothing yet still stops at a gap', (from) =>
@@ -94,7 +102,10 @@ it.each(['earliest', 'latest'])('a reader from %s that has read nothing yet stil
     await sim.createTopic('orders')
     await using consumer = new Consumer(client)
     const reader = consumer.read('orders', { from })
-    const next = reader.messages().next().catch((error) => error)
+    const next = reader
+      .messages()
+      .next()
+      .catch((error) => error)
     await sim.sleep(1000)
     reader.pause()
     await send({ value: 'a' }, { value: 'b' })

@@ -71,7 +71,10 @@ async function tryPrepend(
   const { catalog, clock, entropy } = remote
   const logKey = { storeId: remote.store()!.storeId, topicId, partition, number: live.number + 1 }
   const target = { catalog, clock, entropy, logKey, objectBytes: remote.config.objectBytes }
-  const head = { ...(await prependToRemoteLog(target, earlier, live)), restoredAtMs: Math.floor(clock.wallMs()) }
+  const head = {
+    ...(await prependToRemoteLog(target, earlier, live)),
+    restoredAtMs: Math.floor(clock.wallMs()),
+  }
   const isPending = (): boolean =>
     currentHead()?.number === live.number && currentHead()?.endOffset === live.endOffset
   await changeTopic(dependencies, plan, { partitions: [{ partitionIndex: partition, head }] }, isPending)

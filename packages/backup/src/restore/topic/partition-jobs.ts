@@ -126,9 +126,7 @@ export class PartitionJobs {
       if (!isDryRun)
         await this.#await(() => partition.lastStableOffset >= offset, check, 'the log has not caught up')
       const { catalog } = this.#remote
-      return this.#rewrites.run(() =>
-        rewriteKeys({ ...common, catalog, heads, keptFrom: offset, isDryRun }),
-      )
+      return this.#rewrites.run(() => rewriteKeys({ ...common, catalog, heads, keptFrom: offset, isDryRun }))
     }
     const [base] = heads
     if ((action !== Action.copy && action !== Action.copyFenced) || base === undefined)
