@@ -104,8 +104,8 @@ export class PartitionCursor {
   /** Whether a broker has served a fetch at the position, even without records. A seek clears it. */
   isPositionConfirmed = false
   /**
-   * In a compacted topic: the log's end when reading began; undefined before that. The values that earlier tombstones delete were
-   * gone by the time that those could be dropped, so the reader needs only the tombstones from here on.
+   * In a compacted topic: the log's end when reading began; undefined before that. Only dropped tombstones from here on count as
+   * missed, because every new reader passes earlier ones, whose values are long gone.
    */
   sinceOffset: number | undefined
   /** The reader's set of changed cursors. The fetcher looks only at those. */
