@@ -397,7 +397,7 @@ test('without backups, deleted records stay deleted after the end of tiering', a
   expect((await cli('consume clicks --from earliest --exit-at-end')).stdout).toBe('record 2\nrecord 0\n')
 })
 
-test('a backup that retention would empty is taken over only on request, and can be kept', async () => {
+test('a restore with --retention off keeps records beyond their retention', async () => {
   const { settings } = newBucket()
   await using old = await startEmbeddedServer({ settings })
   const topics = {
