@@ -11,6 +11,7 @@ import type { Mutant } from './mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
 import { corruptionMutants } from './corruption-mutants.ts'
+import { defaultMutants } from './default-mutants.ts'
 import { demotionMutants } from './demotion-mutants.ts'
 import { deletionMutants } from './deletion-mutants.ts'
 import { controllerDiskMutants } from './controller-disk-mutants.ts'
@@ -73,7 +74,7 @@ const BY_WORKLOAD: Readonly<Record<WorkloadName, readonly Mutant[]>> = {
   state: stateMutants,
   pipelines: pipelineMutants,
   outbox: outboxMutants,
-  defaults: [],
+  defaults: defaultMutants,
 }
 
 export const catalogue: readonly Mutant[] = Object.values(BY_WORKLOAD).flat()
