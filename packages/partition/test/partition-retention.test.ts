@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { PartitionRetention } from '../src/partition-retention.ts'
 import { IMAGE, PartitionRig } from './partition-rig.ts'
 import { batchOf } from './support/batches.ts'
+import { VirtualTime } from './support/virtual-time.ts'
 
 const DAY_MS = 86_400_000
 
@@ -82,3 +84,28 @@ it.each([
     { reason, groupId: '', bytes: rig.partition.log.sizeBytes },
   ])
 })
+
+it.each([
+  ['upload', 9],
+  ['transaction', 4],
+])(
+  'a tiered log reports the reason %s once its records have waited half an hour',
+  (reason, lastStableOffset) => {
+    const clock = new VirtualTime()
+    const log = { logStartOffset: 0, failure: null, corruption: null, sizeBytes: 90 }
+    const partition = {
+      log: { ...log, startAfterRetention: () => 6, bytesFrom: () => 30 },
+      remote: { isTiered: true, heldBytes: 0, keptOffset: Infinity, applyRetention() {} },
+      image: { head: { endOffset: 4 } },
+      ...{ settings: {}, logStartOffset: 0, highWatermark: 9, lastStableOffset, deleteExpiredSegments() {} },
+    }
+    const retention = new PartitionRetention({ partition, clock })
+    const holdsAfter = (minutes) => (
+      clock.advance(minutes * 60_000),
+      retention.apply(false),
+      retention.holds()
+    )
+    expect([holdsAfter(0), holdsAfter(29)]).toEqual([[], []])
+    expect(holdsAfter(1)).toEqual([{ reason, groupId: '', bytes: 60 }])
+  },
+)

@@ -437,7 +437,11 @@ export const tieringMutants: readonly Mutant[] = [
     foundBy: 'scenario bucket-outage',
     title: "A start that passes the head's end leaves that end, so the uploader waits for deleted records",
     edits: [
-      { file: 'packages/protocol/src/metadata-record/remote-log-record.ts', find: 'endOffset: startOffset, bytes: 0', replace: 'bytes: 0' },
+      {
+        file: 'packages/protocol/src/metadata-record/remote-log-record.ts',
+        find: 'endOffset: startOffset, bytes: 0',
+        replace: 'bytes: 0',
+      },
       {
         file: 'packages/tiering/src/replica/upload-plan.ts',
         find: 'endOffset: head.startOffset, bytes: 0',
