@@ -41,6 +41,12 @@ export function retryRetentionMs(delayMs: number): number {
   return delayMs + 7 * 24 * 3_600_000
 }
 
+/** Whether this is a retry topic with the `retention.ms` that clients give it, which is no choice of the operator's. */
+export function hasRetryRetention(topic: string, retentionMs: string | null | undefined): boolean {
+  const delayMs = belongsToWorkers(topic) ? 0 : parseRetryTopic(topic)?.delayMs
+  return delayMs !== undefined && Number(retentionMs) === retryRetentionMs(delayMs)
+}
+
 /** How the member id of a worker begins, so that tools can tell workers from other clients. */
 export const WORKER_ID_PREFIX = 'work-'
 

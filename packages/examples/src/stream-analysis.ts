@@ -64,7 +64,7 @@ export async function streamAnalysis(print: (line: string) => void = console.log
   const job: Job = {
     bootstrap,
     group: cluster.groupName('delays'),
-    // Retention would delete records of 2001 at once.
+    // Apache Kafka's retention would delete records of 2001 at once.
     flights: await cluster.createTopic('flights', 6, { 'retention.ms': '-1' }),
     days: await cluster.createTopic('days', 1),
   }

@@ -7,7 +7,7 @@ import { QUICK_COORDINATORS } from '../../rig/quick-coordinators.ts'
 const SETTINGS = {
   ...QUICK_COORDINATORS,
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': 500,
-  // The flights are from 2001. If a job's own topics kept such records only for a week, they would vanish at once.
+  // The flights are from 2001. If a job's own topics kept such records only for a week, Apache Kafka would delete them at once.
   'log.retention.check.interval.ms': 1000,
 }
 

@@ -9,7 +9,7 @@
  * Without calls, it sends nothing and sets no timer.
  */
 import {
-  belongsToWorkers,
+  hasRetryRetention,
   type Logger,
   mapConcurrent,
   NO_NODE,
@@ -17,7 +17,6 @@ import {
   parseJobRetryTopic,
   parseRetryTopic,
   retryGroup,
-  retryRetentionMs,
   type Timers,
 } from '@millrace/base'
 import {
@@ -62,11 +61,9 @@ const GROUPS_PER_REQUEST = 50
 const OFFSET_FETCHES_AT_ONCE = 16
 const NONE: UnfinishedJob = { groupId: '', offset: Infinity }
 
-/** Whether nobody has chosen the topic's `retention.ms`. The value that clients give a retry topic is no choice of the operator's. */
+/** Whether nobody has chosen the topic's `retention.ms`. */
 export function hasDefaultRetention(topic: string, own: ConfigEntries, broker: BrokerConfigSources): boolean {
-  if (isTopicDefault('retention.ms', own, broker)) return true
-  const delayMs = belongsToWorkers(topic) ? 0 : parseRetryTopic(topic)?.delayMs
-  return delayMs !== undefined && Number(own.get('retention.ms')) === retryRetentionMs(delayMs)
+  return isTopicDefault('retention.ms', own, broker) || hasRetryRetention(topic, own.get('retention.ms'))
 }
 
 export class UnfinishedJobs {

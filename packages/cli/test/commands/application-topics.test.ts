@@ -210,6 +210,16 @@ test("a shorter retention needs --force if it deletes records soon, except in Ka
   await rig.succeeds('topic alter old --set retention.ms=1000 --force')
 })
 
+test('a first retention.ms needs --force if it deletes jobs that the default has kept', async () => {
+  await rig.create('waiting')
+  await rig.producer.send('waiting', { value: 'x', timestamp: Date.now() - 20 * 86_400_000 })
+  expect(await rig.cli(`topic alter waiting --set retention.ms=${14 * 86_400_000}`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('up to 1 record of waiting'),
+  })
+  await rig.succeeds(`topic alter waiting --set retention.ms=${30 * 86_400_000}`)
+})
+
 test('a compacted topic with records grows only by force, in the library too', async () => {
   const grow = (name: string, options = {}) =>
     rig.admin.createPartitions([{ name, totalPartitions: 3 }], options)

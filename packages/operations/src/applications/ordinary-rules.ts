@@ -21,7 +21,7 @@ export function judgeOrdinaryPolicy(topic: string, change: PolicyChange, records
   return records.expiring === 0
     ? null
     : rejection(
-        `the shorter retention would delete up to ${plural(records.expiring, 'record')} of ${topic} within an hour`,
+        `the new retention may delete up to ${plural(records.expiring, 'record')} of ${topic} within an hour`,
         'Choose a longer retention.',
       )
 }

@@ -1,4 +1,5 @@
 /** The configs of a topic that decide which records it keeps and which clock stamps them, before and after a change. */
+import { hasRetryRetention } from '@millrace/base'
 import type { Admin, ConfigEntry } from '@millrace/client'
 import type { ConfigChange } from './change.ts'
 
@@ -62,8 +63,14 @@ export async function fetchPolicyChange(
   })
   const entries = new Map(described!.configs.map((entry) => [entry.name, entry]))
   const present = (key: PolicyKey): string | undefined => entries.get(key)?.value ?? undefined
+  // A default retention keeps unfinished jobs of any age, so every limit that replaces it is lower.
+  const retention = entries.get('retention.ms')
+  const setsFirstLimit =
+    set['retention.ms'] !== undefined &&
+    !hasRetryRetention(topic, set['retention.ms']) &&
+    (retention?.source === 'default' || hasRetryRetention(topic, retention?.value))
   return {
-    before: toPolicy(present),
+    before: { ...toPolicy(present), ...(setsFirstLimit && { retentionMs: Infinity }) },
     after: toPolicy(
       (key) => set[key] ?? (remove.includes(key) ? inheritedValue(entries.get(key)) : present(key)),
     ),

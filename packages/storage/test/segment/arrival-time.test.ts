@@ -92,3 +92,17 @@ test.each([false, true])(
     expect(rig.startAfter(14 * DAY_MS + 1)).toBe(8)
   },
 )
+
+test('a corrupt timestamp in a header deletes nothing early', () => {
+  const rig = rigOf()
+  write(rig.log, batch({ timestamp: START_MS }))
+  const recoveryPoint = rig.log.logEndOffset
+  close(rig.log, rig.disk)
+  const segment = `${DIRECTORY}/${'0'.repeat(20)}`
+  rig.disk.deleteAtRest(`${segment}.timeindex`)
+  // The batch's largest timestamp begins at byte 35.
+  rig.disk.replaceAtRest(`${segment}.log`, (bytes) => Buffer.from(bytes.with(37, 0)))
+  rig.log = openLog(rig.disk, { clock: rig.clock, cleanShutdown: true, recoveryPoint })
+  expect(rig.startAfter(WEEK_MS)).toBe(0)
+  expect(rig.startAfter(WEEK_MS + 1)).toBe(1)
+})
