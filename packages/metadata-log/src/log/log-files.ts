@@ -77,7 +77,7 @@ export function openLog({ disk, clock, logger, directory, segmentBytes, recovery
 /** Closes a log that has failed or is about to be replaced. Errors no longer matter, so they are only logged. */
 export async function closeLogQuietly({ logger }: LogFiles, log: Log): Promise<void> {
   const error = await new Promise<DiskError | null>((resolve) => log.close(resolve))
-  if (error !== null) logger.warn({ error }, 'the metadata log was not closed cleanly')
+  if (error !== null) logger.info({ error }, 'the metadata log was not closed cleanly')
 }
 
 /** Lists the segments in ascending order. @throws DiskError */

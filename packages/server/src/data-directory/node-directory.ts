@@ -25,8 +25,6 @@ export interface NodeDirectory {
 
 const NO_BROKER_EPOCH = -1
 const SYNC_FAILED = 'The disk could not sync the data directory'
-const UNCLEAN_SHUTDOWN_WARNING =
-  "the broker did not stop cleanly. A crash loses nothing that was flushed. But if this directory is a copy, or its files were changed since, a log may lack its last seconds, and a start can't always tell"
 const CHECK_DISK_HINT =
   'Nothing new in it is durable. Check the disk and restart: the restart rewrites whatever is in doubt.'
 
@@ -50,7 +48,8 @@ export async function openNodeDirectory(env: Env, config: NodeConfig): Promise<N
     await awaitCallback((done) => directory.format(identity, done))
   }
   const isClean = storedIdentity === null || directory.cleanShutdown
-  if (!isClean && config.broker !== null) env.log.warn({ path }, UNCLEAN_SHUTDOWN_WARNING)
+  if (!isClean && config.broker !== null)
+    env.log.warn({ path }, 'the broker did not stop cleanly, so it checks the ends of its logs')
   return { directory, identity, previousBrokerEpoch, isClean }
 }
 

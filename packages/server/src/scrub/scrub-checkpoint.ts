@@ -45,7 +45,7 @@ export class ScrubCheckpoint {
     if (error === null && text === undefined) return EMPTY_CHECKPOINT
     const [header, json = ''] = (text ?? '').split('\n')
     if (header === checksumHeader(json) && json !== '') return JSON.parse(json) as ScrubCheckpointState
-    this.#env.log.warn(
+    this.#env.log.info(
       { path: this.#path, error },
       'the scrub checkpoint is unreadable, so the scrubber starts over',
     )
