@@ -119,6 +119,12 @@ export interface Clock {
    */
   earliestMs?(): number
   /**
+   * Like `earliestMs`, but it follows a jump ahead only after the broker has run for an hour with it, even if all nodes agree.
+   * Call `settledMs(clock)` instead of using it directly.
+   * @unpublished
+   */
+  settledMs?(): number
+  /**
    * The wall time of this machine's own clock. Only a broker's clock has this method, because there `wallMs` returns the
    * cluster's time.
    * @unpublished

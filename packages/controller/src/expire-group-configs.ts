@@ -36,10 +36,13 @@ const MISSING_GROUPS_PER_OWNER_MAX = 100
 
 /** An outdated entry of the request is ignored, because its sender reports again. */
 export function handleExpireGroupConfigs(
-  { retentionMs, usedGroups, missingGroups }: RequestOf<'ExpireGroupConfigs'>,
+  { retentionMs, usedGroups, missingGroups, startedSteps }: RequestOf<'ExpireGroupConfigs'>,
   { image }: Pick<DecisionContext, 'image'>,
 ): Decision<ResponseInputOf<'ExpireGroupConfigs'>> {
   const records = usedGroups.flatMap((groupId) => groupConfigAgeRecords(image, groupId, NO_AGE))
+  for (const { groupId, startMs } of startedSteps)
+    if (image.configs.forResource(ConfigResourceType.GROUP, groupId).size > 0)
+      records.push(...groupConfigAgeRecords(image, groupId, groupConfigAge(image, groupId), startMs))
   const expiredGroupConfigs: ExpiredGroupConfig[] = []
   const missingByOwner = countMissingGroups(image)
   for (const report of missingGroups) {

@@ -34,7 +34,7 @@ function reportOf({ image }: TestCluster, coordinatorEpoch = -1) {
     coordinatorEpoch,
     ...groupConfigAge(image, groupId),
   }))
-  return { retentionMs, usedGroups: [], missingGroups }
+  return { retentionMs, usedGroups: [], missingGroups, startedSteps: [] }
 }
 
 /** @returns the number of steps until the config of `g` was expired */
@@ -82,7 +82,13 @@ test('an expired config is hidden, and the next step removes every trace of it',
 test.for<[string, (cluster: TestCluster) => unknown]>([
   [
     'the group is used',
-    (cluster) => cluster.run(handleExpireGroupConfigs, { retentionMs, usedGroups: ['g'], missingGroups: [] }),
+    (cluster) =>
+      cluster.run(handleExpireGroupConfigs, {
+        retentionMs,
+        usedGroups: ['g'],
+        missingGroups: [],
+        startedSteps: [],
+      }),
   ],
   ['the same value is set again', (cluster) => configure(cluster, 'g')],
 ])('an expired config is valid again once %s, and a late report leaves it alone', ([, revive]) => {

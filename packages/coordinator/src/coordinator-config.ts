@@ -132,7 +132,7 @@ export const groupCoordinatorArea = configArea(
       default: 30 * 24 * 60 * MINUTE_MS,
       min: 1000,
       unit: 'ms',
-      text: "How long the config of a group that doesn't exist is kept. Only the time in which its coordinator runs counts. A config with keys of share groups is kept 12 times as long, unless the same user has configured over 100 missing groups. (ours)",
+      text: "How long the config of a group that doesn't exist is kept. An outage counts as at most 1/30 of it. A config with keys of share groups is kept 12 times as long, unless the same user has configured over 100 missing groups. (ours)",
     }),
     'group.state.max.bytes': longKey({
       default: 134_217_728,
@@ -172,3 +172,6 @@ export const groupCoordinatorArea = configArea(
 )
 
 export type GroupCoordinatorConfig = ConfigOf<typeof groupCoordinatorArea>
+
+/** How soon after loading its log a coordinator looks for what has expired. It may not last for a whole check interval. */
+export const FIRST_EXPIRY_CHECK_MS = 5000

@@ -13,8 +13,10 @@ export interface ClockReading {
   readonly monoMs: number
   /** Wall-clock time, used for timestamps. It may jump. */
   readonly wallMs: number
-  /** The time used for expiry. It lags `wallMs` while the wall clock is not trusted. Default: `wallMs`. */
+  /** The time by which a loaded transaction times out. It lags `wallMs` while the wall clock is not trusted. Default: `wallMs`. */
   readonly expiryMs?: number
+  /** The time by which offsets and transactional ids expire. It follows a jump ahead only after an hour. Default: `wallMs`. */
+  readonly settledMs?: number
 }
 
 export interface LoadedRecord<Stored = CoordinatorRecord> {

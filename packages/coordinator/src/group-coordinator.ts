@@ -178,7 +178,7 @@ export class GroupCoordinator {
     }
     if (!isLast) return
     const { monoMs } = turn.now
-    const live = new LiveGroups(this.#config, this.store, monoMs, this.#host)
+    const live = new LiveGroups(this.#config, this.store, this.#host)
     // After a restore from a backup, all sessions start out expired. A member may have read records from the old cluster that the
     // backup lacks, so it must give up its partitions and restart from the committed offsets.
     const sessionStartMonoMs = isRestored ? monoMs - SESSION_MS_MAX : monoMs
@@ -190,7 +190,7 @@ export class GroupCoordinator {
     }
     this.#loadedState = { live, expiry: new OffsetExpiry(live, monoMs) }
     if (!isRestored) return
-    this.#restoredOffsets.rewind(this.#topics, turn)
+    this.#restoredOffsets.rewind(this.#topics, this.#config, turn)
     expireMembers(live, this.#topics, turn)
   }
 
@@ -203,10 +203,10 @@ export class GroupCoordinator {
     const isPostponed = lateMs > STALL_THRESHOLD_MS && this.#expiryPostponedToMonoMs === null
     this.#expiryPostponedToMonoMs = isPostponed ? turn.now.monoMs + STALL_THRESHOLD_MS : null
     if (isPostponed) return
-    if (this.#restoredOffsets.isRewinding) this.#restoredOffsets.rewind(this.#topics, turn)
+    if (this.#restoredOffsets.isRewinding) this.#restoredOffsets.rewind(this.#topics, this.#config, turn)
     expireMembers(this.#loadedState.live, this.#topics, turn)
     this.#deletedTopics.continueDeletions(turn)
-    this.#loadedState.expiry.maybeExpireOffsets(turn, this.#topics)
+    if (!this.#restoredOffsets.isRewinding) this.#loadedState.expiry.maybeExpireOffsets(turn, this.#topics)
     this.store.owners.maybeWrite(turn)
   }
 
@@ -266,9 +266,8 @@ export class GroupCoordinator {
     const { live, expiry } = this.#loadedState
     const next = Math.min(
       live.deadlines.earliestMonoMs ?? Infinity,
-      expiry.nextMonoMs ?? Infinity,
+      this.#restoredOffsets.isRewinding ? this.#restoredOffsets.nextMonoMs : (expiry.nextMonoMs ?? Infinity),
       this.#deletedTopics.nextMonoMs,
-      this.#restoredOffsets.nextMonoMs,
       this.store.owners.scheduleWrite(nowMonoMs),
     )
     return next === Infinity ? null : Math.max(next, this.#expiryPostponedToMonoMs ?? next)

@@ -87,7 +87,7 @@ export function handleRequest(
     case 'TxnOffsetCommit':
       return handleTxnOffsetCommit({ ...context, request: body })
     case 'WriteTxnMarkers':
-      return handleMarker(live, turn, requestId, body)
+      return handleMarker(turn, requestId, body)
     case 'OffsetFetch':
       return turn.respond(requestId, handleOffsetFetch(live, topics, version, body))
     case 'OffsetDelete':

@@ -14,7 +14,6 @@ import { GroupMemory } from './group-memory.ts'
 import type { GroupStore } from './group-store.ts'
 import type { Group } from './group.ts'
 import type { GroupCluster, Requester } from './message.ts'
-import { IdleGroups } from './idle-groups.ts'
 import type { ShardBudget } from './memory-limit.ts'
 import { joinErrorResponse, syncErrorResponse } from './error-responses.ts'
 import { ShareGroup } from './share/share-group.ts'
@@ -45,7 +44,6 @@ export class LiveGroups {
   readonly deadlines = new GroupDeadlineQueue()
   readonly connections = new Connections()
   readonly cluster: GroupCluster
-  readonly idle: IdleGroups
   readonly memory: GroupMemory
   readonly #classicGroups = new Map<string, ClassicGroup>()
   readonly #consumerGroups = new Map<string, ConsumerGroup>()
@@ -56,15 +54,9 @@ export class LiveGroups {
   readonly #pendingByPrincipal = new PrincipalUsage()
   #bytes = 0
 
-  constructor(
-    config: GroupCoordinatorConfig,
-    store: GroupStore,
-    nowMonoMs: number,
-    { budget, cluster }: CoordinatorHost,
-  ) {
+  constructor(config: GroupCoordinatorConfig, store: GroupStore, { budget, cluster }: CoordinatorHost) {
     this.cluster = cluster
     this.config = config
-    this.idle = new IdleGroups(nowMonoMs)
     this.store = store
     this.memory = new GroupMemory(this, budget)
   }
@@ -102,7 +94,7 @@ export class LiveGroups {
     const known = this.#consumerGroups.get(groupId)
     if (!stored || stored.members.size === 0) {
       known?.close()
-      if (this.#consumerGroups.delete(groupId)) this.idle.markActive(groupId, nowMonoMs)
+      this.#consumerGroups.delete(groupId)
       return undefined
     }
     if (known !== undefined) return known

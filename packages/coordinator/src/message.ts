@@ -89,6 +89,8 @@ export interface GroupCluster {
   }
   /** A state epoch that no coordinator has used. A counter in the log would not do, because the log may be truncated or restored. */
   newStateEpoch(): number
+  /** Whether the metadata proves the topic's deletion. Default: false. */
+  isTopicDeleted?(topicId: Uuid): boolean
 }
 
 export interface RestoredTopicOffsets {

@@ -25,7 +25,7 @@ interface Entry extends PendingOffset {
 
 export type ReadonlyPendingOffsets = Pick<
   PendingOffsets,
-  'forPartition' | 'hasGroup' | 'countOf' | 'keysOf' | 'groupsOf' | 'all'
+  'forPartition' | 'hasGroup' | 'countOf' | 'keysOf' | 'all'
 >
 
 const NO_ENTRIES: readonly Entry[] = []
@@ -56,12 +56,6 @@ export class PendingOffsets {
   /** The partitions for which the group has pending offsets. */
   *keysOf(groupId: string): Generator<OffsetKey> {
     for (const entries of this.#byGroup.get(groupId)?.values() ?? []) yield entries[0]!.key
-  }
-
-  groupsOf(producerId: ProducerId): ReadonlySet<string> {
-    const groupIds = new Set<string>()
-    for (const { key } of this.#byProducer.get(producerId) ?? NO_ENTRIES) groupIds.add(key.group)
-    return groupIds
   }
 
   *all(): Generator<PendingOffset> {

@@ -132,6 +132,8 @@ export class GroupDriver {
   core: GroupCoordinator
   monoMs = 1_000_000
   wallMs = 1_700_000_000_000
+  /** Like the broker's settled time within an hour of a jump, it ignores changes of `wallMs`. */
+  settledMs = this.wallMs
   timerAtMonoMs: number | null = null
   /** The next appends fail with this. */
   appendError: AppendError | null = null
@@ -185,7 +187,7 @@ export class GroupDriver {
   }
 
   get now() {
-    return { monoMs: this.monoMs, wallMs: this.wallMs }
+    return { monoMs: this.monoMs, wallMs: this.wallMs, settledMs: this.settledMs }
   }
 
   /** Requests that have no answer. */
@@ -366,6 +368,7 @@ export class GroupDriver {
 
   #passTo(monoMs: number): void {
     this.wallMs += monoMs - this.monoMs
+    this.settledMs += monoMs - this.monoMs
     this.monoMs = monoMs
   }
 

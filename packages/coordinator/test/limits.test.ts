@@ -12,7 +12,6 @@ describe("when the shard's budget is used up", () => {
     for (const options of [{ partitionIndex: 1 }, { groupId: 'new' }, { metadata: 'm'.repeat(100) }])
       expect(commit(driver, 3, options)).toBe(ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
     expect(committed(driver)).toBe(2)
-    expect(driver.core.live!.idle.size).toBe(1)
     expect(join(driver, { groupId: 'new' }).response!.errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED)
     const { memberIds } = stableGroup(driver, 1)
     driver.budgetFill = 1.25

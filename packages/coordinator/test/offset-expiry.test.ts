@@ -45,6 +45,19 @@ describe('a committed offset expires', () => {
     expect(committed(driver)).toBe(-1)
   })
 
+  it('although no coordinator lasts for a check interval, and no sooner', () => {
+    const driver = new GroupDriver({ offsetsRetentionMs: 7_200_000 })
+    abandonedGroup(driver)
+    const afterMinutes = (minutes: number): number => {
+      for (let minute = 0; minute < minutes; minute++) {
+        driver.failOver()
+        driver.advance(60_000)
+      }
+      return committed(driver)
+    }
+    expect([afterMinutes(120), afterMinutes(1), driver.core.store.bytes]).toEqual([5, -1, 0])
+  })
+
   it('since its commit, in a group that never had members', () => {
     const driver = new GroupDriver()
     commit(driver, 1)
@@ -89,6 +102,7 @@ describe('no offset expires', () => {
     const driver = new GroupDriver()
     abandonedGroup(driver)
     driver.wallMs += 1000 * DAY_MS
+    driver.failOver()
     driver.advance(3_500_000)
     driver.wallMs -= 1000 * DAY_MS
     driver.advance(DAY_MS)
@@ -203,12 +217,14 @@ describe('with a retention of ten seconds, checked each second,', () => {
   })
 })
 
-it('an offset that is committed after the last member has left expires with the others, as in Kafka', () => {
+it('an offset that is committed after the last member has left gets a whole retention', () => {
   const driver = new GroupDriver({ offsetsRetentionMs: DAY_MS })
   abandonedGroup(driver)
   driver.advance(DAY_MS / 2)
   commit(driver, 6)
-  driver.advance(DAY_MS / 2)
+  driver.advance(DAY_MS - 1)
+  expect(committed(driver)).toBe(6)
+  driver.advance(1)
   expect(committed(driver)).toBe(-1)
 })
 

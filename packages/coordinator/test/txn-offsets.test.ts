@@ -49,8 +49,8 @@ describe('an offset in a transaction', () => {
     txnCommit(driver, 7)
     expect(describeGroup(driver).groupState).toBe('Empty')
     driver.endTransaction(1, false)
-    const { store, live } = driver.core
-    expect([stable(driver), store.size, store.bytes, live!.idle.size]).toEqual([-1, 0, 0, 0])
+    const { store } = driver.core
+    expect([stable(driver), store.size, store.bytes]).toEqual([-1, 0, 0])
   })
 
   it('is unstable in a request for all offsets, in the old and the new form', () => {

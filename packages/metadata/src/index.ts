@@ -109,6 +109,7 @@ export {
   type GroupConfigAge,
   groupConfigAgeRecords,
   groupConfigStepMs,
+  groupConfigStepStartMs,
   isSameAge,
   NO_AGE,
 } from './config/group-config-age.ts'

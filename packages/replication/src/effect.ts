@@ -65,6 +65,8 @@ export type FetchReply =
       readonly logStartOffset: Offset
       /** See `FetchResult.hasComparedDeleted`. */
       readonly hasComparedDeleted?: boolean | undefined
+      /** Whether to add `FetchResult.producers`. */
+      readonly sendsProducers?: boolean | undefined
     }
   | { readonly kind: 'diverging'; readonly end: EpochEnd; readonly logStartOffset: Offset }
   | { readonly kind: 'error'; readonly error: FetchError; readonly logStartOffset: Offset }
@@ -99,6 +101,8 @@ export type ReplicationEffect =
   | { readonly kind: 'flush'; readonly generation: number }
   /** Append and write the fetched records, keeping their offsets and epochs. */
   | { readonly kind: 'append-fetched'; readonly records: FetchedRecords }
+  /** Add the leader's producer state to the empty log, so that it recognizes retries of batches that it never had. */
+  | { readonly kind: 'adopt-producers'; readonly producers: unknown }
   /**
    * Remove everything from `offset` on, including epoch entries that begin there. Make that durable, then report
    * `truncated`. For `damage`, save `owedEndOffset` first, so that a restarted replica can't lead without the removed

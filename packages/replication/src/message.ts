@@ -84,6 +84,8 @@ export type FetchResult =
       readonly isTiered?: boolean
       /** The follower's log ends at the leader's log start, and its last record matches the leader's last deleted one. */
       readonly hasComparedDeleted?: boolean | undefined
+      /** The leader's producer state below the fetch offset, if the fetch had no `logStartOffset`. Only drivers read it. */
+      readonly producers?: unknown
     }
   /** The logs diverge at or before the end of this epoch in the leader's log. */
   | { readonly kind: 'diverging'; readonly end: EpochEnd; readonly logStartOffset: Offset }

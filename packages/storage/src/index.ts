@@ -49,7 +49,7 @@ export { Log } from './log/log.ts'
 export { isIdentityWritten, type MetaProperties, readMetaProperties } from './directory/meta-properties.ts'
 export { DamagedFileError } from './files/damaged-file.ts'
 export { CLEAN_SHUTDOWN_FILE } from './directory/clean-shutdown-marker.ts'
-export { ClockCheckpoint } from './directory/clock-checkpoint.ts'
+export { ClockCheckpoint, type SavedClock } from './directory/clock-checkpoint.ts'
 export { OffsetCheckpoint } from './directory/offset-checkpoint.ts'
 export { NEW_LOG_RECOVERY } from './log/new-log.ts'
 export { isDiskFull, isOutOfDescriptors, isOutOfSpace } from './files/out-of-space.ts'
@@ -84,6 +84,7 @@ export {
   latestTimestampInBatch,
   type OffsetAndTimestamp,
 } from './log/timestamp-search.ts'
+export type { EarlierProducer } from './producer/producer-entry.ts'
 export { ProducerTracker } from './producer/producer-tracker.ts'
 export { EndedProducers } from './transaction/ended-producers.ts'
 export { TxnIndexCache } from './transaction/txn-index-cache.ts'

@@ -45,8 +45,8 @@ export const deletionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/coordinator/src/offsets/offset-expiry.ts',
-        find: 'expiryMs < endMs',
-        replace: 'wallMs < endMs',
+        find: 'const { wallMs, settledMs = wallMs, monoMs } = turn.now',
+        replace: 'const { wallMs: settledMs, monoMs } = turn.now',
       },
     ],
   },

@@ -113,13 +113,18 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'offsets-expire-in-use',
     trap: 51,
-    foundBy: 'core seed 21',
+    foundBy: 'core seed 3',
     title: 'Committed offsets expire whatever their group does, by the wall clock alone',
     edits: [
       {
         file: 'packages/coordinator/src/offsets/offset-expiry.ts',
-        find: '    if (group === undefined) {\n      if (!this.#live.idle.isIdle(groupId, monoMs, offsetsRetentionMs)) return null\n',
+        find: '    if (group === undefined) {\n',
         replace: '    if (group !== null) {\n',
+      },
+      {
+        file: 'packages/coordinator/src/offsets/offset-expiry.ts',
+        find: 'const { wallMs, settledMs = wallMs, monoMs } = turn.now',
+        replace: 'const { wallMs: settledMs, monoMs } = turn.now',
       },
     ],
   },

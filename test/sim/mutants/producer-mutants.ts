@@ -69,6 +69,15 @@ export const producerMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'emptied-log-gets-no-producers',
+    trap: 43,
+    foundBy: 'scenario deleted-before-fetched',
+    title: "A follower whose log is empty joins the ISR without the leader's producers",
+    edits: [
+      { file: 'packages/replication/src/roles/follower.ts', find: 'mayLackProducers || ', replace: '' },
+    ],
+  },
+  {
     id: 'active-producer-expires',
     trap: 44,
     foundBy: 'scenario producer-of-days',

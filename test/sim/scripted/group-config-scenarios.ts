@@ -7,11 +7,18 @@ import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { GROUPS_TOPIC } from '../workload/group-history.ts'
 import { RawClient } from './raw-client.ts'
 import { ScriptedClient } from './scripted-client.ts'
-import { requireActive, requireServing, type ScriptedScenario, separate } from './scripted-cluster.ts'
+import {
+  requireActive,
+  requireServing,
+  restart,
+  type ScriptedScenario,
+  separate,
+} from './scripted-cluster.ts'
 
 const RETENTION_MS = 12_000
 /** Steps take longer than their share of the retention, because each begins at a check. */
 const EXPIRY_MS_MAX = 3 * RETENTION_MS
+const LONG_STEP_MS = 4000
 const YEAR_MS = 365 * 86_400_000
 const TOPIC = 'input'
 const settings = { 'group.config.retention.ms': RETENTION_MS }
@@ -83,6 +90,21 @@ const onlyMissing: ScriptedScenario = {
   },
 }
 
+const frequentRestarts: ScriptedScenario = {
+  id: 'config-expiry-frequent-restarts',
+  title: 'a config expires although its coordinator never runs for a whole step',
+  shape: { controllers: 1, ownSettings: new Map([[1, { 'group.config.retention.ms': 30 * LONG_STEP_MS }]]) },
+  script(cluster) {
+    const groups = new ConfiguredGroups(cluster, ['missing'])
+    for (let run = 0; run < 4; run++) {
+      cluster.world.runFor(0.6 * LONG_STEP_MS)
+      restart(cluster, cluster.brokers[0]!)
+    }
+    const { missingMs } = groupConfigAge(cluster.checks.image.latest!, 'missing')
+    assert(missingMs === LONG_STEP_MS, `the config has aged by ${missingMs} ms`)
+  },
+}
+
 const briefGroup: ScriptedScenario = {
   id: 'config-expiry-brief-group',
   title: 'a group that exists only for moments keeps its config',
@@ -128,4 +150,9 @@ const lastMoment: ScriptedScenario = {
   },
 }
 
-export const groupConfigScenarios: readonly ScriptedScenario[] = [onlyMissing, briefGroup, lastMoment]
+export const groupConfigScenarios: readonly ScriptedScenario[] = [
+  onlyMissing,
+  frequentRestarts,
+  briefGroup,
+  lastMoment,
+]

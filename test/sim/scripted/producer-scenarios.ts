@@ -81,6 +81,39 @@ const droppedSince: ScriptedScenario = {
   },
 }
 
+const deletedBeforeFetch: ScriptedScenario = {
+  id: 'deleted-before-fetched',
+  title: 'a replica that never had a deleted batch recognizes its retry, also after a power cut (trap 43)',
+  shape: { controllers: 1, brokers: 2 },
+  script(cluster) {
+    const client = new ScriptedClient(cluster)
+    client.createTopic('data', 1, 2)
+    const producer = new RawProducer(cluster, 'raw')
+    // The deletion leaves no record, or one.
+    for (const [round, kept] of [[], ['kept']].entries()) {
+      const leader = leaderOf(cluster)!
+      const follower = cluster.brokers.find((broker) => broker !== leader)!
+      follower.kill()
+      const batch = { values: ['deleted'], producerId: 4_000_000 + round, producerEpoch: 0, baseSequence: 0 }
+      const offset = producer.append('data', batch)
+      client.produce('data', kept)
+      client.deleteBefore('data', offset + 1)
+      follower.start()
+      requireAllInSync(cluster)
+      cluster.world.runFor(STORED_MS)
+      leader.kill()
+      cluster.world.runUntil(() => leaderOf(cluster) === follower, CHANGE_MS, 'the follower to lead')
+      follower.powerCut('none')
+      follower.start()
+      assert(client.beginning('data') === offset + 1, 'the deleted record is back')
+      const again = producer.append('data', batch)
+      assert(again === offset, `stored at ${offset}, and when it is sent again, at ${again}`)
+      leader.start()
+      requireAllInSync(cluster)
+    }
+  },
+}
+
 const snapshotCuts: ScriptedScenario = {
   id: 'power-cut-after-producer-snapshot',
   title:
@@ -322,6 +355,7 @@ function sendUnanswered(
 export const producerScenarios: readonly ScriptedScenario[] = [
   answersLost,
   droppedSince,
+  deletedBeforeFetch,
   snapshotCuts,
   wrapped,
   afterAppend,

@@ -54,7 +54,7 @@ export class PartitionHistory {
       const ageMs = this.#options.nowMs() - (this.#sentMs.get(value) ?? Infinity)
       return ageMs > this.#options.retentionMs() || offset < this.#mayBeDeletedBefore
     },
-    // An empty log may forget its producers in a power cut. A late retry is then a new record.
+    // An emptied log may lose its producers to several faults, such as a full disk and then a crash. A late retry is then a new record.
     mayBeDuplicated: ({ offset }) => this.#options.retentionMs() < Infinity || offset < this.#emptiedAt,
   }
 

@@ -19,6 +19,11 @@ export function createClusterClock(machine: Clock, config: ClockConfig, time: ()
     monoMs: () => machine.monoMs(),
     wallMs: () => readWallMs(time().latestOffsetMs, Math.max),
     earliestMs: () => readWallMs(time().earliestOffsetMs, Math.min),
+    settledMs: () => {
+      const ownMs = machine.wallMs()
+      const settledMs = Math.max(0, Math.floor(machine.monoMs() + time().settledOffsetMs))
+      return Math.abs(ownMs - settledMs) <= config.skewMsMax ? ownMs : settledMs
+    },
     machineMs: () => machine.wallMs(),
     ...(machine.idleMs !== undefined && { idleMs: () => machine.idleMs!() }),
   }

@@ -14,12 +14,18 @@ export interface ClockConfig {
   readonly jumpDelayMs: number
 }
 
-/** Bounds on the cluster's time, as offsets from the monotonic clock; −Infinity if unknown. Sent to the shard threads. */
-export interface ClusterTime {
+/** Bounds on the cluster's time, as offsets from the monotonic clock; −Infinity if unknown. */
+interface TimeRange {
   readonly earliestOffsetMs: number
   readonly latestOffsetMs: number
   /** True if no other node's clock is known. A jump of the local clock may then be a legitimate correction. */
   readonly isAlone: boolean
+}
+
+/** What the shard threads get. */
+export interface ClusterTime extends TimeRange {
+  /** See `Clock.settledMs`. */
+  readonly settledOffsetMs: number
 }
 
 interface ClockSamples {
@@ -47,7 +53,7 @@ const MAJORITY_ESTIMATE_TTL_MS = 60_000
 
 export class TimeEstimate {
   readonly #config: ClockConfig
-  #time: ClusterTime
+  #time: TimeRange
   #jump: PendingJump | null
   /** Whether `#time` was derived from other nodes' clocks too. */
   #isConfirmedByPeers = false
@@ -63,7 +69,7 @@ export class TimeEstimate {
     this.#jump = jump
   }
 
-  get time(): ClusterTime {
+  get time(): TimeRange {
     return this.#time
   }
 
@@ -129,7 +135,7 @@ export class TimeEstimate {
   }
 }
 
-function singleNodeTime(offsetMs: number): ClusterTime {
+function singleNodeTime(offsetMs: number): TimeRange {
   return { earliestOffsetMs: offsetMs, latestOffsetMs: offsetMs, isAlone: true }
 }
 

@@ -1,17 +1,16 @@
 /**
  * Watches which of the groups that have a config are missing from this shard's coordinators, and reports them to the controller.
  *
- * Owns: since when each has been missing, by the monotonic clock. Must not know: when a config expires.
- * Invariants: a group is reported as missing only if one loaded coordinator has lacked it for a whole step, in which no client
- * tried to create it. No group is created while its config is expired.
+ * Must not know: when a config expires.
+ * Invariants: a group is reported as missing only if its loaded coordinator lacks it, and a whole step has passed by the settled
+ * time. No group is created while its config is expired.
  */
-import type { Env } from '@millrace/base'
+import { type Env, settledMs } from '@millrace/base'
 import {
   groupConfigAge,
-  type GroupConfigAge,
   groupConfigStepMs,
+  groupConfigStepStartMs,
   groupIdsWithOverrides,
-  isSameAge,
   type MetadataImage,
 } from '@millrace/metadata'
 import type { Deadline, Deadlines } from '@millrace/partition'
@@ -35,11 +34,8 @@ export interface GroupConfigExpiryOptions {
   readonly send: (report: Report) => Promise<unknown>
 }
 
-interface Absence extends GroupConfigAge {
-  readonly coordinatorEpoch: number
-  readonly sinceMonoMs: number
-}
-
+/** The pause between checks doubles from here, so that a broker that restarts often makes some too. */
+const FIRST_CHECK_MS = 5000
 const CHECK_INTERVAL_MS_MAX = 600_000
 const CHECKS_PER_STEP_MIN = 4
 /** A client may be waiting for the report that its group is in use. */
@@ -49,7 +45,7 @@ const GROUPS_PER_REPORT_MAX = 1000
 export class GroupConfigExpiry {
   readonly #options: GroupConfigExpiryOptions
   readonly #stepMs: number
-  #absences = new Map<string, Absence>()
+  #checkIntervalMs = FIRST_CHECK_MS
   /** The groups that were in use while their config had an age. They are reported until the metadata shows none. */
   readonly #used = new Set<string>()
   /** Null during a check. */
@@ -63,7 +59,6 @@ export class GroupConfigExpiry {
 
   /** Call this before each request that may create the group. @returns false if the client must retry */
   admitNewGroup(groupId: string): boolean {
-    this.#absences.delete(groupId)
     const { missingMs, isExpired } = groupConfigAge(this.#options.image(), groupId)
     if (missingMs === 0) return true
     const isFirst = this.#used.size === 0
@@ -74,7 +69,7 @@ export class GroupConfigExpiry {
 
   #scheduleCheck(): void {
     const { deadlines } = this.#options
-    const usualMs = Math.min(CHECK_INTERVAL_MS_MAX, this.#stepMs / CHECKS_PER_STEP_MIN)
+    const usualMs = Math.min(this.#checkIntervalMs, this.#stepMs / CHECKS_PER_STEP_MIN)
     if (this.#nextCheck !== null) deadlines.cancel(this.#nextCheck)
     const delayMs = this.#used.size > 0 ? Math.min(usualMs, USE_REPORT_DELAY_MS) : usualMs
     this.#nextCheck = deadlines.after(delayMs, () => void this.#check())
@@ -83,15 +78,15 @@ export class GroupConfigExpiry {
   async #check(): Promise<void> {
     const { env, retentionMs, send } = this.#options
     this.#nextCheck = null
+    this.#checkIntervalMs = Math.min(CHECK_INTERVAL_MS_MAX, 2 * this.#checkIntervalMs)
     const missing = this.#findMissingGroups()
     const used = [...this.#used]
     try {
       while (used.length + missing.length > 0) {
         const usedGroups = used.splice(0, GROUPS_PER_REPORT_MAX)
-        const missingGroups = missing
-          .splice(0, GROUPS_PER_REPORT_MAX)
-          .filter(({ groupId }) => this.#absences.has(groupId))
-        await send({ retentionMs, usedGroups, missingGroups })
+        const { missingGroups, startedSteps } = this.#findDueSteps(missing.splice(0, GROUPS_PER_REPORT_MAX))
+        if (usedGroups.length + missingGroups.length + startedSteps.length > 0)
+          await send({ retentionMs, usedGroups, missingGroups, startedSteps })
       }
     } catch (error) {
       // The controller may be down. The next check reports whatever the metadata still lacks.
@@ -101,25 +96,37 @@ export class GroupConfigExpiry {
   }
 
   /** Also updates the set of used groups. */
-  #findMissingGroups(): Report['missingGroups'][number][] {
+  #findMissingGroups(): string[] {
     const image = this.#options.image()
-    const nowMonoMs = this.#options.env.clock.monoMs()
-    const absences = new Map<string, Absence>()
+    const missing: string[] = []
     for (const groupId of groupIdsWithOverrides(image)) {
-      const presence = this.#options.presenceOf(groupId)
-      if (presence?.exists === true) this.#used.add(groupId)
-      if (presence === null || this.#used.has(groupId)) continue
-      const { coordinatorEpoch } = presence
-      const age = groupConfigAge(image, groupId)
-      const known = this.#absences.get(groupId)
-      const isSame = known?.coordinatorEpoch === coordinatorEpoch && isSameAge(known, age)
-      absences.set(groupId, isSame ? known : { ...age, coordinatorEpoch, sinceMonoMs: nowMonoMs })
+      if (this.#options.presenceOf(groupId)?.exists === true) this.#used.add(groupId)
+      else missing.push(groupId)
     }
-    this.#absences = absences
     for (const groupId of this.#used)
       if (groupConfigAge(image, groupId).missingMs === 0) this.#used.delete(groupId)
-    return [...absences].flatMap(([groupId, { sinceMonoMs, ...absence }]) =>
-      nowMonoMs - sinceMonoMs >= this.#stepMs ? { groupId, ...absence } : [],
-    )
+    return missing
+  }
+
+  /** Looks at each group again, because it may have appeared while an earlier report was under way. */
+  #findDueSteps(groupIds: readonly string[]): Pick<Report, 'missingGroups' | 'startedSteps'> {
+    const { env, image, presenceOf } = this.#options
+    const wallMs = Math.ceil(env.clock.wallMs())
+    const missingGroups: Report['missingGroups'][number][] = []
+    const startedSteps: Report['startedSteps'][number][] = []
+    for (const groupId of groupIds) {
+      const presence = presenceOf(groupId)
+      if (presence?.exists !== false || this.#used.has(groupId)) continue
+      const startMs = groupConfigStepStartMs(image(), groupId)
+      // A start in the future is from a wrong clock.
+      if (startMs === null || startMs > wallMs + this.#stepMs) startedSteps.push({ groupId, startMs: wallMs })
+      else if (settledMs(env.clock) - startMs >= this.#stepMs)
+        missingGroups.push({
+          groupId,
+          coordinatorEpoch: presence.coordinatorEpoch,
+          ...groupConfigAge(image(), groupId),
+        })
+    }
+    return { missingGroups, startedSteps }
   }
 }

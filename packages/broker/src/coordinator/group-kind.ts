@@ -11,7 +11,7 @@ import type {
   ShardBudget,
   TransactionMarker,
 } from '@millrace/coordinator'
-import { groupOverrides, GROUPS_TOPIC, shareGroupSettings } from '@millrace/metadata'
+import { groupOverrides, GROUPS_TOPIC, isTopicDeleted, shareGroupSettings } from '@millrace/metadata'
 import type { Permissions, Requester } from '@millrace/net'
 import {
   type CoordinatorRecord,
@@ -67,6 +67,7 @@ function createGroupCluster({ coordinator }: ShardConfig['groups'], { image, ent
     groupConfig: (groupId) => groupOverrides(image(), groupId),
     shareSettings: (groupId) => shareGroupSettings(image(), groupId, coordinator.share.defaults),
     newStateEpoch: () => Buffer.from(entropy.bytes(STATE_EPOCH_BYTES)).readUIntBE(0, STATE_EPOCH_BYTES),
+    isTopicDeleted: (topicId) => isTopicDeleted(image(), topicId),
     restoredOffsets: (groupId, type) =>
       (image().remoteStore?.topicRestores ?? []).flatMap(({ topicId, removesMembers, groups: restored }) =>
         restored

@@ -91,6 +91,8 @@ const SEND_BYTES_PER_MS_MIN = 64
  * producers wait for those. A quarter of 8 MiB delays the follower by less than a millisecond.
  */
 const CATCH_UP_DIVISOR = 4
+/** Roughly what one producer's state adds to a response. */
+const PRODUCER_BYTES = 128
 export const NO_RECORDS = Buffer.alloc(0)
 
 export class ReplicaSession implements ReplicaFetchWaiter {
@@ -359,7 +361,12 @@ class FetchResponseBuilder {
   }
 
   addReply(fetch: SessionFetch, reply: FetchReply, bytesLeft: number): void {
-    this.add(fetch.replica.topicId, this.#readPartition(fetch, reply, bytesLeft))
+    const { topicId, log } = fetch.replica
+    const response = this.#readPartition(fetch, reply, bytesLeft)
+    const sendsProducers = reply.kind === 'records' && reply.sendsProducers === true
+    const producers = sendsProducers ? log.producerTransfer.listBefore(reply.offset) : []
+    this.bytes += producers.length * PRODUCER_BYTES
+    this.add(topicId, producers.length === 0 ? response : { ...response, producers })
   }
 
   build(context: FollowerContext): FetchResponse {

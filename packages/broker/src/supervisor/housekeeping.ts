@@ -13,6 +13,8 @@ import type { ShardSlot } from './shard-slot.ts'
 type HousekeepingConfig = Pick<BrokerConfig, 'checkpointIntervalMs' | 'retentionCheckIntervalMs' | 'cleaner'>
 
 const FREE_SPACE_INTERVAL_MS = 1000
+/** Kafka's `log.initial.task.delay.ms`. A broker that restarts more often than its check interval must apply retention too. */
+const FIRST_RETENTION_CHECK_MS = 30_000
 
 export class Housekeeping {
   readonly #env: Pick<Env, 'timers' | 'log'>
@@ -38,9 +40,12 @@ export class Housekeeping {
     this.#directories = directories
   }
 
-  start(): void {
+  /** @param hasOldLogs false in a new cluster, where nothing can have expired */
+  start(hasOldLogs = false): void {
     this.#runPeriodically(this.#config.checkpointIntervalMs, this.#writeCheckpoints)
-    this.#runPeriodically(this.#config.retentionCheckIntervalMs, this.#applyRetention)
+    const { retentionCheckIntervalMs: intervalMs } = this.#config
+    const firstMs = hasOldLogs ? Math.min(intervalMs, FIRST_RETENTION_CHECK_MS) : intervalMs
+    this.#runPeriodically(intervalMs, this.#applyRetention, firstMs)
     if (this.#config.cleaner.isEnabled)
       this.#runPeriodically(this.#config.cleaner.intervalMs, this.#compactLogs)
   }
@@ -77,9 +82,9 @@ export class Housekeeping {
       this.#runPeriodically(FREE_SPACE_INTERVAL_MS, this.#freeDiskSpace)
   }
 
-  /** Runs `work` repeatedly, with a pause of `intervalMs` before each run, until `stop`. */
-  #runPeriodically(intervalMs: number, work: () => Promise<void>): void {
-    const timer = this.#env.timers.after(intervalMs, () => {
+  /** Runs `work` repeatedly, with a pause of `intervalMs` between runs, until `stop`. */
+  #runPeriodically(intervalMs: number, work: () => Promise<void>, firstMs = intervalMs): void {
+    const timer = this.#env.timers.after(firstMs, () => {
       void work()
         .catch((error: unknown) =>
           this.#env.log.error({ error }, 'housekeeping failed; it will be tried again'),

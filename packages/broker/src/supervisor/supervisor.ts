@@ -280,7 +280,7 @@ export class Supervisor {
       await this.#register()
       await this.#startShards()
       this.#pool.becomeRunning()
-      this.#housekeeping.start()
+      this.#housekeeping.start(this.#image.topics.size > 0)
       this.#options.space?.onChange(() => this.#publishDiskState())
       this.#publishDiskState()
       await this.#lifecycle.unfence()

@@ -1,4 +1,4 @@
-import { expiryMs, nodeId, seededRng } from '@millrace/base'
+import { expiryMs, nodeId, seededRng, settledMs } from '@millrace/base'
 import { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
 import { ClockMonitor } from '../../src/clock/clock-monitor.ts'
@@ -38,7 +38,8 @@ function broker(skewMs = 0, disk = new SimDisk({ rng: seededRng(1) })) {
     disk.settle()
     return times()
   }
-  return { state, monitor, disk, warnings, times, hear }
+  const settled = () => settledMs(clock) - trueMs()
+  return { settled, state, monitor, disk, warnings, times, hear }
 }
 
 describe.each([YEAR, -YEAR])('a clock that is off by %d ms', (wrong) => {
@@ -108,4 +109,40 @@ test('a single node trusts its clock after an ordinary restart, but not with a c
   expect(broker(60_000, disk).hear([])).toEqual([60_000, 60_000])
   disk.replaceAtRest('/data/clock-checkpoint', (bytes) => Buffer.from(String(bytes).replace(' 18', ' 19')))
   expect(broker(YEAR, disk).hear([])).toEqual([-START_MS, YEAR])
+})
+
+describe('the settled time', () => {
+  const MINUTE = 60_000
+
+  test('follows a jump of all clocks after an hour of uptime, however often the broker crashes', () => {
+    const { hear, disk } = broker()
+    hear([0, 0])
+    const hasFollowed = Array.from({ length: 61 }, (_, minute) => {
+      const skewMs = YEAR + minute * MINUTE
+      const restarted = broker(skewMs, disk)
+      restarted.hear([skewMs, skewMs])
+      restarted.state.monoMs += MINUTE
+      expect(restarted.hear([skewMs, skewMs])).toEqual([skewMs, skewMs])
+      return restarted.settled() === skewMs
+    })
+    expect(hasFollowed.indexOf(true)).toBe(59)
+  })
+
+  test('is known before the first heartbeat after an ordinary restart, but not with a clock that has jumped', () => {
+    const { hear, disk } = broker()
+    hear([0, 0])
+    expect([broker(MINUTE, disk).settled(), broker(YEAR, disk).settled()]).toEqual([MINUTE, 0])
+  })
+
+  test('follows a jump back at once, and its correction only after an hour', () => {
+    const { hear, state, settled } = broker()
+    const setClocks = (skewMs: number): number => {
+      state.skewMs = skewMs
+      hear([skewMs, skewMs])
+      return settled()
+    }
+    expect([0, -YEAR, 0].map(setClocks)).toEqual([0, -YEAR, -YEAR])
+    state.monoMs += HOUR
+    expect(setClocks(0)).toBe(0)
+  })
 })

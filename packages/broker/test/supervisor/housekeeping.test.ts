@@ -27,3 +27,26 @@ test.each([true, false])(
     expect(callQueued).toHaveBeenCalledTimes(isEnabled ? 1 : 0)
   },
 )
+
+test('a broker that has restarted applies retention before a check interval has passed', () => {
+  const time = new VirtualTime()
+  const applyRetention = vi.fn<() => void>()
+  const slots = [{ callQueued: async (call: (shard: object) => void) => call({ applyRetention }) }]
+  const { defaults } = brokerArea
+  const config = {
+    ...defaults,
+    checkpointIntervalMs: 60_000,
+    cleaner: { ...defaults.cleaner, isEnabled: false },
+  }
+  const housekeeping = new Housekeeping(
+    { timers: time, log: silentLog },
+    config,
+    slots as never,
+    {} as never,
+    { purge() {} },
+  )
+  housekeeping.start(true)
+  time.advance(30_000)
+  housekeeping.stop()
+  expect(applyRetention).toHaveBeenCalledOnce()
+})

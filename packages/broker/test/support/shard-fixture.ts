@@ -161,7 +161,7 @@ export class ShardFixture implements AsyncDisposable {
       metadata: { records, position, controllerId, placements },
       startingPoints: this.broker.startingPoints,
       isRestart: false,
-      time: { earliestOffsetMs: 0, latestOffsetMs: 0, isAlone: true },
+      time: { earliestOffsetMs: 0, latestOffsetMs: 0, settledOffsetMs: 0, isAlone: true },
       quotaMemory: newQuotaMemory(),
       budgetMemory: newBudgetMemory(),
       evictorMemory: newEvictorMemory(),

@@ -154,9 +154,8 @@ export function writeEmptyGroup(live: LiveGroups, group: ClassicGroup, turn: Coo
   group.retryWriteMonoMs = turn.now.monoMs + RETRY_WRITE_MS
   turn.write({
     records: [coordinatorRecord('GroupMetadata', { group: group.groupId }, metadata)],
-    onAppended: ({ now }) => {
+    onAppended: () => {
       group.retryWriteMonoMs = Infinity
-      live.idle.markActive(group.groupId, now.monoMs)
       live.unloadIfEmpty(group)
     },
     onRefused: () => live.deadlines.add(group.groupId, group.retryWriteMonoMs),

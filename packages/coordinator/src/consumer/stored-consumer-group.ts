@@ -63,8 +63,8 @@ export class StoredConsumerGroup {
     return this.#targetMetadata?.assignmentEpoch ?? 0
   }
 
-  /** For a group without members, the time at which the last one left; −1 if unknown. */
-  get emptySinceMs(): number {
+  /** When the target assignment was computed; −1 if unknown. In a group without members, that is when the last one left. */
+  get assignedAtMs(): number {
     return this.#targetMetadata?.assignmentTimestamp || -1
   }
 

@@ -29,8 +29,6 @@ export function handleDeleteGroups(
   turn.write({
     records,
     onAppended: (nextTurn, endOffset) => {
-      for (const { groupId, errorCode } of results)
-        if (errorCode === ErrorCode.NONE) live.idle.remove(groupId)
       nextTurn.effects.push(...dropWarnings(endOffset))
       nextTurn.respond(requestId, { results }, endOffset)
     },

@@ -99,7 +99,7 @@ function convertEmptyGroupAndJoin(join: JoinContext, stored: StoredConsumerGroup
   const { turn, request } = join
   if (request.memberId !== '') return rejectJoin(join, ErrorCode.UNKNOWN_MEMBER_ID)
   const empty = {
-    ...emptyGroupMetadata(stored.emptySinceMs as TimestampMs),
+    ...emptyGroupMetadata(stored.assignedAtMs as TimestampMs),
     protocolType: CONSUMER_PROTOCOL_TYPE,
   }
   const records = [

@@ -4,7 +4,6 @@ import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicView } from '../message.ts'
 import type { CommittedOffset } from '../stored-group.ts'
-import type { CoordinatorStep } from '../coordinator-step.ts'
 
 export type CommitPartition = RequestOf<'TxnOffsetCommit'>['topics'][number]['partitions'][number]
 
@@ -33,15 +32,6 @@ export function toCommittedOffset(
     expireTimestamp: NO_TIMESTAMP,
     topicId: topic.id,
   }
-}
-
-/**
- * Postpones the expiry of an empty group. Only groups in the store are tracked. Otherwise a rejected commit for a nonexistent
- * group would leak memory.
- */
-export function recordGroupActivity(live: LiveGroups, turn: CoordinatorStep, groupId: string): void {
-  if (live.store.get(groupId) === undefined) live.idle.remove(groupId)
-  else if (live.getNonEmptyGroup(groupId) === undefined) live.idle.markActive(groupId, turn.now.monoMs)
 }
 
 interface TopicResponse {

@@ -16,14 +16,10 @@ import { toCoordinatorError, groupErrorResponse } from '../error-responses.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import { NO_COMMIT_WAIT, type CoordinatorStep } from '../coordinator-step.ts'
 import { CommitMemory } from './commit-memory.ts'
-import {
-  toCommittedOffset,
-  recordGroupActivity,
-  validateCommitPartition,
-  failAcceptedPartitions,
-} from './commit-rules.ts'
+import { toCommittedOffset, validateCommitPartition, failAcceptedPartitions } from './commit-rules.ts'
 import { requestedTopic } from './requested-topic.ts'
 
+/** An unchanged offset is written again after this time, or after a thousandth of the retention, which counts from that write. */
 const REWRITE_INTERVAL_MS = 60_000
 
 type Request = RequestOf<'OffsetCommit'>
@@ -62,10 +58,8 @@ export function handleOffsetCommit(commit: CommitContext): void {
     }))
     return { name: topic.name, topicId: topic.topicId, partitions }
   })
-  const respond = (nextTurn: CoordinatorStep, committedOffset: Offset) => {
-    recordGroupActivity(live, nextTurn, request.groupId)
+  const respond = (nextTurn: CoordinatorStep, committedOffset: Offset) =>
     nextTurn.respond(requestId, { topics }, committedOffset)
-  }
   if (records.size === 0) return respond(turn, live.store.get(request.groupId)?.endOffset ?? NO_COMMIT_WAIT)
   turn.write({
     records: [...records.values()],
@@ -142,7 +136,7 @@ function commitPartition(
   // Write even an unchanged offset if a transaction has one pending, because this commit must supersede it.
   const isNeedless =
     before !== undefined &&
-    isRedundantCommit(before, value) &&
+    isRedundantCommit(before, value, live.config.offsetsRetentionMs) &&
     live.store.pending.forPartition(key).length === 0
   if (isNeedless) records.delete(partitionKey(key))
   else records.set(partitionKey(key), coordinatorRecord('OffsetCommit', key, value))
@@ -160,7 +154,7 @@ function withRetention(value: CommittedOffset, retentionTimeMs: number): Committ
   return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID }
 }
 
-function isRedundantCommit(before: CommittedOffset, value: CommittedOffset): boolean {
+function isRedundantCommit(before: CommittedOffset, value: CommittedOffset, retentionMs: number): boolean {
   return (
     before.offset === value.offset &&
     before.leaderEpoch === value.leaderEpoch &&
@@ -168,6 +162,7 @@ function isRedundantCommit(before: CommittedOffset, value: CommittedOffset): boo
     before.topicId === value.topicId &&
     before.expireTimestamp === NO_TIMESTAMP &&
     value.expireTimestamp === NO_TIMESTAMP &&
-    Math.abs(value.commitTimestamp - before.commitTimestamp) < REWRITE_INTERVAL_MS
+    Math.abs(value.commitTimestamp - before.commitTimestamp) <
+      Math.min(REWRITE_INTERVAL_MS, retentionMs / 1000)
   )
 }

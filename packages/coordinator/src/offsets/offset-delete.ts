@@ -58,10 +58,7 @@ export function handleOffsetDelete(
   if (records.length === 0) return turn.respond(requestId, response, stored?.endOffset ?? NO_COMMIT_WAIT)
   turn.write({
     records,
-    onAppended: (nextTurn, endOffset) => {
-      if (live.store.get(groupId) === undefined) live.idle.remove(groupId)
-      nextTurn.respond(requestId, response, endOffset)
-    },
+    onAppended: (nextTurn, endOffset) => nextTurn.respond(requestId, response, endOffset),
     onRefused: (nextTurn, errorCode) => reject(nextTurn, toCoordinatorError('OffsetDelete', errorCode)),
   })
 }

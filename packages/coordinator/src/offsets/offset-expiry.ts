@@ -1,32 +1,37 @@
 /**
  * Deletes expired committed offsets, and groups that have nothing left. An offset's retention starts:
  *
- * - in a group that became empty: when the last member left, or, with the consumer protocol, at a later commit;
- * - in a group that never had members: at its commit;
+ * - in a group without members: at its commit, or when the last member left, if that is later;
  * - in a stable group, if no member subscribes to the topic: at its commit.
  *
- * Nothing expires during a rebalance. A commit with its own retention time (OffsetCommit v2–4) uses that
- * time. An offset stays while an open transaction commits to its partition, and so does the group.
+ * Nothing expires during a rebalance, or within an hour of a group's last change. A commit with its own retention time
+ * (OffsetCommit v2–4) uses that time. An offset stays while an open transaction commits to its partition, and so does the group.
  *
  * A share group never expires. Only its state in deleted topics is removed.
+ *
+ * Invariant: all these times are in the log, so a new coordinator neither delays nor hastens an expiry.
  */
+import type { Uuid } from '@millrace/base'
+import { FIRST_EXPIRY_CHECK_MS } from '../coordinator-config.ts'
 import type { LiveGroups } from '../live-groups.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset, StoredGroup } from '../stored-group.ts'
 import type { CoordinatorStep } from '../coordinator-step.ts'
-import { hasIdlePeriodElapsed } from '../idle-groups.ts'
 import { matchesTopicId } from './offset-fetch.ts'
 import { Tombstones } from './tombstones.ts'
 
 /** The number of committed offsets to check before yielding to other work. */
 const OFFSETS_PER_SCAN_BATCH = 10_000
 const SCAN_PAUSE_MS = 10
+/** A group that has changed within this time, or within the retention if that is shorter, keeps all its offsets. */
+const IDLE_MS_MAX = 3_600_000
 
 /** The time at which an offset's retention started; null if it doesn't expire. */
 type RetentionStart = (topic: string, offset: CommittedOffset) => number | null
 
 export class OffsetExpiry {
   readonly #live: LiveGroups
+  readonly #loadedAtMonoMs: number
   #nextMonoMs: number
   /** The iterator of the scan over all groups, which continues across timer events; null between scans. */
   #scan: IterableIterator<StoredGroup> | null = null
@@ -35,7 +40,9 @@ export class OffsetExpiry {
 
   constructor(live: LiveGroups, nowMonoMs: number) {
     this.#live = live
-    this.#nextMonoMs = nowMonoMs + live.config.offsetsRetentionCheckIntervalMs
+    this.#loadedAtMonoMs = nowMonoMs
+    const firstMs = live.store.size === 0 ? Infinity : FIRST_EXPIRY_CHECK_MS
+    this.#nextMonoMs = nowMonoMs + Math.min(firstMs, live.config.offsetsRetentionCheckIntervalMs)
   }
 
   /** When to call `maybeExpireOffsets` next; null if no group is stored. */
@@ -48,10 +55,7 @@ export class OffsetExpiry {
     if (monoMs < this.#nextMonoMs) return
     const tombstones = new Tombstones()
     const isScanComplete = this.#scanNextGroups(turn, topics, tombstones)
-    if (isScanComplete) {
-      this.#scan = null
-      this.#live.idle.pruneOldEntries(monoMs)
-    }
+    if (isScanComplete) this.#scan = null
     this.#nextMonoMs =
       monoMs + (isScanComplete ? this.#live.config.offsetsRetentionCheckIntervalMs : SCAN_PAUSE_MS)
     if (tombstones.records.length === 0) return
@@ -86,11 +90,15 @@ export class OffsetExpiry {
     group: StoredGroup,
     tombstones: Tombstones,
   ): boolean {
-    if (group.share !== null)
-      return tombstones.addShareTopics(group.share, (id) => topics.byId(id) === undefined)
-    const { wallMs, expiryMs = wallMs, monoMs } = turn.now
+    const { wallMs, settledMs = wallMs, monoMs } = turn.now
     const { offsetsRetentionMs } = this.#live.config
-    const start = this.#retentionStart(group, monoMs)
+    const idleMs = Math.min(IDLE_MS_MAX, offsetsRetentionMs)
+    // A new coordinator may not know all topics yet, so at first it needs proof that a missing topic was deleted.
+    const isDeleted = (missingId: Uuid): boolean =>
+      monoMs - this.#loadedAtMonoMs >= idleMs || this.#live.cluster.isTopicDeleted?.(missingId) === true
+    if (group.share !== null)
+      return tombstones.addShareTopics(group.share, (id) => topics.byId(id) === undefined && isDeleted(id))
+    const start = this.#retentionStart(group, settledMs - idleMs)
     if (start === null) return true
     const { pending } = this.#live.store
     const hasPending = pending.hasGroup(group.groupId)
@@ -103,8 +111,9 @@ export class OffsetExpiry {
         const since = start(topic, offset)
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
         // Also expire the offsets of deleted topics, in case they were missed when the topic was deleted.
-        const isOrphan = topicId === undefined || !matchesTopicId(offset, topicId)
-        if (!isOrphan && (since === null || expiryMs < endMs)) kept++
+        const isOrphan =
+          (topicId === undefined || !matchesTopicId(offset, topicId)) && isDeleted(offset.topicId)
+        if (!isOrphan && (since === null || settledMs < endMs)) kept++
         else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }
     }
@@ -114,24 +123,27 @@ export class OffsetExpiry {
     return true
   }
 
-  /** @returns null while none of the group's offsets may expire */
-  #retentionStart({ groupId, metadata, consumer }: StoredGroup, monoMs: number): RetentionStart | null {
-    const { offsetsRetentionMs } = this.#live.config
+  /** @returns null while none of the group's offsets may expire, for example because it has changed after `idleSinceMs` */
+  #retentionStart(stored: StoredGroup, idleSinceMs: number): RetentionStart | null {
+    const { groupId, metadata, consumer } = stored
+    const hadMembers = metadata !== null && metadata.protocolType !== ''
+    const changedAtMs = consumer?.assignedAtMs ?? (hadMembers ? metadata.currentStateTimestamp : -1)
+    if (changedAtMs > idleSinceMs) return null
     const group = this.#live.getNonEmptyGroup(groupId)
     if (group === undefined) {
-      if (!this.#live.idle.isIdle(groupId, monoMs, offsetsRetentionMs)) return null
+      if (hasCommitAfter(stored, idleSinceMs)) return null
       // Wait until the group's empty state is in the log. Until then, the stored timestamp is from an earlier generation.
       if ((this.#live.getClassic(groupId)?.retryWriteMonoMs ?? Infinity) < Infinity) return null
-      if (consumer !== null)
-        return (_topic, { commitTimestamp }) => Math.max(consumer.emptySinceMs, commitTimestamp)
-      const hadMembers = metadata !== null && metadata.protocolType !== ''
-      const emptySince = hadMembers ? metadata.currentStateTimestamp : -1
-      return (_topic, { commitTimestamp }) => (emptySince >= 0 ? emptySince : commitTimestamp)
+      return (_topic, { commitTimestamp }) => Math.max(changedAtMs, commitTimestamp)
     }
-    if (group.state !== 'Stable') return null
-    const subscribed = group.subscribedTopics()
-    if (subscribed === null || !hasIdlePeriodElapsed(group.stateSinceMonoMs, monoMs, offsetsRetentionMs))
-      return null
+    const subscribed = group.state === 'Stable' ? group.subscribedTopics() : null
+    if (subscribed === null) return null
     return (topic, { commitTimestamp }) => (subscribed.has(topic) ? null : commitTimestamp)
   }
+}
+
+function hasCommitAfter({ offsets }: StoredGroup, wallMs: number): boolean {
+  for (const partitions of offsets.values())
+    for (const { commitTimestamp } of partitions.values()) if (commitTimestamp > wallMs) return true
+  return false
 }

@@ -13,7 +13,6 @@ import { removeMembers } from '../consumer/remove-members.ts'
 import { type CoordinatorStep, NO_COMMIT_WAIT } from '../coordinator-step.ts'
 import { groupErrorResponse, toCoordinatorError } from '../error-responses.ts'
 import { restoredShareRecords } from '../share/new-partitions.ts'
-import { recordGroupActivity } from './commit-rules.ts'
 import type { CommitContext } from './offset-commit.ts'
 
 const LEAVE_GROUP_VERSION = 3
@@ -50,10 +49,8 @@ export function handleRestoreCommit(commit: CommitContext): void {
   turn.write({
     records,
     isAtomic: true,
-    onAppended: (nextTurn: CoordinatorStep, endOffset) => {
-      recordGroupActivity(live, nextTurn, groupId)
-      nextTurn.respond(requestId, responseWith(ErrorCode.NONE), endOffset)
-    },
+    onAppended: (nextTurn: CoordinatorStep, endOffset) =>
+      nextTurn.respond(requestId, responseWith(ErrorCode.NONE), endOffset),
     onRefused: (nextTurn, error) =>
       nextTurn.respond(requestId, responseWith(toCoordinatorError('OffsetCommit', error))),
   })

@@ -2,10 +2,13 @@
  * After the restore of a partial backup, rewinds the committed offsets that lie beyond the end of a stale partition. New records get
  * those offsets, so the group would skip them. The same goes for the state of share-partitions.
  *
+ * After any restore, old offsets begin their retention again. Otherwise those of an old backup would expire at once.
+ *
  * Invariant: the coordinator serves no request while `isRewinding`.
  */
-import { NO_LEADER_EPOCH } from '@millrace/base'
+import { NO_LEADER_EPOCH, type TimestampMs } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
 import type { CoordinatorStep } from '../coordinator-step.ts'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
@@ -14,6 +17,9 @@ import { stateRecord, type StoredShareGroup } from '../share/stored-share-group.
 
 /** The write is rejected until the restored partition has enough in-sync replicas. */
 const RETRY_MS = 250
+/** An offset is old once this share of its retention has passed: a day by default. */
+const OLD_SHARE = 1 / 30
+const RENEWALS_PER_WRITE_MAX = 10_000
 
 export class RestoredOffsets {
   /** When to call `rewind` again. */
@@ -29,22 +35,28 @@ export class RestoredOffsets {
   }
 
   /** Call it only while all offsets are from before the restore. */
-  rewind(topics: TopicsView, turn: CoordinatorStep): void {
+  rewind(topics: TopicsView, { offsetsRetentionMs }: GroupCoordinatorConfig, turn: CoordinatorStep): void {
+    const commitTimestamp = turn.now.wallMs as TimestampMs
+    let oldCount = 0
     const records = [...this.#store.shareGroups()].flatMap((group) => [...rewindShareGroup(group, topics)])
     for (const { groupId: group, offsets } of this.#store.groups()) {
       for (const [topic, ofTopic] of offsets) {
         for (const [partition, committed] of ofTopic) {
           const offset = topics.byName(topic)?.partitions[partition]?.head?.staleEndOffset
-          if (offset === undefined || offset < 0 || committed.offset <= offset) continue
-          // The epoch and the metadata describe records that are lost.
-          const value = { ...committed, offset, leaderEpoch: NO_LEADER_EPOCH, metadata: '' }
+          const isBeyondEnd = offset !== undefined && offset >= 0 && committed.offset > offset
+          const isOld = commitTimestamp - committed.commitTimestamp > offsetsRetentionMs * OLD_SHARE
+          if (!isBeyondEnd && (!isOld || ++oldCount > RENEWALS_PER_WRITE_MAX)) continue
+          // The epoch and the metadata of a rewound offset describe records that are lost.
+          const rewound = isBeyondEnd && { offset, leaderEpoch: NO_LEADER_EPOCH, metadata: '' }
+          const value = { ...committed, ...rewound, commitTimestamp }
           records.push(coordinatorRecord('OffsetCommit', { group, topic, partition }, value))
         }
       }
     }
     this.nextMonoMs = records.length === 0 ? Infinity : turn.now.monoMs + RETRY_MS
+    const afterWriteMonoMs = oldCount > RENEWALS_PER_WRITE_MAX ? turn.now.monoMs + 1 : Infinity
     if (records.length > 0)
-      turn.write({ records, onAppended: () => (this.nextMonoMs = Infinity), onRefused: () => {} })
+      turn.write({ records, onAppended: () => (this.nextMonoMs = afterWriteMonoMs), onRefused: () => {} })
   }
 }
 

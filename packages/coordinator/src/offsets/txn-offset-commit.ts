@@ -6,7 +6,6 @@
  * An offset is written even if it equals the committed offset, because it must override every earlier commit.
  */
 import { coordinatorRecord, type CoordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
-import type { LiveGroups } from '../live-groups.ts'
 import { validateMember } from '../classic/validate-member.ts'
 import { validateMemberEpoch } from '../consumer/offset-fencing.ts'
 import type { TopicView, TransactionMarker } from '../message.ts'
@@ -17,7 +16,6 @@ import { CommitMemory, type TopicLookup } from './commit-memory.ts'
 import {
   type CommitPartition,
   failAcceptedPartitions,
-  recordGroupActivity,
   toCommittedOffset,
   validateCommitPartition,
 } from './commit-rules.ts'
@@ -129,20 +127,12 @@ function commitPartition(
  * Writes the marker even if the producer has no pending offsets. The partition must learn the producer's new epoch, to
  * reject late commits. The response has the partition's own error codes, as for a marker of any other topic.
  */
-export function handleMarker(
-  live: LiveGroups,
-  turn: CoordinatorStep,
-  requestId: number,
-  marker: TransactionMarker,
-): void {
-  const groupIds = live.store.pending.groupsOf(marker.producerId)
+export function handleMarker(turn: CoordinatorStep, requestId: number, marker: TransactionMarker): void {
   turn.write({
     records: [],
     marker,
-    onAppended: (nextTurn, endOffset) => {
-      for (const groupId of groupIds) recordGroupActivity(live, nextTurn, groupId)
-      nextTurn.respond(requestId, { errorCode: ErrorCode.NONE }, endOffset)
-    },
+    onAppended: (nextTurn, endOffset) =>
+      nextTurn.respond(requestId, { errorCode: ErrorCode.NONE }, endOffset),
     onRefused: (nextTurn, errorCode) => nextTurn.respond(requestId, { errorCode }),
   })
 }

@@ -30,7 +30,6 @@ export class TransactionStore {
   readonly #byId = new Map<string, StoredTransaction>()
   /** Each owner's transactional ids without an open transaction, least recently written first. */
   readonly #idle = new Map<string, Set<StoredTransaction>>()
-  #endOffset = 0 as Offset
 
   get size(): number {
     return this.#byId.size
@@ -39,10 +38,6 @@ export class TransactionStore {
   /** Estimated memory. */
   get bytes(): number {
     return this.usage.total
-  }
-
-  get endOffset(): Offset {
-    return this.#endOffset
   }
 
   get(transactionalId: string): StoredTransaction | undefined {
@@ -60,7 +55,6 @@ export class TransactionStore {
   }
 
   replay(offset: Offset, { transactionalId, value }: TransactionRecord): void {
-    this.#endOffset = (offset + 1) as Offset
     const before = this.#byId.get(transactionalId)
     if (before !== undefined) this.#uncount(before)
     if (value === null) {
@@ -71,7 +65,7 @@ export class TransactionStore {
     const stored = {
       transactionalId: before?.transactionalId ?? transactionalId,
       state: value,
-      endOffset: this.#endOffset,
+      endOffset: (offset + 1) as Offset,
     }
     this.#byId.set(transactionalId, stored)
     this.usage.add(value.owner, storedBytes(stored))

@@ -63,17 +63,16 @@ describe.each([
     expect(send(driver, 1, { memberId })).toBe(ErrorCode.ILLEGAL_GENERATION)
   })
 
-  it('protects the offsets of its group for an hour from a clock that jumps', () => {
+  it('protects the other offsets of its group for an hour', () => {
     const driver = new GroupDriver()
-    commit(driver, 1)
-    driver.advance(DAY_MS)
+    commit(driver, 1, { topic: 'u' })
+    driver.advance(30 * DAY_MS - 600_000)
     send(driver, 2)
     driver.endTransaction(1, true)
-    driver.wallMs += 100 * DAY_MS
     driver.advance(3_599_999)
-    expect(committed(driver)).toBe(2)
+    expect(committed(driver, 'g', 'u')).toBe(1)
     driver.advance(1)
-    expect([committed(driver), driver.core.live!.idle.size]).toEqual([-1, 0])
+    expect([committed(driver), committed(driver, 'g', 'u')]).toEqual([2, -1])
   })
 })
 

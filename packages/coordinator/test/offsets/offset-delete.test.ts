@@ -17,7 +17,7 @@ it('names the partitions that do not exist, and deletes the others', () => {
   const driver = new GroupDriver()
   commit(driver, 1)
   expect([erase(driver, 'x', 0).errors, erase(driver, 't', -1, 0, 3, 4).errors]).toEqual([[3], [3, 0, 0, 3]])
-  expect([driver.core.bytes, driver.core.live!.idle.size]).toEqual([0, 0])
+  expect(driver.core.bytes).toBe(0)
 })
 
 it('deletes nothing while a member has a subscription that cannot be read', () => {

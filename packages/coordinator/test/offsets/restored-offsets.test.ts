@@ -1,6 +1,6 @@
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
-import { GroupDriver } from '../group-driver.ts'
+import { DAY_MS, GroupDriver } from '../group-driver.ts'
 import { commit, committed } from '../members.ts'
 
 /** The group is at 50 in three partitions. In the backup, they end at 30, at 70, and where the group's offsets were cut. */
@@ -36,4 +36,18 @@ test('no offset is served or committed until the rewind is written', () => {
   driver.appendError = null
   driver.advance(1000)
   expect(offsetsOf(driver)).toEqual([30, 50, 50])
+})
+
+test('the offsets of an old backup get a whole retention after its restore', () => {
+  const driver = new GroupDriver()
+  commit(driver, 1)
+  const [{ record }] = driver.log
+  driver.checksRecords = false
+  for (let at = 1; at <= 10_000; at++)
+    driver.log.push({ offset: at, record: { ...record, key: { ...record.key, group: `g${at}` } } })
+  driver.wallMs = driver.settledMs += 100 * DAY_MS
+  driver.isRestored = true
+  driver.failOver()
+  driver.advance(60_000)
+  expect([committed(driver), committed(driver, 'g10000'), driver.core.store.size]).toEqual([1, 1, 10_001])
 })

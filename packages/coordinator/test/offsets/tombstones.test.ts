@@ -42,7 +42,7 @@ describe.each(['OffsetCommit', 'TxnOffsetCommit'] as const)('the offsets of %s a
     const remove = () =>
       driver.ask('DeleteGroups', { groupsNames: [groupId, 'g'] }).results.map(({ errorCode }) => errorCode)
     expect([...remove(), ...remove()]).toEqual([RETRY, RETRY, 0, 0])
-    expect([driver.core.bytes, driver.core.live!.idle.size]).toEqual([0, 0])
+    expect(driver.core.bytes).toBe(0)
   })
 
   it('soon after their topic, with a pause for other work', () => {

@@ -154,6 +154,8 @@ test('the state of a deleted topic is removed, also if the coordinator missed th
   driver.topics = topicsNamed(['t'], 1)
   driver.failOver()
   expect(startOffsets(driver)).toEqual({})
+  driver.advance(3_600_000)
+  expect(topicCount()).toBe(1)
   driver.advance(driver.config.offsetsRetentionCheckIntervalMs)
   expect(topicCount()).toBe(0)
 })

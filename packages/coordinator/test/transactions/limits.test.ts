@@ -143,7 +143,7 @@ describe('one turn', () => {
   it('looks at 2,000 ids for expiry, and the next turn follows at once', () => {
     const driver = withIds(2001, { transactionLastUpdateTimestampMs: 0 })
     driver.appendFailure = { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, isRefused: true }
-    driver.advance(HOUR_MS)
+    driver.advance(5000)
     driver.appendFailure = null
     driver.advance(1)
     expect(driver.core.store.size).toBe(2000)
@@ -152,7 +152,8 @@ describe('one turn', () => {
 
 it('an id expires at the first check after exactly a week', () => {
   const driver = new TransactionDriver({})
-  driver.wallMs += 167 * HOUR_MS
+  driver.advance(5000)
+  driver.wallMs += 167 * HOUR_MS - 5000
   driver.advance(1)
   driver.step({ kind: 'timer' })
   driver.advance(HOUR_MS - 2)

@@ -344,6 +344,17 @@ describe('an id', () => {
     ])
   })
 
+  it('expires although no coordinator lasts for a check interval', () => {
+    const driver = new TransactionDriver({})
+    driver.advance(WEEK_MS - 60_000)
+    const summaries = [0, 1].map(() => {
+      driver.load()
+      driver.advance(60_000)
+      return driver.summary
+    })
+    expect(summaries).toEqual(['Empty 1/0', 'unknown'])
+  })
+
   it('does not expire with markers to write', () => {
     const driver = withOpenTransaction()
     driver.advance(2 * WEEK_MS)
@@ -355,6 +366,7 @@ describe('an id', () => {
     driver.advance(HOUR_MS - 1)
     driver.init()
     driver.wallMs += 2 * WEEK_MS
+    driver.unsettledMs = 2 * WEEK_MS
     driver.advance(HOUR_MS)
     expect(driver.summary).toBe('Empty 1/1')
   })

@@ -52,6 +52,8 @@ export class TransactionDriver {
   core!: TransactionCoordinator
   monoMs = 0
   wallMs = 1_700_000_000_000
+  /** How far the settled time is behind `wallMs`. */
+  unsettledMs = 0
   highWatermark = 0
   commitsAtOnce = true
   writesMarkersAtOnce = true
@@ -204,7 +206,10 @@ export class TransactionDriver {
   }
 
   #run(event: TransactionEvent): void {
-    for (const effect of this.core.step({ monoMs: this.monoMs, wallMs: this.wallMs }, event)) {
+    for (const effect of this.core.step(
+      { monoMs: this.monoMs, wallMs: this.wallMs, settledMs: this.wallMs - this.unsettledMs },
+      event,
+    )) {
       if (effect.kind === 'append') this.#append(effect.records)
       else if (effect.kind === 'reload') this.load()
       else if (effect.kind === 'timer') {

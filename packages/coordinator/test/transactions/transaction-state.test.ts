@@ -27,10 +27,10 @@ test.each([
   ['a new transaction before the markers', committing, open],
 ])('%s is never written, but can be loaded', (_, before, next) => {
   const store = new TransactionStore()
-  store.replay(store.endOffset, { transactionalId: 'a', value: before })
+  store.replay(0 as never, { transactionalId: 'a', value: before })
   const turn = new TransactionStep({ monoMs: 0, wallMs: 0 }, store)
   expect(() => turn.write('a', next)).toThrow(AssertionError)
   expect(turn.records).toEqual([])
-  store.replay(store.endOffset, { transactionalId: 'a', value: next })
+  store.replay(1 as never, { transactionalId: 'a', value: next })
   expect(store.get('a')?.state ?? null).toBe(next)
 })

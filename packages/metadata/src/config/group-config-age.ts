@@ -1,6 +1,6 @@
 /**
- * How long a group with a config has been missing, as its config history stores it. The time is a sum of steps that coordinators
- * have watched on their monotonic clocks, so no wall clock and no outage can add to it.
+ * How long a group with a config has been missing, as its config history stores it. The time is a sum of equal steps, so a wrong
+ * clock or an outage adds at most one step. The start of the current step is stored too, so that the next coordinator continues it.
  */
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import { ConfigHistoryType } from '../image/configs-image.ts'
@@ -20,6 +20,8 @@ export const NO_AGE: GroupConfigAge = { missingMs: 0, isExpired: false }
 const STEPS_PER_RETENTION = 30
 const MISSING_MS = 'missing.ms'
 const EXPIRED = 'expired'
+/** The value is `missingMs` and a wall time. Release 0.6.0 changes the age without it, which makes it invalid. */
+const STEP_START = 'step.start'
 
 export function groupConfigStepMs(retentionMs: number): number {
   return Math.ceil(retentionMs / STEPS_PER_RETENTION)
@@ -34,24 +36,31 @@ export function isSameAge(one: GroupConfigAge, other: GroupConfigAge): boolean {
   return one.missingMs === other.missingMs && one.isExpired === other.isExpired
 }
 
-/** @returns nothing if the config has this age already */
+/** @returns the wall time at which the current step began; null if it has not begun */
+export function groupConfigStepStartMs(
+  image: Pick<MetadataImage, 'configs'>,
+  groupId: string,
+): number | null {
+  const value = image.configs.forResource(ConfigHistoryType.GROUP, groupId).get(STEP_START)
+  const [missingMs, startMs] = value?.split(' ').map(Number) ?? []
+  return missingMs === groupConfigAge(image, groupId).missingMs ? startMs! : null
+}
+
+/** @returns nothing if the config has this age and step start already */
 export function groupConfigAgeRecords(
   image: Pick<MetadataImage, 'configs'>,
   groupId: string,
   { missingMs, isExpired }: GroupConfigAge,
+  stepStartMs: number | null = null,
 ): MetadataRecord[] {
-  const before = groupConfigAge(image, groupId)
-  const record = (name: string, value: string | null): MetadataRecord =>
-    metadataRecord('ConfigRecord', {
-      resourceType: ConfigHistoryType.GROUP,
-      resourceName: groupId,
-      name,
-      value,
-    })
-  return [
-    ...(missingMs === before.missingMs
-      ? []
-      : [record(MISSING_MS, missingMs === 0 ? null : String(missingMs))]),
-    ...(isExpired === before.isExpired ? [] : [record(EXPIRED, isExpired ? '' : null)]),
-  ]
+  const resource = { resourceType: ConfigHistoryType.GROUP, resourceName: groupId }
+  const before = image.configs.forResource(ConfigHistoryType.GROUP, groupId)
+  const values = {
+    [MISSING_MS]: missingMs === 0 ? null : String(missingMs),
+    [EXPIRED]: isExpired ? '' : null,
+    [STEP_START]: stepStartMs === null ? null : `${missingMs} ${stepStartMs}`,
+  }
+  return Object.entries(values).flatMap(([name, value]) =>
+    value === (before.get(name) ?? null) ? [] : metadataRecord('ConfigRecord', { ...resource, name, value }),
+  )
 }

@@ -67,11 +67,6 @@ export class LogTruncations {
     const { log, logger, name } = this.#options
     const fields = { ...name, offset, logEndOffset: log.logEndOffset }
     if (reason === 'unclean') logger.warn(fields, 'the log is emptied after an unclean election')
-    if (reason === 'records-deleted' && log.producerCount > 0)
-      logger.warn(
-        fields,
-        'the log is emptied, because its leader has deleted its records. If it leads, it may store a retry of a deleted batch again',
-      )
     if (reason === 'deletions-missed')
       logger.info(
         fields,

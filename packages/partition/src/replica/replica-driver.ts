@@ -25,7 +25,7 @@ import type {
   ReplicationEffect,
   ReplicationEvent,
 } from '@millrace/replication'
-import type { Corruption, Log } from '@millrace/storage'
+import type { Corruption, EarlierProducer, Log } from '@millrace/storage'
 import type { Deadline } from '../deadlines.ts'
 import type { TopicSettings } from '../topic-settings.ts'
 import type { TopicTraffic } from '../topic-traffic.ts'
@@ -500,6 +500,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return this.#flusher.flush()
       case 'append-fetched':
         return this.#appendFetched(effect.records)
+      case 'adopt-producers':
+        return this.log.producerTransfer.adopt(effect.producers as EarlierProducer[])
       case 'truncate':
         return this.#truncations.truncate(effect)
       case 'restart-log':

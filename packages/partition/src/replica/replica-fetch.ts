@@ -49,7 +49,7 @@ export interface ServingReplica {
   /** Whether `leader.replication.throttled.replicas` lists this replica. */
   readonly isThrottledAsLeader: boolean
   readonly isTiered?: boolean
-  readonly log: Pick<Log, 'ranges'>
+  readonly log: Pick<Log, 'ranges' | 'producerTransfer'>
   /** The fetch gets at most one `waiter.respond`, perhaps during this call. A later fetch of the same follower replaces it. */
   onReplicaFetch(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): void
   onFlushReport(report: FlushReport): void

@@ -29,6 +29,8 @@ export const expireGroupConfigs = defineApi({
         isExpired: bool(),
       }),
     ),
+    /** The missing groups whose next step begins, at the sender's wall time. */
+    startedSteps: array(struct({ groupId: string(), startMs: int64() }), { tag: 0, default: [] }),
   },
   response: {
     errorCode: int16({ default: 0 }),

@@ -12,10 +12,12 @@ import {
   leaderEpoch,
   nodeId,
   offset,
+  producerEpoch,
   producerId,
   servedRecords,
   string,
   struct,
+  timestampMs,
   uuid,
 } from '../schema/field.ts'
 import { clusterAction, clusterActions, topicActions, topicAction } from '../schema/resource.ts'
@@ -229,6 +231,24 @@ export const fetch = defineApi({
             hasComparedDeleted: bool({ versions: '17+', tag: 10_005, default: false, ignorable: true }),
             /** With CORRUPT_MESSAGE: the first readable offset after the corrupt range. Not part of Kafka's schema. */
             corruptEndOffset: offset({ versions: '12+', tag: 10_030, default: NO_OFFSET, ignorable: true }),
+            /** For a follower whose log is empty: the producers' last batches below its fetch offset. Not part of Kafka's schema. */
+            producers: array(
+              struct({
+                producerId: producerId(),
+                producerEpoch: producerEpoch(),
+                coordinatorEpoch: int32(),
+                idleMs: int64(),
+                batches: array(
+                  struct({
+                    lastSequence: int32(),
+                    lastOffset: offset(),
+                    offsetDelta: int32(),
+                    timestamp: timestampMs(),
+                  }),
+                ),
+              }),
+              { versions: '17+', nullable: '17+', tag: 10_031, default: null, ignorable: true },
+            ),
           }),
         ),
       }),

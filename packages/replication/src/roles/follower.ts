@@ -57,6 +57,8 @@ export class Follower {
   #hasStopped = false
   /** Whether this follower has emptied the log, which also clears the producer state. */
   #hasResetLog = false
+  /** Whether this follower has accepted a response since it last truncated the log. */
+  #hasAcceptedResponse = false
   /** The leader's high watermark and log start. This replica follows both, as far as its own log reaches. */
   #leaderHighWatermark: Offset = NO_OFFSET
   #leaderLogStartOffset: Offset = NO_OFFSET
@@ -130,6 +132,7 @@ export class Follower {
 
   onTruncated(): void {
     this.#lastFetch = null
+    this.#hasAcceptedResponse = false
     this.#unflushed.clear()
     this.#maybeFetch()
   }
@@ -270,10 +273,13 @@ export class Follower {
 
   /**
    * Whether the fetch must omit its log start and high watermark, which forces the leader to respond before it adds us to the
-   * ISR. That is needed if an unclean election may have replaced our records.
+   * ISR. That is needed if an unclean election may have replaced our records. An empty log needs it too, because that response
+   * has the producers of the records before the log's start.
    */
   get #needsResponseToJoinIsr(): boolean {
-    return this.#mayHaveDiverged && !this.#isKnownToMatch
+    const { logStartOffset, logEndOffset } = this.#replica.log
+    const mayLackProducers = !this.#hasAcceptedResponse && logStartOffset === logEndOffset && logEndOffset > 0
+    return mayLackProducers || (this.#mayHaveDiverged && !this.#isKnownToMatch)
   }
 
   get #isKnownToMatch(): boolean {
@@ -290,20 +296,20 @@ export class Follower {
     return logStartOffset === logEndOffset ? !this.#hasResetLog : leaderLogStartOffset === logEndOffset
   }
 
-  #onRecords(
-    { records, highWatermark, logStartOffset, isTiered = false }: FetchResult & { readonly kind: 'records' },
-    isLogCommitted: boolean,
-  ): void {
+  #onRecords(response: FetchResult & { readonly kind: 'records' }, isLogCommitted: boolean): void {
+    const { records, highWatermark, logStartOffset, isTiered = false, producers = null } = response
     const replica = this.#replica
     const isUnverified = !isLogCommitted && this.#isLogEndUnverified(logStartOffset)
     if (isUnverified && !this.#isKnownToMatch) return this.#restartLog(logStartOffset)
     if (records !== null && this.#shouldRestartAtBatch(records, logStartOffset))
       return this.#restartAtBatch(records.baseOffset)
+    if (records !== null && !this.#canAppend(records)) {
+      this.#isBackingOff = true
+      return
+    }
+    this.#hasAcceptedResponse = true
+    if (producers !== null) replica.emit({ kind: 'adopt-producers', producers })
     if (records !== null) {
-      if (!this.#canAppend(records)) {
-        this.#isBackingOff = true
-        return
-      }
       this.#startInsideBatch = null
       if (replica.flushesBeforeAck) this.#updateExpectsMore(records)
       replica.log.appendFetched(records)

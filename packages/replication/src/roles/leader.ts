@@ -316,6 +316,7 @@ export class Leader {
       highWatermark: sentHighWatermark,
       logStartOffset,
       hasComparedDeleted: isCompared || undefined,
+      sendsProducers: (fetch.logStartOffset === NO_OFFSET && fetch.lastFetchedEpoch < 0) || undefined,
     })
   }
 

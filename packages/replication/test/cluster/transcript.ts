@@ -41,6 +41,7 @@ export function describeEffect(effect: ReplicationEffect): string | null {
     case 'fetch':
     case 'report-flush':
     case 'cancel-fetch':
+    case 'adopt-producers':
     case 'flush':
       return null
   }

@@ -166,7 +166,7 @@ describe('a log that may have what compaction deleted elsewhere', () => {
     expect(single.the('fetch').fetch).toMatchObject({
       fetchOffset: 2,
       lastFetchedEpoch: -1,
-      highWatermark: 2,
+      highWatermark: -1,
     })
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Persists the last wall-clock time that this node considered correct. It is used by a node that has no peers to compare its
- * clock with. The file has no backup copy, because a corrupt or stale file only delays retention.
+ * Persists the last wall-clock times that this node considered correct, so that a restart neither hides a jump of the clock nor
+ * begins the wait after a jump again. The file has no backup copy, because a corrupt or stale file only delays expiry.
  */
 import type { Disk, DiskError } from '@millrace/base'
 import { catchDiskError } from '../files/disk-step.ts'
@@ -11,11 +11,18 @@ import {
 } from '../files/mirrored-checkpoint.ts'
 import { AtomicFile } from './atomic-file.ts'
 
-interface SavedClock {
+export interface SavedClock {
   /** The last wall-clock time that the node considered correct; −Infinity if there is none. */
   readonly trustedMs: number
   /** The time that the system clock jumped to, and how long the node has run since the jump. */
   readonly jump: { readonly wallMs: number; readonly lastedMs: number } | null
+}
+
+interface SavedClocks {
+  /** The time of a node that has no peers to compare its clock with. */
+  readonly own: SavedClock
+  /** See `Clock.settledMs`. Null if the node has had no such time yet. */
+  readonly settled: SavedClock | null
 }
 
 const NAME = 'clock-checkpoint'
@@ -23,6 +30,7 @@ const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
 const TRUSTED_TIME_KEY = 'trusted-ms'
 const JUMP_TIME_KEY = 'jump-to-ms'
 const JUMP_DURATION_KEY = 'jump-lasted-ms'
+const SETTLED_PREFIX = 'settled-'
 
 export class ClockCheckpoint {
   readonly #disk: Disk
@@ -39,7 +47,7 @@ export class ClockCheckpoint {
   }
 
   /** @returns null if there is no file. A corrupt or unreadable file yields no trusted time. */
-  read(): SavedClock | null {
+  read(): SavedClocks | null {
     const numbers = new Map<string, number>()
     let isMissing = false
     catchDiskError(() => {
@@ -48,18 +56,30 @@ export class ClockCheckpoint {
       if (isVerified) for (const [name, value] of entries!) numbers.set(name!, Number(value))
     })
     if (isMissing) return null
-    const wallMs = numbers.get(JUMP_TIME_KEY)
-    const jump = wallMs === undefined ? null : { wallMs, lastedMs: numbers.get(JUMP_DURATION_KEY) ?? 0 }
-    return { trustedMs: numbers.get(TRUSTED_TIME_KEY) ?? -Infinity, jump }
+    const hasNoSettled = numbers.size > 0 && !numbers.has(SETTLED_PREFIX + TRUSTED_TIME_KEY)
+    return { own: toClock(numbers, ''), settled: hasNoSettled ? null : toClock(numbers, SETTLED_PREFIX) }
   }
 
-  save({ trustedMs, jump }: SavedClock): Promise<DiskError | null> {
-    const values = {
-      [TRUSTED_TIME_KEY]: trustedMs,
-      [JUMP_TIME_KEY]: jump?.wallMs ?? -1,
-      [JUMP_DURATION_KEY]: jump?.lastedMs ?? -1,
-    }
-    this.#entries = Object.entries(values).flatMap(([name, ms]) => (ms < 0 ? [] : [[name, Math.floor(ms)]]))
+  save({ own, settled }: SavedClocks): Promise<DiskError | null> {
+    this.#entries = [...toEntries(own, ''), ...(settled === null ? [] : toEntries(settled, SETTLED_PREFIX))]
     return new Promise((resolve) => this.#file.save(resolve))
   }
+}
+
+function toClock(numbers: ReadonlyMap<string, number>, prefix: string): SavedClock {
+  const wallMs = numbers.get(prefix + JUMP_TIME_KEY)
+  const lastedMs = numbers.get(prefix + JUMP_DURATION_KEY) ?? 0
+  return {
+    trustedMs: numbers.get(prefix + TRUSTED_TIME_KEY) ?? -Infinity,
+    jump: wallMs === undefined ? null : { wallMs, lastedMs },
+  }
+}
+
+function toEntries({ trustedMs, jump }: SavedClock, prefix: string): [string, number][] {
+  const values = {
+    [TRUSTED_TIME_KEY]: trustedMs,
+    [JUMP_TIME_KEY]: jump?.wallMs ?? -1,
+    [JUMP_DURATION_KEY]: jump?.lastedMs ?? -1,
+  }
+  return Object.entries(values).flatMap(([name, ms]) => (ms < 0 ? [] : [[prefix + name, Math.floor(ms)]]))
 }

@@ -51,15 +51,20 @@ export class LogStart {
 
   /** See `Log.advanceLogStart`. */
   advance(offset: Offset, done?: DiskCallback): void {
-    const { log, segments, compaction } = this.#components
+    const { log, segments, compaction, flusher, producers, isHealthy } = this.#components
     assert(offset <= log.logEndOffset, `log start ${offset} is past the log's end ${log.logEndOffset}`)
-    if (offset > this.#offset) this.#offset = offset
     const { all } = segments
+    // Recovery discards a closed segment below the start unread. If the active segment is deleted whole, a roll and a power cut
+    // can follow at any time, so its producers need a durable snapshot first.
+    const deletesAll = offset > this.#offset && offset === log.logEndOffset
+    const needsSnapshot = deletesAll && producers.table.size > 0 && isHealthy() && !flusher.isPaused
+    if (needsSnapshot) flusher.runOrFailLog(() => producers.takeSnapshot(offset, all))
+    if (offset > this.#offset) this.#offset = offset
     const kept = all.findIndex(
       (segment, index) => segment.endOffset > this.#offset || index === all.length - 1,
     )
     // Don't drop segments while compaction is swapping them. A later call drops those below the log start offset.
-    this.#dropOldestSegments(compaction.isSwapping ? 0 : kept, done)
+    this.#dropOldestSegments(compaction.isSwapping ? 0 : kept, done, needsSnapshot)
   }
 
   /** See `Log.releaseDeletedRecords`. */
@@ -79,6 +84,7 @@ export class LogStart {
     // Check this only after the purge, because a paused flusher may be waiting for the disk space that the purge frees.
     if (flusher.isPaused || compaction.isSwapping) return 0
     producers.removeExpired()
+    if (!appender.hasStaged) producers.maybeSaveTimes()
     // Skip retention until the log start offset is checkpointed. On a slow disk, more deletions could delay that for ever.
     if (!this.canCheckpoint) return 0
     const deletionReasons = this.#findDeletableSegments(nowWallMs, highWatermark, rule)
@@ -118,7 +124,7 @@ export class LogStart {
   }
 
   /** Removes the first `count` segments. Their files are deleted once the new start is durable. */
-  #dropOldestSegments(count: number, done: DiskCallback = () => undefined): void {
+  #dropOldestSegments(count: number, done: DiskCallback = () => undefined, hasNewSnapshot = false): void {
     const { log, segments, flusher, dropped, reader } = this.#components
     const isJournaled = count > 0 && flusher.isJournaled(segments.all.slice(0, count))
     if (count > 0) {
@@ -133,7 +139,7 @@ export class LogStart {
     const isSnapshotDurable = log.recoveryPoint > segments.first.baseOffset || log.producers.length === 0
     // Also flush if a dropped segment has journal entries. That segment's file stays open, and so uses disk space, until the next
     // flush.
-    const needsFlush = count > 0 && (!isSnapshotDurable || isJournaled)
+    const needsFlush = hasNewSnapshot || (count > 0 && (!isSnapshotDurable || isJournaled))
     if (needsFlush) this.#flushThenPersist(done)
     else if (this.canCheckpoint) this.#persistStartOffset(done)
     else this.#waiting.push(done)

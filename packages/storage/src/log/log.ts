@@ -249,6 +249,10 @@ export class Log {
     return this.#producers.table.get(producerId)
   }
 
+  get producerTransfer(): Pick<LogProducers, 'listBefore' | 'adopt'> {
+    return this.#producers
+  }
+
   /** The number of tracked producers, excluding those that can be evicted because their transaction has ended. */
   get producerCount(): number {
     return this.#producers.table.unevictableSize
@@ -572,7 +576,8 @@ export class Log {
       logger.error({ error: markerError }, 'could not write the sync-failed mark for the next start')
     this.#options.onFailed?.(error)
     if (this.#isClosed) return
-    logger.error({ error, directory: this.directory }, 'the disk failed: the log takes no more appends')
+    const cause = isOutOfDescriptors(error) ? 'raise the limit of open files, and restart' : 'the disk failed'
+    logger.error({ error, directory: this.directory }, `${cause}: the log takes no more appends`)
   }
 
   /** Rejects all further appends, and reads at or after the corruption's offset. */

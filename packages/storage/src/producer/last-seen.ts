@@ -5,26 +5,17 @@
  * A snapshot stores `-2 - wallMs`. Any value from -1 up means that the time is unknown: releases before 0.6.0 stored their own
  * monotonic time there, and they take a negative value as unknown.
  */
-import { type Clock, expiryMs } from '@millrace/base'
+import { type Clock, settledMs } from '@millrace/base'
 
 export const UNKNOWN_LAST_SEEN = -1
-
-/**
- * A loaded producer stays for at least this share of its expiration, an hour by default. So a wrong wall clock can't make a log
- * forget a producer that is still retrying.
- */
-const KEPT_SHARE_MIN = 1 / 24
 
 export function toStoredTime(clock: Clock): (lastSeenMs: number) => number {
   const wallAheadMs = clock.wallMs() - clock.monoMs()
   return (lastSeenMs) => -2 - Math.max(0, Math.ceil(lastSeenMs + wallAheadMs))
 }
 
-export function fromStoredTime(clock: Clock, expirationMs: number): (stored: number) => number {
-  const [monoMs, wallMs] = [clock.monoMs(), expiryMs(clock)]
-  const idleMsMax = expirationMs * (1 - KEPT_SHARE_MIN)
-  return (stored) => {
-    const idleMs = stored >= UNKNOWN_LAST_SEEN ? 0 : wallMs - (-2 - stored)
-    return monoMs - Math.min(Math.max(0, idleMs), idleMsMax)
-  }
+/** Idle time counts by the settled time, so a wrong wall clock can't make a log forget a producer that is still retrying. */
+export function fromStoredTime(clock: Clock): (stored: number) => number {
+  const [monoMs, wallMs] = [clock.monoMs(), settledMs(clock)]
+  return (stored) => monoMs - (stored >= UNKNOWN_LAST_SEEN ? 0 : Math.max(0, wallMs - (-2 - stored)))
 }

@@ -5,7 +5,7 @@
  * Invariants: every listed snapshot matches the current log up to its offset. Snapshots are only an optimization, so a
  * full disk just makes recovery slower.
  */
-import { BufferPool, DiskError } from '@millrace/base'
+import { BufferPool, DiskError, NO_OFFSET } from '@millrace/base'
 import type { Clock, Disk, Logger, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import type { Flusher } from '../flush/flusher.ts'
@@ -15,7 +15,8 @@ import { LogTransactions } from '../transaction/log-transactions.ts'
 import { NO_TRANSACTIONS } from '../transaction/transaction-table.ts'
 import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
 import type { AbortedTransaction } from '../transaction/txn-index.ts'
-import { fromStoredTime, toStoredTime } from './last-seen.ts'
+import { fromStoredTime, toStoredTime, UNKNOWN_LAST_SEEN } from './last-seen.ts'
+import type { EarlierProducer } from './producer-entry.ts'
 import type { RecoveredProducers } from './producer-recovery.ts'
 import { replayProducers } from './producer-replay.ts'
 import type { ProducerReplayOptions, ReplayedProducers, ReplayedSegment } from './producer-replay.ts'
@@ -29,7 +30,7 @@ export interface LogProducersOptions {
   readonly logger: Logger
   readonly segments: { readonly all: readonly Segment[] }
   readonly directory: string
-  readonly flusher: Pick<Flusher, 'markFileDirty' | 'forgetFile' | 'markRemoved' | 'markDirectoryDirty'>
+  readonly flusher: Flusher
   /** `producer.id.expiration.ms` */
   readonly expirationMs?: number | undefined
   readonly endedProducers?: EndedProducers | undefined
@@ -67,11 +68,13 @@ export class LogProducers {
   #bytesSinceSnapshot = 0
   /** The `.txnindex` files no longer match the snapshots. Until the next snapshot, a recovery has to rebuild them. */
   #areSnapshotsOutdated: boolean
+  /** Recovery found producers that are in no snapshot. Until they are in one, each crash begins their expiry again. */
+  #hasUnsavedTimes: boolean
 
   constructor(options: LogProducersOptions, recovered: RecoveredProducers) {
     this.#options = options
     const expirationMs = options.expirationMs ?? PRODUCER_ID_EXPIRATION_MS
-    const lastSeenOf = fromStoredTime(options.clock, expirationMs)
+    const lastSeenOf = fromStoredTime(options.clock)
     const entries = recovered.entries.map((entry) => ({ ...entry, lastSeenMs: lastSeenOf(entry.lastSeenMs) }))
     this.table = new ProducerTable(entries, { expirationMs, ended: options.endedProducers })
     this.transactions = new LogTransactions(
@@ -80,6 +83,7 @@ export class LogProducers {
       recovered.txnIndexes,
     )
     this.#areSnapshotsOutdated = recovered.hasRebuiltTxnIndexes
+    this.#hasUnsavedTimes = recovered.entries.some(({ lastSeenMs }) => lastSeenMs >= UNKNOWN_LAST_SEEN)
     this.#endOffset = recovered.endOffset
     this.#snapshots = recovered.snapshots
   }
@@ -127,6 +131,7 @@ export class LogProducers {
     const isBlank = endOffset === segments[0]?.baseOffset && this.table.entries.length === 0
     const isUpToDate = this.#snapshots.includes(endOffset) && !this.#areSnapshotsOutdated
     this.#areSnapshotsOutdated = false
+    this.#hasUnsavedTimes = false
     if (!isBlank && !isUpToDate) this.#writeSnapshot(endOffset)
     const bases = new Set(segments.map(({ baseOffset }) => baseOffset))
     const latest = this.#snapshots.slice(-RECENT_SNAPSHOTS_KEPT)
@@ -148,8 +153,7 @@ export class LogProducers {
     // If none of the truncated batches had a producer id, no replay is needed.
     if (this.#endOffset <= endOffset) return
     const replayed = this.#replay({ segments })
-    const { clock, expirationMs = PRODUCER_ID_EXPIRATION_MS } = this.#options
-    const lastSeenOf = fromStoredTime(clock, expirationMs)
+    const lastSeenOf = fromStoredTime(this.#options.clock)
     const entries = replayed.entries.map((entry) => {
       const lastSeenMs = this.table.get(entry.producerId)?.lastSeenMs ?? lastSeenOf(entry.lastSeenMs)
       return { ...entry, lastSeenMs }
@@ -185,6 +189,36 @@ export class LogProducers {
     this.#writeSnapshot(offset)
   }
 
+  /** The producers' batches below `offset`, for a replica whose log begins there. */
+  listBefore(offset: Offset): EarlierProducer[] {
+    const nowMs = this.#options.clock.monoMs()
+    return this.table.entries.flatMap(
+      ({ producerId, producerEpoch, coordinatorEpoch, lastSeenMs, ...entry }) => {
+        const batches = entry.batches.filter(({ lastOffset }) => lastOffset < offset)
+        const idleMs = Math.floor(nowMs - lastSeenMs)
+        return batches.length === 0 ? [] : { producerId, producerEpoch, coordinatorEpoch, batches, idleMs }
+      },
+    )
+  }
+
+  /** Adds the producers from the leader's `listBefore` that this empty log doesn't know, and starts a flush. */
+  adopt(producers: readonly EarlierProducer[]): void {
+    const { clock, segments, flusher } = this.#options
+    const unknown = producers
+      .filter(({ producerId }) => this.table.get(producerId) === undefined)
+      .map(({ idleMs, ...producer }) => ({
+        ...producer,
+        lastTimestamp: producer.batches.at(-1)!.timestamp,
+        currentTxnFirstOffset: NO_OFFSET,
+        lastSeenMs: clock.monoMs() - idleMs,
+      }))
+    if (unknown.length === 0) return
+    this.table.replaceAll([...this.table.entries, ...unknown])
+    flusher.runOrFailLog(() => this.#writeSnapshot(segments.all.at(-1)!.endOffset))
+    // The flusher itself fails the log if this flush fails.
+    flusher.requestFlush(() => {})
+  }
+
   /** Call this once the segments below `firstBaseOffset` are durably deleted. @throws DiskError */
   deleteSnapshotsBefore(firstBaseOffset: Offset): void {
     this.#retainSnapshots((offset) => offset >= firstBaseOffset)
@@ -192,6 +226,12 @@ export class LogProducers {
 
   removeExpired(): void {
     this.table.expire(this.#options.clock.monoMs())
+  }
+
+  /** Call this periodically, while nothing is staged. @throws DiskError, except for a lack of space */
+  maybeSaveTimes(): void {
+    const { all } = this.#options.segments
+    if (this.#hasUnsavedTimes) this.takeSnapshot(all.at(-1)!.endOffset, all)
   }
 
   /** Releases this log's entries in the caches that the shard's logs share. */

@@ -32,6 +32,17 @@ export interface ProducerEntry {
   readonly lastSeenMs: number
 }
 
+/**
+ * What a log needs in order to recognize retries of a producer's batches below its start. In such a log, an open transaction
+ * begins with its next batch.
+ */
+export interface EarlierProducer extends Pick<
+  ProducerEntry,
+  'producerId' | 'producerEpoch' | 'coordinatorEpoch' | 'batches'
+> {
+  readonly idleMs: number
+}
+
 /** A producer has at most five requests in flight (Kafka's limit), so a retry repeats one of its last five batches. */
 const BATCHES_KEPT = 5
 

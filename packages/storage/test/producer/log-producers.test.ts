@@ -450,13 +450,32 @@ describe('an idle producer', () => {
     },
   )
 
+  test.each([true, false])(
+    'is forgotten although the log never stays open for long; clean: %s',
+    (isClean) => {
+      const [disk, clock] = [simDisk(), new TestClock()]
+      let log = openLog(disk, { clock })
+      write(log, sent(0, 2, 60))
+      flush(log, disk)
+      const counts = Array.from({ length: 50 }, () => {
+        log = isClean
+          ? restarted(disk, log, clock)
+          : openLog(disk, { clock, recoveryPoint: log.recoveryPoint })
+        return pass(log, clock, HOUR_MS / 2)
+      })
+      expect(counts.indexOf(0)).toBe(47)
+    },
+  )
+
   test.each([
-    { jumpMs: 1000 * HOUR_MS, keptMs: HOUR_MS },
+    { jumpMs: 1000 * HOUR_MS, keptMs: 24 * HOUR_MS },
     { jumpMs: -1000 * HOUR_MS, keptMs: 24 * HOUR_MS },
   ])(
     'stays for $keptMs ms after a restart at which the wall clock jumps by $jumpMs ms',
     ({ jumpMs, keptMs }) => {
       const [disk, clock] = [simDisk(), new TestClock()]
+      const beforeJumpMs = clock.wallNow
+      Object.assign(clock, { settledMs: () => Math.min(beforeJumpMs, clock.wallNow) })
       const former = openLog(disk, { clock })
       write(former, sent(0, 2, 60))
       const log = restarted(disk, former, clock, jumpMs)
@@ -466,7 +485,7 @@ describe('an idle producer', () => {
 
   test("stays for its whole expiration if a snapshot has an earlier release's monotonic time", () => {
     const clock = new TestClock()
-    expect(fromStoredTime(clock, 24 * HOUR_MS)(5)).toBe(clock.monoNow)
+    expect(fromStoredTime(clock)(5)).toBe(clock.monoNow)
   })
 })
 
@@ -607,4 +626,20 @@ describe('a truncation at or above the end', () => {
     const again = openLog(disk, { recoveryPoint: log.recoveryPoint })
     expect(again.leaderEpochs).toEqual([{ epoch: 3, startOffset: 0 }])
   })
+})
+
+test('a log whose records were all deleted keeps its producers in a power cut just after it rolls', () => {
+  const disk = simDisk()
+  const log = openLog(disk)
+  write(log, sent(0, 2, 60))
+  flush(log, disk)
+  log.advanceLogStart(offset(2))
+  disk.settle()
+  log.releaseDeletedRecords(false)
+  const rolled = segmentFiles(disk).at(-1)!
+  disk.crash({ mode: 'none' })
+  // Of what the roll wrote, only the new segment's name has reached the disk.
+  disk.close(disk.open(`${DIRECTORY}/${rolled}`, 'create'))
+  const recovered = openLog(disk, { recoveryPoint: offset(2), logStartOffset: offset(2) })
+  expect([segmentFiles(disk), recovered.checkProducers(sent(0, 2, 60)).kind]).toEqual([[rolled], 'duplicate'])
 })

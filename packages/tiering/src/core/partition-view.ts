@@ -20,7 +20,6 @@ export interface LogView extends Pick<
   | 'corruption'
   | 'isTruncating'
   | 'producers'
-  | 'producerCount'
   | 'oldestOpenTransaction'
   | 'bytesFrom'
 > {

@@ -45,7 +45,6 @@ interface Downloading {
   readonly head: RemoteHead
   /** The log's end offset and its number of producers before the download. */
   readonly hadEndOffset: Offset
-  readonly producerCount: number
 }
 
 type RecoveryState = { readonly name: 'queued' | 'backing-off' } | Verifying | VerifyingSkipped | Downloading
@@ -332,11 +331,11 @@ export class RecoveryMachine {
     assert(replica.role === 'stopped', 'replication runs during a recovery')
     assert(recovery.mayDropRecords, 'records would be dropped although their objects were not found')
     const name = isSalvaging ? 'accepting-loss' : 'downloading'
-    recovery.state = { name, head, hadEndOffset: log.logEndOffset, producerCount: log.producerCount }
+    recovery.state = { name, head, hadEndOffset: log.logEndOffset }
     this.#emit({ kind: isSalvaging ? 'salvage' : 'download', generation, head })
   }
 
-  #onDownloaded(recovery: Recovery, { head, hadEndOffset, producerCount }: Downloading): void {
+  #onDownloaded(recovery: Recovery, { head, hadEndOffset }: Downloading): void {
     const { log } = this.#partition
     const { logStartOffset, logEndOffset } = log
     const { isSalvaging } = recovery
@@ -345,8 +344,6 @@ export class RecoveryMachine {
     const fields = { hadEndOffset, logStartOffset, logEndOffset, isSalvaging }
     if (isSalvaging && head.isTiered)
       this.#log('error', fields, 'the log begins without object storage, and has forgotten its producers')
-    else if (head.manifestKey === '' && producerCount > 0)
-      this.#log('warn', fields, 'all records are deleted, and the log has forgotten its producers')
     else this.#log('info', fields, 'the log was filled from object storage')
     // A restore needs no warning, because it also rewinds the groups' committed offsets.
     if (!this.#need.isFollowing && !head.isRestored) this.#log('warn', fields, OFFSETS_REUSED_WARNING)

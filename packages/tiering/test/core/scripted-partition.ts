@@ -30,7 +30,6 @@ export class ScriptedPartition {
       corruption: null,
       isTruncating: false,
       producers: [],
-      producerCount: 0,
       oldestOpenTransaction: null,
       compaction: { compactedAt: -1, droppedTombstonesEnd: 0 },
       bytesFrom: (offset) => RECORD_BYTES * (this.partition.log.logEndOffset - offset),

@@ -7,6 +7,7 @@
  * Each request is answered exactly once, also when the leadership ends.
  */
 import { expiryMs, AssertionError, LogLimiter, type Offset, type PrincipalUsage } from '@millrace/base'
+import { settledMs } from '@millrace/base'
 import { RESTORE_EPOCHS_SKIPPED } from '@millrace/metadata'
 import { epochAt } from '@millrace/tiering'
 import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
@@ -214,7 +215,12 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const core = this.#core
     if (core === null) return
     const { clock } = this.#dependencies
-    const now = { monoMs: clock.monoMs(), wallMs: clock.wallMs(), expiryMs: expiryMs(clock) }
+    const now = {
+      monoMs: clock.monoMs(),
+      wallMs: clock.wallMs(),
+      expiryMs: expiryMs(clock),
+      settledMs: settledMs(clock),
+    }
     try {
       for (const effect of core.step(now, event)) {
         this.#runEffect(effect)

@@ -196,7 +196,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       )
       return null
     }
-    const { hasComparedDeleted, isTiered } = response
+    const { hasComparedDeleted, isTiered, producers } = response
     return {
       kind: 'records',
       records,
@@ -205,6 +205,7 @@ export class ReplicaFetcher implements ReplicaFetchSender {
       droppedTombstonesEnd,
       hasComparedDeleted,
       isTiered,
+      ...(producers !== null && { producers }),
     }
   }
 }
