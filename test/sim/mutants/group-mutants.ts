@@ -113,7 +113,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'offsets-expire-in-use',
     trap: 51,
-    foundBy: 'core seed 21',
+    foundBy: 'core seed 3',
     title: 'Committed offsets expire whatever their group does, by the wall clock alone',
     edits: [
       {
