@@ -183,12 +183,12 @@ export class DeadLetterWriter {
   async #produce(write: Write, target: DeadLetterTarget): Promise<RoundOutcome | string> {
     const { source, runs, settings, counts, isSourceDeadLetterTopic } = write
     const { clock, quotas, notices } = this.#options
-    const { batchBytesMax, deniedReader } = target
+    const { batchBytesMax, copyProblem } = target
     const { client, firstOffset } = runs[0]!
     const payer = onBehalfOf({ host: '', ...(client ?? settings.setters?.topic ?? { principal: ANONYMOUS }) })
     const waitMs = quotas.chargeProduced(payer, 0)
     if (waitMs > 0) return { kind: 'throttled', waitMs }
-    const isCopied = settings.copiesRecords && deniedReader === null
+    const isCopied = settings.copiesRecords && copyProblem === null
     const copies = isCopied ? await this.#read(source, firstOffset) : null
     if (typeof copies === 'string') return copies
     const { groupId, partition } = source
@@ -208,10 +208,8 @@ export class DeadLetterWriter {
     const problem = await this.#send(target, batch.bytes)
     if (problem !== null) return problem
     counts.records += batch.recordCount
-    if (deniedReader !== null) {
-      const reason = `${deniedReader}, who has configured the group, may not read the record's topic. Allow that, or set the group's errors.deadletterqueue keys again as a user who may`
-      notices.onCopyOmitted(source, firstOffset, reason)
-    } else if (batch.omitted !== null)
+    if (copyProblem !== null) notices.onCopyOmitted(source, firstOffset, copyProblem)
+    else if (batch.omitted !== null)
       notices.onCopyOmitted(source, batch.omitted.offset, OMISSIONS[batch.omitted.reason])
     return { kind: 'written', endOffset: batch.endOffset }
   }

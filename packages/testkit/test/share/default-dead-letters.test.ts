@@ -149,15 +149,26 @@ describe('with ACLs', () => {
       expect(await rig.storedValues()).toEqual(['0'])
     }, 2))
 
-  it('a record waits while its copy would have a reader who may not read the record', () =>
+  it('a dead letter has no copy while that would have a reader who may not read the record', () =>
     withMember(async (rig) => {
       await rig.grant('other', 'read topic dlq.g')
       await rejectOne(rig, 'member')
-      expect([await rig.progress(), await deadLetterTopics(rig)]).toEqual([WAITING, []])
-      expect(rig.warnings).toContainEqual(containing('User:other may read the dead-letter topic'))
+      expect(await rig.progress()).toEqual(DONE)
+      expect(rig.warnings).toContainEqual(
+        expect.stringMatching(
+          /no copy of it, because User:other may read the dead-letter.*Change those ACLs/,
+        ),
+      )
       await rig.revoke('other', 'read topic dlq.g')
-      await rig.sim.sleep(RETRY_MS)
-      expect(await rig.storedValues()).toEqual(['0'])
+      await rejectOne(rig, 'member')
+      expect(await rig.storedValues()).toEqual([null, '1'])
+    }))
+
+  it('a queue continues if everyone may read a topic without ACLs', () =>
+    withRig({ isSecured: true, config: { 'allow.everyone.if.no.acl.found': true } }, async (rig) => {
+      await rig.grant('member', 'read topic jobs')
+      await rejectOne(rig, 'member')
+      expect([await rig.progress(), await rig.storedValues()]).toEqual([DONE, [null]])
     }))
 
   it.for([

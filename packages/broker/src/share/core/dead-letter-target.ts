@@ -26,8 +26,8 @@ export interface DeadLetterTarget {
   readonly partition: number
   readonly leader: NodeId
   readonly batchBytesMax: number
-  /** A setter who may not read the source, so that the dead letters must not contain its records. */
-  readonly deniedReader: string | null
+  /** Why the ACLs allow no copies of the source's records, with the remedy; null if they do, or if none are wanted. */
+  readonly copyProblem: string | null
 }
 
 /** `problem` completes a sentence that ends in "because", and gives the remedy. */
@@ -54,7 +54,7 @@ const NAME_ANOTHER = 'name another topic with `millrace dead-letters enable GROU
 
 export function decideTarget(question: TargetQuestion): TargetDecision {
   const { image, sources, settings, writer, source, may, permissions } = question
-  const { topic: name, setters, copiesRecords } = settings
+  const { topic: name, setters } = settings
   const { prefix, createsTopics } = deadLetterPolicy(sources)
   const rename = `Change the group's ${DEAD_LETTER_TOPIC_KEY}`
   if (validateTopicName(name) !== null) return blocked(`the dead-letter topic's name is not valid. ${rename}`)
@@ -64,8 +64,10 @@ export function decideTarget(question: TargetQuestion): TargetDecision {
     return blocked(
       `${writer.principal}, who has named the dead-letter topic, may not write to it from ${writer.host || 'any address'}. Allow that, or set the group's ${DEAD_LETTER_TOPIC_KEY} again as a user who may`,
     )
-  const problem = setters === null && permissions.hasAuthorizer ? checkDefaultTopic(question) : null
-  if (problem !== null) return blocked(problem)
+  if (setters === null && permissions.hasAuthorizer && isNamedByGroup(image, name))
+    return blocked(
+      `another group has named the dead-letter topic as its own. To separate them, ${NAME_ANOTHER}`,
+    )
   const topic = image.topics.byName(name)
   if (topic === undefined)
     return createsTopics
@@ -82,22 +84,29 @@ export function decideTarget(question: TargetQuestion): TargetDecision {
   const partition = source.index % topic.partitions.length
   const { leader } = topic.partitions[partition]!
   if (leader === NO_NODE) return blocked(`partition ${partition} of the dead-letter topic has no leader`)
-  const readers = setters !== null && copiesRecords ? [setters.topic, setters.copy] : []
-  const deniedReader = readers.find((setter) => !may(setter, 'Read', source.topic))?.principal ?? null
+  const copyProblem = settings.copiesRecords ? checkReaders(question) : null
   const batchBytesMax = config['max.message.bytes']
-  return { kind: 'ready', topicId: topic.id, partition, leader, batchBytesMax, deniedReader }
+  return { kind: 'ready', topicId: topic.id, partition, leader, batchBytesMax, copyProblem }
 }
 
-/** @returns why the ACLs keep the broker from using the default topic; null if they don't */
-function checkDefaultTopic({ image, settings, source, permissions }: TargetQuestion): string | null {
+function isNamedByGroup(image: MetadataImage, topic: string): boolean {
   for (const groupId of groupIdsWithOverrides(image)) {
     const other = deadLetterSettings(image, groupId)
-    if (other?.setters && other.topic === settings.topic)
-      return `another group has named the dead-letter topic as its own. To separate them, ${NAME_ANOTHER}`
+    if (other?.setters && other.topic === topic) return true
   }
-  const reader = settings.copiesRecords ? permissions.findExtraReader(settings.topic, source.topic) : null
+  return false
+}
+
+function checkReaders({ settings, source, may, permissions }: TargetQuestion): string | null {
+  const { topic, setters } = settings
+  if (setters !== null) {
+    const denied = [setters.topic, setters.copy].find((setter) => !may(setter, 'Read', source.topic))
+    if (denied === undefined) return null
+    return `${denied.principal}, who has configured the group, may not read the record's topic. Allow that, or set the group's errors.deadletterqueue keys again as a user who may`
+  }
+  const reader = permissions.hasAuthorizer ? permissions.findExtraReader(topic, source.topic) : null
   if (reader === null) return null
-  return `${reader} may read the dead-letter topic, but not the records' own topic. Change those ACLs, set the group's ${DEAD_LETTER_COPY_KEY}=false, or allow the copies with \`millrace dead-letters enable GROUP\``
+  return `${reader} may read the dead-letter topic, but not the record's topic. Change those ACLs, set the group's ${DEAD_LETTER_COPY_KEY}=false, or allow the copies with \`millrace dead-letters enable GROUP\``
 }
 
 function blocked(problem: string): TargetDecision {
