@@ -6,7 +6,7 @@
  * Describing a group's offsets is the reminder (`share-lag.ts`).
  * Invariant: at most one request is in flight, and none without archiving records.
  */
-import type { NodeId } from '@millrace/base'
+import type { Logger, NodeId } from '@millrace/base'
 import type { Deadline, Deadlines } from '@millrace/partition'
 import { withDefaults } from '@millrace/protocol'
 import type { BrokerRequests } from '../context/broker-requests.ts'
@@ -14,6 +14,7 @@ import type { BrokerRequests } from '../context/broker-requests.ts'
 export interface DeadLetterSweepOptions {
   readonly nodeId: NodeId
   readonly deadlines: Deadlines
+  readonly logger: Logger
   readonly brokers: Pick<BrokerRequests, 'send'>
   /** The ids of this shard's groups that have archiving records. */
   readonly archivingGroups: () => readonly string[]
@@ -42,14 +43,17 @@ export class DeadLetterSweep {
   }
 
   async #run(): Promise<void> {
-    const { nodeId, brokers, archivingGroups } = this.#options
+    const { nodeId, brokers, logger, archivingGroups } = this.#options
     const waiting = archivingGroups().map((groupId) => ({ groupId, topics: null }))
     this.#deadline = null
     while (waiting.length > 0 && !this.#isClosed) {
       const request = withDefaults('DescribeShareGroupOffsets', {
         groups: waiting.splice(0, GROUPS_PER_REQUEST),
       })
-      await brokers.send(nodeId, 'DescribeShareGroupOffsets', request, 0)
+      await brokers
+        .send(nodeId, 'DescribeShareGroupOffsets', request, 0)
+        // The next sweep repeats the request.
+        .catch((error: unknown) => logger.warn({ error }, 'waiting dead letters could not be resumed yet'))
     }
     this.start()
   }

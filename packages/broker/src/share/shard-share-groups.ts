@@ -94,7 +94,13 @@ export class ShardShareGroups {
       ...{ config, clock, brokers, permissions, quotas, image, createTopic },
       notices: this.#notices,
     })
-    this.deadLetterSweep = new DeadLetterSweep({ nodeId: config.nodeId, deadlines, brokers, archivingGroups })
+    this.deadLetterSweep = new DeadLetterSweep({
+      nodeId: config.nodeId,
+      deadlines,
+      logger,
+      brokers,
+      archivingGroups,
+    })
     this.unfinishedJobs = new UnfinishedJobs({ timers, deadlines, logger, brokers, image })
     this.partitions = new SharePartitions({
       ...{ nodeId: config.nodeId, clock, timers, deadlines, pool, topics, cluster, brokers, settingsOf },
