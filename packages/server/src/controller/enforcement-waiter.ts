@@ -19,6 +19,9 @@ interface EnforcementWaiterOptions {
 
 /** How often a wait looks at heartbeats and at fencing. A node that applies the change ends its wait at once. */
 const POLL_MS = 100
+/** Tools such as `cluster apply` compare first, and send no request for a change that is stored. */
+const NO_PROOF =
+  'A repeated command may find nothing to change, and then succeeds without waiting for the node.'
 
 export class EnforcementWaiter {
   /** No revocation has a higher offset. */
@@ -49,8 +52,8 @@ export class EnforcementWaiter {
     if (late.length === 0) return null
     const text = `The change is stored, but node ${late.join(', ')} may not enforce it yet`
     if (!quorum.isActive || late.some((id) => this.#isLiveBroker(id)))
-      return `${text}. Repeat the request to wait again.`
-    return `${text}, because it is out of contact with the controller. Reconnect it, or make sure that it has stopped. If it is gone for good, remove it: millrace broker decommission, or millrace quorum remove-voter.`
+      return `${text}. Wait until it has caught up with the controller. ${NO_PROOF}`
+    return `${text}, because it is out of contact with the controller. Reconnect it, or make sure that it has stopped. If it is gone for good, remove it: millrace broker decommission, or millrace quorum remove-voter. ${NO_PROOF}`
   }
 
   async #waitForNode(id: NodeId, offset: Offset, isRevocation: boolean): Promise<boolean> {

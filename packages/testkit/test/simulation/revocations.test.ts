@@ -38,7 +38,7 @@ it.each([
     // A change that the client sent to the absent broker would arrive when that is back.
     await admin.describeAcls()
     await admin.createAcls([ACL])
-    const absent = new RegExp(`stored, but node ${id} may not enforce it yet.*Reconnect it`)
+    const absent = new RegExp(`stored, but node ${id} may not enforce it yet.*Reconnect it.*repeated command`)
     await expect(admin.deleteAcls([ACL])).rejects.toThrow(absent)
     await expect(admin.createAcls([{ ...ACL, permission: 'deny' }])).rejects.toThrow(absent)
     await expect(admin.setScramUsers(user('ann', 'new'))).rejects.toThrow(absent)
@@ -59,6 +59,7 @@ it('a new password closes the connections that used the old one, except the one 
     await using other = adminOf(sim, 'old')
     await Promise.all([own.listGroups(), other.listGroups()])
     await own.setScramUsers(user('root', 'new'))
+    await own.describeScramUsers(null)
     await expect(other.describeScramUsers(null)).rejects.toMatchObject(REJECTED)
     await using stale = adminOf(sim, 'old', 'scram-sha-512')
     await expect(stale.listTopics()).rejects.toMatchObject(REJECTED)
