@@ -11,7 +11,13 @@ const SECURITY_KEY =
   /(?:^|[._-])(?:ssl|tls|sasl|security|authorizer|principal|acls?|super|jaas|password|secret|keystore|truststore|listeners?|reauth|authentication|policy\.class|initial\.user)(?:[._-]|$)/i
 const KEY_NAME = /^[a-z][\w-]*(?:\.[\w-]+)+$/i
 /** Consumers' keys and common variables, which only happen to be near a broker's key. */
-const LOOKALIKES: readonly string[] = ['fetch.max.wait.ms', 'fetch.min.bytes', 'broker.ip', 'cluster.ip']
+const LOOKALIKES: readonly string[] = [
+  'fetch.max.wait.ms',
+  'fetch.min.bytes',
+  'broker.ip',
+  'cluster.ip',
+  'node.ip',
+]
 const SHARDS_REMEDY = 'A broker chooses its number of shards at startup: remove the key, and see `shards`'
 /** Ignoring one of these would change what the node does without notice. */
 const REMOVED_KEYS: ReadonlyMap<string, string> = new Map([
@@ -75,6 +81,7 @@ export function isSecurityRelated(key: string): boolean {
 
 /** Whether an unknown key is security-related, or looks like a typo of a key that affects security or data safety. */
 export function isUnsafeToIgnore({ key, value }: Setting): boolean {
+  if (LOOKALIKES.includes(key)) return false
   if (SECURITY_KEY.test(key) || configTable.key(key.toLowerCase().replaceAll('_', '.')) !== undefined)
     return true
   const nearest = nearestName(key, configTable.names)

@@ -93,7 +93,7 @@ test("the keys of plugins, clients and images' scripts don't stop the start", as
     bootstrap.servers group.id session.timeout.ms heartbeat.interval.ms transaction.timeout.ms replication.factor
     offset.storage.replication.factor offset.flush.interval.ms log.cleanup.interval.mins controller.message.queue.size
     create.topics enable.kraft volume.dir min.id broker.id.command broker.rack.command broker.list broker.ip cluster.name
-    schema.registry.url`.split(/\s+/)
+    node.ip schema.registry.url`.split(/\s+/)
   for (const key of keys)
     for (const sources of everySource(key).slice(0, 2))
       expect((await loadConfig(sources())).warnings, key).toEqual([expect.stringContaining('ignore')])
