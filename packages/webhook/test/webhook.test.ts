@@ -229,9 +229,15 @@ describe('a bad message becomes a dead letter', () => {
     const name = await topicWith('bad=1')
     const { run, until } = deliver(name, { url: receiver.url }, { retry: { attempts: 2, backoffMs: 1 } })
     await until('failed', 1)
-    await producer.send(name, { key: 'good', value: '2' })
-    await until('deadLettered', 1)
-    expect([receiver.accepted(), run.status().deadLettered]).toEqual([[2], 1])
+    // A failure that looks like an outage counts only while other messages succeed, so one of those may be too few.
+    const deadLettersAfterSuccess = async () => {
+      const { handled } = run.status()
+      await producer.send(name, { key: 'good', value: '2' })
+      await until('handled', handled + 1)
+      return run.status().deadLettered
+    }
+    await expect.poll(deadLettersAfterSuccess).toBe(1)
+    expect(new Set(receiver.accepted())).toEqual(new Set([2]))
   })
 
   it('after outageMaxMs if it is alone, with the start of the response and no secret', async () => {

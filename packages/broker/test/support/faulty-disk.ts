@@ -70,7 +70,7 @@ export class FaultyDisk {
     for (const name of ['close', 'size', 'truncate', 'syncDir', 'rename', 'unlink', 'exists'] as const) {
       Object.defineProperty(this.disk, name, { value: real[name].bind(real) })
     }
-    for (const name of ['mkdir', 'rmdir', 'list', 'freeBytes'] as const) {
+    for (const name of ['mkdir', 'rmdir', 'list', 'freeBytes', 'modifiedMs', 'setModifiedMs'] as const) {
       Object.defineProperty(this.disk, name, { value: real[name].bind(real) })
     }
   }

@@ -29,7 +29,7 @@ test('a cluster grows, shrinks and grows again with the old folder, and forgets 
   }
   const { bootstrap } = await start(0)
   await using admin = new Admin({ bootstrap })
-  await admin.createTopics([{ name: 'orders', partitions: 2 }])
+  await admin.createTopics([{ name: 'orders', partitions: 2, replicationFactor: 1 }])
   const holders = async () =>
     (await admin.describeTopics(['orders']))[0].partitions
       .flatMap(({ replicas }) => replicas)

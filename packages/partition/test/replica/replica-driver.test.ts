@@ -286,6 +286,7 @@ describe('a follower', () => {
   it('tells of a new log start when it is on disk, which may take until there is space', async () => {
     const { leader, follower, waiting } = pair()
     const { endOffset } = leader.append('a')
+    leader.append('b')
     leader.flushed()
     leader.answer(follower, waiting)
     follower.flushed()
@@ -312,6 +313,7 @@ describe('a follower', () => {
   it('that led before tells of no log start that is not on disk', async () => {
     const { leader, follower, waiting } = pair()
     const { endOffset } = leader.append('a')
+    leader.append('b')
     leader.flushed()
     leader.answer(follower, waiting)
     follower.flushed()

@@ -136,9 +136,9 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   )
   const { stableLag, holderAge, openAge } = transactionMetrics
   expect(declared.filter((name) => !told.includes(name))).toEqual([
-    ...[securityMetrics, remoteMetrics, backupMetrics]
-      .flatMap((section) => Object.values(section))
-      .map(({ name }) => name),
+    ...Object.values(securityMetrics).map(({ name }) => name),
+    'millrace_retention_held_bytes',
+    ...[remoteMetrics, backupMetrics].flatMap((section) => Object.values(section)).map(({ name }) => name),
     'millrace_consumergroup_state',
     'millrace_consumergroup_rebalance_seconds',
     'millrace_consumergroup_past_end_partitions',
