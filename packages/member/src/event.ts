@@ -75,6 +75,11 @@ export interface ReadProgress extends TopicPartition {
   readonly startOffset: number
   /** The first offset of each range that was handed out and is not finished, in any order. */
   readonly unfinished: readonly number[]
+  /**
+   * The latest range without messages that directly follows a delivered message, such as a transaction's marker. A commit of that
+   * message includes the range. Otherwise the next owner would find a gap once retention has deleted it.
+   */
+  readonly skipped?: { readonly offset: number; readonly endOffset: number } | undefined
   /** Whether the application is processing a message of this partition. */
   readonly isInHand: boolean
   /** Rises with every seek, reset and truncation. */

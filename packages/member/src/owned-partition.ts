@@ -136,6 +136,9 @@ export class OwnedPartition implements TopicPartition {
    * @returns the `sequence` of the commit that stores this offset
    */
   scheduleCommit(isAutomatic: boolean): number {
+    const skipped = this.#progress?.skipped
+    if (skipped !== undefined && this.#requestedOffset >= skipped.offset)
+      this.requestCommit(skipped.endOffset)
     const wanted = isAutomatic ? Math.max(this.position, this.#requestedOffset) : this.#requestedOffset
     const offset = Math.min(wanted, this.#unfinishedOffset)
     const fullMetadata = this.#progress?.metadata

@@ -258,7 +258,7 @@ export class Delivery<Key, Value> {
       }
       if (aborted !== null && aborted.isBatchAborted(view) && this.#isIntact(records, chunk.at)) {
         chunk.at += size
-        cursor.advanceTo(Math.min(lastOffset + 1, cursor.endOffset), partitionLeaderEpoch)
+        cursor.skipTo(Math.min(lastOffset + 1, cursor.endOffset), partitionLeaderEpoch)
         continue
       }
       // Skip batches below the position. If `lastOffset < baseOffset`, the batch is corrupt, and skipping would lose records.
@@ -271,7 +271,7 @@ export class Delivery<Key, Value> {
       chunk.at += size
       if (!batch.isControl) return batch
       // Transaction markers are not delivered to applications.
-      cursor.advanceTo(batch.endOffset, batch.leaderEpoch)
+      cursor.skipTo(batch.endOffset, batch.leaderEpoch)
     }
     return null
   }

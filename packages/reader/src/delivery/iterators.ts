@@ -66,8 +66,10 @@ function takeMessage<Key, Value>(
   delivery: Delivery<Key, Value>,
 ): Message<Key, Value> | null {
   const message = batch.next()
-  if (message === null) delivery.finishBatch(batch)
-  else batch.cursor.advanceTo(batch.nextOffset, batch.leaderEpoch)
+  if (message === null) {
+    if (batch.isWanted) batch.cursor.skipTo(batch.endOffset, batch.leaderEpoch)
+    delivery.finishBatch(batch)
+  } else batch.cursor.advanceTo(batch.nextOffset, batch.leaderEpoch)
   return message
 }
 

@@ -8,7 +8,7 @@
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import { partitionName } from '@millrace/client'
-import type { EpochStart } from '@millrace/member'
+import type { EpochStart, ReadProgress } from '@millrace/member'
 import type { Position } from '../position.ts'
 import { BlockingTransaction } from './blocking-transaction.ts'
 import { ReadReplica } from './read-replica.ts'
@@ -50,6 +50,8 @@ export class PartitionCursor {
   startsNearEnd = false
   /** Whether any record of the partition has been delivered or skipped. */
   hasDelivered = false
+  /** See `ReadProgress.skipped`. */
+  skipped: ReadProgress['skipped']
   /** The reader does not have the partition any more. */
   isRemoved = false
   /** Offset of the next record to deliver; −1 until the start is known. */
@@ -124,6 +126,8 @@ export class PartitionCursor {
   #followsHolder = false
   /** Leader epoch of the record before `position`; −1 if nothing was delivered since the last seek. */
   #deliveredEpoch: LeaderEpoch = NO_LEADER_EPOCH
+  /** The offset after the last delivered message or batch; −1 if there was none since the position last jumped. */
+  #deliveredEnd = UNKNOWN
 
   constructor(topic: string, partition: number, start: Position, until: Position | undefined) {
     this.topic = topic
@@ -250,9 +254,15 @@ export class PartitionCursor {
   /** Everything below `offset` was delivered or skipped. @param epoch leader epoch of the last record before it */
   advanceTo(offset: number, epoch: LeaderEpoch): void {
     if (offset <= this.position) return
-    if (epoch !== this.#deliveredEpoch) this.#beginEpoch(this.position + 1, epoch)
-    this.position = offset
-    this.hasDelivered = true
+    this.#moveTo(offset, epoch)
+    this.#deliveredEnd = offset
+  }
+
+  /** Like `advanceTo`, for offsets that hold no message: transaction markers, and aborted or compacted records. */
+  skipTo(offset: number, epoch: LeaderEpoch): void {
+    if (offset <= this.position) return
+    this.#moveTo(offset, epoch)
+    if (this.#deliveredEnd !== UNKNOWN) this.skipped = { offset: this.#deliveredEnd, endOffset: offset }
   }
 
   /** Starts at a committed offset. The leader compares the epoch with its history, and reports a truncation (KIP-320). */
@@ -281,7 +291,7 @@ export class PartitionCursor {
 
   /** Discards what was fetched after a truncation to `offset`. @param epoch leader epoch of the last surviving record */
   onLogTruncated(offset: number, epoch: LeaderEpoch): void {
-    if (offset < this.position) this.seekCount++
+    if (offset < this.position) this.#onJump()
     this.position = Math.min(this.position, offset)
     this.epochs = []
     this.#beginEpoch(this.position, epoch)
@@ -400,6 +410,18 @@ export class PartitionCursor {
     this.missingSinceMs = Infinity
   }
 
+  #moveTo(offset: number, epoch: LeaderEpoch): void {
+    if (epoch !== this.#deliveredEpoch) this.#beginEpoch(this.position + 1, epoch)
+    this.position = offset
+    this.hasDelivered = true
+  }
+
+  #onJump(): void {
+    this.seekCount++
+    this.#deliveredEnd = UNKNOWN
+    this.skipped = undefined
+  }
+
   #beginEpoch(offset: number, leaderEpoch: LeaderEpoch): void {
     this.epochs = [...this.epochs.slice(1 - EPOCH_HISTORY_MAX), { offset, leaderEpoch }]
     this.#deliveredEpoch = leaderEpoch
@@ -437,7 +459,7 @@ export class PartitionCursor {
     this.sinceOffset = undefined
     const isOffset = typeof start === 'object' && 'offset' in start
     this.position = isOffset ? start.offset : UNKNOWN
-    this.seekCount++
+    this.#onJump()
     this.epochs = []
     this.#deliveredEpoch = NO_LEADER_EPOCH
     this.failures = 0

@@ -2,7 +2,7 @@
 import type { CommitRequest, Generation, MemberIdentity, ReadProgress } from '@millrace/member'
 import type { AssignedPartition, AssignedPartitions, AssignedPartitionInit } from './assigned-partition.ts'
 
-export type WorkProgress = Pick<ReadProgress, 'unfinished' | 'isInHand' | 'metadata'>
+export type WorkProgress = Pick<ReadProgress, 'unfinished' | 'isInHand' | 'metadata' | 'skipped'>
 
 export interface CommitSink {
   /** Commits the offsets, without retrying. @returns an error code for each offset, in the same order */

@@ -49,7 +49,11 @@ export class LoopWork implements GroupWork {
 
   progress({ cursor }: AssignedPartition): WorkProgress {
     const { inProgress } = this.#reader
-    return { unfinished: inProgress.unfinishedOffsets(cursor), isInHand: inProgress.isProcessing(cursor) }
+    return {
+      unfinished: inProgress.unfinishedOffsets(cursor),
+      isInHand: inProgress.isProcessing(cursor),
+      skipped: cursor.skipped,
+    }
   }
 
   onReadAhead(): void {

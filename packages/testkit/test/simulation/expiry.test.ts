@@ -97,6 +97,38 @@ it.each(['run', 'transform'])(
     }),
 )
 
+it('a manual commit passes the markers and aborted records after its message, but no other message', () =>
+  withCluster(async ({ sim, admin, client, send }) => {
+    await sim.createTopic('orders')
+    await using writer = new Producer({ ...client, transactionalId: 'writer' })
+    await using consumer = new Consumer({ ...client, group: 'billing' })
+    const reader = consumer.subscribe('orders', { commit: 'manual' })
+    const committed = async () => (await admin.listGroupOffsets('billing'))[0].offset
+    const loop = (async () => {
+      for await (const message of reader) if (String(message.value) === 'a') await reader.commit(message)
+    })()
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+    await sim.sleep(6000)
+    expect(await committed()).toBe(2)
+    const aborted = writer.transaction(async (transaction) => {
+      await transaction.send('orders', { value: 'aborted' })
+      await sim.sleep(100)
+      throw new Error('abort')
+    })
+    await expect(aborted).rejects.toThrow('abort')
+    await sim.sleep(6000)
+    expect(await committed()).toBe(4)
+    await send({ value: 'uncommitted' })
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'uncommitted' }))
+    await sim.sleep(6000)
+    expect(await committed()).toBe(4)
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+    await sim.sleep(200)
+    await reader.close()
+    await loop
+    expect(await committed()).toBe(9)
+  }))
+
 it.each(['earliest', 'latest'])('a reader from %s that has read nothing yet still stops at a gap', (from) =>
   withCluster(async ({ sim, admin, client, send }) => {
     await sim.createTopic('orders')
