@@ -556,9 +556,7 @@ export class FetchRead implements SliceRead {
         ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
         : null,
       records,
-      tombstonesStartOffset: config.cleanupPolicy.includes('compact')
-        ? compaction.droppedTombstonesEnd
-        : NO_OFFSET,
+      tombstonesStartOffset: config.cleanupPolicy.includes('compact') ? compaction.deletedKeysEnd : NO_OFFSET,
     }
   }
 

@@ -23,6 +23,8 @@ export interface CompactionState {
   /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
   readonly compactedAt: TimestampMs
   readonly droppedTombstonesEnd: Offset
+  /** The same without transaction markers. Undefined if it is equal or unknown, as after copying from another replica. */
+  readonly deletedKeysEnd?: Offset | undefined
   /** The earliest delete horizon of any tombstone in the cleaned segments; `NO_TIMESTAMP` if there is no tombstone. */
   readonly nextHorizon: TimestampMs
   /** The sizes of the cleaned segments, by `segmentSizeKey`. Used to detect a file reverted to an older version. */
@@ -40,6 +42,7 @@ export const NEVER_COMPACTED: CompactionState = {
 const COMPACTED_AT = 'compacted-at-ms'
 const NEXT_HORIZON = 'next-delete-horizon-ms'
 const DROPPED_TOMBSTONES_END = 'dropped-tombstones-end-offset'
+const DELETED_KEYS_END = 'deleted-keys-end-offset'
 const SEGMENT_BYTES = 'segment-bytes'
 
 const FORMAT: MirroredFormat = { fieldCount: 2, isEntryKept: false }
@@ -69,6 +72,7 @@ export function readCompactionState(disk: Disk, directory: string): CompactionSt
     compactedAt: (numbers.get(COMPACTED_AT) ?? NO_TIMESTAMP) as TimestampMs,
     nextHorizon: (numbers.get(NEXT_HORIZON) ?? NO_TIMESTAMP) as TimestampMs,
     droppedTombstonesEnd: (numbers.get(DROPPED_TOMBSTONES_END) ?? 0) as Offset,
+    deletedKeysEnd: numbers.get(DELETED_KEYS_END) as Offset | undefined,
     files: { sequence, areIntact: isVerified && badPaths.length === 0 },
   }
 }
@@ -90,6 +94,10 @@ export class CompactionHistory {
     return this.#state.droppedTombstonesEnd
   }
 
+  get deletedKeysEnd(): Offset {
+    return Math.min(this.#state.deletedKeysEnd ?? Infinity, this.droppedTombstonesEnd) as Offset
+  }
+
   get nextHorizon(): TimestampMs {
     return this.#state.nextHorizon
   }
@@ -102,6 +110,7 @@ export class CompactionHistory {
   serialize(): Buffer {
     const { compactedAt, droppedTombstonesEnd, nextHorizon, segmentSizes = [] } = this.#state
     const entries: [string, number][] = [[DROPPED_TOMBSTONES_END, droppedTombstonesEnd]]
+    if (this.deletedKeysEnd < droppedTombstonesEnd) entries.push([DELETED_KEYS_END, this.deletedKeysEnd])
     if (compactedAt >= 0) entries.push([COMPACTED_AT, compactedAt])
     if (nextHorizon >= 0) entries.push([NEXT_HORIZON, nextHorizon])
     return formatMirroredCheckpoint(
@@ -144,13 +153,21 @@ export class CompactionHistory {
     if (kept.length < sizes.length) this.#update({ segmentSizes: new Map(kept) })
   }
 
-  /** Raises `droppedTombstonesEnd`. The change must be durable before the tombstones are removed. */
-  markTombstonesDropped(endOffset: Offset): void {
-    if (endOffset > this.droppedTombstonesEnd) this.#update({ droppedTombstonesEnd: endOffset })
+  /**
+   * Raises `droppedTombstonesEnd` and `deletedKeysEnd`. The change must be durable before the tombstones are removed.
+   * @returns whether either has risen
+   */
+  markTombstonesDropped(endOffset: Offset, deletedKeysEnd: Offset = endOffset): boolean {
+    if (endOffset <= this.droppedTombstonesEnd && deletedKeysEnd <= this.deletedKeysEnd) return false
+    this.#update({
+      droppedTombstonesEnd: Math.max(endOffset, this.droppedTombstonesEnd) as Offset,
+      deletedKeysEnd: Math.max(deletedKeysEnd, this.deletedKeysEnd) as Offset,
+    })
+    return true
   }
 
   onLogReset(): void {
-    this.#update({ ...NEVER_COMPACTED, segmentSizes: undefined })
+    this.#update({ ...NEVER_COMPACTED, segmentSizes: undefined, deletedKeysEnd: undefined })
   }
 
   /** Caps `droppedTombstonesEnd` at the log end offset, so that it doesn't cover records that the new leader appends. */
@@ -173,7 +190,8 @@ export class CompactionHistory {
     if (!log.isEmpty && isBehind && localDroppedEnd < leaderDroppedEnd) return false
     // The local `droppedTombstonesEnd` may come from an earlier leader and exceed the log end offset. Lowering it is safe: the
     // follower can't have missed a tombstone at offsets that it has not fetched yet.
-    if (log.isEmpty || isBehind) this.#update({ droppedTombstonesEnd: leaderDroppedEnd })
+    if (log.isEmpty || isBehind)
+      this.#update({ droppedTombstonesEnd: leaderDroppedEnd, deletedKeysEnd: undefined })
     else if (localDroppedEnd > log.endOffset) this.#update({ droppedTombstonesEnd: log.endOffset })
     return true
   }

@@ -63,6 +63,8 @@ export interface CopyRecordsResult {
   readonly lastRecordHorizonMs: number | null
   /** All dropped tombstones and markers lie below this offset; 0 if none was dropped. */
   readonly droppedTombstonesEnd: Offset
+  /** The same for tombstones alone. */
+  readonly deletedKeysEnd: Offset
   /** Producers with retained transactional batches whose commit or abort marker lies in a later segment. */
   readonly awaitingMarker: ReadonlySet<ProducerId>
 }
@@ -111,6 +113,7 @@ class CleanedSegmentWriter {
   #nextHorizonMs: number | null = null
   #lastRecordHorizonMs: number | null = null
   #droppedTombstonesEnd = 0 as Offset
+  #deletedKeysEnd = 0 as Offset
 
   constructor(disk: Disk, task: CopyRecordsTask) {
     this.#disk = disk
@@ -152,6 +155,7 @@ class CleanedSegmentWriter {
       nextHorizonMs: this.#nextHorizonMs,
       lastRecordHorizonMs: this.#lastRecordHorizonMs,
       droppedTombstonesEnd: this.#droppedTombstonesEnd,
+      deletedKeysEnd: this.#deletedKeysEnd,
       awaitingMarker: this.#awaitingMarker,
     }
   }
@@ -195,6 +199,7 @@ class CleanedSegmentWriter {
         // the log.
         if (isPastHorizon && offset < tombstonesEndOffset && offset < mapped.endOffset) {
           this.#droppedTombstonesEnd = (offset + 1) as Offset
+          if (!isControl) this.#deletedKeysEnd = this.#droppedTombstonesEnd
           return false
         }
         hasTombstone = true

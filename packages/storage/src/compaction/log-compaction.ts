@@ -108,6 +108,11 @@ export class LogCompaction {
     return this.#components.compactions.droppedTombstonesEnd
   }
 
+  /** Like `droppedTombstonesEnd`, but without transaction markers where they can be told apart. Consumers need no markers. */
+  get deletedKeysEnd(): Offset {
+    return this.#components.compactions.deletedKeysEnd
+  }
+
   /**
    * Call this before appending records from a leader that has dropped its tombstones below `leaderDroppedEnd`.
    * @returns false if this log may have missed such a tombstone, and must be truncated fully and fetched again
@@ -318,10 +323,8 @@ export class LogCompaction {
     const replaced = group.map(({ baseOffset }) => baseOffset)
     const base = replaced[0]!
     try {
-      if (copied.droppedTombstonesEnd > compactions.droppedTombstonesEnd) {
-        compactions.markTombstonesDropped(copied.droppedTombstonesEnd)
+      if (compactions.markTombstonesDropped(copied.droppedTombstonesEnd, copied.deletedKeysEnd))
         await this.#flush()
-      }
       // The cleaned segment can be larger than the old one, because adding a delete horizon makes a batch larger.
       if (compactions.hasGrown(copied.segment)) {
         compactions.onResized(copied.segment)

@@ -38,6 +38,20 @@ describe('the history of compactions', () => {
     })
   })
 
+  it('tells dropped markers from tombstones, except in what it takes from an old file or a leader', () => {
+    const history = historyOf(20)
+    const reloaded = () => new CompactionHistory(read(history.serialize())).deletedKeysEnd
+    expect(reloaded()).toBe(20)
+    history.markTombstonesDropped(offset(51), offset(0))
+    expect(reloaded()).toBe(20)
+    history.markTombstonesDropped(offset(31), offset(31))
+    expect(reloaded()).toBe(31)
+    history.onBecomeLeader(offset(25))
+    expect(reloaded()).toBe(25)
+    history.tryFollowLeader(offset(70), log(0))
+    expect(reloaded()).toBe(70)
+  })
+
   it("keeps a cleaned segment's size until the segment is resized or truncated", () => {
     const segment = { baseOffset: offset(10), endOffset: offset(60), sizeBytes: 500 }
     const history = historyOf(51)

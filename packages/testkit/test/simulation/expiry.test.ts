@@ -187,6 +187,28 @@ it('a reader that misses a tombstone fails, and a new reader is not affected', (
     { config: { ...config, 'offsets.retention.minutes': 100 * 1440 } },
   ))
 
+it('a dropped transaction marker is not a missed tombstone', () =>
+  withCluster(async ({ sim, client, consume, passDays }) => {
+    const configs = {
+      'cleanup.policy': 'compact',
+      'delete.retention.ms': '1000',
+      'segment.ms': '3600000',
+      'min.cleanable.dirty.ratio': '0.01',
+    }
+    await sim.createTopic('orders', { configs })
+    await using writer = new Producer({ ...client, transactionalId: 'writer' })
+    const put = (value) =>
+      writer.transaction((transaction) => transaction.send('orders', { key: 'a', value }))
+    await put('0')
+    expect(await consume()).toEqual(['0'])
+    for (const value of ['1', '2', '3', '4']) {
+      await put(value)
+      await sim.sleep(12_000)
+      await passDays(0.1)
+    }
+    expect((await consume()).at(-1)).toBe('4')
+  }))
+
 it('tombstones stay as long as offsets, but one day in internal topics', () =>
   withCluster(async ({ sim, admin }) => {
     await sim.createTopic('orders')
