@@ -27,7 +27,8 @@ export interface MemberConfig {
   readonly foundTopics?: (() => readonly string[]) | undefined
   /**
    * Whether to warn if this topic starts at its end although the group has offsets for others. Set by a caller that expands its
-   * patterns into `topics`, because the member then can't tell a new topic from one that was added to the subscription.
+   * patterns into `topics`, because the member then can't tell a new topic from one that was added to the subscription. Such a caller
+   * (kafkajs) has its own rules for where a partition without an offset starts.
    */
   readonly warnsOfSkipIn?: ((topic: string) => boolean) | undefined
   readonly assignors: readonly AssignorName[]

@@ -99,7 +99,13 @@ export class OwnedPartition implements TopicPartition {
   /** @param storedOffset the group's committed offset, or −1 if it has none */
   onStarted(storedOffset: number, metadata: CommitMetadata): void {
     assert(this.state === 'assigned', 'a partition was started twice, or after it was gone')
-    this.#storedMetadata = { ...metadata, topic: undefined, known: undefined, since: undefined }
+    this.#storedMetadata = {
+      ...metadata,
+      topic: undefined,
+      known: undefined,
+      since: undefined,
+      partitions: undefined,
+    }
     this.state = 'announcing'
     this.storedOffset = storedOffset
     this.#requestedOffset = storedOffset

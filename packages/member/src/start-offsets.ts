@@ -1,5 +1,5 @@
 /** Fetches the committed offsets of newly assigned partitions, and decides where each partition starts. */
-import { partitionName } from '@millrace/base'
+import { NO_LEADER_EPOCH, partitionName } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import { ErrorCode, isForOtherTopic, parseCommitMetadata } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
@@ -18,6 +18,8 @@ type CommittedPartition = ResponseOf<'OffsetFetch'>['topics'][number]['partition
 const OPERATION = 'fetch the offsets'
 /** Warn if an open transaction blocks OffsetFetch for this long. A crashed `consumer.transform`'s transaction ends sooner. */
 const UNSTABLE_WARN_AFTER_MS = 30_000
+/** The commits of this many first partitions of a topic are searched for its earlier partition count. */
+const SAMPLED_PARTITIONS_MAX = 8
 
 export class StartOffsets {
   /** The time since which partitions have been waiting for an open transaction's offsets; null if none is. */
@@ -48,7 +50,7 @@ export class StartOffsets {
     const topics = toPartitionList(ready).map(({ topic, partitions }) => ({
       name: topic,
       topicId: watch.topicId(topic),
-      partitionIndexes: partitions,
+      partitionIndexes: [...new Set([...partitions, ...this.#sampledPartitions(topic)])],
     }))
     const groupId = this.#outbox.config.group
     // Require stable offsets, because an open transaction may be about to commit offsets of this group.
@@ -83,7 +85,7 @@ export class StartOffsets {
     for (const partition of rejected === ErrorCode.NONE ? asked : []) {
       const committed = found.get(partitionName(partition))
       if (committed !== undefined && committed.errorCode !== ErrorCode.NONE) rejected = committed.errorCode
-      else if (partition.state === 'assigned') this.#startPartition(partition, committed)
+      else if (partition.state === 'assigned') this.#startPartition(partition, found)
     }
     if (rejected === ErrorCode.UNSTABLE_OFFSET_COMMIT) this.#onOffsetsUnstable()
     else this.#onOffsetsStable()
@@ -109,12 +111,39 @@ export class StartOffsets {
     if (!isRetriable) this.#onFatal(problem)
   }
 
-  #startPartition(partition: OwnedPartition, committed: CommittedPartition | undefined): void {
+  #sampledPartitions(topic: string): number[] {
+    if (this.#outbox.config.warnsOfSkipIn !== undefined) return []
+    const length = Math.min(this.#topics.partitionCount(topic), SAMPLED_PARTITIONS_MAX)
+    return Array.from({ length }, (_, partition) => partition)
+  }
+
+  /** Whether the group has committed an offset of the partition's topic before the partition was added. */
+  #wasAdded(
+    { topic, topicId, partition }: OwnedPartition,
+    found: ReadonlyMap<string, CommittedPartition>,
+  ): boolean {
+    return this.#sampledPartitions(topic).some((other) => {
+      const stored = parseCommitMetadata(found.get(partitionName({ topic, partition: other }))?.metadata)
+      return (
+        partition >= (stored.partitions ?? Infinity) &&
+        !isForOtherTopic(stored, this.#topics.clusterId, topicId)
+      )
+    })
+  }
+
+  #startPartition(partition: OwnedPartition, found: ReadonlyMap<string, CommittedPartition>): void {
+    const committed = found.get(partitionName(partition))
     const { topic, topicId } = partition
     const { group, commit } = this.#outbox.config
     const stored = parseCommitMetadata(committed?.metadata)
     let at: StartPosition
-    if (committed === undefined || committed.committedOffset < 0) {
+    let storedOffset = -1
+    const hasOffset = committed !== undefined && committed.committedOffset >= 0
+    if (!hasOffset && this.#wasAdded(partition, found)) {
+      // `earliest` would pass deleted records. Commit the start, because the next commits no longer show that the partition is new.
+      at = { offset: 0, leaderEpoch: NO_LEADER_EPOCH }
+      partition.mustCommitStart = true
+    } else if (!hasOffset) {
       at = this.#topics.isNew(partition) ? 'earliest' : this.earlier.chooseStart(partition)
       partition.mustCommitStart = commit === 'processed'
     } else if (isForOtherTopic(stored, this.#topics.clusterId, topicId)) {
@@ -124,8 +153,10 @@ export class StartOffsets {
       partition.mustCommitStart = true
       const message = `group ${group} has offsets of an earlier topic ${topic}, and reads the new one from its beginning`
       this.#outbox.warn(`replaced:${topicId}`, message)
-    } else at = { offset: committed.committedOffset, leaderEpoch: committed.committedLeaderEpoch }
-    const storedOffset = typeof at === 'object' && 'offset' in at ? at.offset : -1
+    } else {
+      storedOffset = committed.committedOffset
+      at = { offset: storedOffset, leaderEpoch: committed.committedLeaderEpoch }
+    }
     const metadata = storedOffset >= 0 ? stored : {}
     partition.onStarted(storedOffset, metadata)
     this.#outbox.emit({ kind: 'start', partition: toTopicPartition(partition), topicId, at, metadata })

@@ -80,7 +80,9 @@ export class TopicWatch {
 
   /** What the commit metadata of an owned partition says about the member's topics. */
   commitFieldsOf({ topic, topicId }: { topic: string; topicId: Uuid }): CommitMetadata {
-    return { topic: topicTag(this.clusterId, topicId), known: this.summary?.forCommit(topic) }
+    // The count is 0 while the topic is missing from the metadata.
+    const partitions = this.partitionCount(topic) || undefined
+    return { topic: topicTag(this.clusterId, topicId), known: this.summary?.forCommit(topic), partitions }
   }
 
   /** Records which partitions the group leader saw being created, possibly before this member joined. */

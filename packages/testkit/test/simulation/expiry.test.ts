@@ -157,6 +157,39 @@ it("from: 'latest' reads a partition that was added after a reset from its begin
     expect(await consume({ from: 'latest' })).toEqual(['added'])
   }))
 
+it.each(['earliest', 'latest'])(
+  'a group from %s stops at a gap in a partition that was added while it was stopped',
+  (from) =>
+    withCluster(async ({ sim, admin, send, consume }) => {
+      await sim.createTopic('orders')
+      await consume({ from })
+      await admin.createPartitions([{ name: 'orders', totalPartitions: 2 }])
+      await sim.sleep(1000)
+      await send({ partition: 1, value: 'deleted' }, { partition: 1, value: 'kept' })
+      await admin.deleteRecords([{ topic: 'orders', partition: 1, before: 1 }])
+      await send({ partition: 0, value: 'other' })
+      const failure = expect.stringContaining('orders-1 has no offset 0')
+      expect(await consume({ from })).toContainEqual(failure)
+      expect(await consume({ from })).toContainEqual(failure)
+      await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 1, offset: 1 }])
+      expect(await consume({ from })).toContain('kept')
+    }),
+)
+
+it('an old partition without an offset starts at its oldest record', () =>
+  withCluster(async ({ sim, admin, client, send, consume }) => {
+    await sim.createTopic('orders', { partitions: 2 })
+    await send({ partition: 0, value: 'a' }, { partition: 1, value: 'deleted' })
+    await admin.deleteRecords([{ topic: 'orders', partition: 1, before: 1 }])
+    await using consumer = new Consumer({ ...client, group: 'billing' })
+    const reader = consumer.subscribe('orders', { commit: 'manual' })
+    await reader.commit((await reader.messages().next()).value)
+    await reader.close()
+    expect(await admin.listGroupOffsets('billing')).toHaveLength(1)
+    await send({ partition: 1, value: 'b' })
+    expect(await consume()).toEqual(['b'])
+  }))
+
 it('a reader that misses a tombstone fails, and a new reader is not affected', () =>
   withCluster(
     async ({ sim, admin, client, send, stored, consume, passDays }) => {
