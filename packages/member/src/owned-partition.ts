@@ -99,7 +99,13 @@ export class OwnedPartition implements TopicPartition {
   /** @param storedOffset the group's committed offset, or −1 if it has none */
   onStarted(storedOffset: number, metadata: CommitMetadata): void {
     assert(this.state === 'assigned', 'a partition was started twice, or after it was gone')
-    this.#storedMetadata = { ...metadata, topic: undefined, known: undefined, since: undefined }
+    this.#storedMetadata = {
+      ...metadata,
+      topic: undefined,
+      known: undefined,
+      since: undefined,
+      partitions: undefined,
+    }
     this.state = 'announcing'
     this.storedOffset = storedOffset
     this.#requestedOffset = storedOffset
@@ -136,6 +142,9 @@ export class OwnedPartition implements TopicPartition {
    * @returns the `sequence` of the commit that stores this offset
    */
   scheduleCommit(isAutomatic: boolean): number {
+    const skipped = this.#progress?.skipped
+    if (skipped !== undefined && this.#requestedOffset >= skipped.offset)
+      this.requestCommit(skipped.endOffset)
     const wanted = isAutomatic ? Math.max(this.position, this.#requestedOffset) : this.#requestedOffset
     const offset = Math.min(wanted, this.#unfinishedOffset)
     const fullMetadata = this.#progress?.metadata

@@ -97,6 +97,38 @@ it.each(['run', 'transform'])(
     }),
 )
 
+it('a manual commit passes the markers and aborted records after its message, but no other message', () =>
+  withCluster(async ({ sim, admin, client, send }) => {
+    await sim.createTopic('orders')
+    await using writer = new Producer({ ...client, transactionalId: 'writer' })
+    await using consumer = new Consumer({ ...client, group: 'billing' })
+    const reader = consumer.subscribe('orders', { commit: 'manual' })
+    const committed = async () => (await admin.listGroupOffsets('billing'))[0].offset
+    const loop = (async () => {
+      for await (const message of reader) if (String(message.value) === 'a') await reader.commit(message)
+    })()
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+    await sim.sleep(6000)
+    expect(await committed()).toBe(2)
+    const aborted = writer.transaction(async (transaction) => {
+      await transaction.send('orders', { value: 'aborted' })
+      await sim.sleep(100)
+      throw new Error('abort')
+    })
+    await expect(aborted).rejects.toThrow('abort')
+    await sim.sleep(6000)
+    expect(await committed()).toBe(4)
+    await send({ value: 'uncommitted' })
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'uncommitted' }))
+    await sim.sleep(6000)
+    expect(await committed()).toBe(4)
+    await writer.transaction((transaction) => transaction.send('orders', { value: 'a' }))
+    await sim.sleep(200)
+    await reader.close()
+    await loop
+    expect(await committed()).toBe(9)
+  }))
+
 it.each(['earliest', 'latest'])('a reader from %s that has read nothing yet still stops at a gap', (from) =>
   withCluster(async ({ sim, admin, client, send }) => {
     await sim.createTopic('orders')
@@ -123,6 +155,39 @@ it("from: 'latest' reads a partition that was added after a reset from its begin
     await sim.sleep(1000)
     await send({ partition: 1, value: 'added' })
     expect(await consume({ from: 'latest' })).toEqual(['added'])
+  }))
+
+it.each(['earliest', 'latest'])(
+  'a group from %s stops at a gap in a partition that was added while it was stopped',
+  (from) =>
+    withCluster(async ({ sim, admin, send, consume }) => {
+      await sim.createTopic('orders')
+      await consume({ from })
+      await admin.createPartitions([{ name: 'orders', totalPartitions: 2 }])
+      await sim.sleep(1000)
+      await send({ partition: 1, value: 'deleted' }, { partition: 1, value: 'kept' })
+      await admin.deleteRecords([{ topic: 'orders', partition: 1, before: 1 }])
+      await send({ partition: 0, value: 'other' })
+      const failure = expect.stringContaining('orders-1 has no offset 0')
+      expect(await consume({ from })).toContainEqual(failure)
+      expect(await consume({ from })).toContainEqual(failure)
+      await admin.alterGroupOffsets('billing', [{ topic: 'orders', partition: 1, offset: 1 }])
+      expect(await consume({ from })).toContain('kept')
+    }),
+)
+
+it('an old partition without an offset starts at its oldest record', () =>
+  withCluster(async ({ sim, admin, client, send, consume }) => {
+    await sim.createTopic('orders', { partitions: 2 })
+    await send({ partition: 0, value: 'a' }, { partition: 1, value: 'deleted' })
+    await admin.deleteRecords([{ topic: 'orders', partition: 1, before: 1 }])
+    await using consumer = new Consumer({ ...client, group: 'billing' })
+    const reader = consumer.subscribe('orders', { commit: 'manual' })
+    await reader.commit((await reader.messages().next()).value)
+    await reader.close()
+    expect(await admin.listGroupOffsets('billing')).toHaveLength(1)
+    await send({ partition: 1, value: 'b' })
+    expect(await consume()).toEqual(['b'])
   }))
 
 it('a reader that misses a tombstone fails, and a new reader is not affected', () =>
@@ -154,6 +219,28 @@ it('a reader that misses a tombstone fails, and a new reader is not affected', (
     // The offsets stay, as they do while a member keeps failing at one message.
     { config: { ...config, 'offsets.retention.minutes': 100 * 1440 } },
   ))
+
+it('a dropped transaction marker is not a missed tombstone', () =>
+  withCluster(async ({ sim, client, consume, passDays }) => {
+    const configs = {
+      'cleanup.policy': 'compact',
+      'delete.retention.ms': '1000',
+      'segment.ms': '3600000',
+      'min.cleanable.dirty.ratio': '0.01',
+    }
+    await sim.createTopic('orders', { configs })
+    await using writer = new Producer({ ...client, transactionalId: 'writer' })
+    const put = (value) =>
+      writer.transaction((transaction) => transaction.send('orders', { key: 'a', value }))
+    await put('0')
+    expect(await consume()).toEqual(['0'])
+    for (const value of ['1', '2', '3', '4']) {
+      await put(value)
+      await sim.sleep(12_000)
+      await passDays(0.1)
+    }
+    expect((await consume()).at(-1)).toBe('4')
+  }))
 
 it('tombstones stay as long as offsets, but one day in internal topics', () =>
   withCluster(async ({ sim, admin }) => {
