@@ -286,7 +286,6 @@ describe('a follower', () => {
   it('tells of a new log start when it is on disk, which may take until there is space', async () => {
     const { leader, follower, waiting } = pair()
     const { endOffset } = leader.append('a')
-    leader.append('b')
     leader.flushed()
     leader.answer(follower, waiting)
     follower.flushed()
@@ -306,6 +305,8 @@ describe('a follower', () => {
     follower.time.advance(1000)
     await follower.settled()
     leader.released.length = 0
+    // An empty log reports its start only after a response, which has the earlier producers.
+    leader.answer(follower, leader.serve(follower))
     leader.serve(follower)
     expect(leader.released).toEqual([{ endOffset }])
   })
