@@ -5410,6 +5410,123 @@ interface ErrorInfo {
   /** A clause that completes a message; no full stop. */
   readonly text: string;
 }
+/** The commit metadata through which a run tells the readers of its output how far its event time has advanced. */
+/**
+ * What a partition's watermark waits for: unread records, the next record of a producer, the wall clock, an upstream run, or an
+ * open transaction. These strings are stored in commits.
+ */
+declare const WATERMARK_REASONS: readonly ['backlog', 'producers', 'idle', 'writer', 'transaction'];
+type WatermarkReason = (typeof WATERMARK_REASONS)[number];
+/** Times are milliseconds since 1970, and −Infinity if unknown. Topics are listed by their `topicHash`. */
+interface CommittedWatermark {
+  /** The watermark of the output that was committed with this offset. */
+  readonly outputMs: number;
+  /** The watermark of the input partition. */
+  readonly inputMs: number;
+  readonly reason: WatermarkReason;
+  /** The number of partitions of the input topic. */
+  readonly partitionCount: number;
+  /** The highest trusted event time from producers, and the highest one that is not trusted yet. */
+  readonly producerMs: number;
+  readonly suspectMs: number;
+  /** The newest record's event time, and how far that was behind the clock of the record's producer or writer. */
+  readonly newestMs: number;
+  readonly delayMs: number;
+  /** The output's watermark is the lowest `outputMs` of all partitions of these topics. */
+  readonly inputs: readonly string[];
+  /** The inputs of the run's other stages, if it has any. */
+  readonly siblings?: readonly string[] | undefined;
+  readonly outputs: readonly string[];
+  /** How far the watermark of some output topics is ahead of `outputMs`, because the slowest branch does not write them. */
+  readonly leads?: ReadonlyMap<string, number> | undefined;
+  /** The other topics that the watermark depends on. A reader that finds its own input here is part of a cycle. */
+  readonly upstream: readonly string[];
+  /** The groups of the runs that write the input topic, beginning with the one whose watermark is lowest. */
+  readonly writers: readonly string[];
+  /** Those of `writers` that no record of the input topic has named. */
+  readonly unprovenWriters?: readonly string[] | undefined;
+  /** The groups that name the input topic as an output, but for which the run no longer waits. */
+  readonly ignoredWriters?: readonly string[] | undefined;
+  /** The input's `idleMs`, unless that is the default. */
+  readonly idleMs?: number | undefined;
+  /** Whether the task has open windows, timers or buffered records. Undefined in a run without state. */
+  readonly owesResults?: boolean | undefined;
+}
+/** Why a consumer is throttled, the most serious reason first. These strings are stored in commits. */
+declare const THROTTLE_REASONS: readonly ['breaker', 'retry-after', 'rate-limit'];
+type ThrottleReason = (typeof THROTTLE_REASONS)[number];
+interface StoreStatistics {
+  /** The names of internal stores begin with an underscore: `_windows`, `_join`, `_timers` and `_clock-timers`. */
+  readonly name: string;
+  readonly keys: number;
+  /** The total size of the keys and values. */
+  readonly bytes: number;
+}
+/**
+ * Statistics about a consumer's state stores. If several partitions share the same stores, only one of them includes the
+ * statistics in its commit. So a sum over all partitions counts nothing twice.
+ */
+interface StateStatistics {
+  readonly stores: readonly StoreStatistics[];
+  /**
+   * The current event time, in milliseconds since 1970. Null if the consumer has no event time yet, or does not
+   * use event time.
+   */
+  readonly eventTime: number | null;
+  /** The number of late records since the application's start or reset. */
+  readonly late: number;
+  /** The progress of a state restore, from 0 to 99; null if none is running. */
+  readonly restorePercent: number | null;
+}
+type OffsetCounts = readonly (readonly [offset: number, count: number])[];
+interface CommitMetadata {
+  /** The `topicTag` of the topic that the offset belongs to. */
+  readonly topic?: string | undefined;
+  /** How many times in a row a consumer has started processing the partition without making any progress. */
+  readonly tries?: number | undefined;
+  /** Messages below `endOffset` are processed one at a time. `crashes` counts process crashes at the committed offset. */
+  readonly alone?: {
+    readonly endOffset: number;
+    readonly crashes: number;
+  } | undefined;
+  /** The crash counts of messages other than the one at the committed offset, and of state entries. */
+  readonly suspects?: OffsetCounts | undefined;
+  /** Like `tries`, for each store whose entries become due, such as timers and buffered records. */
+  readonly entryTries?: OffsetCounts | undefined;
+  readonly throttle?: ThrottleReason | undefined;
+  /** The offset of the failed message that stopped the consumer. It is stale unless it equals the committed offset. */
+  readonly stopped?: number | undefined;
+  /** The offset of a failed message that an operator has skipped. It replaces `stopped`. */
+  readonly skipped?: number | undefined;
+  /** The log position that the offsets in `done` and `failed` are relative to. */
+  readonly at?: {
+    readonly offset: number;
+    readonly leaderEpoch: number;
+    readonly topicIdPrefix: string;
+  } | undefined;
+  /** The finished offsets, as `encodeOffsetRanges` encodes them. */
+  readonly done?: string | undefined;
+  /** How many times processing has failed for each message that is not finished yet. */
+  readonly failed?: OffsetCounts | undefined;
+  /** Never stored. A transform changes this value to force the commit of an unchanged offset. */
+  readonly step?: string | undefined;
+  readonly watermark?: CommittedWatermark | undefined;
+  /** The sequence number of the state checkpoint that was committed with the offset. */
+  readonly checkpoint?: number | undefined;
+  /** For a repartition topic with packs: the committed offset, and how many records of the pack there are finished. */
+  readonly parts?: OffsetCounts | undefined;
+  readonly statistics?: StateStatistics | undefined;
+  /** In a scheduler, the earliest due time of the partition's messages, in milliseconds since 1970. It is for metrics only. */
+  readonly due?: number | undefined;
+  /** The topics that a member with `from: 'latest'` found when it started. `member/src/known-topics.ts` has the format. */
+  readonly known?: string | undefined;
+  /** In a compacted topic: the log's end when the group began to read it. The group needs every tombstone from there on. */
+  readonly since?: number | undefined;
+  /** The topic's partition count. The group needs every record of a partition that is added later. */
+  readonly partitions?: number | undefined;
+  /** Unknown, malformed and repeated fields, kept verbatim so that rewriting the metadata preserves a newer release's fields. */
+  readonly unknown?: readonly string[] | undefined;
+}
 /** In each of these lists, a name's index is its number in the protocol. */
 declare const RESOURCE_TYPES: readonly ['unknown', 'any', 'topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'];
 declare const PERMISSIONS: readonly ['unknown', 'any', 'deny', 'allow'];
@@ -7242,6 +7359,32 @@ type TopicPattern<Probe> = RegExp | {
 type RawIfNamed<Probe, Raw, Typed> = [Probe] extends [never] ? Typed : unknown extends Probe ? Typed : Raw;
 /** Kafka's names of the strategies. `RoundRobinAssigner` is kafkajs's name for `roundrobin`. */
 type AssignorName = 'cooperative-sticky' | 'range' | 'roundrobin' | 'RoundRobinAssigner';
+interface ReadProgress extends TopicPartition {
+  /** Committed as `CommitMetadata.since`. */
+  readonly sinceOffset?: number | undefined;
+  /** The offset of the next message to hand out; −1 while it is being looked up. */
+  readonly position: number;
+  /** The offset at which reading began if the start was `latest`; −1 for any other start. */
+  readonly startOffset: number;
+  /** The first offset of each range that was handed out and is not finished, in any order. */
+  readonly unfinished: readonly number[];
+  /**
+   * The latest range without messages that directly follows a delivered message, such as a transaction's marker. A commit of that
+   * message includes the range. Otherwise the next owner would find a gap once retention has deleted it.
+   */
+  readonly skipped?: {
+    readonly offset: number;
+    readonly endOffset: number;
+  } | undefined;
+  /** Whether the application is processing a message of this partition. */
+  readonly isInHand: boolean;
+  /** Rises with every seek, reset and truncation. */
+  readonly seekCount: number;
+  /** The leader epochs of the latest messages, oldest first. */
+  readonly epochs: readonly EpochStart[];
+  /** The metadata of the next commit, without `topic`. Changed metadata is committed even if the offset is the same. */
+  readonly metadata?: CommitMetadata | undefined;
+}
 /** Marks a change of leader epoch: commits of `offset` or higher are sent with `leaderEpoch`. */
 interface EpochStart {
   readonly offset: number;
@@ -7793,6 +7936,8 @@ declare class PartitionCursor {
   startsNearEnd: boolean;
   /** Whether any record of the partition has been delivered or skipped. */
   hasDelivered: boolean;
+  /** See `ReadProgress.skipped`. */
+  skipped: ReadProgress['skipped'];
   /** The reader does not have the partition any more. */
   isRemoved: boolean;
   /** Offset of the next record to deliver; −1 until the start is known. */
@@ -7847,8 +7992,8 @@ declare class PartitionCursor {
   /** Whether a broker has served a fetch at the position, even without records. A seek clears it. */
   isPositionConfirmed: boolean;
   /**
-   * In a compacted topic: the log's end when reading began; undefined before that. The values that earlier tombstones delete were
-   * gone by the time that those could be dropped, so the reader needs only the tombstones from here on.
+   * In a compacted topic: the log's end when reading began; undefined before that. Only dropped tombstones from here on count as
+   * missed, because every new reader passes earlier ones, whose values are long gone.
    */
   sinceOffset: number | undefined;
   /** The reader's set of changed cursors. The fetcher looks only at those. */
@@ -7888,6 +8033,8 @@ declare class PartitionCursor {
   onFetched(nextOffset: number, lastEpoch: LeaderEpoch): void;
   /** Everything below `offset` was delivered or skipped. @param epoch leader epoch of the last record before it */
   advanceTo(offset: number, epoch: LeaderEpoch): void;
+  /** Like `advanceTo`, for offsets that hold no message: transaction markers, and aborted or compacted records. */
+  skipTo(offset: number, epoch: LeaderEpoch): void;
   /** Starts at a committed offset. The leader compares the epoch with its history, and reports a truncation (KIP-320). */
   resumeAt(offset: number, epoch: LeaderEpoch): void;
   clearStopPosition(): void;
