@@ -105,7 +105,7 @@ class DefaultCluster extends TestCluster {
   }
 
   get brokersOfTopic(): string[] {
-    return this.replicas('t').map((ids) => ids.toSorted().join(''))
+    return this.replicas('t').map((ids) => ids.toSorted((a, b) => a - b).join(''))
   }
 }
 

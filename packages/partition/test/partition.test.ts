@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { nodeId, offset } from '@millrace/base'
-import { silentLog } from '@millrace/base/node'
 import type { LeaderEpoch } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { CompressionType } from '@millrace/record'

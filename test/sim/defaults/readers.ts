@@ -71,7 +71,7 @@ function tableReader(ledger: Ledger): Program {
     async main(consumer) {
       table = consumer.table(topic(TOPICS.users, { key: string(), value: string() }))
       // The loop throws if the table fails.
-      for await (const _ of table.changes());
+      for await (const change of table.changes()) void change
     },
     findBacklog: () => (table?.has(ledger.lastUser.key) === true ? null : ledger.lastUser.key),
     verify: () => ledger.compareUsers('table-is-true', name, new Map(table)),

@@ -102,6 +102,7 @@ const frequentRestarts: ScriptedScenario = {
     }
     const { missingMs } = groupConfigAge(cluster.checks.image.latest!, 'missing')
     assert(missingMs === LONG_STEP_MS, `the config has aged by ${missingMs} ms`)
+    groups.requireConfig('missing')
   },
 }
 

@@ -8,7 +8,7 @@ function plan(
   factor: number,
   isr?: number[],
 ): number[][] | undefined {
-  const brokers = [...racks].map((rack, at) => ({
+  const brokers = racks.split('').map((rack, at) => ({
     id: at + 1,
     rack: rack.toLowerCase(),
     isClosed: rack < 'a',

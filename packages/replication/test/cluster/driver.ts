@@ -246,6 +246,9 @@ export class Driver {
       }
       case 'append-fetched':
         return this.#appendFetched(effect.records.data as readonly Entry[])
+      // These logs have no producers.
+      case 'adopt-producers':
+        return
       case 'truncate':
         return this.#truncate(effect)
       case 'restart-log':

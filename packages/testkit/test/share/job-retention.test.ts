@@ -75,7 +75,7 @@ volumeTest(
         await skipDays(40)
         expect(await count('retry.mailer.jobs.mails')).toBe(1)
 
-        const done = []
+        const done: string[] = []
         consumer.work('mails', ({ value }) => void done.push(String(value)), options)
         await sim.sleep(15_000)
         expect(done).toEqual([])
