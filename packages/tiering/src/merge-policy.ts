@@ -11,7 +11,6 @@ import type { Offset } from '@millrace/base'
 import type { RemoteHead } from '@millrace/protocol'
 import type { LogConfig } from '@millrace/storage'
 import { type ObjectEntry, OBJECTS_PER_PAGE } from './layout.ts'
-import { expiresBeforeMs } from './retention.ts'
 
 export interface MergePolicy {
   /** Objects of this size or more are not merged. */
@@ -126,4 +125,12 @@ function hasDeletedRecords(object: ObjectEntry, policy: MergePolicy): boolean {
   if (object.merged === undefined || !isMergeable(object, policy)) return false
   const [endOffset, youngestMs] = object.merged.firstExpiry
   return endOffset <= policy.logStartOffset && youngestMs >= policy.oldestMs
+}
+
+/** Restored objects keep their old times, so nothing expires until the restore itself is older than `oldestMs`. */
+export function expiresBeforeMs(
+  { restoredAtMs }: Pick<RemoteHead, 'restoredAtMs'>,
+  oldestMs: number,
+): number {
+  return restoredAtMs >= Math.max(0, oldestMs) ? -Infinity : oldestMs
 }

@@ -7,6 +7,7 @@ import type { RemoteHead } from '@millrace/protocol'
 import type { Catalog } from './catalog.ts'
 import { isLostObjectError } from './envelope.ts'
 import type { ObjectEntry, OffsetSpan } from './layout.ts'
+import { expiresBeforeMs } from './merge-policy.ts'
 
 export interface RemoteRetention {
   /** An object expires if all of its records are older than this wall time; −Infinity for no limit. */
@@ -52,14 +53,6 @@ export async function computeRetention(
     }
   }
   return { startOffset, bytes }
-}
-
-/** Restored objects keep their old times, so nothing expires until the restore itself is older than `oldestMs`. */
-export function expiresBeforeMs(
-  { restoredAtMs }: Pick<RemoteHead, 'restoredAtMs'>,
-  oldestMs: number,
-): number {
-  return restoredAtMs >= Math.max(0, oldestMs) ? -Infinity : oldestMs
 }
 
 /** @returns 0 if no part of the object has expired */

@@ -88,7 +88,7 @@ export class DefaultCluster extends SimCluster {
   }
 
   /** Moves the wall clocks of all machines, and lets retention see the new date. */
-  skip(durationMs: number): void {
+  fastForward(durationMs: number): void {
     this.#skippedMs += durationMs
     for (const { clock } of this.world.nodes) clock.fastForward(durationMs)
     this.world.runFor(SPREAD_MS)

@@ -164,7 +164,7 @@ class DefaultsRun {
     }[kind]
     const present = this.#applications.filter((application) => !absent.includes(application))
     if (daysBefore > 0) {
-      cluster.skip(daysBefore * DAY_MS)
+      cluster.fastForward(daysBefore * DAY_MS)
       this.#verify()
     }
     if (kind === 'pause-queue') this.#operator.setQueuePaused(true)
@@ -174,7 +174,7 @@ class DefaultsRun {
       // A tombstone's retention begins with its first compaction.
       if (kind === 'stop-readers') cluster.world.runFor(CLEANER_MS)
       this.#catchUp(present)
-      cluster.skip(count * DAY_MS)
+      cluster.fastForward(count * DAY_MS)
       this.#operator.verifyRecords()
     }
     cluster.world.runFor(CLEANER_MS)
@@ -202,12 +202,12 @@ class DefaultsRun {
   #expireEverything(): void {
     const cluster = this.#cluster
     const lastDueAt = Math.max(...this.#ledger.jobs.map(({ dueAt }) => dueAt))
-    cluster.skip(Math.max(0, lastDueAt - cluster.nowAt))
+    cluster.fastForward(Math.max(0, lastDueAt - cluster.nowAt))
     this.#catchUp(this.#applications)
     // The last acknowledgements must reach the coordinators.
     cluster.world.runFor(LOOK_MS)
-    cluster.skip(EXPIRY_MS)
-    cluster.skip(EXPIRY_MS)
+    cluster.fastForward(EXPIRY_MS)
+    cluster.fastForward(EXPIRY_MS)
     this.#await('retention-deletes', () => {
       const kept = this.#operator.findStoredRecord()
       if (kept !== null) cluster.checkRetention()

@@ -98,7 +98,7 @@ export const topicRestoreMutants: readonly Mutant[] = [
     'restored-objects-expire',
     'old-records',
     'Retention deletes restored objects at once',
-    'packages/tiering/src/retention.ts',
+    'packages/tiering/src/merge-policy.ts',
     'restoredAtMs >= Math.max(0, oldestMs)',
     'false',
   ),

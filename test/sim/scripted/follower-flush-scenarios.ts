@@ -27,7 +27,7 @@ const hangingDisk: ScriptedScenario = {
     const kept = new Map<number, string>()
     keep(kept, client, ['first'])
     const follower = cluster.brokers.find((broker) => broker !== leaderOf(cluster))!
-    follower.machine.disk.setExtraLatency(HANG_MS)
+    follower.machine.disk.setExtraLatency(HANG_MS, HANG_MS)
     keep(kept, client, ['waits for the ISR to shrink'])
     assert(!partitionOf(cluster).isr.includes(follower.id), 'a record was acknowledged that is not flushed')
     for (let i = 0; i < 20; i += 1) keep(kept, client, [String(i).padEnd(0.75 * MIB, '.')])

@@ -41,6 +41,24 @@ function createPartitionError(partitionIndex: number, errorCode: number) {
   return { partitionIndex, errorCode, highWatermark: NO_OFFSET, records: NO_RECORDS }
 }
 
+const earlierProducers = array(
+  struct({
+    producerId: producerId(),
+    producerEpoch: producerEpoch(),
+    coordinatorEpoch: int32(),
+    idleMs: int64(),
+    batches: array(
+      struct({
+        lastSequence: int32(),
+        lastOffset: offset(),
+        offsetDelta: int32(),
+        timestamp: timestampMs(),
+      }),
+    ),
+  }),
+  { versions: '17+', nullable: '17+', tag: 10_031, default: null, ignorable: true },
+)
+
 export const fetch = defineApi({
   key: 1,
   name: 'Fetch',
@@ -233,10 +251,7 @@ export const fetch = defineApi({
             corruptEndOffset: offset({ versions: '12+', tag: 10_030, default: NO_OFFSET, ignorable: true }),
             /** For a follower that catches up: the leader had these records by this wall time. Not part of Kafka's schema. */
             arrivedMs: int64({ versions: '17+', tag: 10_040, default: -1, ignorable: true }),
-            /**
-             * For consumers of a compacted topic: compaction has dropped tombstones only below this offset. −1 for other topics.
-             * Not part of Kafka's schema.
-             */
+            /** For consumers: compaction has dropped tombstones only below this offset; −1 without compaction. Not part of Kafka's schema. */
             tombstonesStartOffset: offset({
               versions: '17+',
               tag: 10_041,
@@ -244,23 +259,7 @@ export const fetch = defineApi({
               ignorable: true,
             }),
             /** For a follower whose log is empty: the producers' last batches below its fetch offset. Not part of Kafka's schema. */
-            producers: array(
-              struct({
-                producerId: producerId(),
-                producerEpoch: producerEpoch(),
-                coordinatorEpoch: int32(),
-                idleMs: int64(),
-                batches: array(
-                  struct({
-                    lastSequence: int32(),
-                    lastOffset: offset(),
-                    offsetDelta: int32(),
-                    timestamp: timestampMs(),
-                  }),
-                ),
-              }),
-              { versions: '17+', nullable: '17+', tag: 10_031, default: null, ignorable: true },
-            ),
+            producers: earlierProducers,
           }),
         ),
       }),
