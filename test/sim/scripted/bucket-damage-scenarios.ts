@@ -61,8 +61,11 @@ const readOnce: ScriptedScenario = {
     world.runFor(2 * LOCAL_MS)
     assert(topic.sizeBytes === 0, 'the records stay on disk')
     assert(readers.join() === leaderOf(cluster)!.plan.name, `the readers are: ${readers.join()}`)
-    topic.client.alterConfigs([{ type: 'topic', name: 'data', set: { 'retention.ms': String(LOCAL_MS) } }])
     const ofExpired = readersOf(cluster, topic.upload('second'))
+    // Local retention goes by the timestamp, and expiry by the later arrival. Both must have passed at the same check.
+    world.runFor(1000)
+    const set = { 'retention.ms': '500', 'local.retention.ms': '500' }
+    topic.client.alterConfigs([{ type: 'topic', name: 'data', set }])
     world.runFor(2 * LOCAL_MS)
     assert(topic.sizeBytes === 0 && ofExpired.length === 0, 'expired records are read back')
   },
@@ -239,6 +242,7 @@ const changedForFollower: ScriptedScenario = {
     topic.lead(old.id)
     world.runFor(2 * LOCAL_MS)
     topic.backUp()
+    world.runFor(2 * SHAPE.retentionCheckMs)
     assert(topic.faults === '' && topic.sizeBytes === 0, 'the fault stays')
     requireRead(topic.client, topic.kept)
   },
