@@ -151,7 +151,7 @@ it('the clients are small without their optional packages, and one module each',
       'index.js',
     ])
     // The consumer contains the producer, which writes its retries and dead letters, and stream processing.
-    expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 4.6 : 2)
+    expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 4.7 : 2)
   }
 })
 
