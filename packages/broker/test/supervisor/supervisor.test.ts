@@ -599,8 +599,10 @@ describe('a shard that dies', () => {
         produced = await produceTo(client, 'flights', 1, batchOf(['after']))
       }
       expect(produced).toMatchObject({ errorCode: 0, baseOffset: 1 })
-      const fetched = await fetchFrom(client, 'flights', [0, 0])
-      expect(values(fetched[1]!.records)).toEqual(['kept', 'after'])
+      // A response ends with its segment, and these old timestamps roll the segment after the restart.
+      const valueAt = async (at: number) =>
+        values((await fetchFrom(client, 'flights', [0, at]))[1]!.records)[0]
+      expect([await valueAt(0), await valueAt(1)]).toEqual(['kept', 'after'])
     },
   )
 })
