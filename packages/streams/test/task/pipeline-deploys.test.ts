@@ -137,7 +137,11 @@ describe('a pipeline stops', () => {
 
   volumeTest('if its input has gained partitions, even after its own topics have too', () =>
     withPipeline(async ({ admin, put, start, drain }) => {
-      const grow = (...names) => admin.createPartitions(names.map((name) => ({ name, totalPartitions: 2 })))
+      const grow = (...names) =>
+        admin.createPartitions(
+          names.map((name) => ({ name, totalPartitions: 2 })),
+          { force: true },
+        )
       await put(at(1))
       await drain(plain.to(results))
       await grow('orders')
