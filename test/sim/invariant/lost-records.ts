@@ -34,7 +34,8 @@ export function isKept(cluster: SimCluster, place: TopicPartition): boolean {
   if (firstLossMs(cluster, place) === Infinity) return true
   const suspects = holdersOf(cluster, place).filter((node) => node.isSuspect(topic))
   // It may have been acknowledged under any minimum that the topic has had. Clients reassign their topics to fewer replicas.
-  const unset = isInternalTopic(topic) || topic === SCHEMAS_TOPIC ? defaultMinIsr(replicas.length) : 1
+  const isInternal = isInternalTopic(topic) || topic === SCHEMAS_TOPIC
+  const unset = defaultMinIsr(isInternal ? replicas.length : checks.facts.named(topic).at(-1)!.replicasMin)
   return suspects.length < Math.min(checks.facts.smallestConfig(topic, MINIMUM_KEY, unset), replicas.length)
 }
 

@@ -17,6 +17,8 @@ export interface TopicFacts {
   partitionsMs: number
   /** By partition: every node that has ever had a replica. */
   readonly holders: Map<number, Set<number>>
+  /** The fewest replicas that any of its partitions has had. */
+  replicasMin: number
 }
 
 export class MetadataFacts {
@@ -75,6 +77,7 @@ export class MetadataFacts {
           partitions: 0,
           partitionsMs: nowMs,
           holders: new Map(),
+          replicasMin: Infinity,
         })
         return
       }
@@ -89,7 +92,7 @@ export class MetadataFacts {
       }
       case 'PartitionChangeRecord': {
         const topic = this.#byId.get(record.topicId)
-        if (topic !== undefined) addHolders(topic, record.partitionId, record.replicas ?? [])
+        if (topic !== undefined && record.replicas) addHolders(topic, record.partitionId, record.replicas)
         return
       }
       case 'RemoveTopicRecord': {
@@ -107,7 +110,9 @@ export class MetadataFacts {
   }
 }
 
-function addHolders({ holders }: TopicFacts, partition: number, replicas: readonly number[]): void {
+function addHolders(topic: TopicFacts, partition: number, replicas: readonly number[]): void {
+  const { holders } = topic
+  topic.replicasMin = Math.min(topic.replicasMin, replicas.length)
   const known = holders.get(partition) ?? new Set()
   holders.set(partition, known)
   for (const id of replicas) known.add(id)

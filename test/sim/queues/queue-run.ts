@@ -234,8 +234,12 @@ export class QueueRun implements Disposable {
   /** A transaction whose coordinator has lost its records may never end, and a failed record waits for its dead letter. */
   #canDrain(group: string, place: TopicPartition): boolean {
     if (group === WORKERS_GROUP) return this.#areJobsWhole(place)
-    const { isolationLevel } = this.#options.load.groups.find(({ name }) => name === group)!
-    const topics = [`dlq.${group}`, ...(isolationLevel === 'read_committed' ? [TRANSACTIONS_TOPIC] : [])]
+    const { isolationLevel, deliveryLimit } = this.#options.load.groups.find(({ name }) => name === group)!
+    const history = this.#tap.history.partitions.find(
+      (each) => each.group === group && each.topic === place.topic && each.partition === place.partition,
+    )
+    const topics = isolationLevel === 'read_committed' ? [TRANSACTIONS_TOPIC] : []
+    if (history?.mayHaveFailedRecord(deliveryLimit)) topics.push(`dlq.${group}`)
     const needed = topics.flatMap((topic) => this.#partitionsOf(topic))
     return this.#isCoordinatorWhole(group) && this.#lostOf([place, ...needed]).length === 0
   }

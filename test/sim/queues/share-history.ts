@@ -3,6 +3,7 @@
  * between its `sentMs` and its `receivedMs`, which is Infinity while the outcome is unknown.
  */
 import { getOrInsert } from '@millrace/base'
+import { AcknowledgeType } from '@millrace/protocol'
 import type { Incarnation } from '@millrace/sim'
 
 interface Span {
@@ -85,6 +86,18 @@ export class SharePartitionHistory {
 
   get name(): string {
     return `${this.group} on ${this.topic}-${this.partition}`
+  }
+
+  /** Each fetch whose response was lost may have been one more delivery. */
+  mayHaveFailedRecord(deliveryLimit: number): boolean {
+    const lost = this.fetches.filter(({ receivedMs }) => receivedMs === Infinity).length
+    return (
+      lost >= deliveryLimit ||
+      this.deliveries.some(({ deliveryCount }) => deliveryCount + lost >= deliveryLimit) ||
+      this.acknowledgements.some(({ types }) =>
+        types.values().some((type) => type === AcknowledgeType.REJECT),
+      )
+    )
   }
 }
 

@@ -50,12 +50,9 @@ export class PartitionHistory {
   #emptiedAt = 0
 
   readonly #excuses: Exemptions = {
-    mayBeDeleted: ({ value, offset }) => {
-      const ageMs = this.#options.nowMs() - (this.#sentMs.get(value) ?? Infinity)
-      return ageMs > this.#options.retentionMs() || offset < this.#mayBeDeletedBefore
-    },
+    mayBeDeleted: ({ value, offset }) => this.#isExpired(value) || offset < this.#mayBeDeletedBefore,
     // An emptied log may lose its producers to several faults, such as a full disk and then a crash. A late retry is then a new record.
-    mayBeDuplicated: ({ offset }) => this.#options.retentionMs() < Infinity || offset < this.#emptiedAt,
+    mayBeDuplicated: ({ value, offset }) => this.#isExpired(value) || offset < this.#emptiedAt,
   }
 
   constructor(options: PartitionHistoryOptions) {
@@ -112,6 +109,11 @@ export class PartitionHistory {
     this.#add('final', 'poll', 'ok', ['p', { [key]: records }])
     this.#add('final', 'final', 'ok', ['e', key, (records.at(-1)?.[0] ?? -1) + 1])
     this.#check()
+  }
+
+  #isExpired(value: RecordValue): boolean {
+    const { nowMs, retentionMs } = this.#options
+    return nowMs() - (this.#sentMs.get(value) ?? Infinity) > retentionMs()
   }
 
   #add(proc: string, f: OperationKind, type: LineType, mop: MicroOp): void {
