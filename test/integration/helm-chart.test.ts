@@ -422,6 +422,7 @@ it.each<[object, string]>([
   [{ controllers: 3, brokers: 2 }, 'Set brokers to 3 or more'],
   [{ fullnameOverride: 'a.b' }, 'small letters'],
   [{ image: { repository: 'registry:5000/millrace:1' } }, 'Move it to image.tag'],
+  [{ image: { tag: '0.6.0' } }, 'add default.replication.factor: 3'],
   [{ persistence: { size: '20GB' } }, 'such as 20Gi'],
   [{ persistence: { storageClass: '-' } }, 'Give your volumes a class'],
   [{ resources: { limits: { memory: '512m' } } }, 'at least 256Mi'],
