@@ -15,3 +15,4 @@ export {
   type MetadataInspection,
   skipProducerIds,
 } from './log/metadata-repair.ts'
+export { IMAGE_LEASE_MS } from './commit/image-age.ts'

@@ -25,7 +25,7 @@ import { CommitApplier } from './commit/commit-applier.ts'
 import { describeQuorum, FetchTimeTable } from './peers/describe-quorum.ts'
 import { EffectRunner } from './effect-runner.ts'
 import { BootstrapGuard, throwIfDuplicateCluster } from './peers/bootstrap-guard.ts'
-import { ImageAge } from './commit/image-age.ts'
+import { IMAGE_LEASE_MS, ImageAge } from './commit/image-age.ts'
 import { ImagePublisher, type UpdateListener } from './commit/image-publisher.ts'
 import { InboundRequests } from './peers/inbound-requests.ts'
 import { LeaderAppends } from './commit/leader-appends.ts'
@@ -204,6 +204,12 @@ export class MetadataQuorum {
    */
   get imageAgeMs(): number {
     return this.isActive ? 0 : this.#imageAge.ageMs
+  }
+
+  /** Whether `image` has every record that was committed `IMAGE_LEASE_MS` ago. */
+  get hasImageLease(): boolean {
+    this.#confirmLeadership()
+    return this.#imageAge.hasCaughtUp && this.#imageAge.ageMs < IMAGE_LEASE_MS
   }
 
   get leader(): QuorumLeader {
@@ -389,8 +395,6 @@ export class MetadataQuorum {
     for (let event = this.#events.shift(); event !== undefined; event = this.#events.shift()) {
       this.#runner.run(this.#node.step(event))
       if (event.kind === 'request' && event.request.kind === 'fetch') this.#onFetch(event.request)
-      if (event.kind === 'response' && event.response?.kind === 'fetch')
-        this.#imageAge.onFetched(event.response, this.#publisher.endOffset)
       if (event.kind === 'applied') this.#checkAppliedWaits()
     }
     this.#isStepping = false
@@ -411,8 +415,13 @@ export class MetadataQuorum {
 
   #send(effect: Extract<RaftEffect, { readonly kind: 'send' }>, onResponse: ResponseCallback): void {
     const { nodeId, env } = this.#options
+    const sentAtMs = env.clock.monoMs()
     if (effect.to.id !== nodeId || effect.request.kind !== 'fetch')
-      return this.#peers.send(effect, onResponse)
+      return this.#peers.send(effect, (response) => {
+        onResponse(response)
+        if (response?.kind === 'fetch')
+          this.#imageAge.onFetched(response, this.#publisher.endOffset, sentAtMs)
+      })
     const response = this.#repairSource.fetchSetAsideBatches(effect.request)
     env.timers.endOfTurn(() => onResponse(response))
   }
@@ -420,7 +429,17 @@ export class MetadataQuorum {
   #onFetch(request: Parameters<FetchTimeTable['onFetch']>[0]): void {
     if (this.#leadership.role !== 'leader') return
     this.#fetchTimes.onFetch(request, this.#node.logEndOffset)
+    if (request.epoch === this.#node.epoch && this.voters.has(request.replica))
+      this.#imageAge.onVoterFetch(request.replica.id)
     this.#checkAppliedWaits()
+  }
+
+  #confirmLeadership(): void {
+    if (this.isActive)
+      this.#imageAge.onLeading(
+        this.#options.nodeId,
+        this.voters.voters.map(({ id }) => id),
+      )
   }
 
   #checkAppliedWaits(): void {
@@ -437,7 +456,7 @@ export class MetadataQuorum {
   #onLeadership({ role, leadership, epochStartOffset }: Leadership): void {
     const wasLeader = this.#leadership.role === 'leader'
     const hasLost = wasLeader && (role !== 'leader' || leadership.epoch !== this.#leadership.leadership.epoch)
-    if (this.isActive) this.#imageAge.markUpToDate()
+    this.#confirmLeadership()
     this.#leadership = { role, leadership, epochStartOffset }
     this.#publisher.setController(leadership.leaderId)
     if (!hasLost) return

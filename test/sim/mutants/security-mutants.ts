@@ -133,6 +133,20 @@ export const securityMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'grant-without-offset',
+    trap: 0,
+    foundBy: 'scenario late-grant',
+    title:
+      "a broker forwards another client's grant without its metadata offset, so a delay undoes a revocation",
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/supervisor.ts',
+        find: '{ ...request, ...order }',
+        replace: 'request',
+      },
+    ],
+  },
+  {
     id: 'first-user-returns',
     trap: 0,
     foundBy: 'scenario first-user-stays-deleted',

@@ -1,18 +1,20 @@
 /** Users, ACLs and quotas that are deleted while a broker is connected, blocked, cut off, down or out of space. */
 import { assert } from '@millrace/base'
+import { completeAcl, encodeAcl } from '@millrace/client'
 import { stub } from '@millrace/sim'
 import { Shard } from '../../../packages/broker/src/shard/shard.ts'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FOUNDER, GUESTS, ROOT, type SecurityLoad, VAULT } from '../security/accounts.ts'
 import { SecurityRun } from '../security/security-run.ts'
-import { VAULT_RULES } from '../security/vault-acls.ts'
+import { aclOf, hasRule, VAULT_RULES } from '../security/vault-acls.ts'
 import {
   cutOff,
   reconnect,
   requireActive,
   requireServing,
   type ScriptedScenario,
+  separate,
 } from './scripted-cluster.ts'
 
 const LOAD: SecurityLoad = { changeEveryMs: 1000, firstUserMs: 0, earlyKills: 0 }
@@ -146,11 +148,33 @@ const fromSnapshot: ScriptedScenario = {
       assert(round < 200, 'the controller keeps its log')
       world.perform(machine, () => administrator.stamp(), CALL_MS)
     }
-    // The broker gives up the changes that it was asked to forward, which would otherwise undo later ones.
-    world.runFor(10_000)
     reconnect(cluster, broker)
     run.check()
     assert(broker.machine.startCount === lives, 'the broker has restarted')
+  },
+}
+
+const lateGrant: ScriptedScenario = {
+  id: 'late-grant',
+  title:
+    "another client's grant that is delayed on its way to the controller does not undo a later revocation",
+  shape: { controllers: 1, brokers: 2, security: LOAD },
+  script(cluster) {
+    const { world, brokers, controllers } = cluster
+    const run = secure(cluster, LOAD)
+    const { machine, administrator, history } = run
+    const link = world.perform(machine, () => run.probes.at(-1)!.dial(ROOT), CALL_MS)
+    const creations = [encodeAcl(completeAcl(aclOf(GUEST, MAY_WRITE)))]
+    const grant = () => link.request('CreateAcls', { creations }, { timeoutMs: CALL_MS })
+    world.perform(machine, grant, CALL_MS)
+    separate(cluster, brokers.at(-1)!.plan.name, [controllers[0]!.plan.name])
+    machine.run(() => void grant())
+    world.runFor(3000)
+    world.perform(machine, () => administrator.deleteAcl(GUEST, MAY_WRITE), CALL_MS)
+    world.network.healAll()
+    world.runFor(10_000)
+    assert(!hasRule(history.at(history.newest), GUEST, MAY_WRITE), 'the ACL is back')
+    run.check()
   },
 }
 
@@ -296,6 +320,7 @@ export const securityScenarios: readonly ScriptedScenario[] = [
   blockedShards,
   lateShard,
   fromSnapshot,
+  lateGrant,
   afterRestart,
   firstUser,
   forwarded,

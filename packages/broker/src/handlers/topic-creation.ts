@@ -86,7 +86,9 @@ export class TopicCreation {
     const replicationFactor = Number(staticEntries.get('default.replication.factor') ?? CONTROLLERS_DEFAULT)
     const configs = Object.entries(entries).map(([key, value]) => ({ name: key, value }))
     const topic = { name, numPartitions, replicationFactor, assignments: [], configs }
-    const request = { topics: [topic], timeoutMs, validateOnly: false }
+    // The controller would otherwise take the node's own request for that of the node's user.
+    const owner = requester.isOwn === true ? requester.principal : null
+    const request = { topics: [topic], timeoutMs, validateOnly: false, owner }
     try {
       const { topics } = await this.#controller.request('CreateTopics', request, {
         ...requester,

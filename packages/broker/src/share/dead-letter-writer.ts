@@ -59,6 +59,8 @@ interface Source {
   readonly partition: Partition
   readonly key: StateKey
   readonly isClosed: boolean
+  /** Of the member that has fetched last; null if none has, since this leader loaded the share-partition. */
+  readonly lastPrincipal: string | null
 }
 
 interface Write {
@@ -154,7 +156,7 @@ export class DeadLetterWriter {
       decision.kind === 'blocked'
         ? decision.problem
         : await (decision.kind === 'create'
-            ? this.#createTopic(settings.topic, writer)
+            ? this.#createTopic(settings.topic, writer, runs[0]?.client?.principal ?? source.lastPrincipal)
             : this.#produce({ source, runs, settings, counts, isSourceDeadLetterTopic }, decision))
     if (typeof result !== 'string') return result
     counts.failures++
@@ -170,12 +172,22 @@ export class DeadLetterWriter {
     return counts
   }
 
-  /** The round is repeated afterwards. @returns the outcome, or the problem */
-  async #createTopic(topic: string, setter: ConfigSetter | null): Promise<RoundOutcome | string> {
-    const requester = setter === null ? localRequester(null, 0) : onBehalfOf(setter)
+  /**
+   * The default topic is created with the node's rights, but counts against the member's limits. The round is repeated afterwards.
+   * @returns the outcome, or the problem
+   */
+  async #createTopic(
+    topic: string,
+    setter: ConfigSetter | null,
+    member: string | null,
+  ): Promise<RoundOutcome | string> {
+    const requester =
+      setter === null ? { ...localRequester(null, 0), principal: member ?? ANONYMOUS } : onBehalfOf(setter)
     const errorCode = await this.#options.createTopic(topic, requester, NEW_TOPIC_CONFIGS)
     if (errorCode === ErrorCode.LEADER_NOT_AVAILABLE) return FAILED
     const whose = setter === null ? '' : ` for ${setter.principal}, who has named it`
+    if (errorCode === ErrorCode.POLICY_VIOLATION)
+      return `the brokers have no room for a further topic of ${requester.principal}. Delete topics, add brokers, or raise shard.heap.max.bytes`
     return `the dead-letter topic can't be created${whose}: ${errorInfo(errorCode).name}. Create it with ${DEAD_LETTER_ENABLE_KEY}=true, or name another in the group's ${DEAD_LETTER_TOPIC_KEY}`
   }
 

@@ -71,6 +71,7 @@ export class SharePartitionDriver {
   readonly groupId: string
   readonly partition: Partition
   readonly key: StateKey
+  lastPrincipal: string | null = null
   readonly #dependencies: DriverDependencies
   readonly #core: SharePartition<(error: ShareError | null) => void>
   readonly #rounds = new DeadLetterRounds()
@@ -312,6 +313,7 @@ export class SharePartitionDriver {
     const records: InFlightRecords = this.#core.records!
     const { version } = records
     const { session, client, handlesDeliveryLimit, batchSize } = call
+    this.lastPrincipal = client.principal
     const expiresAtMs = nowMs + settings.recordLockDurationMs
     const acquisition = new Acquisition(
       { memberId: session.memberId, client, expiresAtMs, handlesDeliveryLimit, recordCount: 0 },

@@ -6,7 +6,7 @@
  * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
  * request that changes the metadata is answered only when every serving shard has applied the change, or one is blocked.
  */
-import type { Endpoint, Env, JobRunner, Offset, Uuid } from '@millrace/base'
+import { type Endpoint, type Env, type JobRunner, NO_OFFSET, type Offset, type Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords, isSecurityRecord } from '@millrace/metadata'
 import type { TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
@@ -461,7 +461,10 @@ export class Supervisor {
     request,
     requester,
   }: ControllerCall<N>): Promise<ResponseInputOf<N>> {
-    const response = await this.#controller.request(api, request, requester)
+    // Set once for all attempts, so that the controller can tell if they are delayed.
+    const order = 'knownOffset' in request &&
+      request.knownOffset === NO_OFFSET && { knownOffset: this.#image.position.lastOffset }
+    const response = await this.#controller.request(api, { ...request, ...order }, requester)
     await this.#whenMetadataApplied()
     return response
   }

@@ -56,6 +56,7 @@ export async function planAcls(admin: Admin, cluster: Cluster, users: readonly U
         name: acl.principal,
         text: `${verb} the ACL to ${aclText(acl)}`,
       })),
+      isRevocation: verb === 'delete' || permission === 'deny',
       // `allowUnmatchable` skips the client's name checks, which already ran when the file was read.
       run: () =>
         verb === 'add' ? admin.createAcls(acls, { allowUnmatchable: true }) : admin.deleteAcls(acls),

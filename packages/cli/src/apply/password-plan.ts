@@ -18,6 +18,7 @@ export async function planPasswords(
   const storing: { name: string; password: string }[] = []
   const changes: Change[] = []
   const warnings: string[] = []
+  let isRevocation = false
   for (const { name, password } of users) {
     if (password === null) continue
     const exists = (await findUser(admin, name)) !== null
@@ -26,12 +27,13 @@ export async function planPasswords(
         `the password of ${name} is stored again, because only a listener with authentication can compare it`,
       )
     else if (exists && (await canAuthenticate(connection, name, password))) continue
+    isRevocation ||= exists
     storing.push({ name, password })
     changes.push({ kind: 'user', name, text: exists ? 'change the password' : 'add' })
   }
   const run = (): Promise<void> =>
     admin.setScramUsers(storing.map((user) => ({ ...user, mechanisms: SCRAM_MECHANISMS })))
-  return { steps: [{ changes, run }], warnings }
+  return { steps: [{ changes, isRevocation, run }], warnings }
 }
 
 async function canAuthenticate(

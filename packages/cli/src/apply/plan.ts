@@ -13,6 +13,8 @@ export interface PlanStep {
   readonly changes: readonly Change[]
   /** Set if the step changes a topic that exists, and so may need --force. */
   readonly guarded?: TopicChange
+  /** Whether the step succeeds only once every node enforces it. */
+  readonly isRevocation?: boolean
   readonly run: () => Promise<unknown>
 }
 

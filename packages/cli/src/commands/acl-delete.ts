@@ -22,7 +22,7 @@ import {
   USER_HELP,
 } from '../security/acl-options.ts'
 import { formatAclTable } from '../security/acl-table.ts'
-import { runAllSteps } from '../security/stored-revocation.ts'
+import { awaitRevocations, runAllSteps } from '../security/stored-revocation.ts'
 
 interface Options extends ConnectionOptions, AclChangeOptions {
   readonly execute?: true
@@ -84,7 +84,7 @@ export default defineCommand<Options>({
       if (executed)
         await runAllSteps([
           () => admin.createAcls(closing, { allowUnmatchable: true }),
-          () => admin.deleteAcls(deleting),
+          () => (deleting.length > 0 ? admin.deleteAcls(deleting) : awaitRevocations(cluster, admin)),
         ])
       return { deleted: deleting, warnings: notes }
     })

@@ -10,7 +10,7 @@ import { withCluster } from '../connection/client-session.ts'
 import { guardApplications } from '../groups/application-guard.ts'
 import { addConnectionOptions, type ForceOption, forceOption, integerParser } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
-import { runAllSteps } from '../security/stored-revocation.ts'
+import { awaitRevocations, runAllSteps } from '../security/stored-revocation.ts'
 
 interface Options extends WaitOptions, ForceOption {
   readonly dryRun?: true
@@ -59,13 +59,15 @@ export default defineCommand<Options>({
       const warnings = [...fileWarnings, ...plans.flatMap((plan) => plan.warnings)]
       const executed = options.dryRun === undefined
       for (const warning of warnings) output.info(`warning: ${escapeControls(warning)}`)
-      await runAllSteps(
-        steps.map(({ run, changes }) => async () => {
-          if (executed) await run()
-          // Printed step by step, so that the output shows how far a failed run came.
-          if (output.format !== 'json') output.printResult({}, () => changes.map(formatChange).join('\n'))
-        }),
-      )
+      const runs = steps.map(({ run, changes }) => async () => {
+        if (executed) await run()
+        // Printed step by step, so that the output shows how far a failed run came.
+        if (output.format !== 'json') output.printResult({}, () => changes.map(formatChange).join('\n'))
+      })
+      // A revocation also waits for all earlier ones.
+      if (executed && users.length > 0 && !steps.some(({ isRevocation }) => isRevocation))
+        runs.unshift(() => awaitRevocations(cluster, admin))
+      await runAllSteps(runs)
       const changes = steps.flatMap((step) => step.changes)
       output.printResult({ changes, warnings, executed }, () =>
         changes.length === 0

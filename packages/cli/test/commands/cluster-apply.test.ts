@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { aclText, Admin } from '@millrace/client'
 import { startEmbeddedServer } from '@millrace/server'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { freePort } from '../../../../test/rig/free-port.ts'
+import { EnforcementWaiter } from '../../../server/src/controller/enforcement-waiter.ts'
 import { callCli, type CliResult } from '../run-cli.ts'
 
 const NOTHING = { code: 0, stdout: 'there is nothing to change\n' }
@@ -241,4 +242,21 @@ test('waits for brokers, but not for ever', async () => {
     code: 1,
     stderr: expect.stringContaining('error: 1 of 2 brokers are up'),
   })
+})
+
+test('a command that finds nothing to revoke fails while a node may lack an earlier revocation', async () => {
+  const file = 'users: [{ name: absent, acls: [] }]'
+  const deleteAcls = () =>
+    callCli(['acl', 'delete', 'absent', '--execute', '--bootstrap', server.bootstrap, '--config', login])
+  const absent = 'node 2 is out of contact with the controller'
+  const spy = vi
+    .spyOn(EnforcementWaiter.prototype, 'wait')
+    .mockImplementation(async (isRevocation) => (isRevocation ? absent : null))
+  onTestFinished(() => spy.mockRestore())
+  for (const result of [await apply(file), await deleteAcls()])
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(absent) })
+  expect(await apply(file, '--dry-run')).toMatchObject(NOTHING)
+  spy.mockRestore()
+  expect(await apply(file)).toMatchObject(NOTHING)
+  expect(await deleteAcls()).toMatchObject({ code: 0 })
 })

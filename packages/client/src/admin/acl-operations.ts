@@ -10,6 +10,7 @@ import { describeFeatures } from './feature-operations.ts'
 import { neverMatches } from './never-matches.ts'
 import { requireSuccess } from './quorum-operations.ts'
 import { requireList } from './require-list.ts'
+import { requestRightsChange } from './rights-request.ts'
 
 export async function createAcls(
   cluster: Cluster,
@@ -37,7 +38,7 @@ export async function createAcls(
         const { patternType, ...acl } = byText.get(text)!
         return { ...acl, resourcePatternType: patternType }
       })
-      const { results } = await cluster.requestController('CreateAcls', { creations }, signal)
+      const { results } = await requestRightsChange(cluster, 'CreateAcls', { creations }, signal)
       return new Map(
         results.map(({ errorCode, errorMessage }, at) => [
           pending[at]!,
@@ -69,7 +70,7 @@ export async function deleteAcls(
   const batch = { what: 'delete ACLs', keys: [...byText.keys()] }
   const deleted = await runBatchOperation<Acl[]>(cluster, batch, scope, async (pending, signal) => {
     const request = { filters: pending.map((text) => byText.get(text)!) }
-    const { filterResults } = await cluster.requestController('DeleteAcls', request, signal)
+    const { filterResults } = await requestRightsChange(cluster, 'DeleteAcls', request, signal)
     return new Map(
       filterResults.map((result, at) => {
         const { matchingAcls } = result

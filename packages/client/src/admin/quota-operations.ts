@@ -6,6 +6,7 @@ import { ConfigError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { requireSuccess } from './quorum-operations.ts'
 import { requireKnownFields, requireList } from './require-list.ts'
+import { requestRightsChange } from './rights-request.ts'
 
 /**
  * The clients that a quota applies to. A null name selects the default quota, which is enforced separately for each user or
@@ -87,7 +88,12 @@ export async function alterClientQuotas(
           .map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }))
         return { entity: toEntityComponents(entity), ops }
       })
-      const response = await cluster.requestController('AlterClientQuotas', { entries, validateOnly }, signal)
+      const response = await requestRightsChange(
+        cluster,
+        'AlterClientQuotas',
+        { entries, validateOnly },
+        signal,
+      )
       return new Map(
         response.entries.map(({ entity, errorCode, errorMessage }) => {
           const text = quotaEntityText(toQuotaEntity(entity))

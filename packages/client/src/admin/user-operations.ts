@@ -11,6 +11,7 @@ import type { CallScope } from '../retry/call-scope.ts'
 import { mayHaveTakenEffect } from '../retry/retry-policy.ts'
 import { requireSuccess } from './quorum-operations.ts'
 import { requireKnownFields, requireList } from './require-list.ts'
+import { requestRightsChange } from './rights-request.ts'
 
 const MECHANISMS = {
   'scram-sha-256': { id: 1, hash: 'sha256' },
@@ -75,7 +76,7 @@ export async function setScramUsers(
         .flatMap((name) => byName.get(name)!.filter(({ mechanism }) => mechanism === id))
       if (upsertions.length === 0) continue
       const request = { deletions: [], upsertions }
-      const { results } = await cluster.requestController('AlterUserScramCredentials', request, signal)
+      const { results } = await requestRightsChange(cluster, 'AlterUserScramCredentials', request, signal)
       for (const { user, errorCode, errorMessage } of results) {
         if (errorCode === ErrorCode.NONE) continue
         // After a timeout the password may be stored, so the old one must not stay valid for the other mechanism.
@@ -110,12 +111,15 @@ export async function deleteScramUsers(
     const failures = new Map<string, { errorCode: number; errorMessage: string | null }>()
     for (const mechanism of ids) {
       const request = { deletions: pending.map((name) => ({ name, mechanism })), upsertions: [] }
-      const { results } = await cluster
-        .requestController('AlterUserScramCredentials', request, signal)
-        .catch((error: unknown) => {
-          if (mayHaveTakenEffect(error)) for (const name of pending) found.add(name)
-          throw error
-        })
+      const { results } = await requestRightsChange(
+        cluster,
+        'AlterUserScramCredentials',
+        request,
+        signal,
+      ).catch((error: unknown) => {
+        if (mayHaveTakenEffect(error)) for (const name of pending) found.add(name)
+        throw error
+      })
       for (const result of results) {
         const { user, errorCode } = result
         if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) found.add(user)

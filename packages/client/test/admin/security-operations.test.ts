@@ -6,14 +6,14 @@ import { expect, it } from 'vitest'
 
 type Alteration = RequestOf<'AlterUserScramCredentials'>
 
-function adminOf(answer: (body: Alteration) => unknown): Admin {
+function adminOf(answer: (body: Alteration) => unknown, versions = {}): Admin {
   const metadata = {
     brokers: [{ nodeId: nodeId(1), host: 'a', port: 1, rack: null }],
     topics: [],
     controllerId: 1,
   }
   const request: Link['request'] = async (api, body) =>
-    (api === 'Metadata' ? metadata : answer(body as Alteration)) as never
+    (api === 'Metadata' ? metadata : api === 'ApiVersions' ? versions : answer(body as Alteration)) as never
   const link: Link = { wire: 'kafka', isOpen: true, request, send: () => Promise.reject(), close: () => {} }
   return new Admin({ bootstrap: 'a:1', retryBackoffMs: 1, dial: () => Promise.resolve(link) })
 }
@@ -104,7 +104,21 @@ it.each([
 ])('sends an address range only to a cluster that enforces it: %j', async (levels, isSent) => {
   const features = Object.entries(levels).map(([name, level]) => ({ name, maxVersionLevel: level }))
   const results = [{ errorCode: 0, errorMessage: null }]
-  await using admin = adminOf(() => ({ supportedFeatures: features, finalizedFeatures: features, results }))
+  await using admin = adminOf(() => ({ results }), {
+    supportedFeatures: features,
+    finalizedFeatures: features,
+  })
   const outcome = await admin.createAcls([{ ...READ, host: '10.0.0.0/8' }]).catch(({ code }) => code)
   expect(outcome).toBe(isSent ? undefined : 'UNSUPPORTED_VERSION')
+})
+
+it.each([
+  [1, 7],
+  [0, undefined],
+])('names the metadata offset that it knows only to Millrace: native wire %i', async (nativeWire, offset) => {
+  const sent: Alteration[] = []
+  const versions = { nativeWire, finalizedFeaturesEpoch: 7 }
+  await using admin = adminOf((body) => (sent.push(body), resultsOf(body, ErrorCode.NONE)), versions)
+  await admin.deleteScramUsers(['ann'])
+  expect(sent.map(({ knownOffset }) => knownOffset)).toEqual([offset, offset])
 })

@@ -1,5 +1,6 @@
 /** Fields that the ACL APIs share. The pattern type defaults to 3 (literal), the only type in version 0. */
-import { int8, string } from '../schema/field.ts'
+import { NO_OFFSET } from '@millrace/base'
+import { int8, offset, string } from '../schema/field.ts'
 
 /** The principal, and what it may or may not do. */
 export const aclFields = () => ({
@@ -19,3 +20,10 @@ export const aclFilterFields = () => ({
   operation: int8(),
   permissionType: int8(),
 })
+
+/**
+ * The metadata offset that the sender of a change of ACLs, users or quotas knew. If the client sends none, its broker fills it in.
+ * Not part of Kafka's schema.
+ */
+export const knownOffset = <const Versions extends '0+' | '1+' | '2+'>(versions: Versions) =>
+  offset({ versions, tag: 10_000, default: NO_OFFSET, ignorable: true })

@@ -2,6 +2,7 @@
 import { defineApi } from '../schema/define-api.ts'
 import { array, bool, float64, int16, int32, string, struct } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
+import { knownOffset } from './acl-fields.ts'
 
 export const alterClientQuotas = defineApi({
   key: 49,
@@ -20,6 +21,7 @@ export const alterClientQuotas = defineApi({
       }),
     ),
     validateOnly: bool({ default: false }),
+    knownOffset: knownOffset('1+'),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

@@ -1,7 +1,8 @@
 /** AlterUserScramCredentials: sets and deletes passwords. The client hashes them (KIP-554). */
 import { defineApi } from '../schema/define-api.ts'
-import { array, bytes, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { array, bool, bytes, int16, int32, int8, string, struct } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
+import { knownOffset } from './acl-fields.ts'
 
 export const alterUserScramCredentials = defineApi({
   key: 51,
@@ -24,6 +25,12 @@ export const alterUserScramCredentials = defineApi({
         saltedPassword: bytes(),
       }),
     ),
+    knownOffset: knownOffset('0+'),
+    /**
+     * Makes the controller reject every older change of ACLs, users or quotas that is still under way, and respond only once all
+     * revocations are enforced. The request needs a deletion, even an invalid one, to carry the error. Not part of Kafka's schema.
+     */
+    isBarrier: bool({ tag: 10_001, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

@@ -2,7 +2,7 @@
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
-import { aclFields } from './acl-fields.ts'
+import { aclFields, knownOffset } from './acl-fields.ts'
 
 export const createAcls = defineApi({
   key: 30,
@@ -23,6 +23,7 @@ export const createAcls = defineApi({
         ...aclFields(),
       }),
     ),
+    knownOffset: knownOffset('2+'),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

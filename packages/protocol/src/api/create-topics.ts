@@ -29,6 +29,8 @@ export const createTopics = defineApi({
     ),
     timeoutMs: int32({ default: 60_000 }),
     validateOnly: bool({ versions: '1+', default: false }),
+    /** The principal against whose limits the topics count, if not the sender. Only a node may name one. Not part of Kafka's schema. */
+    owner: string({ nullable: '0+', default: null, nativeOnly: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '2+', default: 0, ignorable: true }),
@@ -56,8 +58,10 @@ export const createTopics = defineApi({
       }),
     ),
   },
-  resources: ({ topics }) =>
-    topics.map((topic) => ({ ...topicAction('Create', topic), orElse: clusterAction('Create') })),
+  resources: ({ topics, owner }) => [
+    ...(typeof owner === 'string' ? [clusterAction('ClusterAction')] : []),
+    ...topics.map((topic) => ({ ...topicAction('Create', topic), orElse: clusterAction('Create') })),
+  ],
   permissions: {
     parts: { lists: ['topics'], results: 'topics' },
     visible: (response, permit) => ({

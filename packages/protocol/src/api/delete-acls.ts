@@ -2,7 +2,7 @@
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
 import { clusterActions } from '../schema/resource.ts'
-import { aclFields, aclFilterFields } from './acl-fields.ts'
+import { aclFields, aclFilterFields, knownOffset } from './acl-fields.ts'
 
 export const deleteAcls = defineApi({
   key: 31,
@@ -14,7 +14,7 @@ export const deleteAcls = defineApi({
   clientThrottlesFrom: 1,
   // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 1 / 2 },
-  request: { filters: array(struct(aclFilterFields())) },
+  request: { filters: array(struct(aclFilterFields())), knownOffset: knownOffset('2+') },
   response: {
     throttleTimeMs: int32({ default: 0 }),
     filterResults: array(

@@ -12,7 +12,6 @@
 import { DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } from '@millrace/base'
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
 import {
-  aclIdsNeeded,
   unenforcedAclWarnings,
   type BrokerProcess,
   changesForLogReports,
@@ -30,19 +29,18 @@ import {
   mayAllowMoreReplicas,
   handleElectLeaders,
   ReportedLogs,
+  type RightsApi,
   topicIdsNeeded,
   UNCLEAN_ELECTION_WAIT_MS,
 } from '@millrace/controller'
-import { credentialKey, isAvailable } from '@millrace/metadata'
+import { isAvailable } from '@millrace/metadata'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
 import type { Requester } from '@millrace/net'
 import {
-  AclPermissionCode,
   type ApiNameOn,
   deletionDisabledError,
   ElectionTypeCode,
   ErrorCode,
-  errorCodesIn,
   isHangFault,
   isServedOn,
   mapApisOn,
@@ -55,12 +53,12 @@ import { awaitResponse } from './await-response.ts'
 import { BrokerSessionMonitor } from './broker-session-monitor.ts'
 import { BrokerDemoter } from './broker-demoter.ts'
 import { DecisionLog } from './decision-log.ts'
-import { EnforcementWaiter } from './enforcement-waiter.ts'
 import { createScramCrypto } from './initial-user.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
 import { createLocalContext } from './local-context.ts'
 import type { NodeClocks } from './node-clocks.ts'
 import { PropagationWaiter } from './propagation-waiter.ts'
+import { RightsChanges, type RightsChangesOptions } from './rights-changes.ts'
 
 export type ControllerQuorum = Pick<
   MetadataQuorum,
@@ -76,7 +74,7 @@ export type ControllerQuorum = Pick<
   | 'whenApplied'
 >
 
-export interface ActiveControllerOptions {
+export interface ActiveControllerOptions extends RightsChangesOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'>
   readonly nodeId: NodeId
   readonly quorum: ControllerQuorum
@@ -85,8 +83,6 @@ export interface ActiveControllerOptions {
   readonly sessionTimeoutMs: number
   /** How long a response waits for brokers to apply a change, if the request has no timeout. */
   readonly propagationTimeoutMs: number
-  /** `allow.everyone.if.no.acl.found`. With it, the first ACL of a resource takes that resource from everyone else. */
-  readonly allowsEveryoneWithoutAcl: boolean
   readonly leaderBalance: LeaderBalanceConfig
   readonly faults: FaultDetectorConfig
   readonly voterLevels: DecisionContext['voterLevels']
@@ -100,14 +96,11 @@ type Handlers = {
   readonly [N in ControllerApi]: (request: RequestOf<N>, requester: Requester) => HandlerResult<N>
 }
 type QuorumApi = ApiNameOn<'controller', 'quorum'>
-type UsersApi = 'AlterUserScramCredentials'
 type TopicIds = DecisionContext['random']['topicIds']
 
 const PLACEMENT_START_MAX = 2 ** 16
 const ELECTION_RETRY_MS = 100
 const NO_ACTIVE_EPOCH = -1
-/** A user that is not found may have been deleted by an earlier attempt. */
-const STORED_CODES: ReadonlySet<number> = new Set([ErrorCode.NONE, ErrorCode.RESOURCE_NOT_FOUND])
 const NOT_ACTIVE = {
   errorCode: ErrorCode.NOT_CONTROLLER,
   errorMessage: 'This node is not the active controller.',
@@ -128,7 +121,6 @@ export class ActiveController implements ControllerChannel {
   readonly #sessionMonitor: BrokerSessionMonitor
   readonly #demoter: BrokerDemoter
   readonly #propagation: PropagationWaiter
-  readonly #enforcement: EnforcementWaiter
   readonly #decisionLog: DecisionLog
   readonly #handlers: Handlers
   /** Quorum epoch in which this node is active. */
@@ -139,6 +131,8 @@ export class ActiveController implements ControllerChannel {
   #reportedLogs = new ReportedLogs()
   /** Null unless this node is the active controller and `auto.leader.rebalance.enable` is on. */
   #balancer: LeaderBalancer | null = null
+  /** Null unless this node is the active controller. */
+  #rights: RightsChanges | null = null
   #unsubscribe: () => void = () => {}
 
   constructor(options: ActiveControllerOptions) {
@@ -147,7 +141,6 @@ export class ActiveController implements ControllerChannel {
     this.#rng = env.rng.fork('controller')
     this.#decisionLog = new DecisionLog(env)
     this.#propagation = new PropagationWaiter(quorum, nodeId)
-    this.#enforcement = new EnforcementWaiter(options)
     this.#sessionMonitor = new BrokerSessionMonitor({
       env,
       nodeId,
@@ -209,7 +202,7 @@ export class ActiveController implements ControllerChannel {
     env.log.info({ epoch: leader.epoch }, 'this node is the active controller')
     for (const { fields, message } of unenforcedAclWarnings(quorum.latestImage.security.acls.values()))
       env.log.warn(fields, message)
-    this.#enforcement.revokedOffset = quorum.latestImage.position.lastOffset
+    this.#rights = new RightsChanges(this.#options)
     this.#writeBootstrapRecords()
     this.#sessionMonitor.start()
     this.#demoter.reset()
@@ -239,6 +232,7 @@ export class ActiveController implements ControllerChannel {
     this.#reportedLogs = new ReportedLogs()
     this.#balancer?.stop()
     this.#balancer = null
+    this.#rights = null
     this.#propagation.releaseAll()
   }
 
@@ -275,9 +269,10 @@ export class ActiveController implements ControllerChannel {
           : this.#decideAndCommit('DeleteTopics', request),
       // These APIs have their own handlers, because they generate ids, use replica log reports or update broker sessions.
       CreateTopics: (request, requester) => this.#createTopics(request, requester),
-      CreateAcls: (request) => this.#createAcls(request),
-      DeleteAcls: (request) => this.#changeRights('DeleteAcls', request, true),
-      AlterUserScramCredentials: (request, requester) => this.#alterUsers(request, requester),
+      CreateAcls: (request) => this.#changeRights('CreateAcls', request),
+      DeleteAcls: (request) => this.#changeRights('DeleteAcls', request),
+      AlterUserScramCredentials: (request) => this.#changeRights('AlterUserScramCredentials', request),
+      AlterClientQuotas: (request) => this.#changeRights('AlterClientQuotas', request),
       AlterPartition: (request) => this.#alterPartition(request),
       ElectLeaders: (request) => this.#electLeaders(request),
       UnregisterBroker: (request) => this.#unregisterBroker(request),
@@ -290,47 +285,15 @@ export class ActiveController implements ControllerChannel {
     const { decisions, env } = this.#options
     const count = topicIdsNeeded(request, decisions)
     const topicIds = Array.from({ length: count }, () => randomUuid(env.entropy))
-    return this.#decideAndCommit('CreateTopics', request, requester, topicIds)
+    const principal = request.owner ?? requester.principal
+    return this.#decideAndCommit('CreateTopics', request, { ...requester, principal }, topicIds)
   }
 
-  #createAcls(request: RequestOf<'CreateAcls'>): HandlerResult<'CreateAcls'> {
-    const denies = request.creations.some(({ permissionType }) => permissionType === AclPermissionCode.Deny)
-    const isRevocation = denies || this.#options.allowsEveryoneWithoutAcl
-    return this.#changeRights('CreateAcls', request, isRevocation, aclIdsNeeded(request))
-  }
-
-  #alterUsers(request: RequestOf<UsersApi>, requester: Requester): HandlerResult<UsersApi> {
-    const { quorum } = this.#options
-    const isStored = (key: string): boolean =>
-      this.#isActive && quorum.latestImage.security.credentials.has(key)
-    return request.deletions.length > 0 || request.upsertions.map(credentialKey).some(isStored)
-      ? this.#changeRights('AlterUserScramCredentials', request, true)
-      : this.#decideAndCommit('AlterUserScramCredentials', request, requester)
-  }
-
-  /** Succeeds only once the nodes enforce the change. A retry that changes nothing waits as well. */
-  async #changeRights<N extends 'CreateAcls' | 'DeleteAcls' | UsersApi>(
-    api: N,
-    request: RequestOf<N>,
-    isRevocation: boolean,
-    idCount = 0,
-  ): Promise<ResponseInputOf<N>> {
+  #changeRights<N extends RightsApi>(api: N, request: RequestOf<N>): HandlerResult<N> {
     if (!this.#isActive) return createErrorResponse(api, request, NOT_ACTIVE)
-    const { quorum, env } = this.#options
-    const context = this.#decisionContext()
-    const aclIds = Array.from({ length: idCount }, () => randomUuid(env.entropy))
-    const decision = controllerHandlers[api](request, { ...context, random: { ...context.random, aclIds } })
-    const added = decision.records.filter((record) => record.type === 'AccessControlEntryRecord')
-    for (const { fields, message } of unenforcedAclWarnings(added)) env.log.warn(fields, message)
-    if (isRevocation && decision.records.length > 0)
-      this.#enforcement.revokedOffset = (quorum.latestImage.position.lastOffset +
-        decision.records.length) as Offset
-    const response = await this.#commit(api, request, decision, null)
-    const isCommitted = response === decision.response && decision.records.length > 0
-    if (!isCommitted && !errorCodesIn(api, response).some((code) => STORED_CODES.has(code))) return response
-    const errorMessage = await this.#enforcement.wait(isRevocation)
-    if (errorMessage === null) return response
-    return createErrorResponse(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })
+    return this.#rights!.handle(api, request, this.#decisionContext(), (decision, waitMs) =>
+      this.#commit(api, request, decision, waitMs),
+    )
   }
 
   /**
@@ -427,7 +390,7 @@ export class ActiveController implements ControllerChannel {
         : this.#commit('BrokerHeartbeat', request, fullDecision, null)
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return result
     this.#sessionMonitor.onHeartbeat(request, decidedOffset)
-    this.#enforcement.onHeartbeat(request)
+    this.#rights?.enforcement.onHeartbeat(request)
     if (records.length > 0 && response.isFenced === true) this.#propagation.release(request.brokerId)
     void this.#recordDiskState(request)
     return result

@@ -60,6 +60,7 @@ export class ControllerRole {
       decisions: config.decisions,
       sessionTimeoutMs: config.membership.sessionTimeoutMs,
       propagationTimeoutMs: config.membership.propagationTimeoutMs,
+      fetchTimeoutMs: config.quorum.fetchTimeoutMs,
       allowsEveryoneWithoutAcl: config.permissions.allowsEveryoneWithoutAcl,
       leaderBalance: config.leaderBalance,
       faults: config.faults,
@@ -96,6 +97,7 @@ export class ControllerRole {
             logins: this.#authenticator,
             handlers,
             permissions: this.guard.permissions,
+            hasLease: () => quorum.hasImageLease,
             features: () => describeFeatures(quorum.image),
             onBrokerDisconnected: (broker) => this.active.onBrokerDisconnected(broker),
           })

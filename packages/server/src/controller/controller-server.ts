@@ -20,6 +20,7 @@ import {
 import type { describeFeatures } from '@millrace/metadata'
 import {
   createDispatch,
+  type DispatchStep,
   type ListenerOptions,
   type AuthenticatorFactory,
   type Permissions,
@@ -31,7 +32,11 @@ import {
 } from '@millrace/net'
 import {
   advertisedVersions,
+  type ApiName,
   type ControllerHandlers,
+  createErrorResponse,
+  ErrorCode,
+  isServedOn,
   NATIVE_CLIENT_NAME,
   NATIVE_WIRE_VERSION,
 } from '@millrace/protocol'
@@ -44,6 +49,8 @@ export interface ControllerServerOptions {
   readonly handlers: ControllerListenerHandlers
   /** Authorizes requests. If it is omitted, every request is allowed. */
   readonly permissions?: Permissions
+  /** Whether this node's users and ACLs are known to be up to date. Default: true. */
+  readonly hasLease?: () => boolean
   /** The features that ApiVersions announces. Default: none. */
   readonly features?: () => ReturnType<typeof describeFeatures>
   /** Authenticates connections. Required if the listener uses SASL. */
@@ -58,6 +65,11 @@ type Listener = Endpoint & Partial<Pick<ListenerOptions, 'name' | 'security'>>
 const DEFAULT_LISTENER_NAME = 'CONTROLLER'
 const API_KEYS = advertisedVersions('controller')
 const WITH_OWN_API_KEYS = advertisedVersions('controller', { withOwnApis: true })
+const NO_LEASE = {
+  errorCode: ErrorCode.NOT_CONTROLLER,
+  errorMessage:
+    "This controller is out of touch with the quorum, so it can't check your rights. Ask another node.",
+}
 
 export class ControllerServer {
   readonly #options: ControllerServerOptions
@@ -83,7 +95,9 @@ export class ControllerServer {
           return handlers.BrokerHeartbeat(request, context)
         },
       },
-      options.permissions === undefined ? [] : [permissionStep(options.permissions)],
+      options.permissions === undefined
+        ? []
+        : [permissionStep(options.permissions), leaseStep(options.permissions, options)],
     )
     const isNode = options.permissions?.isNode.bind(options.permissions)
     this.#server = new Server({ env, limits, logins: options.logins, isNode, dispatch })
@@ -137,5 +151,17 @@ export class ControllerServer {
     if (broker !== undefined && (reason === 'reset' || reason === 'eof')) {
       this.#options.onBrokerDisconnected(broker)
     }
+  }
+}
+
+/** Without a lease, rejects the clients whose rights may have been revoked. The quorum's own APIs stay open, because they renew it. */
+function leaseStep(permissions: Permissions, { hasLease }: ControllerServerOptions): DispatchStep {
+  return (next) => (request, context) => {
+    const { api, body } = request
+    const { requester } = context
+    if (api === 'Fetch' || api === 'ApiVersions' || !isServedOn('broker', api) || hasLease?.() !== false)
+      return next(request, context)
+    const isRevocable = requester.isStoredUser === true || permissions.cacheKey(requester) !== null
+    return isRevocable ? createErrorResponse<ApiName>(api, body, NO_LEASE) : next(request, context)
   }
 }

@@ -83,6 +83,7 @@ beforeEach(() => {
     quorum,
     decisions,
     sessionTimeoutMs: SESSION_MS,
+    fetchTimeoutMs: 1000,
     propagationTimeoutMs: 5000,
     allowsEveryoneWithoutAcl: false,
     faults: { faultTimeoutMs: 5000, slowFlushMs: 250 },

@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ControllerRoute } from '../../../broker/src/controller/controller-route.ts'
 import {
   COPY_KEY,
   type DeadLetterRig,
@@ -163,6 +164,46 @@ describe('with ACLs', () => {
       await rejectOne(rig, 'member')
       expect(await rig.storedValues()).toEqual([null, '1'])
     }))
+
+  it("a tenant's topics count against that tenant, so they leave room for another's", () => {
+    // No setting gives a broker room for fewer than 500 replicas.
+    const { request } = ControllerRoute.prototype
+    const spy = vi
+      .spyOn(ControllerRoute.prototype, 'request')
+      .mockImplementation(function (api, body, options) {
+        return request.call(
+          this,
+          api,
+          api === 'BrokerRegistration' ? { ...body, replicasMax: 24 } : body,
+          options,
+        )
+      })
+    onTestFinished(() => spy.mockRestore())
+    const config = { 'num.partitions': 1, 'offsets.topic.num.partitions': 1 }
+    return withRig({ isSecured: true, config }, async (rig) => {
+      await rig.grant('member', 'read topic jobs', 'read group g')
+      await rig.grant('tenant', 'read topic jobs', 'read group *')
+      await rig.produce(1)
+      const getsTopic = async (user: string, group: string): Promise<boolean> => {
+        await rig.admin.alterGroupOffsets(group, [{ topic: 'jobs', partition: 0, offset: 0 }], {
+          type: 'share',
+        })
+        const member = await ForeignMember.join(rig.sim, rig.optionsOf(user), group, 'jobs')
+        await member.drain(() => REJECT)
+        return (await deadLetterTopics(rig)).includes(`dlq.${group}`)
+      }
+      await rig.admin.createTopics([{ name: 'filler', partitions: 14 }])
+      let groups = 0
+      while (await getsTopic('tenant', `t${groups}`)) groups++
+      expect(groups).toBeGreaterThan(0)
+      expect(rig.warnings).toContainEqual(containing('no room for a further topic of User:tenant'))
+      expect(await getsTopic('member', 'g')).toBe(true)
+      expect(await rig.storedValues()).toEqual(['0'])
+      await rig.admin.deleteTopics(['filler'])
+      await rig.sim.sleep(RETRY_MS)
+      expect(await rig.storedValues(`dlq.t${groups}`)).toEqual(['0'])
+    })
+  })
 
   it('a queue continues if everyone may read a topic without ACLs', () =>
     withRig({ isSecured: true, config: { 'allow.everyone.if.no.acl.found': true } }, async (rig) => {

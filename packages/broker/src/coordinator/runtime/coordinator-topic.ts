@@ -73,7 +73,7 @@ export class CoordinatorTopic {
         ...Object.entries(this.#layout.configs ?? {}).map(([key, value]) => ({ name: key, value })),
       ],
     }
-    const request = { topics: [topic], timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false }
+    const request = { topics: [topic], timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false, owner: null }
     // The broker creates the topic for itself, so the client needs no permission for it.
     const response = await controller.request('CreateTopics', request, localRequester(requester.clientId, 7))
     const { errorCode, errorMessage } = response.topics[0]!
