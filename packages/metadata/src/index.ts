@@ -105,7 +105,7 @@ export { describeFeatures } from './describe-features.ts'
 export { type ListenerKey, parseListenerKey } from './config/listener-key.ts'
 export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'
 export { skippedSchemaIds, skippedSchemaIdsRecord, skipSchemaIds } from './image/skipped-schema-ids.ts'
-export { rightsOffset, rightsOffsetRecord } from './image/rights-offset.ts'
+export { rightsOffset, rightsOffsetRecord } from './image/rights-offsets.ts'
 export { usersSecret, usersSecretRecord } from './image/users-secret.ts'
 export { describeCredentials } from './describe-credentials.ts'
 export {

@@ -127,7 +127,7 @@ export const securityMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/server/src/controller/enforcement-waiter.ts',
-        find: '!isRevocation || (await this.#hasEnded(id))',
+        find: 'revokedOffset === NO_OFFSET || (await this.#hasEnded(id))',
         replace: 'true',
       },
     ],

@@ -184,7 +184,7 @@ export class LogCleaner {
       repairs: partition.repair.repairs,
     })
     const { topic, index } = partition
-    log.error({ topic, partition: index, error, pauseMs }, 'the log could not be compacted')
+    log.error({ topic, partition: index, error, pauseMs }, 'the log could not be compacted, and is tried again: check the disk and its free space')
   }
 
   #cleaningLimits(partition: Partition, nowMs: number): CleaningLimits {

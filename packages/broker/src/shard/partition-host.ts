@@ -153,7 +153,7 @@ export class PartitionHost {
       if (log.failure !== null)
         return env.log.error(
           { topic, partition: index, error: log.failure },
-          'the disk failed: restart the broker',
+          'the log has failed: fix the cause, and restart the broker',
         )
       logs.onClosed(partition.replica, isClean)
       try {
@@ -277,7 +277,7 @@ export class PartitionHost {
     error: unknown,
   ): UnopenedReplica {
     const { env, dependencies } = this.#options
-    env.log.error({ topic: entry.name, partition: index, error }, 'a partition could not be opened')
+    env.log.error({ topic: entry.name, partition: index, error }, OPEN_FAILED)
     const replica = new UnopenedReplica(identityOf(entry, index), image, dependencies.replicas)
     this.#scheduleReopen({ entry, index, replica, resumesEpochs, failures: 1 })
     return replica
@@ -321,7 +321,7 @@ export class PartitionHost {
       attempt.replica.onReplaced()
       env.log.info({ topic: entry.name, partition: index }, 'the partition is open')
     } catch (error) {
-      env.log.error({ topic: entry.name, partition: index, error }, 'a partition still could not be opened')
+      env.log.error({ topic: entry.name, partition: index, error }, OPEN_FAILED)
       this.#scheduleReopen({ ...attempt, failures: failures + 1 })
     }
   }
@@ -513,6 +513,8 @@ interface ReopenAttempt extends Pick<PartitionOpenOptions, 'resumesEpochs'>, Tai
   readonly failures: number
 }
 
+const OPEN_FAILED =
+  'a partition could not be opened, and is tried again: check the disk, its permissions and the limit of open files'
 const REOPEN_BACKOFF: BackoffOptions = { initialMs: 1000, maxMs: 60_000 }
 
 const NOT_HERE: PartitionSlot = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }

@@ -251,9 +251,10 @@ test('a command that finds nothing to revoke fails while a node may lack an earl
   const absent = 'node 2 is out of contact with the controller'
   const spy = vi
     .spyOn(EnforcementWaiter.prototype, 'wait')
-    .mockImplementation(async (isRevocation) => (isRevocation ? absent : null))
+    .mockImplementation(async (revokedOffset) => (revokedOffset >= 0 ? absent : null))
   onTestFinished(() => spy.mockRestore())
-  for (const result of [await apply(file), await deleteAcls()])
+  await admin.createAcls([{ principal: 'User:absent', operation: 'describe', resourceType: 'cluster' }])
+  for (const result of [await apply(file), await apply(file), await deleteAcls()])
     expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(absent) })
   expect(await apply(file, '--dry-run')).toMatchObject(NOTHING)
   spy.mockRestore()

@@ -3,7 +3,7 @@
  * node that may serve a client: a broker that is paused or cut off is fenced, but keeps serving with what it has. A
  * controller stops serving by itself when its lease ends.
  *
- * Owns: the offset of the last revocation, and what each broker has reported. Must not know: what was changed.
+ * Owns: what each broker has reported. Must not know: what was changed.
  * Invariant: a node that is not waited for has ended, is shutting down or has no lease. It serves nobody again before it has caught up.
  */
 import { type Endpoint, type Env, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
@@ -29,36 +29,28 @@ export class EnforcementWaiter {
   readonly #options: EnforcementWaiterOptions
   readonly #enforcedOffsets = new Map<NodeId, Offset>()
   readonly #onlyLeaderFromMs: number
-  /** No revocation has a higher offset. */
-  #revokedOffset: Offset
 
-  /** Create one for each epoch. @param lastOffset that of the earlier leaders' last record, which may be a revocation */
-  constructor(options: EnforcementWaiterOptions, lastOffset: Offset) {
+  /** Create one for each epoch. */
+  constructor(options: EnforcementWaiterOptions) {
     this.#options = options
-    this.#revokedOffset = lastOffset
     this.#onlyLeaderFromMs = options.env.clock.monoMs() + STEP_DOWN_FACTOR * options.fetchTimeoutMs
-  }
-
-  onRevoked(offset: Offset): void {
-    this.#revokedOffset = offset
   }
 
   onHeartbeat({ brokerId, enforcedOffset }: RequestOf<'BrokerHeartbeat'>): void {
     this.#enforcedOffsets.set(brokerId, enforcedOffset)
   }
 
-  /** Call once the change is committed. @returns the error message for the client; null if the change is enforced */
-  async wait(isRevocation: boolean): Promise<string | null> {
+  /**
+   * Call once the change is committed.
+   * @param revokedOffset what even the nodes that are not live brokers must have; `NO_OFFSET` for nothing
+   * @returns the error message for the client; null if the change is enforced
+   */
+  async wait(revokedOffset: Offset): Promise<string | null> {
     const { quorum } = this.#options
     const { brokers, position } = quorum.image
     const all = new Set([...brokers.keys(), ...quorum.voters.voters.map(({ id }) => id)])
-    const nodes = [...all].filter((id) => isRevocation || this.#isLiveBroker(id))
-    // A request that repeats a revocation, or matches nothing, need not wait for a node that had it before it left.
-    const offsets = {
-      live: position.lastOffset,
-      absent: Math.min(this.#revokedOffset, position.lastOffset) as Offset,
-    }
-    const results = await Promise.all(nodes.map((id) => this.#waitForNode(id, offsets, isRevocation)))
+    const nodes = [...all].filter((id) => revokedOffset !== NO_OFFSET || this.#isLiveBroker(id))
+    const results = await Promise.all(nodes.map((id) => this.#waitForNode(id, position.lastOffset, revokedOffset)))
     const late = nodes.filter((_, at) => !results[at]!)
     if (late.length === 0) return null
     const text = `The change is stored, but node ${late.join(', ')} may not enforce it yet`
@@ -67,23 +59,19 @@ export class EnforcementWaiter {
     return `${text}, because it is out of contact with the controller. Reconnect it, or make sure that it has stopped. If it is gone for good, remove it: millrace broker decommission.`
   }
 
-  async #waitForNode(
-    id: NodeId,
-    offsets: Record<'live' | 'absent', Offset>,
-    isRevocation: boolean,
-  ): Promise<boolean> {
+  async #waitForNode(id: NodeId, lastOffset: Offset, revokedOffset: Offset): Promise<boolean> {
     const { env, quorum, sessionTimeoutMs, propagationTimeoutMs } = this.#options
     const startMs = env.clock.monoMs()
     const leaseEndMs = Math.max(startMs, this.#onlyLeaderFromMs) + IMAGE_LEASE_MS + POLL_MS
     let isProbed = false
     while (quorum.isActive) {
-      const offset = this.#isLiveBroker(id) ? offsets.live : offsets.absent
+      const offset = this.#isLiveBroker(id) ? lastOffset : revokedOffset
       if (await quorum.whenApplied(offset, [id], POLL_MS)) return true
       if ((this.#enforcedOffsets.get(id) ?? NO_OFFSET) >= offset) return true
       const isLive = this.#isLiveBroker(id)
       if (!isLive && !isProbed) {
         isProbed = true
-        if (!isRevocation || (await this.#hasEnded(id))) return true
+        if (revokedOffset === NO_OFFSET || (await this.#hasEnded(id))) return true
       } else if (!quorum.image.brokers.has(id)) {
         if (env.clock.monoMs() >= leaseEndMs) return true
       } else if (

@@ -4,7 +4,7 @@
  *
  * Must not know: how records are committed.
  */
-import { type Env, type Offset, randomUuid } from '@millrace/base'
+import { type Env, NO_OFFSET, type Offset, randomUuid } from '@millrace/base'
 import {
   aclIdsNeeded,
   controllerHandlers,
@@ -50,10 +50,9 @@ export class RightsChanges {
   readonly #order: RightsOrder
 
   constructor(options: RightsChangesOptions) {
-    const { latestImage } = options.quorum
     this.#options = options
-    this.#order = new RightsOrder(rightsOffset(latestImage))
-    this.enforcement = new EnforcementWaiter(options, latestImage.position.lastOffset)
+    this.#order = new RightsOrder(rightsOffset(options.quorum.latestImage, 'requested'))
+    this.enforcement = new EnforcementWaiter(options)
   }
 
   async handle<N extends RightsApi>(
@@ -78,17 +77,23 @@ export class RightsChanges {
     for (const { fields, message } of unenforcedAclWarnings(added)) env.log.warn(fields, message)
     const isRevocation = this.#isRevocation(request)
     const isEnforced = isRevocation || api === 'CreateAcls'
-    const offset = (context.image.position.lastOffset + records.length + 1) as Offset
-    const marked = { ...decision, records: [...records, rightsOffsetRecord(offset)] }
+    const names = isRevocation && records.length > 0 ? (['revoked', 'requested'] as const) : (['requested'] as const)
+    const offset = (context.image.position.lastOffset + records.length + names.length) as Offset
+    const marked = { ...decision, records: [...records, ...names.map((name) => rightsOffsetRecord(name, offset))] }
     const committing = commit(marked, isEnforced ? null : propagationTimeoutMs)
-    if (quorum.isActive && rightsOffset(quorum.latestImage) === offset) {
+    if (quorum.isActive && rightsOffset(quorum.latestImage, 'requested') === offset)
       this.#order.onAppended(request, offset)
-      if (isRevocation && records.length > 0) this.enforcement.onRevoked(offset)
-    }
     const result = await committing
-    const errorMessage = result === response && isEnforced ? await this.enforcement.wait(isRevocation) : null
-    if (errorMessage === null) return result
-    return createErrorResponse(api, body, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })
+    if (result !== response || !isEnforced) return result
+
+    const revokedOffset = isRevocation ? rightsOffset(quorum.image, 'revoked') : NO_OFFSET
+    const errorMessage = await this.enforcement.wait(revokedOffset)
+    if (errorMessage !== null)
+      return createErrorResponse(api, body, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })
+    // If this record is lost, a later request only checks the nodes again.
+    if (revokedOffset !== NO_OFFSET && quorum.isActive && rightsOffset(quorum.latestImage, 'revoked') === revokedOffset)
+      void commit({ records: [rightsOffsetRecord('revoked', NO_OFFSET)], response }, null)
+    return response
   }
 
   #isRevocation(request: RightsRequest): boolean {

@@ -558,8 +558,10 @@ export class Log {
 
   #onWriteError(error: DiskError): void {
     if (isCausedByFullDisk(error)) {
-      const resource = isOutOfDescriptors(error) ? 'file descriptor' : 'space'
-      this.#options.logger.error({ error, directory: this.directory }, `no ${resource} left for the log`)
+      const message = isOutOfDescriptors(error)
+        ? 'no file descriptor left for the log: raise the limit of open files'
+        : 'no space left for the log: enlarge the disk, or delete records'
+      this.#options.logger.error({ error, directory: this.directory }, message)
     } else {
       this.#flusher.fail(error)
     }
@@ -573,8 +575,8 @@ export class Log {
       logger.error({ error: markerError }, 'could not write the sync-failed mark for the next start')
     this.#options.onFailed?.(error)
     if (this.#isClosed) return
-    const cause = isOutOfDescriptors(error) ? 'raise the limit of open files, and restart' : 'the disk failed'
-    logger.error({ error, directory: this.directory }, `${cause}: the log takes no more appends`)
+    const remedy = isOutOfDescriptors(error) ? 'raise the limit of open files' : 'check the disk'
+    logger.error({ error, directory: this.directory }, `the log takes no appends: ${remedy}, and restart`)
   }
 
   /** Rejects all further appends, and reads at or after the corruption's offset. */

@@ -19,7 +19,7 @@ it('rejects a write that gets no descriptor, and accepts the next', () => {
   write(log)
   for (const operation of ['pwritev', 'truncate']) disk.injectFault({ operation, code: 'EMFILE' })
   expect(() => write(log)).toThrow('EMFILE')
-  expect(logger.lines).toEqual(['no file descriptor left for the log'])
+  expect(logger.lines).toEqual(['no file descriptor left for the log: raise the limit of open files'])
   expect(log.failure).toBeNull()
   write(log)
   expect(baseOffsets(readAll(log))).toEqual([0, 1])

@@ -59,6 +59,21 @@ it('a revocation fails while a broker is cut off, and succeeds once it is back o
     expect(await admin.deleteAcls([{ principal: ACL.principal }])).toHaveLength(1)
   }))
 
+it('a new controller waits for an absent broker only if a revocation has not succeeded', () =>
+  simulate({ seed: 1, brokers: 2, controllers: 1, config }, async (sim) => {
+    await using admin = adminOf(sim, 'old')
+    await admin.createAcls([ACL, { ...ACL, permission: 'deny' }])
+    sim.cutOff(2)
+    await sim.sleep(5000)
+    const repeatAfterRestart = async () => {
+      await sim.restart(101)
+      return await admin.deleteAcls([{ principal: 'User:nobody' }])
+    }
+    expect(await repeatAfterRestart()).toEqual([])
+    await expect(admin.deleteAcls([ACL])).rejects.toThrow('node 2')
+    await expect(repeatAfterRestart()).rejects.toThrow('node 2')
+  }))
+
 it.each([101, 102, 103])(
   'a revocation succeeds while controller %i is paused, and that serves no old rights',
   (id) =>
