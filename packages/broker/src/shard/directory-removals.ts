@@ -99,7 +99,10 @@ export class DirectoryRemovals {
         if (attempt % BUSY_ATTEMPTS_PER_WARNING === 0) env.log.warn({ topic, partition, error }, STILL_BUSY)
         return false
       }
-      env.log.error({ topic, partition, error }, 'could not remove the directory of a deleted partition: check the disk and its permissions')
+      env.log.error(
+        { topic, partition, error },
+        'could not remove the directory of a deleted partition: check the disk and its permissions',
+      )
       if (!isOutOfSpace(error as DiskError)) return true
       if (delayMs !== null) this.#discardRecords(identity)
       return false

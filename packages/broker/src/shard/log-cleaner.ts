@@ -184,7 +184,10 @@ export class LogCleaner {
       repairs: partition.repair.repairs,
     })
     const { topic, index } = partition
-    log.error({ topic, partition: index, error, pauseMs }, 'the log could not be compacted, and is tried again: check the disk and its free space')
+    log.error(
+      { topic, partition: index, error, pauseMs },
+      'the log could not be compacted, and is tried again: check the disk and its free space',
+    )
   }
 
   #cleaningLimits(partition: Partition, nowMs: number): CleaningLimits {

@@ -1,5 +1,5 @@
 /** A revocation fails while a node is out of contact, although it is stored. A command must still make its other changes. */
-import { type Admin, BrokerError, type Cluster, createCallScope, PartialFailureError } from '@millrace/client'
+import { type Admin, BrokerError, type Cluster, PartialFailureError } from '@millrace/client'
 import { ErrorCode, hasErrorCause } from '@millrace/protocol'
 
 export function isStoredRevocation(error: unknown): boolean {
@@ -30,7 +30,7 @@ export async function awaitRevocations(cluster: Cluster, admin: Admin): Promise<
   const what = 'wait for earlier changes of ACLs and users'
   // No user can have the empty name.
   const request = { deletions: [{ name: '', mechanism: 1 }], upsertions: [], isBarrier: true }
-  const scope = createCallScope(cluster.env, {}, cluster.options.apiTimeoutMs)
+  const scope = { deadlineMs: cluster.env.clock.monoMs() + cluster.options.apiTimeoutMs, signal: undefined }
   const failure = await cluster.retrying(what, scope, async (signal) => {
     const { results } = await cluster.requestController('AlterUserScramCredentials', request, signal)
     const { errorCode, errorMessage } = results[0]!

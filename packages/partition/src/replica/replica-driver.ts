@@ -487,7 +487,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       case 'fault':
         return logger.error(
           { ...this.#logFields, why: effect.why },
-          'the replica goes offline to avoid serving wrong data: restart the broker, and report this with the log',
+          'the replica goes offline to avoid serving wrong data',
         )
       case 'assign-epoch-start':
         if (this.#image.leaderRecoveryState === LeaderRecoveryState.recovering)

@@ -50,7 +50,9 @@ export class EnforcementWaiter {
     const { brokers, position } = quorum.image
     const all = new Set([...brokers.keys(), ...quorum.voters.voters.map(({ id }) => id)])
     const nodes = [...all].filter((id) => revokedOffset !== NO_OFFSET || this.#isLiveBroker(id))
-    const results = await Promise.all(nodes.map((id) => this.#waitForNode(id, position.lastOffset, revokedOffset)))
+    const results = await Promise.all(
+      nodes.map((id) => this.#waitForNode(id, position.lastOffset, revokedOffset)),
+    )
     const late = nodes.filter((_, at) => !results[at]!)
     if (late.length === 0) return null
     const text = `The change is stored, but node ${late.join(', ')} may not enforce it yet`

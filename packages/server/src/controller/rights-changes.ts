@@ -77,9 +77,13 @@ export class RightsChanges {
     for (const { fields, message } of unenforcedAclWarnings(added)) env.log.warn(fields, message)
     const isRevocation = this.#isRevocation(request)
     const isEnforced = isRevocation || api === 'CreateAcls'
-    const names = isRevocation && records.length > 0 ? (['revoked', 'requested'] as const) : (['requested'] as const)
+    const names =
+      isRevocation && records.length > 0 ? (['revoked', 'requested'] as const) : (['requested'] as const)
     const offset = (context.image.position.lastOffset + records.length + names.length) as Offset
-    const marked = { ...decision, records: [...records, ...names.map((name) => rightsOffsetRecord(name, offset))] }
+    const marked = {
+      ...decision,
+      records: [...records, ...names.map((name) => rightsOffsetRecord(name, offset))],
+    }
     const committing = commit(marked, isEnforced ? null : propagationTimeoutMs)
     if (quorum.isActive && rightsOffset(quorum.latestImage, 'requested') === offset)
       this.#order.onAppended(request, offset)
@@ -91,7 +95,11 @@ export class RightsChanges {
     if (errorMessage !== null)
       return createErrorResponse(api, body, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })
     // If this record is lost, a later request only checks the nodes again.
-    if (revokedOffset !== NO_OFFSET && quorum.isActive && rightsOffset(quorum.latestImage, 'revoked') === revokedOffset)
+    if (
+      revokedOffset !== NO_OFFSET &&
+      quorum.isActive &&
+      rightsOffset(quorum.latestImage, 'revoked') === revokedOffset
+    )
       void commit({ records: [rightsOffsetRecord('revoked', NO_OFFSET)], response }, null)
     return response
   }

@@ -175,7 +175,10 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
       onRecords: (slice, isLast) => this.#onLoaded(slice, isLast),
       onFailed: (reason) => {
         const { topic, index } = partition
-        logger.error({ topic, partition: index, reason }, `${this.#kind.noun}s could not be loaded, and are tried again. If this lasts, look for corruption: millrace cluster health`)
+        logger.error(
+          { topic, partition: index, reason },
+          `${this.#kind.noun}s could not be loaded, and are tried again. If this lasts, look for corruption: millrace cluster health`,
+        )
         this.#setTimer(clock.monoMs() + RELOAD_PAUSE_MS, () => this.#reload())
       },
     })
